@@ -69,11 +69,12 @@ export async function ensureGo({ log }) {
 
 /**
  * Static programs that need no C compiler. Without the tag, Google's storage library would bring 138 packages for a protocol that only
- * machines in Google's cloud speak. Other builds of the same modules, such as tests, share Go's cache if they use the same settings.
+ * machines in Google's cloud speak. The compiler writes no debug information, which the linker would drop, and collects its garbage less
+ * often. Other builds of the same modules, such as tests, share Go's cache if they use the same settings.
  */
 export const goEnvironment = (env = process.env) => ({
-  ...env, CGO_ENABLED: "0", GOTOOLCHAIN: "local", GOWORK: "off",
-  GOFLAGS: [env.GOFLAGS, "-buildvcs=false", "-trimpath", "-tags=disable_grpc_modules"].filter(Boolean).join(" "),
+  GOGC: "400", GOMEMLIMIT: "1500MiB", ...env, CGO_ENABLED: "0", GOTOOLCHAIN: "local", GOWORK: "off",
+  GOFLAGS: [env.GOFLAGS, "-buildvcs=false", "-trimpath", "-tags=disable_grpc_modules", "-gcflags=all=-dwarf=false"].filter(Boolean).join(" "),
 });
 
 /** @returns {Promise<string>} the folder with the programs of this part */
