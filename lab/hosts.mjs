@@ -49,6 +49,8 @@ export const outerPackages = [
   { command: "ip", package: "iproute2" },
   { command: "ssh", package: "openssh-client" },
   { command: "unshare", package: "util-linux" },
+  { command: "gpg", package: "gpg" },
+  { command: "gpg-agent", package: "gpg-agent" },
   { command: "mke2fs", package: "e2fsprogs" },
   { file: "/usr/bin/python3", package: "python3" },
   { file: "/usr/share/keyrings/debian-archive-keyring.gpg", package: "debian-archive-keyring" },

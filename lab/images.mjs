@@ -6,6 +6,7 @@ import { withLock } from "../toolchain/lock.mjs";
 import { digest } from "../toolchain/places.mjs";
 import { run, say, step } from "../toolchain/steps.mjs";
 import { scriptEnv } from "./settings.mjs";
+import { signAptRepository } from "./signing.mjs";
 
 const here = dirname(fileURLToPath(import.meta.url));
 const script = (name) => join(here, name);
@@ -63,7 +64,7 @@ export async function ensureRepository(settings, packages, { log = say } = {}) {
         { log },
       );
     }
-    const contents = `${stamp}\n${packages.map((file) => `${basename(file)} ${digest({ files: [file] })}`).sort().join("\n")}\n`;
+    const contents = `${stamp} signed\n${packages.map((file) => `${basename(file)} ${digest({ files: [file] })}`).sort().join("\n")}\n`;
     const marker = join(settings.repository, ".contents");
     if (existsSync(marker) && readFileSync(marker, "utf8") === contents) return;
     await step(
@@ -77,6 +78,7 @@ export async function ensureRepository(settings, packages, { log = say } = {}) {
           if (name.endsWith(".deb") && !wanted.has(name)) rmSync(join(settings.repository, name));
         }
         await run(script("repository.sh"), ["index", settings.repository], { env, logFile, label: "lab/repository.sh index" });
+        await signAptRepository(settings, settings.repository);
         writeFileSync(marker, contents);
       },
       { log },

@@ -6,6 +6,7 @@ import { fileURLToPath } from "node:url";
 import { Failure, run } from "../../toolchain/steps.mjs";
 import { ensureBase } from "../images.mjs";
 import { addressOf, numberOf } from "../settings.mjs";
+import { publicKeyFile } from "../signing.mjs";
 import { hostNames } from "./inventory.mjs";
 
 const texts = join(dirname(fileURLToPath(import.meta.url)), "..", "host-files");
@@ -26,7 +27,7 @@ export function hostFiles(settings, name, options = {}) {
     ["etc/hosts", `127.0.0.1 localhost\n${names.map((n) => `${addressOf(settings, n)} ${n}\n`).join("")}`, 0o644],
     ["etc/systemd/network/10-host0.network", network, 0o644],
     // Hosts have no access beyond the lab: this machine serves their packages.
-    ["etc/apt/sources.list", `deb [trusted=yes] http://${settings.gateway}:${settings.port} ./\n`, 0o644],
+    ["etc/apt/sources.list", `deb [signed-by=/etc/apt/keyrings/lab.asc] http://${settings.gateway}:${settings.port} ./\n`, 0o644],
     ["etc/apt/apt.conf.d/90lab", 'APT::Install-Recommends "false";\nAcquire::Languages "none";\n', 0o644],
     ["etc/dpkg/dpkg.cfg.d/90lab", "force-unsafe-io\n", 0o644],
     ["etc/systemd/system/lab-cgroups.service", readFileSync(join(texts, "lab-cgroups.service"), "utf8"), 0o644],
@@ -52,6 +53,8 @@ export async function createHost(settings, name, options = {}) {
     writeFileSync(file, text);
     chmodSync(file, mode);
   }
+  mkdirSync(join(upper, "etc/apt/keyrings"), { recursive: true });
+  copyFileSync(publicKeyFile(settings), join(upper, "etc/apt/keyrings/lab.asc"));
   chmodSync(join(upper, "root"), 0o700);
   chmodSync(join(upper, "root", ".ssh"), 0o700);
   const wants = join(upper, "etc/systemd/system/sysinit.target.wants");

@@ -7,6 +7,7 @@ import { digest } from "../../toolchain/places.mjs";
 import { run, say, step } from "../../toolchain/steps.mjs";
 import { ensureBase } from "../images.mjs";
 import { scriptEnv } from "../settings.mjs";
+import { publicKeyFile, withSigningKey } from "../signing.mjs";
 
 const here = dirname(fileURLToPath(import.meta.url));
 
@@ -24,7 +25,9 @@ export async function ensureGuests(settings, hosts, virt, { log = say } = {}) {
   const packages = [...guestPackages, ...(virt === "lxc" ? [] : machinePackages)];
   const url = `http://${hosts.gateway}:${hosts.port}`;
   const generations = settings.images.map(({ generation }) => generation).join(" ");
+  await withSigningKey(hosts, () => undefined);
   const parts = [
+    publicKeyFile(hosts),
     join(here, "image.sh"), ...readdirSync(join(here, "guest")).sort().map((name) => join(here, "guest", name)),
     join(here, "..", "host-files", "lab-cgroups"), join(here, "..", "host-files", "lab-cgroups.service"),
   ];
@@ -32,7 +35,7 @@ export async function ensureGuests(settings, hosts, virt, { log = say } = {}) {
   await withLock(join(settings.guests, "lock"), async () => {
     if (existsSync(dir)) return;
     const pool = join(settings.guests, `packages-${digest({ texts: [basename(base), packages.join(" ")] })}`);
-    const env = scriptEnv(hosts, { LAB_REPOSITORY_PACKAGES: packages.join(" "), LAB_PACKAGES_URL: url, LAB_GENERATIONS: generations });
+    const env = scriptEnv(hosts, { LAB_REPOSITORY_PACKAGES: packages.join(" "), LAB_PACKAGES_URL: url, LAB_PACKAGES_KEY: publicKeyFile(hosts), LAB_GENERATIONS: generations });
     const logFile = join(settings.logs, "guests.log");
     mkdirSync(settings.guests, { recursive: true });
     if (!existsSync(pool)) {

@@ -52,7 +52,8 @@ ln -sfn ../run/systemd/resolve/stub-resolv.conf "$root/etc/resolv.conf"
 mkdir -p "$root/etc/systemd/system/sysinit.target.wants"
 for unit in lab-cgroups lab-disks; do ln -sfn "../$unit.service" "$root/etc/systemd/system/sysinit.target.wants/$unit.service"; done
 # Packages come from the lab, as for its bare-metal hosts.
-echo "deb [trusted=yes] $LAB_PACKAGES_URL ./" >"$root/etc/apt/sources.list"
+install -D -m 644 "$LAB_PACKAGES_KEY" "$root/etc/apt/keyrings/lab.asc"
+echo "deb [signed-by=/etc/apt/keyrings/lab.asc] $LAB_PACKAGES_URL ./" >"$root/etc/apt/sources.list"
 printf 'APT::Install-Recommends "false";\nAcquire::Languages "none";\n' >"$root/etc/apt/apt.conf.d/90lab"
 echo force-unsafe-io >"$root/etc/dpkg/dpkg.cfg.d/90lab"
 printf 'UseDNS no\nPasswordAuthentication no\n' >"$root/etc/ssh/sshd_config.d/10-lab.conf"
