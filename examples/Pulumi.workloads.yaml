@@ -3,7 +3,7 @@
 config:
   pulumi-mesos:site:
     cluster: physics
-    distribution: {kind: apt, repository: "deb [trusted=yes] http://repo.example.org/mesos ./"}
+    distribution: {kind: apt, repository: "deb https://repo.example.org/mesos ./", key: "https://repo.example.org/key.asc"}
     hosts:
       "mesos[1-3]": {kind: bareMetal, address: "10.0.0.[1-3]", zone: [rack-a, rack-b, rack-c]}
       "store1": {kind: bareMetal, address: 10.0.0.21, zone: rack-a, protect: true}

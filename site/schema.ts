@@ -2,7 +2,8 @@
 import * as z from "zod";
 import { backupSchema } from "./schema/backup";
 import { certificatesSchema } from "./schema/certificates";
-import { distributionSchema, hostsSchema, sshSchema } from "./schema/hosts";
+import { distributionSchema, releaseArchive } from "./schema/distribution";
+import { hostsSchema, sshSchema } from "./schema/hosts";
 import { discoverySchema, loadBalancerSchema } from "./schema/discovery";
 import { monitoringSchema } from "./schema/monitoring";
 import { mastersSchema } from "./schema/masters";
@@ -22,11 +23,19 @@ import { booleanField, nonEmptyText } from "./schema/values";
 import { workloadsSchema } from "./schema/workloads";
 import { zookeeperSchema } from "./schema/zookeeper";
 
+const requirement = (meaning: string) =>
+    z
+        .union([z.boolean(), z.literal("offered")])
+        .default(true)
+        .describe(
+            `${meaning} With \`offered\`, clients get their credentials, but the masters do not require them yet.`,
+        );
+
 const authenticationSchema = z
     .strictObject({
-        frameworks: booleanField("Require frameworks to authenticate.", true),
-        agents: booleanField("Require agents to authenticate.", true),
-        http: booleanField("Require credentials on the HTTP endpoints of masters and agents.", true),
+        frameworks: requirement("Require frameworks to authenticate."),
+        agents: requirement("Require agents to authenticate."),
+        http: requirement("Require credentials on the HTTP endpoints of masters and agents."),
         executors: booleanField("Give each executor a token for its agent. Task groups need it if `http` is on.", true),
     })
     .describe(
@@ -65,6 +74,9 @@ export const siteSchema = z
         ).optional(),
         ssh: sshSchema.prefault({}).describe("How the hosts are reached over SSH. A host can have its own settings."),
         distribution: distributionSchema,
+        nodejs: releaseArchive(
+            "Archive of Node.js for the site's own programs. It is installed below `/opt/pulumi-mesos`, and only on hosts whose system has no Node.js 18 or newer. Default: an official release of Node.js 22, which these hosts download.",
+        ),
         domain: z
             .strictObject({
                 region: nonEmptyText("Region of the masters, and of every host without its own `region`."),
@@ -101,6 +113,7 @@ export type SiteDeclaration = z.input<typeof siteSchema>;
 /** A site as declared in the stack file, with all defaults. */
 export type SiteConfig = z.output<typeof siteSchema>;
 export type HostConfigEntry = SiteConfig["hosts"][string];
+export type Distribution = SiteConfig["distribution"];
 export type SshConfig = SiteConfig["ssh"];
 export type PoolConfig = SiteConfig["pools"][string];
 export type ResourcesConfig = PoolConfig["resources"];

@@ -4,8 +4,10 @@ import { checkBackup } from "./checks/backup";
 import { checkBuilds } from "./checks/builds";
 import { checkDds } from "./checks/dds";
 import { checkDiscovery } from "./checks/discovery";
+import { checkDistributions } from "./checks/distributions";
 import { checkFlags } from "./checks/flags";
 import { checkFrameworks } from "./checks/frameworks";
+import { checkHostnames } from "./checks/hostnames";
 import { checkBastions, checkHosts } from "./checks/hosts";
 import { hostUses } from "./checks/hostUses";
 import { checkMasters } from "./checks/masters";
@@ -42,6 +44,8 @@ export interface ValidatedSite {
 
 const checks: readonly Check[] = [
     checkHosts,
+    checkHostnames,
+    checkDistributions,
     checkBastions,
     checkReferences,
     checkDomains,

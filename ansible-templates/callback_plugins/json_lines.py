@@ -18,13 +18,15 @@ class CallbackModule(CallbackBase):
 
     def _print_result(self, status, result):
         r = result._result
-        text = [r.get("msg"), r.get("stderr"), r.get("module_stderr"), r.get("reason")]
+        # A loop has one result for each item.
+        items = r.get("results") or [r]
+        text = [item.get(key) for item in items for key in ("msg", "stderr", "module_stderr", "reason")]
         print(json.dumps({
             "host": result._host.get_name(),
             "task": result._task.get_name(),
             "status": status,
             "changed": bool(r.get("changed")),
-            "changes": r.get("changes", []),
+            "changes": [change for item in items for change in item.get("changes", [])],
             "message": "\n".join(str(t) for t in text if t)[-4000:] if status in ("failed", "unreachable") else "",
         }), flush=True)
 

@@ -1,11 +1,11 @@
-#!/usr/bin/python3
 """Reads the state of a host and changes it to the planned one: users, directories, files, units and the data volume.
 
-Two callers use this file, so that both compare in the same way:
+Two callers send its text to ``python3 -`` on the host, so that both compare in the same way:
 
-* the plugin sends its text to ``python3 -`` over SSH and calls ``inspect``, with nothing but Python's standard library;
-* Ansible runs it as the module ``host_state``, which changes what differs.
+* the plugin calls ``inspect``;
+* Ansible's action ``host_state`` calls ``converge``, which changes what differs.
 
+The files of this folder need only the standard library of Python 3.6, which EL 8 has.
 The request says what should be on the host. The plugin decides which host is changed when.
 """
 import base64
@@ -16,10 +16,10 @@ import os
 import pwd
 import re
 import shutil
+import signal
 import socket
 import stat
 import subprocess
-import tarfile
 import tempfile
 import time
 
@@ -27,6 +27,9 @@ import time
 STATE = "/var/lib/pulumi-mesos"
 # Time for a server to load a replaced certificate, seconds. It watches the file, so this is short.
 RELOAD_SEC = 20
+# Time that a service must run after a crash to count as running, seconds: after few crashes, and after many.
+SETTLE_SEC, LONG_SETTLE_SEC = 3, 20
+NODE_PATH = "/opt/pulumi-mesos/node/bin:/usr/bin"
 ROOT_FILE = {"mode": "0644", "owner": "root", "group": "root"}
 
 
@@ -123,42 +126,41 @@ def must(*argv):
     return out
 
 
-def package_versions(names):
-    """Installed version by package name, without packages that are not installed."""
-    if not names:
+def package_manager():
+    """The system's own one, "apt" or "dnf", or None. That a program exists proves nothing: EL has a package of dpkg."""
+    release = os_release()
+    family = {release.get("ID"), *release.get("ID_LIKE", "").split()}
+    if family & {"debian", "ubuntu"}:
+        return "apt"
+    return "dnf" if family & {"rhel", "centos", "fedora"} else None
+
+
+def package_names(package):
+    """The planned name of a package, and those that it may have on this system, in order of preference."""
+    return [package["name"], *package.get("otherNames", {}).get(package_manager(), [])]
+
+
+def package_versions(packages):
+    """Installed version by planned name, without packages that are not installed."""
+    names = [name for package in packages for name in package_names(package)]
+    query = {"apt": ["dpkg-query", "-W", "-f", "${Package} ${db:Status-Status} ${Version}\n"],
+             "dnf": ["rpm", "-q", "--qf", "%{NAME} installed %{VERSION}-%{RELEASE}\n"]}.get(package_manager())
+    if not names or query is None:
         return {}
-    found = {}
-    if shutil.which("dpkg-query"):
-        out = run("dpkg-query", "-W", "-f", "${Package} ${db:Status-Status} ${Version}\n", *names)[1]
-        for line in out.splitlines():
-            name, status, version = (line.split(" ", 2) + ["", ""])[:3]
-            if status == "installed":
-                found[name] = version
-    elif shutil.which("rpm"):
-        for name in names:
-            code, out, _ = run("rpm", "-q", "--qf", "%{VERSION}-%{RELEASE}", name)
-            if code == 0:
-                found[name] = out
-    return found
+    installed = dict(re.findall(r"^(\S+) installed (\S+)$", run(*query, *names)[1], re.M))
+    return {package["name"]: installed[name]
+            for package in packages for name in reversed(package_names(package)) if name in installed}
+
+
+def has_node():
+    """Whether the host has a Node.js that is new enough for the site's programs."""
+    program = shutil.which("node", path=NODE_PATH)
+    version = program and re.match(r"v(\d+)\.", run(program, "--version")[1])
+    return bool(version) and int(version.group(1)) >= 18
 
 
 def artifact_stamp(sha256):
     return "%s/artifacts/%s" % (STATE, sha256)
-
-
-def stamp_artifact(artifact, path):
-    """Records the package or the files that an artifact has installed."""
-    if artifact["kind"] == "tarball":
-        with tarfile.open(path) as archive:
-            installed = {"prefix": artifact["prefix"], "files": sorted(m.name for m in archive if not m.isdir())}
-    else:
-        if shutil.which("dpkg-deb"):
-            out = must("dpkg-deb", "-W", "--showformat", "${Package}\n${Version}", path)
-        else:
-            out = must("rpm", "-qp", "--qf", "%{NAME}\n%{VERSION}-%{RELEASE}", path)
-        name, version = out.split("\n")[:2]
-        installed = {"package": name, "version": version}
-    write_file(artifact_stamp(artifact["sha256"]), json.dumps(installed).encode(), ROOT_FILE)
 
 
 def is_artifact_installed(sha256):
@@ -168,24 +170,92 @@ def is_artifact_installed(sha256):
     except ValueError:
         return False
     if "package" in installed:
-        return package_versions([installed["package"]]).get(installed["package"]) == installed["version"]
+        return package_versions([{"name": installed["package"]}]).get(installed["package"]) == installed["version"]
     return all(os.path.lexists(os.path.join(installed["prefix"], name)) for name in installed["files"])
 
 
 def unit_states(names):
     if not names:
         return {}
-    out = run("systemctl", "show", "-p", "Id,LoadState,ActiveState,SubState,UnitFileState", *names)[1]
+    properties = "Id,ActiveState,SubState,UnitFileState,NRestarts,ExecMainStartTimestampMonotonic"
     states = {}
-    for block in out.split("\n\n"):
+    for block in run("systemctl", "show", "-p", properties, *names)[1].split("\n\n"):
         p = dict(line.split("=", 1) for line in block.splitlines() if "=" in line)
         if p.get("Id"):
+            waits = p.get("SubState", "").startswith("auto-restart")
             states[p["Id"]] = {
                 "enabled": p.get("UnitFileState") == "enabled",
-                "active": p.get("ActiveState") in ("active", "activating", "reloading"),
+                "active": p.get("ActiveState") in ("active", "activating", "reloading") and not waits,
                 "state": "%s (%s)" % (p.get("ActiveState"), p.get("SubState")),
+                "waits": waits,
+                "restarts": int(p.get("NRestarts") or 0),
+                "started": int(p.get("ExecMainStartTimestampMonotonic") or 0) / 1e6,
             }
     return states
+
+
+def settled_state(name, state):
+    """Watches a unit that systemd has just restarted, or is about to, until it runs for a while or ends again.
+
+    One restart is normal: a master ends itself when it loses the leadership."""
+    needed = SETTLE_SEC if state["restarts"] < 3 else LONG_SETTLE_SEC
+    deadline = time.monotonic() + needed + 10
+    starts = set()
+    while state["waits"] or (state["active"] and state["restarts"] and time.monotonic() - state["started"] < needed):
+        starts.add(state["started"])
+        # The start that was seen first has failed, and so has the next one.
+        if len(starts) + state["waits"] > 2 or (state["waits"] and time.monotonic() > deadline):
+            return dict(state, active=False, crashLoop=True, state="in a crash loop (%d restarts)" % state["restarts"])
+        if time.monotonic() > deadline:
+            break
+        time.sleep(0.25)
+        state = unit_states([name]).get(name, state)
+    return state
+
+
+def find_rivals(names):
+    """Those of the units that run, or would at the next boot. An alias of another unit does not count."""
+    return [name for name, state in unit_states(names).items()
+            if name in names and (state["enabled"] or state["active"] or state["waits"])]
+
+
+def stop_rival(name, changes):
+    """Stops and disables a unit. Only its main process ends: the others may be executors."""
+    drop_in = "/run/systemd/system/%s.d/zz-pulumi-mesos.conf" % name
+    write_file(drop_in, b"[Service]\nKillMode=process\n", ROOT_FILE)
+    must("systemctl", "daemon-reload")
+    # A transient unit cannot be disabled.
+    run("systemctl", "-q", "disable", name)
+    must("systemctl", "stop", name)
+    if os.path.exists(drop_in):
+        os.unlink(drop_in)
+    must("systemctl", "daemon-reload")
+    changes.append("unit %s stopped and disabled" % name)
+
+
+def process_start(pid):
+    """Start time of a process, which tells it from a later one with the same id; None if it has ended."""
+    try:
+        fields = (read_bytes("/proc/%d/stat" % pid) or b"").rpartition(b")")[2].split()
+    except OSError:
+        return None
+    return int(fields[19]) if fields and fields[0] != b"Z" else None
+
+
+def take_over(server, changes):
+    """Ends a server that somebody else has started, and gives its data to the user of the planned one."""
+    if server.get("unit"):
+        stop_rival(server["unit"], changes)
+    if process_start(server["pid"]) == server["started"]:
+        os.kill(server["pid"], signal.SIGTERM)
+        changes.append("process %d ended" % server["pid"])
+    deadline = time.monotonic() + 60
+    while process_start(server["pid"]) == server["started"]:
+        if time.monotonic() > deadline:
+            raise RuntimeError("process %d still runs a minute after SIGTERM" % server["pid"])
+        time.sleep(0.1)
+    for path, owner in server["owners"].items():
+        must("chown", "-R", "-H", owner + ":", path)
 
 
 def config_digest(request, unit, versions):
@@ -402,7 +472,7 @@ def os_release():
 
 def inspect(request):
     """State of everything in the request, as `Observation` in provider/host/inspect.ts describes it."""
-    versions = package_versions([p["name"] for p in request.get("packages", [])])
+    versions = package_versions(request.get("packages", []))
     files, contents = {}, {}
     for path, want in request.get("files", {}).items():
         files[path], data = file_state(path)
@@ -412,11 +482,13 @@ def inspect(request):
     units = unit_states(list(request.get("units", {})))
     for name, unit in request.get("units", {}).items():
         if name in units:
+            units[name] = settled_state(name, units[name])
             units[name]["stale"] = bool(units[name]["active"] and is_stale(request, name, unit, versions))
     release = os_release()
     seen = {
         "os": release.get("ID", "unknown"), "osVersion": release.get("VERSION_ID", ""),
         "osName": release.get("PRETTY_NAME", "an unknown system"),
+        "osLike": release.get("ID_LIKE", "").split(), "packageManager": package_manager(), "architecture": os.uname().machine,
         "uid": os.getuid(), "systemd": os.path.isdir("/run/systemd/system"), "time": time.time(),
         "cgroup": "v2" if os.path.exists("/sys/fs/cgroup/cgroup.controllers") else "v1",
         "freeMiB": {path: shutil.disk_usage(existing_parent(path)).free >> 20 for path in request.get("freeMiB", {})},
@@ -425,6 +497,9 @@ def inspect(request):
         "users": {name: uid for name, uid in ids.items() if uid is not None}, "units": units,
         "artifacts": [a["sha256"] for a in request.get("artifacts", []) if is_artifact_installed(a["sha256"])],
         "present": [p for p in request.get("probe", []) if os.path.exists(p)],
+        "rivals": find_rivals(request.get("rivals", [])),
+        "lacksNode": bool(request.get("needsNode")) and not has_node(),
+        "lacksDocker": bool(request.get("docker")) and shutil.which(request["docker"]) is None,
     }
     if request.get("executors"):
         seen["tcpExecutors"] = any(map(is_tcp_executor, filter(str.isdigit, os.listdir("/proc"))))
@@ -501,7 +576,7 @@ def apply_units(request, written, changes):
     units = request.get("units", {})
     if any(path.startswith("/etc/systemd/") for path in written):
         must("systemctl", "daemon-reload")
-    versions = package_versions([p["name"] for p in request.get("packages", [])])
+    versions = package_versions(request.get("packages", []))
     states = unit_states(list(units))
     for name, unit in units.items():
         state = states.get(name, {"enabled": False, "active": False})
@@ -509,7 +584,7 @@ def apply_units(request, written, changes):
             must("systemctl", "-q", "enable" if unit["enabled"] else "disable", name)
             changes.append("unit %s %s" % (name, "enabled" if unit["enabled"] else "disabled"))
         if not unit["active"]:
-            if state["active"]:
+            if state["active"] or state.get("waits"):
                 must("systemctl", "stop", name)
                 changes.append("unit %s stopped" % name)
             continue
@@ -518,7 +593,7 @@ def apply_units(request, written, changes):
         if state["active"] and not stale:
             stale = keeps_old_certificate(unit, written)
         forget = request.get("forget", [])
-        if not state["active"] or stale or forget:
+        if not state["active"] or stale or forget or name in request.get("crashing", []):
             start_unit(name, state["active"], digest, forget, changes)
 
 
@@ -539,6 +614,10 @@ def replace_units(request, written, changes):
     # Before the new units start: the old ones may use their ports.
     for name in left.get("units", []):
         remove_unit(name, changes)
+    if request.get("takeOver"):
+        take_over(request["takeOver"], changes)
+    for name in find_rivals(request.get("rivals", [])):
+        stop_rival(name, changes)
     apply_units(request, written, changes)
     # After the restart, which is the last time that a service reads them.
     if any(path.startswith("/etc/systemd/") for path in remove_files(left.get("files", []), changes)):
@@ -548,40 +627,12 @@ def replace_units(request, written, changes):
 def converge(request, phase):
     """Runs a phase: "all", "remove", or "files" and "units" with the installation of packages between them."""
     changes = []
-    # The phase "units" runs in another process than "files".
-    written_list = STATE + "/written"
     if phase == "remove":
         remove_service(request, changes)
     elif phase == "all":
         replace_units(request, apply_files(request, changes), changes)
     elif phase == "files":
-        written = apply_files(request, changes)
-        os.makedirs(STATE, exist_ok=True)
-        write_file(written_list, json.dumps(sorted(written)).encode(), {**ROOT_FILE, "mode": "0600"})
+        apply_files(request, changes)
     elif phase == "units":
-        replace_units(request, set(json.loads(read_bytes(written_list) or b"[]")), changes)
-        if os.path.exists(written_list):
-            os.unlink(written_list)
+        replace_units(request, set(request.get("written", [])), changes)
     return changes
-
-
-def main():
-    from ansible.module_utils.basic import AnsibleModule
-    module = AnsibleModule(argument_spec={
-        "request": {"type": "dict", "required": True},
-        "contents": {"type": "dict", "default": {}, "no_log": True},
-        "phase": {"type": "str", "choices": ["files", "units", "all", "remove", "stamp"], "required": True},
-    })
-    request = dict(module.params["request"], contents=module.params["contents"])
-    try:
-        if module.params["phase"] == "stamp":
-            stamp_artifact(request["artifact"], request["path"])
-            module.exit_json(changed=False)
-        changes = converge(request, module.params["phase"])
-    except (OSError, KeyError, RuntimeError) as error:
-        module.fail_json(msg=str(error))
-    module.exit_json(changed=bool(changes), changes=changes)
-
-
-if __name__ == "__main__":
-    main()

@@ -92,7 +92,7 @@ config:
     cluster: ${name}
     ssh: {user: ${quote(user)}, privateKeyFile: ${quote(privateKeyFile)}}
     # Where the hosts get Mesos from: a package repository, a .deb or .rpm file, or a tarball.
-    distribution: {kind: apt, repository: "deb [trusted=yes] http://repo.example.org/mesos ./"}
+    distribution: {kind: apt, repository: "deb https://repo.example.org/mesos ./", key: "https://repo.example.org/key.asc"}
     hosts:
 ${hosts.join("")}    # Marathon runs the apps in the folder apps/, Metronome the jobs in jobs/:
     # marathon: {members: [mesos1]}

@@ -10,6 +10,7 @@ import {
     frameworkStatePaths,
     zookeeperBackupSettings,
 } from "../../site/plan/backup";
+import { expandHosts, resolveHosts } from "../../site/plan/hosts";
 import type { SiteConfig } from "../../site/schema";
 import { planStackFile, type StackLocation } from "../stack";
 import type { HostPart, Requirements } from "./manifest";
@@ -38,14 +39,14 @@ export interface RescueContext {
 }
 
 export function findMembers(site: SiteConfig, plan: SitePlan): RescueSite["members"] {
-    const addresses = new Map(plan.masters.endpoints.map(({ name, address }) => [name, address]));
+    const masters = resolveHosts(site.masters.members ?? [], expandHosts(site).hosts);
     const zookeeper = zookeeperBackupSettings(site, frameworkStatePaths(plan.schedulers, plan.workloads));
     return {
         zookeeper: plan.zookeeper.members.map(({ host, connection }) => ({ host, connection, settings: zookeeper })),
-        registry: plan.masters.members.map(({ host, connection }) => ({
-            host,
-            connection,
-            settings: registryBackupSettings(site, addresses.get(host) ?? ""),
+        registry: masters.map((host) => ({
+            host: host.name,
+            connection: host.connection,
+            settings: registryBackupSettings(site, host),
         })),
     };
 }

@@ -4,6 +4,7 @@ import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "nod
 import { promisify } from "node:util";
 import { type BalancerSettings, type HaproxyConfig, listBoundPorts, renderHaproxy } from "./haproxy";
 import { reloadHaproxy } from "./haproxyMaster";
+import { adaptToVersion, readHaproxyVersion } from "./haproxyVersion";
 import { readListeningPorts } from "./listeningPorts";
 import type { Service } from "./services";
 import type { HaproxyPaths } from "./settings";
@@ -35,6 +36,7 @@ export class Balancer {
     private readonly appsFile: string;
     /** File with the configuration before an unfinished reload. */
     private readonly previousFile: string;
+    private readonly version: string;
 
     public constructor(
         private readonly settings: BalancerSettings,
@@ -43,6 +45,7 @@ export class Balancer {
     ) {
         this.appsFile = `${paths.file}.apps.json`;
         this.previousFile = `${paths.file}.previous`;
+        this.version = readHaproxyVersion(paths.program);
     }
 
     /**
@@ -50,10 +53,15 @@ export class Balancer {
      * port in use counts as another program's.
      */
     public writeInitialConfig(): void {
-        const { text, faults } = renderHaproxy(this.readLastServices(), this.settings, readListeningPorts());
+        const { text, faults } = this.render(this.readLastServices(), readListeningPorts());
         faults.forEach((fault) => this.log(fault));
         replaceFile(this.paths.file, text);
         rmSync(this.previousFile, { force: true });
+    }
+
+    private render(services: readonly Service[], takenPorts?: ReadonlySet<number>): HaproxyConfig {
+        const { text, faults } = renderHaproxy(services, this.settings, takenPorts);
+        return { text: adaptToVersion(text, this.version), faults };
     }
 
     private readLastServices(): Service[] {
@@ -95,13 +103,13 @@ export class Balancer {
 
     /** Leaves out ports that another program has taken: for one of them, HAProxy would refuse the whole configuration. */
     private renderConfig(services: readonly Service[], current: string): HaproxyConfig {
-        const config = renderHaproxy(services, this.settings);
+        const config = this.render(services);
         const ownPorts = this.listOwnPorts(current);
         const newPorts = [...listBoundPorts(config.text)].filter((port) => !ownPorts.has(port));
         if (newPorts.length === 0) return config;
         const listening = readListeningPorts();
         const takenPorts = newPorts.filter((port) => listening.has(port));
-        return takenPorts.length === 0 ? config : renderHaproxy(services, this.settings, new Set(takenPorts));
+        return takenPorts.length === 0 ? config : this.render(services, new Set(takenPorts));
     }
 
     /** The ports that the running HAProxy has for certain. */

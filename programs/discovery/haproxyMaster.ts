@@ -31,6 +31,9 @@ interface Reloads {
 
 /** Reads the line of the master process from the answer to `show proc`, e.g. `16412 master 2 [failed: 1] …`. */
 export function parseReloads(processes: string): Reloads | undefined {
+    // Older versions have one more column and do not count failures: after one, all workers are listed as old ones.
+    const count = /^\d+\s+master\s+\d+\s+(\d+)\s/m.exec(processes)?.[1];
+    if (count !== undefined) return { count: Number(count), failed: /^# workers\n\d/m.test(processes) ? 0 : 1 };
     const match = /^\d+\s+master\s+(\d+)(?:\s+\[failed: (\d+)\])?/m.exec(processes);
     return match === null ? undefined : { count: Number(match[1]), failed: Number(match[2] ?? 0) };
 }

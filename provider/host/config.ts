@@ -74,6 +74,8 @@ const CONTROL_ONLY: readonly string[] = [
     "connection",
     "rollout",
     "preflight",
+    "repositoryKey",
+    "nodejs",
     "operator",
     "mastersTls",
     "login",

@@ -1,11 +1,12 @@
 /** Reads the state of a host through one SSH command, and compares it with the plan. */
 import { createHash } from "node:crypto";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { HostError } from "../../clients/errors";
-import { TEMPLATES_DIR } from "../../clients/project";
 import type { Ssh } from "../../clients/ssh/ssh";
+import { isAdoptable, type RunningServer } from "../../site/adopt/runningServer";
+import type { ManagedPackage } from "../../site/plan/types";
 import type { HostConfigInputs } from "./config";
+import { runOnHost, toPython } from "./library";
+import { needsNode, type PackageManager, type RequestedPackage, withOtherNames } from "./packages";
 
 export interface FileState {
     readonly sha256: string;
@@ -21,6 +22,8 @@ export interface UnitState {
     readonly state: string;
     /** It runs with older files or packages than are on the disk. */
     readonly stale: boolean;
+    /** It ends again after each start, and does not count as active. @default false */
+    readonly crashLoop?: boolean;
 }
 
 export interface VolumeState {
@@ -34,6 +37,10 @@ export interface Observation {
     readonly os: string;
     readonly osVersion: string;
     readonly osName: string;
+    /** `ID_LIKE` of /etc/os-release. */
+    readonly osLike: readonly string[];
+    readonly packageManager: PackageManager | null;
+    readonly architecture: string;
     readonly uid: number;
     readonly systemd: boolean;
     /** Seconds since 1970 by the host's clock. */
@@ -53,6 +60,15 @@ export interface Observation {
     /** Whether a running Mesos executor uses TCP instead of the agent's own socket. Only for agents that require TLS. */
     readonly tcpExecutors?: boolean;
     readonly volume?: VolumeState;
+    /** Those of the request's rivals that run or are enabled. */
+    readonly rivals?: readonly string[];
+    readonly lacksNode?: boolean;
+    readonly lacksDocker?: boolean;
+    /** Only from {@link surveyHost}: names that the host cannot resolve. */
+    readonly unresolved?: readonly string[];
+    /** Likewise, before the service's first start: servers that already run, and all ports in use. */
+    readonly servers?: readonly RunningServer[];
+    readonly ports?: readonly number[];
 }
 
 /** Units and files that the service no longer has. */
@@ -61,12 +77,16 @@ export interface Obsolete {
     readonly files: readonly string[];
 }
 
-/** The request that `host_state.py` takes, here and as an Ansible module. It contains digests, never contents. */
+/** The request that `host_state.py` takes, here and through Ansible. It contains digests, never contents. */
 export interface HostRequest {
     readonly files: Readonly<Record<string, FileState>>;
     readonly directories: HostConfigInputs["directories"];
     readonly users: HostConfigInputs["users"];
-    readonly packages: HostConfigInputs["packages"];
+    readonly packages: readonly RequestedPackage[];
+    readonly needsNode: boolean;
+    readonly docker?: string;
+    /** Units of packages that would take the service's port. */
+    readonly rivals: readonly string[];
     readonly artifacts: readonly { readonly sha256: string }[];
     readonly units: HostConfigInputs["units"];
     readonly freeMiB: Readonly<Record<string, number>>;
@@ -112,7 +132,10 @@ export function buildHostRequest(
         files: Object.fromEntries(files),
         directories: config.directories,
         users: config.users,
-        packages: config.packages,
+        packages: config.packages.map(withOtherNames),
+        needsNode: config.packages.some(needsNode),
+        docker: config.preflight.docker,
+        rivals: config.service.kind === "mesosAgent" && config.service.port === 5051 ? ["mesos-slave.service"] : [],
         artifacts: config.artifacts.map(({ sha256 }) => ({ sha256 })),
         units: config.units,
         freeMiB: config.preflight.freeMiB,
@@ -124,93 +147,41 @@ export function buildHostRequest(
     };
 }
 
-let hostModule: string | undefined;
-
-/** The Ansible module without its main program, so that other scripts can call its functions. */
-export function readHostModule(): string {
-    hostModule ??= readFileSync(join(TEMPLATES_DIR, "library", "host_state.py"), "utf8").replace(
-        /\nif __name__[\s\S]*$/,
-        "\n",
-    );
-    return hostModule;
-}
+/** Includes the time for which a unit is watched after a crash. */
+const TIMEOUT_SEC = 90;
 
 /** @throws {HostError} when the host is out of reach or has no Python */
 export async function inspectHost(ssh: Ssh, config: HostConfigInputs, step: string): Promise<Observation> {
-    const { host, connection } = config;
-    const request = JSON.stringify(JSON.stringify(buildHostRequest(config)));
-    const stdin = `${readHostModule()}\nprint(json.dumps(inspect(json.loads(${request}))))\n`;
-    const output = await ssh
-        .runCommand(host, connection, "python3 -", { step, stdin, timeoutSec: 60 })
-        .catch((error: unknown) => {
-            if (!(error instanceof HostError && /python3.*not found/.test(error.message))) throw error;
-            const fix = "install python3 on the host (apt-get install python3)";
-            throw new HostError(host, step, "Python 3 is missing", fix);
-        });
-    try {
-        return JSON.parse(output) as Observation;
-    } catch {
-        throw new HostError(host, step, `the host's answer is not valid JSON: ${output.slice(0, 200)}`);
-    }
+    const code = `print(json.dumps(inspect(${toPython(buildHostRequest(config))})))`;
+    return (await runOnHost(ssh, config.host, config.connection, {
+        code,
+        step,
+        timeoutSec: TIMEOUT_SEC,
+    })) as Observation;
 }
 
-function checkSystem({ connection, preflight }: HostConfigInputs, seen: Observation): string[] {
-    const { os, cgroup } = preflight;
-    const faults: string[] = [];
-    const versions = os[seen.os];
-    const isSupported = (version: string): boolean =>
-        version === seen.osVersion || seen.osVersion.startsWith(`${version}.`);
-    if (versions === undefined || (versions.length > 0 && !versions.some(isSupported))) {
-        const supported = Object.entries(os).map(([id, list]) => `${id} ${list.join(", ")}`.trim());
-        faults.push(`the host runs ${seen.osName}; supported: ${supported.join("; ")}`);
-    }
-    if (seen.uid !== 0)
-        faults.push(
-            `user ${connection.user ?? "root"} is not root and cannot become it without a password; allow it in sudoers`,
-        );
-    if (!seen.systemd) faults.push("the host's init system is not systemd");
-    if (cgroup !== "any" && cgroup !== seen.cgroup) {
-        const argument = `systemd.unified_cgroup_hierarchy=${cgroup === "v1" ? 0 : 1}`;
-        faults.push(
-            `the host has cgroup ${seen.cgroup}, this Mesos needs ${cgroup}; add ${argument} to the kernel command line and reboot`,
-        );
-    }
-    return faults;
+/** Like {@link inspectHost}, with what only matters before a change. */
+export async function surveyHost(ssh: Ssh, config: HostConfigInputs): Promise<Observation> {
+    const units = isAdoptable(config.service) ? Object.keys(config.units) : [];
+    const code = `seen = inspect(${toPython(buildHostRequest(config))})
+print(json.dumps({**seen, **survey(${toPython(units)}, ${toPython(config.preflight.names ?? [])})}))`;
+    const program = { modules: ["host_survey"], code, step: "preflight", timeoutSec: TIMEOUT_SEC } as const;
+    return (await runOnHost(ssh, config.host, config.connection, program)) as Observation;
 }
 
-function checkVolume({ volume }: HostConfigInputs, seen: VolumeState | undefined): string[] {
-    if (volume === undefined) return [];
-    if (seen === undefined || seen.state === "missing")
-        return [
-            `the data volume ${volume.id} is attached, but the host has no such disk (${volume.device ?? "of unknown name"})`,
-        ];
-    if (seen.state !== "foreign") return [];
-    return [
-        `the data volume ${volume.id} contains other data and is not formatted: ${seen.detail}; wipe it yourself (wipefs -a) or remove dataVolume`,
-    ];
+/** dnf accepts a version without its epoch and its release, and rpm reports it without the epoch. */
+export function isInstalled({ name, version }: ManagedPackage, seen: Observation): boolean {
+    const installed = seen.packages[name];
+    if (installed === undefined || version === undefined) return installed !== undefined;
+    if (seen.packageManager !== "dnf") return installed === version;
+    return `${installed}-`.startsWith(`${version.replace(/^\d+:/, "")}-`);
 }
 
-/** All reasons why this host must not be changed. */
-export function findPreflightFaults(config: HostConfigInputs, seen: Observation): string[] {
-    const space = Object.entries(config.preflight.freeMiB).flatMap(([path, needed]) => {
-        const free = seen.freeMiB[path] ?? 0;
-        return free >= needed
-            ? []
-            : [`${path} has ${free} MiB free, ${needed} MiB are needed; free some space or add a disk`];
-    });
-    return [...checkSystem(config, seen), ...checkVolume(config, seen.volume), ...space];
-}
+export const missingPackages = (config: HostConfigInputs, seen: Observation): ManagedPackage[] =>
+    config.packages.filter((wanted) => !isInstalled(wanted, seen));
 
-export const usesApt = ({ os }: Observation): boolean => os === "debian" || os === "ubuntu";
-
-/** In the form that the host's package manager takes: `NAME`, `NAME=VERSION` or `NAME-VERSION`. */
-export function missingPackages(config: HostConfigInputs, seen: Observation): string[] {
-    return config.packages.flatMap(({ name, version }) => {
-        const installed = seen.packages[name];
-        if (installed !== undefined && (version === undefined || version === installed)) return [];
-        return [version === undefined ? name : `${name}${usesApt(seen) ? "=" : "-"}${version}`];
-    });
-}
+export const formatPackage = ({ name, version }: ManagedPackage): string =>
+    version === undefined ? name : `${name}=${version}`;
 
 export function missingArtifacts(config: HostConfigInputs, seen: Observation): HostConfigInputs["artifacts"] {
     return config.artifacts.filter(({ sha256 }) => !seen.artifacts.includes(sha256));
@@ -249,7 +220,9 @@ export function findDrift(config: HostConfigInputs, seen: Observation): string[]
         ...config.users
             .filter(({ name }) => seen.users[name] === undefined)
             .map(({ name }) => `user ${name} is missing`),
-        ...missingPackages(config, seen).map((name) => `package ${name} is not installed`),
+        ...missingPackages(config, seen).map((wanted) => `package ${formatPackage(wanted)} is not installed`),
+        ...(seen.lacksNode === true ? ["Node.js 18 or newer is not installed"] : []),
+        ...(seen.rivals ?? []).map((name) => `${name} runs or is enabled, and competes for the agent's port`),
         ...missingArtifacts(config, seen).map(({ source }) => `${source} is not installed`),
         ...Object.entries(config.units).flatMap(([name, wanted]) => findUnitDrift(name, wanted, seen.units[name])),
     ];
@@ -270,10 +243,12 @@ export function requiresRestart(config: HostConfigInputs, seen: Observation): bo
 
 /**
  * The state of a host after its change.
- * @throws {HostError} when a server still uses its previous certificate
+ * @throws {HostError} when a unit is in a crash loop, or a server still uses its previous certificate
  */
 export async function inspectAfterChange(ssh: Ssh, config: HostConfigInputs): Promise<Observation> {
     const seen = await inspectHost(ssh, config, "final check");
+    for (const [name, { crashLoop, state }] of Object.entries(seen.units))
+        if (crashLoop === true) throw new HostError(config.host, "health", `${name} is ${state}`);
     const late = Object.entries(config.units).find(([name, { shows }]) => shows && seen.units[name]?.stale === true);
     if (late !== undefined)
         throw new HostError(

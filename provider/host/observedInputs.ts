@@ -1,6 +1,7 @@
 /** The inputs that describe a host as it is now, for the state after a refresh. */
 import type { HostConfigInputs } from "./config";
-import { missingArtifacts, type Observation, sha256Of } from "./inspect";
+import { isInstalled, missingArtifacts, type Observation, sha256Of } from "./inspect";
+import { needsNode } from "./packages";
 
 /** The text on the host. A file that is too large to be sent is represented by its digest. */
 function contentOf(planned: string, sha256: string, base64: string | undefined): string {
@@ -22,7 +23,9 @@ export function readObservedInputs(config: HostConfigInputs, seen: Observation):
     const units = Object.entries(config.units).map(([name, planned]) => {
         const unit = seen.units[name];
         const isCurrent = unit?.active === true && !unit.stale;
-        return [name, { ...planned, enabled: unit?.enabled ?? false, active: isCurrent }] as const;
+        // With a rival, it is not certain to start at the next boot.
+        const enabled = unit?.enabled === true && (seen.rivals ?? []).length === 0;
+        return [name, { ...planned, enabled, active: isCurrent }] as const;
     });
     const directories = Object.entries(seen.directories).map(
         ([path, { mode, owner, group }]) => [path, { mode, owner, group }] as const,
@@ -36,8 +39,8 @@ export function readObservedInputs(config: HostConfigInputs, seen: Observation):
         users: config.users.filter(({ name }) => seen.users[name] !== undefined),
         packages: config.packages.flatMap((wanted) => {
             const version = seen.packages[wanted.name];
-            if (version === undefined) return [];
-            return [wanted.version === undefined ? wanted : { ...wanted, version }];
+            if (version === undefined || (seen.lacksNode === true && needsNode(wanted))) return [];
+            return [isInstalled(wanted, seen) ? wanted : { ...wanted, version }];
         }),
         artifacts: config.artifacts.filter((artifact) => !artifacts.includes(artifact)),
     };

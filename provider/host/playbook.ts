@@ -8,8 +8,10 @@ import {
     missingPackages,
     type Observation,
     type Obsolete,
-    usesApt,
+    sha256Of,
 } from "./inspect";
+import { officialNode, withOtherNames } from "./packages";
+import { planTakeOver } from "./takeOver";
 
 export interface HostJob {
     readonly config: HostConfigInputs;
@@ -36,27 +38,41 @@ function phaseOf({ remove }: HostJob, isInstalling: boolean): "all" | "install" 
     return isInstalling ? "install" : "all";
 }
 
-function packageSuffix(kind: HostConfigInputs["artifacts"][number]["kind"], isApt: boolean): string {
-    if (kind === "tarball") return ".tar.gz";
-    return isApt ? ".deb" : ".rpm";
+/** The request with what the inspection has found: the phases of a run are separate processes. */
+function completeRequest({ config, seen, forget, left }: HostJob): object {
+    const request = buildHostRequest(config, forget, left);
+    return {
+        ...request,
+        written: Object.keys(request.files).filter((path) => seen.files[path]?.sha256 !== request.files[path]?.sha256),
+        crashing: Object.keys(config.units).filter((name) => seen.units[name]?.crashLoop === true),
+        takeOver: planTakeOver(config, seen),
+    };
 }
+
+/** Other changes must not depend on the server that has the key. */
+const changesSources = ({ config, seen }: HostJob): boolean =>
+    Object.entries(config.files).some(
+        ([path, { content }]) => path.startsWith("/etc/apt/") && seen.files[path]?.sha256 !== sha256Of(content),
+    );
 
 /** Contents are in base64, so that Ansible finds no Jinja expressions in them. */
 export function hostVariables(job: HostJob): HostVariables {
     const { config, seen } = job;
-    const isApt = usesApt(seen);
     const [packages, artifacts] = [missingPackages(config, seen), missingArtifacts(config, seen)];
     const contents = Object.entries(job.remove === true ? {} : config.files).map(
         ([path, { content }]) => [path, Buffer.from(content).toString("base64")] as const,
     );
+    const phase = phaseOf(job, packages.length + artifacts.length > 0 || seen.lacksNode === true);
+    const needsKey = phase === "install" || (phase === "all" && changesSources(job));
     return {
         ...connectionVariables(config.connection),
-        phase: phaseOf(job, packages.length + artifacts.length > 0),
-        request: buildHostRequest(config, job.forget, job.left),
+        phase,
+        request: completeRequest(job),
         contents: Object.fromEntries(contents),
-        package_manager: isApt ? "apt" : "dnf",
-        install: packages,
-        artifacts: artifacts.map((artifact) => ({ ...artifact, suffix: packageSuffix(artifact.kind, isApt) })),
+        repository_key: needsKey ? config.repositoryKey : undefined,
+        install: packages.map(withOtherNames),
+        artifacts,
+        nodejs: seen.lacksNode === true ? (config.nodejs ?? officialNode(seen.architecture) ?? null) : undefined,
     };
 }
 

@@ -2,7 +2,7 @@
 import type { Connection } from "../../clients/ssh/connection";
 import type { Ssh } from "../../clients/ssh/ssh";
 import type { DataVolume } from "./config";
-import { readHostModule } from "./inspect";
+import { runOnHost, toPython } from "./library";
 
 /** Includes the installation of the filesystem's tools. */
 const MOUNT_TIMEOUT_SEC = 300;
@@ -19,20 +19,18 @@ export async function mountVolume(
     connection: Connection,
     volume: DataVolume,
 ): Promise<{ readonly isNew: boolean; readonly fault?: string }> {
-    const stdin = `${readHostModule()}
-volume, changes, answer = json.loads(${JSON.stringify(JSON.stringify(volume))}), [], {}
+    const code = `
+volume, changes, answer = ${toPython(volume)}, [], {}
 try:
     if volume["filesystem"] == "xfs" and not shutil.which("mkfs.xfs"):
-        if shutil.which("apt-get"):
-            must("apt-get", "-q", "update")
-        must("apt-get" if shutil.which("apt-get") else "dnf", "-q", "-y", "install", "xfsprogs")
+        install_packages([{"name": "xfsprogs"}])
     mount_volume(volume, changes)
 except (OSError, RuntimeError) as error:
     answer["fault"] = str(error)
 print(json.dumps({**answer, "isNew": bool(changes)}))
 `;
-    const options = { step: "data volume", stdin, timeoutSec: MOUNT_TIMEOUT_SEC };
-    return JSON.parse(await ssh.runCommand(host, connection, "python3 -", options)) as {
+    const program = { modules: ["host_install"], code, step: "data volume", timeoutSec: MOUNT_TIMEOUT_SEC } as const;
+    return (await runOnHost(ssh, host, connection, program)) as {
         isNew: boolean;
         fault?: string;
     };

@@ -4,6 +4,7 @@ import { formatIssues, type Issue, makeIssue } from "../../clients/issue";
 import { type Json, UNKNOWN } from "../../clients/json";
 import type { Ssh } from "../../clients/ssh/ssh";
 import { classifyAgentChange } from "../../site/change/agentChange";
+import { checkAuthenticationStep } from "../../site/change/authenticationChange";
 import { checkMasterChange } from "../../site/change/masterChange";
 import { checkZooKeeperChange } from "../../site/change/zookeeperChange";
 import { checkSchedulerChange } from "../../site/change/schedulerChange";
@@ -11,8 +12,9 @@ import { checkSecretsTogether } from "../../site/change/secretChange";
 import { checkTlsStep, mesosLadder, zookeeperLadder } from "../../site/change/tlsChange";
 import { checkVersionChange } from "../../site/change/versionChange";
 import { type HostConfigInputs, isControlOnly, parseHostConfig, withPreviousAccess } from "../host/config";
-import { findDrift, findPreflightFaults, inspectHost, type Observation } from "../host/inspect";
+import { findDrift, inspectHost, type Observation } from "../host/inspect";
 import { readObservedInputs } from "../host/observedInputs";
+import { checkDocker, findPreflightFaults } from "../host/preflight";
 import type { Request } from "../rollout/batch";
 import { describeRestarts, joinPreview, type ObservedService, type Strategy } from "../rollout/strategy";
 import type { Tier } from "../rollout/tier";
@@ -97,6 +99,7 @@ function checkServiceChange(before: HostConfigInputs, after: HostConfigInputs): 
     if (service.kind === "mesosMaster" && old.kind === "mesosMaster")
         return [
             ...checkTlsStep(mesosLadder, old.tlsMode, service.tlsMode),
+            ...(confirmed ? [] : checkAuthenticationStep(old, before.files, after.files)),
             ...checkMasterChange(old, service, confirmed),
         ];
     if (service.kind === "mesosAgent" && old.kind === "mesosAgent")
@@ -143,6 +146,15 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
         }
     }
 
+    /** Only a warning: a setup script may install Docker before the agent's turn. */
+    async function previewDocker(config: HostConfigInputs, before: HostConfigInputs): Promise<string[]> {
+        if (config.preflight.docker === undefined || before.preflight.docker !== undefined) return [];
+        const seen = await inspectHost(dependencies.ssh, { ...before, preflight: config.preflight }, "preview").catch(
+            () => undefined,
+        );
+        return seen === undefined ? [] : checkDocker(config, seen);
+    }
+
     return {
         async check(inputs, previous, context) {
             if (previous === undefined) return [];
@@ -154,8 +166,8 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
                 dependencies.tier(config).noteRefusal(config.host);
                 return checkThat(false, "", `refused; the host was not changed\n${formatIssues(issues)}`);
             }
-            const postponed = await dependencies.strategy(config).postponeRemovals?.(config, before);
-            if (postponed === undefined || postponed.reasons.length === 0) return [];
+            const postponed = await dependencies.strategy(config).postponeChanges?.(config, before);
+            if (postponed === undefined || postponed.config === config) return [];
             for (const reason of postponed.reasons) context.log("warning", `${config.host}: ${reason}`);
             return { failures: [], inputs: postponed.config as unknown as Properties };
         },
@@ -190,6 +202,7 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
             const before = withPreviousAccess(parseHostConfig(previous), parseHostConfig(inputs));
             const request = createRequest(config, context);
             if (preview) {
+                for (const line of await previewDocker(config, before)) request.warn(line);
                 const order = await dependencies.previewOrder(config, before);
                 const change = dependencies.strategy(config).previewChange?.(config, before);
                 request.info(`${change ?? joinPreview(describeRestarts(config, before))}${order}`);

@@ -4,6 +4,7 @@ import { firstLine, HostError } from "../../clients/errors";
 import { type Issue, makeIssue } from "../../clients/issue";
 import type { Agent, HeldTask, MesosClient } from "../../clients/mesos/client";
 import { classifyAgentChange, cutsTcpOnly } from "../../site/change/agentChange";
+import { startsRequiringTokens } from "../../site/change/authenticationChange";
 import { isRefusedByMasters, refusesExecutors } from "../../site/change/secretChange";
 import { isOlderVersion } from "../../site/checks/versions";
 import type { AgentService } from "../../site/plan/types";
@@ -52,9 +53,16 @@ function findStrandedExecutors(
     seen?: Pick<Observation, "tcpExecutors">,
 ): string | undefined {
     if (refusesExecutors(before.files, config.files)) return "running executors know only the previous key";
+    if (startsRequiringTokens(before.files, config.files)) return "running executors have no token";
     if (seen?.tcpExecutors === false && cutsTcpOnly(serviceOf(before), serviceOf(config))) return undefined;
     const { kind, reasons } = classifyAgentChange(serviceOf(before), serviceOf(config));
     return kind === "drains" ? reasons.join("; ") : undefined;
+}
+
+/** Until it has restarted, the masters know an agent by its previous name. */
+function underOldName(host: PreparedHost): PreparedHost {
+    const { config, before = config } = host;
+    return { ...host, config: { ...config, service: { ...serviceOf(config), hostname: serviceOf(before).hostname } } };
 }
 
 function drainError(host: string, agentId: string, timeoutSec: number, tasks: readonly HeldTask[]): HostError {
@@ -168,11 +176,11 @@ export class AgentStrategy implements Strategy {
         const stranded = before && findStrandedExecutors(before, config, host.seen);
         if (stranded !== undefined) {
             host.info(stranded);
-            await this.drainAgent(host);
+            await this.drainAgent(underOldName(host));
         }
         if (reason === undefined) return [];
         host.info(`needs a new agent id: ${reason}`);
-        await this.drainAgent(host);
+        await this.drainAgent(underOldName(host));
         return agentIdentityPaths(config);
     }
 

@@ -2,15 +2,18 @@
 import type { Issue } from "../../clients/issue";
 import type { MasterAddress, MasterHealth, MesosClient } from "../../clients/mesos/client";
 import type { ZooKeeperClient } from "../../clients/zookeeper/client";
+import { requiresAgents } from "../../site/adopt/runningServer";
+import { checkAnonymousFrameworks, startsRequiringFrameworks } from "../../site/change/authenticationChange";
 import { checkPrincipalsChange, findRemovedPrincipals, keepPrincipals } from "../../site/change/principalChange";
 import { checkMasterChange } from "../../site/change/masterChange";
 import { refusesAgents } from "../../site/change/secretChange";
 import { masterPaths } from "../../site/plan/paths";
 import type { MasterService } from "../../site/plan/types";
 import type { HostConfigInputs } from "../host/config";
+import { findPredecessor } from "../host/takeOver";
 import type { Role } from "./order";
 import type { QuorumService } from "./quorum";
-import type { PostponedRemovals, PreparedHost } from "./strategy";
+import type { PostponedChanges, PreparedHost } from "./strategy";
 import { shareZooKeeperState } from "./zookeeperState";
 
 type Healths = ReadonlyMap<string, MasterHealth | undefined>;
@@ -98,7 +101,10 @@ export class MasterQuorum implements QuorumService {
         return shareZooKeeperState(this.zookeeper, host);
     }
 
-    public losesClients({ before, config }: PreparedHost): boolean {
+    public losesClients({ before, config, seen }: PreparedHost): boolean {
+        // The agents of an adopted cluster still have its credentials.
+        const predecessor = findPredecessor(config, seen);
+        if (predecessor !== undefined) return requiresAgents(predecessor);
         return before !== undefined && refusesAgents(before.files, config.files);
     }
 
@@ -108,7 +114,7 @@ export class MasterQuorum implements QuorumService {
     }
 
     /** A framework keeps its principal until it is gone, which is known in the next run. */
-    public async postponeRemovals(config: HostConfigInputs, before: HostConfigInputs): Promise<PostponedRemovals> {
+    public async postponeChanges(config: HostConfigInputs, before: HostConfigInputs): Promise<PostponedChanges> {
         const leaving = this.findLeavingPrincipals(config, before);
         if (leaving.length === 0) return { config, reasons: [] };
         // While no master answers, any of them may still be in use.
@@ -130,11 +136,15 @@ export class MasterQuorum implements QuorumService {
 
     public async findObjections(config: HostConfigInputs, before: HostConfigInputs): Promise<readonly Issue[]> {
         const leaving = this.findLeavingPrincipals(config, before);
-        if (leaving.length === 0) return [];
+        const locksOut = startsRequiringFrameworks(before.files, config.files);
+        if (leaving.length === 0 && !locksOut) return [];
         // The running masters still accept the old password.
         const frameworks = await this.connect(before)
             .listFrameworks()
             .catch(() => []);
-        return checkPrincipalsChange(leaving, frameworks, config.cluster);
+        return [
+            ...checkPrincipalsChange(leaving, frameworks, config.cluster),
+            ...(locksOut ? checkAnonymousFrameworks(frameworks, config.files, config.cluster) : []),
+        ];
     }
 }

@@ -12,7 +12,7 @@ import {
     type QuorumState,
     type Role,
 } from "./order";
-import { healthError, type PostponedRemovals, type PreparedHost, type Strategy, waitFor } from "./strategy";
+import { healthError, type PostponedChanges, type PreparedHost, type Strategy, waitFor } from "./strategy";
 
 /** What differs between ZooKeeper and the Mesos masters. */
 export interface QuorumService {
@@ -44,7 +44,7 @@ export interface QuorumService {
     /** The change locks clients out until they have changed too: there is no point in waiting for them. */
     losesClients?(host: PreparedHost): boolean;
     findObjections?(config: HostConfigInputs, before: HostConfigInputs): Promise<readonly Issue[]>;
-    postponeRemovals?(config: HostConfigInputs, before: HostConfigInputs): Promise<PostponedRemovals>;
+    postponeChanges?(config: HostConfigInputs, before: HostConfigInputs): Promise<PostponedChanges>;
 }
 
 export class QuorumStrategy implements Strategy {
@@ -171,8 +171,8 @@ export class QuorumStrategy implements Strategy {
         return (isLast && comesBack !== true && this.service.pathsToDiscard?.(config)) || [];
     }
 
-    public async postponeRemovals(config: HostConfigInputs, before: HostConfigInputs): Promise<PostponedRemovals> {
-        return (await this.service.postponeRemovals?.(config, before)) ?? { config, reasons: [] };
+    public async postponeChanges(config: HostConfigInputs, before: HostConfigInputs): Promise<PostponedChanges> {
+        return (await this.service.postponeChanges?.(config, before)) ?? { config, reasons: [] };
     }
 
     public async findObjections(config: HostConfigInputs, before: HostConfigInputs): Promise<readonly Issue[]> {

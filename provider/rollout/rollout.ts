@@ -5,16 +5,18 @@ import type { HostConfigInputs } from "../host/config";
 import {
     findDrift,
     findObsolete,
-    findPreflightFaults,
+    formatPackage,
     inspectAfterChange,
-    inspectHost,
     missingArtifacts,
     missingPackages,
     type Observation,
     requiresRestart,
+    surveyHost,
 } from "../host/inspect";
 import { isStateLost, lostStateError } from "../host/lostState";
 import type { HostJob } from "../host/playbook";
+import { findPreflightFaults, findPreflightWarnings } from "../host/preflight";
+import { refuseCollisions } from "../host/takeOver";
 import { type PendingRequest, runJobs, type Tools } from "./batch";
 import { compareHosts, isServing, moveLeaderLast, type Role } from "./order";
 import type { PreparedHost, Strategy } from "./strategy";
@@ -28,9 +30,11 @@ const stoppedError = ({ config }: PendingRequest, host: string, step: string): U
     new UserError(`${config.host}: not changed: the rollout of ${config.rollout.tier} stopped at ${host} (${step})`);
 
 async function runPreflight({ ssh }: Tools, { config, warn }: PendingRequest): Promise<Observation> {
-    const seen = await inspectHost(ssh, config, "preflight");
+    const seen = await surveyHost(ssh, config);
     const faults = findPreflightFaults(config, seen);
     if (faults.length > 0) throw new HostError(config.host, "preflight", faults.join("; "));
+    refuseCollisions(config, seen);
+    findPreflightWarnings(config, seen).forEach((line) => warn(line));
     const skewSec = Math.round(seen.time - Date.now() / 1000);
     if (Math.abs(skewSec) > MAX_SKEW_SEC)
         warn(`the host's clock is ${Math.abs(skewSec)} s ${skewSec > 0 ? "ahead" : "behind"}; run NTP on it`);
@@ -190,7 +194,7 @@ export class Rollout {
         const left = findObsolete(before, config);
         if (drift.length === 0 && forget.length === 0 && left === undefined) return undefined;
         const packages = [
-            ...missingPackages(config, seen),
+            ...missingPackages(config, seen).map(formatPackage),
             ...missingArtifacts(config, seen).map(({ source }) => source),
         ];
         if (packages.length > 0) host.info(`installs ${packages.join(", ")}`);

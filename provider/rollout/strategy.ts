@@ -28,7 +28,7 @@ export interface ObservedService {
     readonly drift: readonly string[];
 }
 
-export interface PostponedRemovals {
+export interface PostponedChanges {
     readonly config: HostConfigInputs;
     /** One line each. */
     readonly reasons: readonly string[];
@@ -68,8 +68,8 @@ export interface Strategy {
     observeService?(config: HostConfigInputs): Promise<ObservedService>;
     /** Reasons in the cluster's current state against a change; none while it does not answer. */
     findObjections?(config: HostConfigInputs, before: HostConfigInputs): Promise<readonly Issue[]>;
-    /** The change without removals that must wait, and why these wait. @default - everything is changed at once */
-    postponeRemovals?(config: HostConfigInputs, before: HostConfigInputs): Promise<PostponedRemovals>;
+    /** The change without the parts that must wait, and why these wait. @default - everything is changed at once */
+    postponeChanges?(config: HostConfigInputs, before: HostConfigInputs): Promise<PostponedChanges>;
     /** What will happen to this host, in one line for the preview. @default - which units restart */
     previewChange?(config: HostConfigInputs, before: HostConfigInputs): string;
 }

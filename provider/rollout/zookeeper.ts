@@ -1,11 +1,14 @@
 /** The members of a ZooKeeper ensemble, as a quorum. */
 import type { ZooKeeperClient } from "../../clients/zookeeper/client";
+import { zookeeperPaths } from "../../site/plan/paths";
 import type { ZooKeeperService } from "../../site/plan/types";
-import type { HostConfigInputs } from "../host/config";
+import { loggingJar } from "../../site/plan/zookeeperInstall";
+import { type HostConfigInputs, planRestarts } from "../host/config";
 import { dataPaths } from "../host/inspect";
+import { findPredecessor } from "../host/takeOver";
 import { isServing, type Role } from "./order";
 import type { QuorumService } from "./quorum";
-import type { PreparedHost } from "./strategy";
+import type { PostponedChanges, PreparedHost } from "./strategy";
 
 const serviceOf = (config: HostConfigInputs): ZooKeeperService => config.service as ZooKeeperService;
 
@@ -44,7 +47,7 @@ export class ZooKeeperEnsemble implements QuorumService {
     }
 
     /** All members that served before must serve again, in sync with the leader, before the next one goes down. */
-    public async describeHealth({ host, config }: PreparedHost, baseline: number): Promise<string | undefined> {
+    public async describeHealth({ host, config, seen }: PreparedHost, baseline: number): Promise<string | undefined> {
         const { members, clientPort } = serviceOf(config);
         const roles = await this.readRoles(config);
         const role = roles.get(host);
@@ -53,8 +56,21 @@ export class ZooKeeperEnsemble implements QuorumService {
         if (role === undefined || !isServing(role) || leader === undefined || serving < baseline) return undefined;
         if (members.length === 1) return "serves";
         const synced = await this.client.countSyncedFollowers(leader.address, clientPort, config.connection);
+        // A leader that has not been adopted yet may not answer `mntr`, which is off by default.
+        if (synced === undefined && findPredecessor(config, seen)) return `serves as ${role}; ${leader.name} leads`;
         if (synced === undefined || synced < baseline - 1) return undefined;
         return `serves as ${role}; ${leader.name} leads, ${synced} followers in sync`;
+    }
+
+    /** A member that runs without the logging jar in its class path does not need it, and gets it when it restarts anyway. */
+    public postponeChanges(config: HostConfigInputs, before: HostConfigInputs): Promise<PostponedChanges> {
+        const [old, unit] = [before, config].map(({ files }) => files[zookeeperPaths.unit]);
+        const lacksJar =
+            old !== undefined &&
+            old.content !== unit?.content &&
+            old.content === unit?.content.replace(`:${loggingJar}`, "");
+        const kept = lacksJar ? { ...config, files: { ...config.files, [zookeeperPaths.unit]: old } } : config;
+        return Promise.resolve({ config: planRestarts(before, kept).length === 0 ? kept : config, reasons: [] });
     }
 
     /** The data is protected with passwords that are lost with the stack: new masters could not write their own nodes. */

@@ -2,7 +2,7 @@
 import { type MesosProgram, presentName } from "../../clients/mesos/flags";
 import { formatPath } from "../fieldPath";
 import { agentFlags } from "../plan/agents";
-import { mesosInstall } from "../plan/distribution";
+import { mesosInstall, poolDistribution } from "../plan/distribution";
 import type { Host } from "../plan/hosts";
 import { masterFlags } from "../plan/masters";
 import type { PoolConfig, SiteConfig } from "../schema";
@@ -63,6 +63,7 @@ const refused: Readonly<Record<string, string>> = {
 
 const anyHost: Host = {
     name: "",
+    hostname: "",
     address: "",
     zone: "",
     protect: false,
@@ -92,23 +93,32 @@ function listAgentFlags(site: SiteConfig, pool: PoolConfig): string[] {
 }
 
 /** Checks `masters.flags` and every pool's `flags`. */
-export function checkFlags({ site }: CheckInput, report: Report): void {
+export function checkFlags({ site, hosts }: CheckInput, report: Report): void {
     const checkProgram = (
         program: MesosProgram,
         path: readonly string[],
         values: PoolConfig["flags"],
         planned: readonly string[],
         knownFields: readonly string[],
+        distribution = site.distribution,
     ): void => {
         checkSettings({ path, values, planned, refused, fields, knownFields, presentName }, report);
         const own = new Set([...planned, ...Object.keys(refused)]);
-        checkMesosFlags(program, path, values, own, site.distribution, report);
+        checkMesosFlags(program, path, values, own, distribution, report);
     };
     const mastersFields = Object.keys(mastersSchema.shape);
     checkProgram("masters", ["masters", "flags"], site.masters.flags, listMasterFlags(site), mastersFields);
     for (const [name, pool] of Object.entries(site.pools)) {
+        const distribution = poolDistribution(site, pool, hosts);
         const poolFields = Object.keys(poolSchema.shape);
-        checkProgram("agents", ["pools", name, "flags"], pool.flags, listAgentFlags(site, pool), poolFields);
-        checkIsolators(formatPath(["pools", name]), pool, site.distribution, report);
+        checkProgram(
+            "agents",
+            ["pools", name, "flags"],
+            pool.flags,
+            listAgentFlags(site, pool),
+            poolFields,
+            distribution,
+        );
+        checkIsolators(formatPath(["pools", name]), pool, distribution, report);
     }
 }

@@ -31,13 +31,13 @@ function checkFramework(site: SiteConfig, principal: string, createdUsers: Reado
 
 function checkAuthentication({ authentication }: SiteConfig, report: Report): void {
     const { http, frameworks, agents, executors } = authentication;
-    for (const [name, isOn] of Object.entries({ http, frameworks, agents }))
-        if (!isOn)
+    for (const [name, value] of Object.entries({ http, frameworks, agents }))
+        if (value !== true)
             report.addWarning(
                 "AUTHENTICATION_OFF",
                 `authentication.${name}`,
                 "everybody who can reach the cluster has full access here",
-                { value: false },
+                { value, fix: value === "offered" ? "after this up, remove the setting and run up again" : undefined },
             );
     if (http && !executors)
         report.addWarning(

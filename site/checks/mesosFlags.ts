@@ -11,16 +11,14 @@ import {
 } from "../../clients/mesos/flags";
 import { formatPath } from "../fieldPath";
 import { declaredVersion } from "../plan/distribution";
-import type { PoolConfig, SiteConfig } from "../schema";
+import type { Distribution, PoolConfig } from "../schema";
 import type { Report } from "./report";
 import { isOlderVersion } from "./versions";
-
-type Distribution = SiteConfig["distribution"];
 
 /** Other builds may have flags and isolators of their own. */
 const isRelease = (distribution: Distribution): boolean =>
     distribution.flavour === "apache" &&
-    distribution.kind === "apt" &&
+    (distribution.kind === "apt" || distribution.kind === "dnf") &&
     (distribution.version === undefined || declaredVersion(distribution) !== undefined);
 
 /** @returns the version that first has it, if the declared one does not */

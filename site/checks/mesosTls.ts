@@ -3,6 +3,7 @@ import { formatPath } from "../fieldPath";
 import { declaredVersion } from "../plan/distribution";
 import { executorSocket } from "../plan/mesosTls";
 import type { PoolConfig } from "../schema";
+import { listDistributions } from "./distributions";
 import type { CheckInput, Report } from "./report";
 import { isOlderVersion } from "./versions";
 
@@ -38,19 +39,22 @@ function checkPoolTls(name: string, pool: PoolConfig, mode: "offered" | "require
 }
 
 /** Checks `masters.tls`. */
-export function checkMesosTls({ site: { masters, distribution, pools } }: CheckInput, report: Report): void {
+export function checkMesosTls({ site }: CheckInput, report: Report): void {
+    const { masters, pools } = site;
     const { tls, existing } = masters;
     if (tls === undefined) return;
     if (existing !== undefined)
         report.addError("TLS_WHICH", "masters.tls", "existing masters have certificates of their own, or none", {
             fix: "remove this setting: the agents of this site can use only plain text with existing masters",
         });
-    const version = distribution.kind === "apt" ? declaredVersion(distribution) : undefined;
-    // Unknown versions, e.g. of a site's own builds, are assumed to be new.
-    if (version !== undefined && isOlderVersion(version, firstVersion))
-        report.addError("TLS_VERSION", "distribution.version", "its executors cannot connect to agents with TLS", {
-            value: version,
-            allowed: `${firstVersion} or newer`,
-        });
+    for (const [path, distribution] of listDistributions(site)) {
+        const version = "version" in distribution ? declaredVersion(distribution) : undefined;
+        // Unknown versions, e.g. of a site's own builds, are assumed to be new.
+        if (version !== undefined && isOlderVersion(version, firstVersion))
+            report.addError("TLS_VERSION", `${path}.version`, "its executors cannot connect to agents with TLS", {
+                value: version,
+                allowed: `${firstVersion} or newer`,
+            });
+    }
     for (const [name, pool] of Object.entries(pools)) checkPoolTls(name, pool, tls.mode, report);
 }

@@ -2,7 +2,8 @@
 import { suggestName } from "../../clients/definitions/nearest";
 import { formatPath } from "../fieldPath";
 import { expandRanges } from "../hostRanges";
-import type { PoolConfig, SiteConfig } from "../schema";
+import { poolDistribution } from "../plan/distribution";
+import type { Distribution, PoolConfig, SiteConfig } from "../schema";
 import { checkAttributes } from "./attributes";
 import { checkName } from "./names";
 import type { CheckInput, Report } from "./report";
@@ -123,12 +124,12 @@ function checkOverrides(
     pool: string,
     { overrides }: PoolConfig,
     members: readonly string[],
-    { site }: CheckInput,
+    distribution: Distribution,
     report: Report,
 ): void {
     for (const [range, { attributes = {} }] of Object.entries(overrides)) {
         const path = formatPath(["pools", pool, "overrides", range]);
-        checkAttributes(`${path}.attributes`, attributes, site.distribution, report);
+        checkAttributes(`${path}.attributes`, attributes, distribution, report);
         for (const name of expandRanges([range]))
             if (!members.includes(name))
                 report.addError("OVERRIDE_UNKNOWN", path, "the pool does not have this host", {
@@ -147,16 +148,17 @@ export function checkPools(input: CheckInput, report: Report): void {
     for (const [name, pool] of Object.entries(site.pools)) {
         const path = formatPath(["pools", name]);
         const members = expandRanges(pool.hosts);
+        const distribution = poolDistribution(site, pool, input.hosts);
         checkName("POOL_NAME", path, name, report);
         if (pool.hosts.length === 0) report.addWarning("POOL_EMPTY", `${path}.hosts`, "the pool has no hosts");
         checkDirectory(`${path}.dataDir`, pool.dataDir, report);
         checkDirectory(`${path}.workDir`, pool.workDir, report);
-        checkAttributes(`${path}.attributes`, pool.attributes, site.distribution, report);
+        checkAttributes(`${path}.attributes`, pool.attributes, distribution, report);
         checkUsers(path, pool, report);
-        checkCgroups(path, pool, site.distribution.flavour, report);
+        checkCgroups(path, pool, distribution.flavour, report);
         checkIsolation(path, pool, report);
         checkProtectedHosts(path, pool, members, input, report);
-        checkOverrides(name, pool, members, input, report);
+        checkOverrides(name, pool, members, distribution, report);
         if (pool.maxUnavailable > 1 && pool.maxUnavailable >= members.length)
             report.addWarning(
                 "POOL_ALL_AT_ONCE",

@@ -2,9 +2,9 @@
 import { parseRange } from "../../clients/ranges";
 import { expandRange } from "../hostRanges";
 import { renderTemplate } from "../render/templates";
-import type { PoolConfig, ResourcesConfig, SiteConfig } from "../schema";
+import type { Distribution, PoolConfig, ResourcesConfig, SiteConfig } from "../schema";
 import type { PlanContext } from "./context";
-import { mesosInstall, type MesosInstall } from "./distribution";
+import { distributionOf, mesosInstall, type MesosInstall } from "./distribution";
 import {
     enabledUnit,
     environmentFile,
@@ -60,7 +60,7 @@ export function agentFlags(
         ...pool.flags,
         ip: host.address,
         port: pool.port,
-        hostname: host.name,
+        hostname: host.hostname,
         hostname_lookup: false,
         master: `file://${paths.master}`,
         zk_session_timeout: mesosDuration(masters.zkSessionTimeoutSec),
@@ -81,7 +81,7 @@ export function agentFlags(
         switch_user: pool.switchUser,
         cgroups_root: pool.cgroupsRoot,
         cgroups_enable_cfs: pool.cgroupsEnableCfs,
-        systemd_enable_support: pool.systemdSupport,
+        systemd_enable_support: pool.systemdSupport ?? install.flavour !== "clusterd",
         enforce_container_disk_quota: pool.enforceDiskQuota,
         fetcher_cache_dir: `${pool.dataDir}/fetcher`,
         fetcher_cache_size: `${pool.fetcherCacheMiB}MB`,
@@ -91,8 +91,8 @@ export function agentFlags(
         gc_delay: mesosDuration(pool.gcDelayHours * 3600),
         gc_disk_headroom: pool.gcDiskHeadroom,
         acls: `file://${paths.acls}`,
-        authenticate_http_readonly: authentication.http,
-        authenticate_http_readwrite: authentication.http,
+        authenticate_http_readonly: authentication.http !== false,
+        authenticate_http_readwrite: authentication.http !== false,
         credential: authentication.agents ? `file://${paths.credential}` : undefined,
         http_credentials: authentication.http ? `file://${paths.httpCredentials}` : undefined,
         ...executorFlags(site, pool),
@@ -127,10 +127,10 @@ function sharedFiles(site: SiteConfig, install: MesosInstall, servers: readonly 
 }
 
 /** The cgroup version that the pool's hosts must have: any, if neither the launcher nor an isolator uses cgroups. */
-function requiredCgroup(site: SiteConfig, pool: PoolConfig): Preflight["cgroup"] {
+function requiredCgroup({ flavour }: MesosInstall, pool: PoolConfig): Preflight["cgroup"] {
     const usesCgroups = pool.launcher === "linux" || pool.isolation.some((name) => name.startsWith("cgroups/"));
     if (!usesCgroups) return "any";
-    return site.distribution.flavour === "clusterd" ? "v2" : "v1";
+    return flavour === "clusterd" ? "v2" : "v1";
 }
 
 type Override = PoolConfig["overrides"][string];
@@ -169,21 +169,27 @@ export function agentShapes(pool: PoolConfig): AgentShape[] {
     return expandNames(pool.hosts, "").map(({ name }) => applyOverrides(pool, overrides.get(name)));
 }
 
-/** Plans the agents in the order of the stack file. */
-export function planAgents({ site, hosts, servers, masters }: PlanContext, name: string, pool: PoolConfig): HostSpec[] {
-    const install = mesosInstall(site.distribution);
-    const shared = sharedFiles(site, install, servers);
-    const overrides = overridesByHost(pool);
-    const workDir = pool.workDir ?? `${pool.dataDir}/agent`;
+const workDirOf = (pool: PoolConfig): string => pool.workDir ?? `${pool.dataDir}/agent`;
+
+/** What the agents of a pool have in common, if they have the same distribution. */
+function planShared({ site, servers }: PlanContext, name: string, pool: PoolConfig, distribution: Distribution) {
+    const install = mesosInstall(distribution);
+    const workDir = workDirOf(pool);
     const common = {
         rollout: {
             tier: `pool/${name}`,
             maxUnavailable: pool.maxUnavailable,
             healthTimeoutSec: pool.healthTimeoutSec,
         },
-        preflight: { os: install.os, freeMiB: { [workDir]: 1024 }, cgroup: requiredCgroup(site, pool) },
+        preflight: {
+            ...install.preflight,
+            freeMiB: { [workDir]: 1024 },
+            cgroup: requiredCgroup(install, pool),
+            docker: pool.containerizers.includes("docker") ? String(pool.flags["docker"] ?? "docker") : undefined,
+        },
         packages: [...install.packages, ...pool.packages.map((packageName) => ({ name: packageName }))],
         artifacts: install.artifacts,
+        repositoryKey: install.repositoryKey,
         users: pool.users,
         directories: {
             "/etc/mesos": managedDirectory(),
@@ -192,7 +198,20 @@ export function planAgents({ site, hosts, servers, masters }: PlanContext, name:
             [workDir]: managedDirectory(),
         },
     };
+    return { install, common, shared: sharedFiles(site, install, servers) };
+}
+
+/** Plans the agents in the order of the stack file. */
+export function planAgents(context: PlanContext, name: string, pool: PoolConfig): HostSpec[] {
+    const { site, hosts, masters } = context;
+    const overrides = overridesByHost(pool);
+    const workDir = workDirOf(pool);
+    const plans = new Map<Distribution, ReturnType<typeof planShared>>();
     return resolveHosts(pool.hosts, hosts).map((host) => {
+        const distribution = distributionOf(site, host);
+        const plan = plans.get(distribution) ?? planShared(context, name, pool, distribution);
+        plans.set(distribution, plan);
+        const { install, common, shared } = plan;
         const { resources, attributes, state } = applyOverrides(pool, overrides.get(host.name));
         const { cpus, memMiB, diskMiB, gpus, ports } = resources;
         const role = pool.defaultRole === "*" ? undefined : pool.defaultRole;
@@ -200,7 +219,7 @@ export function planAgents({ site, hosts, servers, masters }: PlanContext, name:
             kind: "mesosAgent",
             pool: name,
             port: pool.port,
-            hostname: host.name,
+            hostname: host.hostname,
             workDir,
             attributes,
             resources: { cpus, memMiB, diskMiB, gpus, ports: ports.map(parseRange), role },

@@ -3,14 +3,15 @@ import { storeKindOf } from "../../clients/backups/location";
 import { renderTemplate } from "../render/templates";
 import type { SiteConfig } from "../schema";
 import type { PlanContext } from "./context";
-import { mesosInstall } from "./distribution";
+import { distributionOf, mesosInstall } from "./distribution";
 import { enabledUnit, jsonFile, managedDirectory, managedFile, programMark } from "./files";
-import { resolveHosts, resolveMembers } from "./hosts";
+import { type Host, resolveHosts, resolveMembers } from "./hosts";
 import { makeHostSpec } from "./makeHostSpec";
 import { masterPaths } from "./paths";
 import { operatorPrincipal } from "./principals";
 import { secretMark } from "./secrets";
 import type { HostSpec, ManagedFile, SchedulerPlan, SecretPlan, WorkloadsPlan } from "./types";
+import { zookeeperInstall } from "./zookeeperInstall";
 import { zookeeperMembers } from "./zookeeper";
 
 /** The stack's secret with the private key for an SSH target. The administrator creates it. */
@@ -21,9 +22,6 @@ export const s3Secrets = { accessKey: "backup-s3-access-key", secretKey: "backup
 
 /** Programs of `programs/backup`. */
 export const backupPrograms = ["mesos_backup.py", "mesos_copies.py", "mesos_stores.py"] as const;
-
-/** Systems whose packages have the names below. */
-const os = { debian: ["12"], ubuntu: ["22.04"] };
 
 const paths = {
     programs: "/usr/local/lib/pulumi-mesos/backup",
@@ -47,21 +45,20 @@ export function zookeeperBackupSettings(
     { cluster, zookeeper }: SiteConfig,
     statePaths: readonly string[],
 ): BackupPartSettings {
-    const { dataDir, clientPort, classPath } = zookeeper;
+    const { dataDir, clientPort } = zookeeper;
+    const { classPath } = zookeeperInstall(zookeeper);
     return { cluster, part: "zookeeper", dataDir, clientPort, classPath, paths: statePaths, user: "zookeeper" };
 }
 
-export function registryBackupSettings(
-    { cluster, distribution, masters }: SiteConfig,
-    address: string,
-): BackupPartSettings {
+export function registryBackupSettings(site: SiteConfig, host: Host): BackupPartSettings {
+    const { cluster, masters } = site;
     return {
         cluster,
         part: "registry",
         workDir: masters.workDir,
-        program: `${mesosInstall(distribution).binDir}/mesos-master`,
+        program: `${mesosInstall(distributionOf(site, host)).binDir}/mesos-master`,
         port: masters.port,
-        address,
+        address: host.address,
         tls: masters.tls && { mode: masters.tls.mode, authorities: masterPaths.tls.authorities },
         credentials: masterPaths.credentials,
         principal: operatorPrincipal,
@@ -174,13 +171,13 @@ export function planBackups(
             ...access.settings,
             parts: [
                 ...(ensemble.includes(host.name) ? [zookeeperBackupSettings(site, statePaths)] : []),
-                ...(masters.includes(host.name) ? [registryBackupSettings(site, host.address)] : []),
+                ...(masters.includes(host.name) ? [registryBackupSettings(site, host)] : []),
             ],
         };
         return makeHostSpec(host, {
             // All hosts at once: a backup interrupts no service.
             rollout: { tier: "backup", maxUnavailable: names.length, healthTimeoutSec },
-            preflight: { os, freeMiB: { "/var/tmp": 512 } },
+            preflight: { freeMiB: { "/var/tmp": 512 } },
             packages: ["age", ...access.packages].map((name) => ({ name })),
             directories: {
                 [paths.programs]: managedDirectory(),

@@ -66,6 +66,12 @@ export function distinguishingAttribute(
     return found && { attribute: found[0], value: found[1] };
 }
 
+/** The name under which the store's agent registers. */
+function storeHostname({ store }: BuildsConfig, plan: Pick<SitePlan, "pools">): string {
+    const service = plan.pools.flatMap(({ agents }) => agents).find(({ host }) => host === store.host)?.service;
+    return service?.kind === "mesosAgent" ? service.hostname : store.host;
+}
+
 /** Address of the store for builders. */
 function storeAddress({ store }: BuildsConfig, plan: Pick<SitePlan, "pools">): string {
     const agents = plan.pools.flatMap((pool) => pool.agents);
@@ -182,7 +188,7 @@ function storeDefinition(config: BuildsConfig, site: SiteConfig, plan: BuildsCon
         instances: 1,
         user,
         env: { MESOS_BUILDS_STORE: JSON.stringify(settings) },
-        constraints: [["hostname", "LIKE", store.host.replaceAll(".", "\\.")]],
+        constraints: [["hostname", "LIKE", storeHostname(config, plan).replaceAll(".", "\\.")]],
         portDefinitions: [],
         healthChecks: [
             {

@@ -9,11 +9,11 @@ import { makeHostSpec } from "./makeHostSpec";
 import { planMesosDns } from "./mesosDns";
 import { schedulerServer } from "./schedulers";
 import { secretMark } from "./secrets";
+import { nodeCommand } from "./systems";
 import type { HostSpec, ManagedFile, SchedulerPlan, SecretPlan, ServerPlan } from "./types";
 import { zookeeperUrl } from "./zookeeper";
 
-/** Tested there. Older releases have too old versions of Node.js and HAProxy. */
-const os = { debian: ["12"] };
+const oldHaproxy = { el8: "its HAProxy 1.8 cannot be reloaded through its master process; use a newer system" };
 /** Events within this time cause one reload, milliseconds. */
 const GATHER_MS = 100;
 
@@ -51,7 +51,9 @@ export function discoverySecrets({ marathon, loadBalancer, discovery }: SiteConf
  */
 function agentAddresses({ site, hosts }: PlanContext): Record<string, string> | undefined {
     const agents = Object.values(site.pools).flatMap((pool) => resolveHosts(pool.hosts, hosts));
-    return agents.length === 0 ? undefined : Object.fromEntries(agents.map(({ name, address }) => [name, address]));
+    return agents.length === 0
+        ? undefined
+        : Object.fromEntries(agents.map(({ hostname, address }) => [hostname, address]));
 }
 
 interface Follower {
@@ -77,7 +79,7 @@ function followerFiles(
         description,
         user,
         lowPort,
-        command: `/usr/bin/node --no-warnings ${paths.program} ${verb} ${paths.settings}`,
+        command: `${nodeCommand} ${paths.program} ${verb} ${paths.settings}`,
     });
     return {
         [paths.program]: managedFile(programMark("discovery")),
@@ -118,13 +120,15 @@ export function planLoadBalancers(context: PlanContext, schedulers: readonly Sch
     return resolveHosts(config.hosts, hosts).map((host) =>
         makeHostSpec(host, {
             rollout: { tier: "loadBalancer", healthTimeoutSec: config.healthTimeoutSec },
-            preflight: { os },
+            preflight: { unsupported: oldHaproxy },
             packages: [{ name: "haproxy" }, { name: "nodejs" }],
             users: [{ name: "haproxy" }],
             directories: { ...directories, "/var/lib/pulumi-mesos/haproxy": managedDirectory("haproxy") },
             files: {
                 ...files,
-                [haproxyUnit]: managedFile(renderTemplate("haproxy.service", { ...haproxy, program, settings })),
+                [haproxyUnit]: managedFile(
+                    renderTemplate("haproxy.service", { ...haproxy, nodeCommand, program, settings }),
+                ),
             },
             // All other changes are reloaded, which loses no connection.
             units: { [unit]: enabledUnit(Object.keys(files)), "haproxy.service": enabledUnit([haproxyUnit]) },
@@ -163,7 +167,6 @@ export function planNameServers(context: PlanContext, schedulers: readonly Sched
         );
         return makeHostSpec(host, {
             rollout: { tier: "discovery", healthTimeoutSec },
-            preflight: { os },
             packages: [{ name: "nodejs" }],
             users: [{ name: user }],
             directories,

@@ -1,32 +1,32 @@
-/** Installation of Mesos: packages, artifacts, paths and supported systems by `distribution`. */
-import type { SiteConfig } from "../schema";
+/** Installation of Mesos: packages, artifacts, repositories and paths by `distribution`. */
+import type { Distribution, PoolConfig, SiteConfig } from "../schema";
 import { managedFile } from "./files";
-import type { Artifact, ManagedFile, ManagedPackage, Preflight } from "./types";
+import { type Host, resolveHosts } from "./hosts";
+import type { HostSpec, Preflight } from "./types";
 
-export interface MesosInstall {
-    readonly packages: readonly ManagedPackage[];
-    readonly artifacts: readonly Artifact[];
-    readonly files: Readonly<Record<string, ManagedFile>>;
+export interface MesosInstall extends Pick<HostSpec, "packages" | "artifacts" | "files" | "repositoryKey"> {
+    readonly flavour: Distribution["flavour"];
     readonly binDir: string;
     readonly launcherDir: string;
-    readonly os: Preflight["os"];
+    readonly preflight: Pick<Preflight, "unsupported">;
 }
 
-/** Releases on which packages from apt repositories were tested. */
-export const debianFamily: Preflight["os"] = { debian: ["12"], ubuntu: ["20.04", "22.04"] };
-const redHatFamily: Preflight["os"] = {
-    almalinux: ["8", "9"],
-    rocky: ["8", "9"],
-    rhel: ["7", "8", "9"],
-    centos: ["7", "8", "9"],
-};
-/** Every system that Mesos is built for. */
-export const everyFamily: Preflight["os"] = { ...debianFamily, ...redHatFamily };
+type Repository = Extract<Distribution, { kind: "apt" | "dnf" }>;
+type RepositorySetup = Pick<MesosInstall, "files" | "repositoryKey">;
+
+/** A host has one Mesos for all of its services: its own, its pool's, or the site's. */
+export const distributionOf = (site: SiteConfig, host: Host | undefined): Distribution =>
+    host?.distribution ?? site.distribution;
+
+/** What a pool's settings are checked against: the distribution of its first host. */
+export const poolDistribution = (site: SiteConfig, pool: PoolConfig, hosts: ReadonlyMap<string, Host>): Distribution =>
+    distributionOf(site, resolveHosts(pool.hosts.slice(0, 1), hosts)[0]);
 
 /** The version of Mesos, e.g. "1.11.0-2.0.1"; undefined if the stack file does not say it, or in a format of its own. */
-export function declaredVersion(distribution: SiteConfig["distribution"]): string | undefined {
+export function declaredVersion(distribution: Distribution): string | undefined {
     switch (distribution.kind) {
         case "apt":
+        case "dnf":
             return /^\d+\.\d/.test(distribution.version ?? "") ? distribution.version : undefined;
         case "package":
         case "tarball":
@@ -36,24 +36,70 @@ export function declaredVersion(distribution: SiteConfig["distribution"]): strin
     }
 }
 
-export function mesosInstall(distribution: SiteConfig["distribution"]): MesosInstall {
+const isUrl = (key: string): boolean => key.startsWith("https://");
+
+function planAptRepository(lines: string, key: string | undefined): RepositorySetup {
+    const list = "/etc/apt/sources.list.d/mesos.list";
+    if (key === undefined) return { files: { [list]: managedFile(`${lines}\n`) } };
+    // apt tells an armored key from a binary one by the file's extension.
+    const path = `/etc/apt/keyrings/mesos.${isUrl(key) ? "gpg" : "asc"}`;
+    const signed = lines.replace(
+        /^\s*(deb(?:-src)?)\s+(?:\[([^\]]*)\]\s*)?/gm,
+        (_, type: string, options: string | undefined) => `${type} [${`${options ?? ""} signed-by=${path}`.trim()}] `,
+    );
+    const files = { [list]: managedFile(`${signed}\n`) };
+    return isUrl(key)
+        ? { files, repositoryKey: { url: key, path } }
+        : { files: { ...files, [path]: managedFile(key) } };
+}
+
+function planDnfRepository(url: string, key: string | undefined): RepositorySetup {
+    const path = "/etc/pki/rpm-gpg/RPM-GPG-KEY-mesos";
+    const isInline = key !== undefined && !isUrl(key);
+    const keyLine = key === undefined ? "" : `gpgkey=${isInline ? `file://${path}` : key}\n`;
+    const repository = managedFile(`[mesos]\nname=Mesos\nbaseurl=${url}\nenabled=1\ngpgcheck=1\n${keyLine}`);
+    return { files: { "/etc/yum.repos.d/mesos.repo": repository, ...(isInline && { [path]: managedFile(key) }) } };
+}
+
+function planRepository({ kind, repository, key }: Repository): RepositorySetup {
+    if (repository === undefined) return { files: {} };
+    return kind === "apt" ? planAptRepository(repository, key) : planDnfRepository(repository, key);
+}
+
+/** Hosts with the other package manager cannot install it. */
+function findUnsupported(distribution: Distribution): Preflight["unsupported"] {
+    const { kind } = distribution;
+    const file = kind === "package" ? distribution.source : "";
+    const explain = (format: string, other: string): string =>
+        `its distribution of Mesos is ${format} package; give the host or its pool a \`distribution\` of kind ${other}`;
+    if (kind === "apt" || file.endsWith(".deb")) return { dnf: explain("a Debian", "dnf") };
+    return kind === "dnf" || file.endsWith(".rpm") ? { apt: explain("an RPM", "apt") } : undefined;
+}
+
+/** clusterd's names and dependencies are those of CMakeLists.txt and cmake/CompilationConfigure.cmake in its sources. */
+export function mesosInstall(distribution: Distribution): MesosInstall {
+    const { flavour } = distribution;
+    const isClusterd = flavour === "clusterd";
     const prefix = distribution.kind === "tarball" ? distribution.prefix : "/usr";
     const installed: MesosInstall = {
-        packages: [],
+        flavour,
+        // Agents and frameworks authenticate with CRAM-MD5, which is one of these modules.
+        packages: isClusterd && distribution.kind !== "installed" ? [{ name: "libsasl2-modules" }] : [],
         artifacts: [],
         files: {},
-        os: everyFamily,
-        binDir: distribution.binDir ?? `${prefix}/sbin`,
+        preflight: { unsupported: findUnsupported(distribution) },
+        binDir: distribution.binDir ?? `${prefix}/${isClusterd ? "bin" : "sbin"}`,
         launcherDir: distribution.launcherDir ?? `${prefix}/libexec/mesos`,
     };
     switch (distribution.kind) {
-        case "apt": {
-            const { package: name, version, repository } = distribution;
-            const files: MesosInstall["files"] =
-                repository === undefined
-                    ? {}
-                    : { "/etc/apt/sources.list.d/mesos.list": managedFile(`${repository}\n`) };
-            return { ...installed, packages: [{ name, version }], files, os: debianFamily };
+        case "apt":
+        case "dnf": {
+            const { package: name = isClusterd ? "aventer-mesos" : "mesos", version } = distribution;
+            return {
+                ...installed,
+                ...planRepository(distribution),
+                packages: [{ name, version }, ...installed.packages],
+            };
         }
         case "package": {
             const { kind, source, sha256 } = distribution;

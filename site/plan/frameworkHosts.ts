@@ -2,7 +2,6 @@
 import { renderTemplate } from "../render/templates";
 import type { SiteConfig } from "../schema";
 import type { InstanceContext, PlanContext } from "./context";
-import { debianFamily } from "./distribution";
 import { enabledUnit, jsonFile, managedDirectory, managedFile } from "./files";
 import { resolveHosts, resolveMembers } from "./hosts";
 import { makeHostSpec } from "./makeHostSpec";
@@ -94,7 +93,6 @@ export function planFramework(context: PlanContext, config: FrameworkConfig, fra
             const files = { [paths.config]: jsonFile(framework.settings(host.address)), ...shared };
             return makeHostSpec(host, {
                 rollout: { tier: kind, healthTimeoutSec: config.healthTimeoutSec },
-                preflight: { os: debianFamily },
                 packages: [config.package],
                 users: [{ name: owner }],
                 directories: { [paths.etc]: managedDirectory(), ...framework.directories },

@@ -65,12 +65,30 @@ export interface Artifact {
     readonly kind: "package" | "tarball";
     /** Directory that a tarball is unpacked in. */
     readonly prefix?: string;
+    /** Everything in the tarball is in one folder, whose content is unpacked. @default false */
+    readonly hasTopFolder?: boolean;
+}
+
+/** The key of an apt repository, which the host fetches before it installs packages. */
+export interface RepositoryKey {
+    readonly url: string;
+    /** Where it is stored, in binary form. */
+    readonly path: string;
 }
 
 /** Conditions that are checked before anything on the host is changed. */
 export interface Preflight {
-    /** Accepted `ID` and `VERSION_ID` of /etc/os-release, e.g. {"debian": ["12"]}. An empty list accepts every version. */
-    readonly os: Readonly<Record<string, readonly string[]>>;
+    /**
+     * Known systems by `ID` and `VERSION_ID` of /etc/os-release, e.g. {"debian": ["12"]}; an empty list means every version. Others get a warning.
+     * @default - those of docs/systems.md
+     */
+    readonly os?: Readonly<Record<string, readonly string[]>>;
+    /** Why the service cannot run on a kind of system: "apt", "dnf", or a release such as "el8" or "ubuntu20". @default - it runs on all */
+    readonly unsupported?: Readonly<Record<string, string>>;
+    /** Docker's client, by name or path, which the host must have. @default - Docker is not needed */
+    readonly docker?: string;
+    /** Host names that the host should be able to resolve. @default - none */
+    readonly names?: readonly string[];
     /** Required free space by directory, MiB. If a directory does not exist, its nearest parent is measured. */
     readonly freeMiB: Readonly<Record<string, number>>;
     /** Apache Mesos up to 1.11 supports only v1. */
@@ -115,6 +133,8 @@ export interface MasterService {
     /** Contains `replicated_log`, the log of the registry. */
     readonly workDir: string;
     readonly quorum: number;
+    /** Agents have credentials, which are not required yet. @default - they are required, or agents have none */
+    readonly offersAuthentication?: true;
     readonly members: readonly QuorumMember[];
 }
 
@@ -207,6 +227,10 @@ export interface HostSpec {
     readonly preflight: Preflight;
     readonly packages: readonly ManagedPackage[];
     readonly artifacts: readonly Artifact[];
+    /** @default - none is fetched */
+    readonly repositoryKey?: RepositoryKey;
+    /** Installed if a package needs Node.js and the system's is too old. @default - an official release */
+    readonly nodejs?: Artifact;
     readonly users: readonly ManagedUser[];
     readonly directories: Readonly<Record<string, ManagedDirectory>>;
     readonly files: Readonly<Record<string, ManagedFile>>;

@@ -4,7 +4,7 @@ import type { Connection } from "../../clients/ssh/connection";
 import { omitUndefined } from "../../clients/json";
 import { formatPath } from "../fieldPath";
 import { expandRange, type RangeItem } from "../hostRanges";
-import type { HostConfigEntry, SiteConfig, SshConfig } from "../schema";
+import type { Distribution, HostConfigEntry, SiteConfig, SshConfig } from "../schema";
 import type { FaultDomain, QuorumMember } from "./types";
 
 /** An entry of kind `openstack`. */
@@ -14,6 +14,11 @@ export type VirtualMachineEntry = Extract<HostConfigEntry, { kind: "openstack" }
 export interface Host {
     readonly name: string;
     readonly address: string;
+    /** Name under which it registers with Mesos. */
+    readonly hostname: string;
+    /** Its own, or its pool's. @default - the site's */
+    readonly distribution?: Distribution;
+    readonly nodejs?: SiteConfig["nodejs"];
     readonly zone: string;
     readonly region?: string;
     readonly protect: boolean;
@@ -77,6 +82,9 @@ function makeHost(item: RangeItem, address: string, entry: HostConfigEntry, site
     return {
         name,
         address,
+        hostname: name,
+        distribution: entry.distribution,
+        nodejs: site.nodejs,
         zone: defaultZone ?? assignedZone(entry.zone, item.number),
         region: entry.region ?? site.domain?.region,
         protect: Array.isArray(entry.protect) ? entry.protect.includes(name) : entry.protect,
@@ -112,7 +120,32 @@ export function expandHosts(site: SiteConfig): ExpandedHosts {
                 );
             else hosts.set(item.text, makeHost(item, addresses.get(item.offset) ?? "", entry, site, path));
     }
+    assignHostnames(site, hosts);
+    assignDistributions(site, hosts);
     return { hosts: new Map([...hosts].map(([name, host]) => [name, addJump(host, hosts)])), issues };
+}
+
+/** Names that do not pair up with their hosts are left out: a check reports them. */
+function assignHostnames(site: SiteConfig, hosts: Map<string, Host>): void {
+    for (const [range, { hostname, address }] of Object.entries(site.hosts)) {
+        if (hostname === undefined) continue;
+        const { items } = expandRange(hostname === "address" ? address : hostname);
+        const names = new Map(items.map(({ offset, text }) => [offset, text]));
+        for (const host of resolveHosts([range], hosts))
+            hosts.set(host.name, { ...host, hostname: names.get(host.offset) ?? host.name });
+    }
+}
+
+function assignDistributions(site: SiteConfig, hosts: Map<string, Host>): void {
+    for (const { hosts: members, distribution } of Object.values(site.pools))
+        for (const host of distribution === undefined ? [] : resolveHosts(members, hosts))
+            hosts.set(host.name, { ...host, distribution: host.distribution ?? distribution });
+}
+
+/** One registered name for each entry of `hosts` with agents: the others of a range are resolved alike. */
+export function sampleAgentNames(site: SiteConfig, hosts: ReadonlyMap<string, Host>): string[] {
+    const agents = Object.values(site.pools).flatMap((pool) => resolveHosts(pool.hosts, hosts));
+    return [...new Map(agents.reverse().map(({ path, hostname }) => [path, hostname])).values()].sort();
 }
 
 function checkRanges(range: string, { address, protect }: HostConfigEntry, path: string): Issue[] {

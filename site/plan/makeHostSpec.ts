@@ -1,14 +1,15 @@
 /** Completes the plan of a service on a host with what follows from the host: connection, zone and data volume. */
 import { managedFile } from "./files";
 import type { Host, VirtualMachineEntry } from "./hosts";
+import { releaseArtifact } from "./systems";
 import type { HostSpec, ManagedFile, Preflight, Rollout } from "./types";
 
 /** What a planner decides about a service on a host. */
-export interface ServiceSpec extends Pick<HostSpec, "packages" | "files" | "units" | "service"> {
+export interface ServiceSpec extends Pick<HostSpec, "packages" | "files" | "units" | "service" | "repositoryKey"> {
     /** `maxUnavailable` is 1 by default. */
     readonly rollout: Pick<Rollout, "tier" | "healthTimeoutSec"> & Partial<Rollout>;
     /** By default, neither free space nor a cgroup version is required. */
-    readonly preflight: Pick<Preflight, "os"> & Partial<Preflight>;
+    readonly preflight?: Partial<Preflight>;
     readonly artifacts?: HostSpec["artifacts"];
     readonly users?: HostSpec["users"];
     readonly directories?: HostSpec["directories"];
@@ -16,14 +17,16 @@ export interface ServiceSpec extends Pick<HostSpec, "packages" | "files" | "unit
 
 export function makeHostSpec(host: Host, service: ServiceSpec): HostSpec {
     const { tier, maxUnavailable = 1, healthTimeoutSec } = service.rollout;
-    const { os, freeMiB = {}, cgroup = "any" } = service.preflight;
+    const { freeMiB = {}, cgroup = "any" } = service.preflight ?? {};
     const spec: HostSpec = {
         host: host.name,
         connection: host.connection,
         rollout: { tier, maxUnavailable, healthTimeoutSec },
-        preflight: { os, freeMiB, cgroup },
+        preflight: { ...service.preflight, freeMiB, cgroup },
         packages: service.packages,
         artifacts: service.artifacts ?? [],
+        repositoryKey: service.repositoryKey,
+        nodejs: host.nodejs && releaseArtifact("node", host.nodejs),
         users: service.users ?? [],
         directories: service.directories ?? {},
         files: service.files,

@@ -3,7 +3,7 @@ import { omitUndefined } from "../../clients/json";
 import { renderTemplate } from "../render/templates";
 import type { SiteConfig } from "../schema";
 import type { PlanContext } from "./context";
-import { mesosInstall } from "./distribution";
+import { distributionOf, mesosInstall } from "./distribution";
 import {
     enabledUnit,
     environmentFile,
@@ -17,7 +17,7 @@ import { faultDomain, type Host, resolveHosts, resolveMembers } from "./hosts";
 import { makeHostSpec } from "./makeHostSpec";
 import { tlsEnvironment, tlsFiles } from "./mesosTls";
 import { masterPaths as paths } from "./paths";
-import { masterAcls, masterPrincipals, mesosCredential } from "./principals";
+import { masterAcls, masterPrincipals, mesosCredential, requiredByMasters } from "./principals";
 import { majority } from "./quorum";
 import type { Endpoint, FaultDomain, HostSpec, ManagedFile, QuorumMember } from "./types";
 import { mesosZkUrl } from "./zookeeper";
@@ -48,13 +48,14 @@ export function formatFaultDomain(domain: FaultDomain | undefined): string | und
 
 /** All flags of a master that the plan sets; `flags` in the stack file may add others. */
 export function masterFlags(site: SiteConfig, host: Host, quorum: number): Flags {
-    const { masters: config, authentication } = site;
+    const config = site.masters;
+    const authentication = requiredByMasters(site);
     return omitUndefined({
         ...config.flags,
         cluster: site.cluster,
         ip: host.address,
         port: config.port,
-        hostname: host.name,
+        hostname: host.hostname,
         hostname_lookup: false,
         zk: `file://${paths.zk}`,
         zk_session_timeout: mesosDuration(config.zkSessionTimeoutSec),
@@ -104,20 +105,20 @@ export function planMasters({ site, hosts, servers }: PlanContext): HostSpec[] {
     const config = site.masters;
     const members = masterMembers(site, hosts);
     const quorum = quorumSize(site, members.length);
-    const install = mesosInstall(site.distribution);
-    const shared = sharedFiles(site, servers, install.binDir);
     return resolveHosts(config.members ?? [], hosts).map((host) => {
+        const install = mesosInstall(distributionOf(site, host));
         const flags = masterFlags(site, host, quorum);
         const files = {
             [paths.env]: environmentFile("mesos-master", "mesos", flags, tlsEnvironment(site, paths.tls)),
             ...tlsFiles(site, host.name, paths.tls),
-            ...shared,
+            ...sharedFiles(site, servers, install.binDir),
         };
         return makeHostSpec(host, {
             rollout: { tier: "masters", healthTimeoutSec: config.healthTimeoutSec },
-            preflight: { os: install.os, freeMiB: { [config.workDir]: 1024 } },
+            preflight: { ...install.preflight, freeMiB: { [config.workDir]: 1024 } },
             packages: install.packages,
             artifacts: install.artifacts,
+            repositoryKey: install.repositoryKey,
             directories: {
                 "/etc/mesos": managedDirectory(),
                 "/usr/local/lib/pulumi-mesos": managedDirectory(),
@@ -131,6 +132,7 @@ export function planMasters({ site, hosts, servers }: PlanContext): HostSpec[] {
                 tlsMode: config.tls?.mode,
                 workDir: config.workDir,
                 quorum,
+                offersAuthentication: site.authentication.agents === "offered" ? true : undefined,
                 members,
             },
         });

@@ -2,7 +2,6 @@
 import { renderTemplate } from "../render/templates";
 import type { SiteConfig } from "../schema";
 import type { PlanContext } from "./context";
-import { everyFamily } from "./distribution";
 import { enabledUnit, jsonFile, managedDirectory, managedFile } from "./files";
 import { resolveHosts, resolveMembers } from "./hosts";
 import { makeHostSpec } from "./makeHostSpec";
@@ -78,7 +77,6 @@ export function planMesosDns(
         };
         return makeHostSpec(host, {
             rollout: { tier: "discovery", healthTimeoutSec },
-            preflight: { os: everyFamily },
             packages: [mesosDns.package],
             users: [{ name: systemUser }],
             directories: { [paths.dir]: managedDirectory() },

@@ -13,6 +13,7 @@ import { makeHostSpec } from "./makeHostSpec";
 import { monitorPrincipal, principalSecret } from "./principals";
 import { secretMark } from "./secrets";
 import { listServices, type ServicesPlan } from "./services";
+import { nodeCommand } from "./systems";
 import type { AccessService, Endpoint, HostSpec, LoginPlan, ManagedFile } from "./types";
 
 type MonitoringConfig = NonNullable<SiteConfig["monitoring"]>;
@@ -163,19 +164,26 @@ function planNodeExporters(
 ): HostSpec[] {
     const members = nodes.map(({ name, address, zone }) => ({ name, address, zone }));
     const unitFile = "/etc/systemd/system/prometheus-node-exporter.service";
+    const launcher = "/usr/local/lib/pulumi-mesos/node-exporter-launch";
+    const script = managedFile(renderTemplate("node-exporter-launch", {}), "0755");
     return nodes.map((host) => {
-        const unit = renderTemplate("node-exporter.service", { address: host.address, port, notes: paths.notes });
+        const unit = renderTemplate("node-exporter.service", {
+            launcher,
+            address: host.address,
+            port,
+            notes: paths.notes,
+        });
         // It does not wait for the data volume: it also has to report that the volume is missing.
         return makeHostSpec(
             { ...host, vm: undefined },
             {
                 // All hosts at once: no service is interrupted.
                 rollout: { tier: "nodeExporter", maxUnavailable: members.length, healthTimeoutSec },
-                preflight: { os: { debian: ["12"], ubuntu: ["22.04"] } },
                 packages: [{ name: "prometheus-node-exporter" }],
+                users: [{ name: "prometheus" }],
                 directories: { [paths.notes]: managedDirectory() },
-                files: { [unitFile]: managedFile(unit) },
-                units: { "prometheus-node-exporter.service": enabledUnit([unitFile]) },
+                files: { [unitFile]: managedFile(unit), [launcher]: script },
+                units: { "prometheus-node-exporter.service": enabledUnit([unitFile, launcher]) },
                 service: { kind: "nodeExporter", port, members },
             },
         );
@@ -200,7 +208,7 @@ function exporterFiles(site: SiteConfig, plan: ServicesPlan, settings: ExporterF
                 after: "",
                 user,
                 lowPort: false,
-                command: `/usr/bin/node --no-warnings ${paths.program} ${paths.settings}`,
+                command: `${nodeCommand} ${paths.program} ${paths.settings}`,
             }),
         ),
     };
@@ -229,7 +237,7 @@ function planPrometheus(
         };
         return makeHostSpec(host, {
             rollout: { tier: "monitoring", healthTimeoutSec },
-            preflight: { os: { debian: ["12"] }, freeMiB: { "/var/lib/prometheus": 1024 } },
+            preflight: { freeMiB: { "/var/lib/prometheus": 1024 } },
             packages: [{ name: "prometheus" }, { name: "nodejs" }],
             users: [{ name: user }],
             directories: { "/etc/pulumi-mesos": managedDirectory(), "/usr/local/lib/pulumi-mesos": managedDirectory() },

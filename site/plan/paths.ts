@@ -24,6 +24,8 @@ export const masterPaths = {
 } as const;
 
 export const zookeeperPaths = {
+    config: "/etc/zookeeper/conf/zoo.cfg",
+    unit: "/etc/systemd/system/zookeeper.service",
     tls: {
         /** Key and certificate in one file, so that both are replaced at once. */
         server: "/etc/zookeeper/tls-server.pem",

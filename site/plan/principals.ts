@@ -23,13 +23,19 @@ export function principalSecret(principal: string): string {
     return `principal-${principal.toLowerCase().replace(/[^a-z0-9-]/g, "-")}`;
 }
 
+/** Who the masters refuse without credentials. */
+export function requiredByMasters({ authentication }: SiteConfig): Record<"agents" | "frameworks" | "http", boolean> {
+    const { agents, frameworks, http } = authentication;
+    return { agents: agents === true, frameworks: frameworks === true, http: http === true };
+}
+
 /** Whether the exporter needs credentials for masters and agents. */
 export const hasMonitorPrincipal = ({ monitoring, authentication }: SiteConfig): boolean =>
-    monitoring !== undefined && authentication.http;
+    monitoring !== undefined && authentication.http !== false;
 
 /** Whether Mesos-DNS needs credentials for the masters. */
 const hasMesosDnsPrincipal = ({ authentication, discovery }: SiteConfig): boolean =>
-    authentication.http && discovery?.mesosDns !== undefined;
+    authentication.http !== false && discovery?.mesosDns !== undefined;
 
 /** Every principal with a credential at the masters. */
 export const masterPrincipals = (site: SiteConfig): string[] => [
@@ -131,8 +137,8 @@ const agentRights: Rights = {
 };
 
 /** Without HTTP authentication requests have no principal, so that everybody gets the operator's rights. */
-function operatorAcls(site: SiteConfig, rights: Rights): Acls {
-    const principals = site.authentication.http ? entities(operatorPrincipal) : anybody;
+function operatorAcls(site: SiteConfig, rights: Rights, isAuthenticated: boolean): Acls {
+    const principals = isAuthenticated ? entities(operatorPrincipal) : anybody;
     const acls: Acls = {};
     for (const [object, actions] of Object.entries(rights))
         for (const action of actions) acls[action] = [{ principals, [object]: anybody }];
@@ -154,8 +160,9 @@ export function formatAcls(acls: Acls): string {
 
 /** ACLs of the masters. They deny everything that is not listed. */
 export function masterAcls(site: SiteConfig): string {
-    const { authentication, frameworks } = site;
-    const acls = operatorAcls(site, masterRights);
+    const { frameworks } = site;
+    const authentication = requiredByMasters(site);
+    const acls = operatorAcls(site, masterRights, authentication.http);
     const addAcl = (action: string, acl: Acl) => (acls[action] ??= []).push(acl);
     // Without authentication there is no principal to match, so that only ANY applies.
     addAcl("register_agents", {
@@ -207,7 +214,7 @@ export function frameworkPrincipals(acls: string): string[] {
  */
 export function agentAcls(site: SiteConfig): string {
     return formatAcls({
-        ...operatorAcls(site, agentRights),
+        ...operatorAcls(site, agentRights, site.authentication.http !== false),
         run_tasks: [{ principals: anybody, users: anybody }],
     });
 }

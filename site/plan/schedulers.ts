@@ -3,14 +3,13 @@ import { renderTemplate } from "../render/templates";
 import type { SiteConfig } from "../schema";
 import { certificateKeySecrets, serverCertificate, trustedAuthorities } from "./certificates";
 import type { InstanceContext, PlanContext } from "./context";
-import { everyFamily } from "./distribution";
 import { enabledUnit, environmentFile, type Flags, managedDirectory, managedFile } from "./files";
-import { type Host, resolveHosts, resolveMembers } from "./hosts";
+import { type Host, resolveHosts, resolveMembers, sampleAgentNames } from "./hosts";
 import { makeHostSpec } from "./makeHostSpec";
-import { marathonCommand, marathonVariables, mesosLibrary } from "./marathonPackage";
 import { tlsEnvironment, tlsFiles } from "./mesosTls";
 import { tlsPaths } from "./paths";
 import { principalSecret } from "./principals";
+import { javaVariables, marathonCommand, schedulerInstall, schedulerProgram } from "./schedulerInstall";
 import { secretMark, secretsIn } from "./secrets";
 import type {
     ManagedFile,
@@ -196,9 +195,6 @@ function keystoreFiles(kind: Kind, { tls, systemUser }: SchedulerConfig, host: s
     };
 }
 
-const isOfficialMarathon = (kind: Kind, { program }: SchedulerConfig): boolean =>
-    kind === "marathon" && program === undefined;
-
 /** Both are started by scripts that read JAVA_OPTS (sbt-native-packager). */
 function javaOptions({ heapMiB, javaOptions: options }: SchedulerConfig): string | undefined {
     const all = heapMiB === undefined ? options : [`-Xmx${heapMiB}m`, ...options];
@@ -210,8 +206,9 @@ function environmentFiles(
     kind: Kind,
     config: SchedulerConfig,
     { site, servers }: PlanContext,
-    { address }: Host,
+    host: Host,
 ): Record<string, ManagedFile> {
+    const { address } = host;
     const paths = schedulerPaths(kind);
     const settings = Object.entries(instanceSettings(kind, { site, address, servers }));
     const isSecret = ([, value]: (typeof settings)[number]): boolean => secretsIn(String(value)).length > 0;
@@ -223,10 +220,10 @@ function environmentFiles(
         LIBPROCESS_ADVERTISE_IP: address,
         LIBPROCESS_PORT: config.libprocessPort,
         JAVA_OPTS: javaOptions(config),
-        ...(isOfficialMarathon(kind, config) ? marathonVariables(site) : {}),
+        ...javaVariables(kind, config, site, host),
         ...tlsEnvironment(site, paths.mesosTls),
     };
-    const program = config.program ?? titles[kind];
+    const program = schedulerProgram(kind, config) ?? titles[kind];
     return {
         [paths.env]: environmentFile(program, kind, plain, variables),
         [paths.secrets]: environmentFile(program, kind, secret),
@@ -239,7 +236,7 @@ function planScheduler(context: PlanContext, kind: Kind, config: SchedulerConfig
     const paths = schedulerPaths(kind);
     const unit = renderTemplate("scheduler.service", {
         ...config,
-        program: config.program ?? marathonCommand,
+        program: schedulerProgram(kind, config) ?? marathonCommand,
         title: titles[kind],
         environmentFiles: [paths.env, paths.secrets],
         kind,
@@ -250,6 +247,8 @@ function planScheduler(context: PlanContext, kind: Kind, config: SchedulerConfig
         [paths.secret]: managedFile(secretMark(principalSecret(config.principal)), "0600", config.systemUser),
         [paths.unit]: managedFile(unit),
     };
+    // Marathon's own HTTP and TCP health checks connect to an agent by its registered name.
+    const names = kind === "marathon" ? sampleAgentNames(site, hosts) : undefined;
     const ca = trustedAuthorities(config.tls);
     const service = { ...schedulerService(kind, config, context, members), tls: config.tls && { ca } };
     return {
@@ -259,7 +258,7 @@ function planScheduler(context: PlanContext, kind: Kind, config: SchedulerConfig
         stateOwner: { user: kind, secret: zookeeperSecret(kind) },
         login: hasLogin(kind, site) ? { user: kind, secret: httpSecret(kind) } : undefined,
         members: resolveHosts(config.members ?? [], hosts).map((host) => {
-            const library = isOfficialMarathon(kind, config) ? mesosLibrary(site, host.name, hosts) : undefined;
+            const install = schedulerInstall(kind, config, context, host);
             const files = {
                 ...environmentFiles(kind, config, context, host),
                 ...keystoreFiles(kind, config, host.name),
@@ -268,12 +267,13 @@ function planScheduler(context: PlanContext, kind: Kind, config: SchedulerConfig
             };
             return makeHostSpec(host, {
                 rollout: { tier: kind, healthTimeoutSec: config.healthTimeoutSec },
-                preflight: { os: everyFamily },
-                packages: [...(library?.packages ?? []), config.package, ...(config.tls ? [{ name: "openssl" }] : [])],
-                artifacts: library?.artifacts,
+                preflight: { unsupported: install.unsupported, names },
+                packages: [...install.packages, ...(config.tls ? [{ name: "openssl" }] : [])],
+                artifacts: install.artifacts,
+                repositoryKey: install.repositoryKey,
                 users: [{ name: config.systemUser }],
                 directories: { [paths.dir]: managedDirectory() },
-                files: { ...files, ...library?.files },
+                files: { ...files, ...install.files },
                 units: { [`${kind}.service`]: enabledUnit(Object.keys(files)) },
                 service,
             });

@@ -5,7 +5,6 @@ import { renderTemplate } from "../render/templates";
 import type { SiteConfig } from "../schema";
 import type { InstanceContext, PlanContext } from "./context";
 import { ddsSecret, planDds } from "./dds";
-import { debianFamily } from "./distribution";
 import { enabledUnit, jsonFile, managedDirectory, managedFile } from "./files";
 import { frameworkPaths, frameworkSettings, planFramework, unitPath } from "./frameworkHosts";
 import { resolveHosts, resolveMembers } from "./hosts";
@@ -82,7 +81,6 @@ function planCatalogs({ catalog, systemUser }: WorkQueueConfig, hosts: PlanConte
         });
         return makeHostSpec(host, {
             rollout: { tier: "workQueue/catalog", healthTimeoutSec },
-            preflight: { os: debianFamily },
             packages: [{ name: cctoolsPackage }],
             users: [{ name: systemUser }],
             directories: { [stateDir]: managedDirectory(systemUser) },
@@ -168,7 +166,6 @@ function planCampaign(
     };
     const member = makeHostSpec(host, {
         rollout: { tier: `${singular[kind]}/${name}`, healthTimeoutSec: 60 },
-        preflight: { os: debianFamily },
         packages: [{ name: "mesos-campaign" }, { name: cctoolsPackage }],
         users: [{ name: systemUser }],
         directories: { [etc]: managedDirectory(), [dir]: managedDirectory(systemUser) },

@@ -3,7 +3,6 @@ import { renderTemplate } from "../render/templates";
 import type { SiteConfig } from "../schema";
 import { authoritiesValue, certificateName, certificateValue, privateKeySecret } from "./certificates";
 import type { PlanContext } from "./context";
-import { debianFamily, everyFamily } from "./distribution";
 import { enabledUnit, managedDirectory, managedFile } from "./files";
 import { type Host, resolveHosts, resolveMembers } from "./hosts";
 import { makeHostSpec } from "./makeHostSpec";
@@ -11,10 +10,9 @@ import { zookeeperPaths } from "./paths";
 import { zookeeperSecret, zookeeperUser } from "./principals";
 import { secretMark, valueMark } from "./secrets";
 import type { HostSpec, ManagedFile, ManagedUnit, StatePlan, ZooKeeperMember } from "./types";
+import { zookeeperInstall } from "./zookeeperInstall";
 
 const confDir = "/etc/zookeeper/conf";
-/** Missing in the class path of Debian's package: without it, the first TLS connection ends the listener. */
-const tlsJar = "/usr/share/java/netty-codec.jar";
 /** For TLS 1.3, and for TLS 1.2 with the keys that the site's authority creates. */
 const ciphers = [
     "TLS_AES_256_GCM_SHA384",
@@ -22,7 +20,6 @@ const ciphers = [
     "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384",
     "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
 ].join(",");
-const unitFile = "/etc/systemd/system/zookeeper.service";
 
 /** Members sorted by id, which is also the order of the `server.N` lines. */
 export function zookeeperMembers(site: SiteConfig, hosts: ReadonlyMap<string, Host>): ZooKeeperMember[] {
@@ -77,8 +74,7 @@ function certificatePort(config: SiteConfig["zookeeper"], address: string): Mana
 export function planZooKeeper({ site, hosts }: Pick<PlanContext, "site" | "hosts">): HostSpec[] {
     const config = site.zookeeper;
     const members = zookeeperMembers(site, hosts);
-    const isDebianPackage = config.packages.some((name) => name === "libzookeeper-java" || name === "zookeeper");
-    const classPath = config.tls && isDebianPackage ? `${config.classPath}:${tlsJar}` : config.classPath;
+    const { packages, artifacts, classPath, unsupported } = zookeeperInstall(config);
     const settings = {
         ...config,
         adminPort: config.adminPort ?? 0,
@@ -92,18 +88,18 @@ export function planZooKeeper({ site, hosts }: Pick<PlanContext, "site" | "hosts
     const sortedNames = members.map(({ name }) => name);
     return resolveHosts(sortedNames, hosts).map((host) => {
         const files = {
-            [`${confDir}/zoo.cfg`]: zooCfg,
+            [zookeeperPaths.config]: zooCfg,
             [`${confDir}/log4j.properties`]: log4j,
+            ...(config.tarball && { [`${confDir}/logback.xml`]: managedFile(renderTemplate("logback.xml", {})) }),
             [`${config.dataDir}/myid`]: managedFile(`${String(config.members?.[host.name])}\n`, "0644", "zookeeper"),
-            [unitFile]: serviceUnit,
+            [zookeeperPaths.unit]: serviceUnit,
         };
         const shows = certificatePort(config, host.address);
         return makeHostSpec(host, {
             rollout: { tier: "zookeeper", healthTimeoutSec: config.healthTimeoutSec },
-            preflight: { os: isDebianPackage ? debianFamily : everyFamily, freeMiB: { [config.dataDir]: 512 } },
-            packages: config.packages.map((name, index) =>
-                index === 0 ? { name, version: config.version } : { name },
-            ),
+            preflight: { unsupported, freeMiB: { [config.dataDir]: 512 } },
+            packages,
+            artifacts,
             users: [{ name: "zookeeper", home: config.dataDir }],
             directories: {
                 "/etc/zookeeper": managedDirectory(),

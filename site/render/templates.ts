@@ -5,9 +5,11 @@ import backupTimer from "../../ansible-templates/templates/backup.timer.j2";
 import environmentFile from "../../ansible-templates/templates/flags.env.j2";
 import haproxyUnit from "../../ansible-templates/templates/haproxy.service.j2";
 import log4j from "../../ansible-templates/templates/log4j.properties.j2";
+import logback from "../../ansible-templates/templates/logback.xml.j2";
 import keystore from "../../ansible-templates/templates/make-keystore.j2";
 import launch from "../../ansible-templates/templates/mesos-launch.j2";
 import mesosUnit from "../../ansible-templates/templates/mesos.service.j2";
+import nodeExporterLaunch from "../../ansible-templates/templates/node-exporter-launch.j2";
 import nodeExporterUnit from "../../ansible-templates/templates/node-exporter.service.j2";
 import programUnit from "../../ansible-templates/templates/program.service.j2";
 import prometheusUnit from "../../ansible-templates/templates/prometheus.service.j2";
@@ -29,9 +31,11 @@ const templates = {
     "flags.env": environmentFile,
     "haproxy.service": haproxyUnit,
     "log4j.properties": log4j,
+    "logback.xml": logback,
     "make-keystore": keystore,
     "mesos-launch": launch,
     "mesos.service": mesosUnit,
+    "node-exporter-launch": nodeExporterLaunch,
     "node-exporter.service": nodeExporterUnit,
     "program.service": programUnit,
     "prometheus.service": prometheusUnit,

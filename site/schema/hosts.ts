@@ -1,8 +1,9 @@
-/** `ssh`, `distribution` and `hosts`: the machines, how to reach them, and how Mesos is installed. */
+/** `ssh` and `hosts`: the machines, and how to reach them. */
 import * as z from "zod";
+import { distributionSchema } from "./distribution";
 import { openstackHostFields } from "./openstack";
 import { setupSteps } from "./setup";
-import { absolutePath, nonEmptyText } from "./values";
+import { nonEmptyText } from "./values";
 
 export const sshSchema = z
     .strictObject({
@@ -22,62 +23,6 @@ export const sshSchema = z
         ).optional(),
     })
     .describe("How the hosts are reached over SSH.");
-
-const installFields = {
-    launcherDir: absolutePath(
-        "Directory of mesos-containerizer, mesos-fetcher and the executors. Default: `/usr/libexec/mesos`; for a tarball, `<prefix>/libexec/mesos`.",
-    ).optional(),
-    binDir: absolutePath(
-        "Directory of mesos-master and mesos-agent. Default: `/usr/sbin`; for a tarball, `<prefix>/sbin`.",
-    ).optional(),
-    flavour: z
-        .enum(["apache", "clusterd"])
-        .default("apache")
-        .describe(
-            "`apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which needs cgroup v2. The pre-flight check of the agents' hosts depends on it.",
-        ),
-};
-
-const fileFields = {
-    source: nonEmptyText(
-        "Location of the file: a URL (`http(s)://…`) that the hosts can reach, or an absolute path on the machine that runs Pulumi.",
-    ),
-    sha256: z
-        .string()
-        .regex(/^[0-9a-f]{64}$/, { error: "must be 64 lower-case hexadecimal digits" })
-        .describe("SHA-256 checksum of the file. A file with another checksum is not installed."),
-};
-
-export const distributionSchema = z
-    .discriminatedUnion("kind", [
-        z.strictObject({
-            kind: z.literal("apt").describe("A package from an apt repository."),
-            repository: nonEmptyText(
-                "Line for `sources.list`, e.g. `deb [trusted=yes] http://repo.example.org ./`. Default: none; the hosts already have the repository.",
-            ).optional(),
-            package: z.string().min(1).default("mesos").describe("Name of the package."),
-            version: nonEmptyText(
-                "Exact version. Default: the installed version, or the newest if none is installed.",
-            ).optional(),
-            ...installFields,
-        }),
-        z.strictObject({
-            kind: z.literal("package").describe("A single .deb or .rpm file."),
-            ...fileFields,
-            ...installFields,
-        }),
-        z.strictObject({
-            kind: z.literal("tarball").describe("An archive of a built tree, unpacked under a prefix."),
-            ...fileFields,
-            prefix: absolutePath("Directory in which the archive is unpacked.").default("/opt/mesos"),
-            ...installFields,
-        }),
-        z.strictObject({
-            kind: z.literal("installed").describe("Mesos is already on the hosts. Nothing is installed."),
-            ...installFields,
-        }),
-    ])
-    .describe("How Mesos is installed.");
 
 const hostFields = {
     address: nonEmptyText(
@@ -104,6 +49,12 @@ const hostFields = {
             "Make `pulumi up` and `pulumi destroy` refuse to delete the host or anything on it: `true`, or a list of names for some hosts of a range.",
         ),
     ssh: sshSchema.optional().describe("Differences from the site's `ssh`."),
+    hostname: nonEmptyText(
+        "Name under which the host's master or agent registers with Mesos, or the word `address` for its address. A range of hosts needs a range of names: `worker[01-20].example.org`. An agent whose name changes is drained and gets a new id. Default: the host's name in this file.",
+    ).optional(),
+    distribution: distributionSchema
+        .optional()
+        .describe("How Mesos is installed on the host. Default: as in its pool, or as on the whole site."),
     setup: setupSteps("the host"),
 };
 

@@ -1,5 +1,6 @@
 /** `pools`: groups of Mesos agents with the same settings. */
 import * as z from "zod";
+import { distributionSchema } from "./distribution";
 import { setupSteps } from "./setup";
 import {
     absolutePath,
@@ -65,6 +66,9 @@ const overrideSchema = z.strictObject({
 export const poolSchema = z
     .strictObject({
         hosts: hostList("Hosts of the pool"),
+        distribution: distributionSchema
+            .optional()
+            .describe("How Mesos is installed on the pool's hosts. Default: as on the whole site."),
         resources: resourcesSchema,
         attributes: attributesSchema,
         overrides: z
@@ -114,10 +118,12 @@ export const poolSchema = z
         ).default("*"),
         cgroupsRoot: z.string().min(1).default("mesos").describe("Parent cgroup of all tasks."),
         cgroupsEnableCfs: booleanField("Make `cpus` a limit, not only a weight.", true),
-        systemdSupport: booleanField(
-            "Run executors in a systemd slice of their own. Turn this off if the host is a container itself.",
-            true,
-        ),
+        systemdSupport: z
+            .boolean()
+            .optional()
+            .describe(
+                "Run executors in a systemd slice of their own. Turn this off if the host is a container itself. Default: `true`; `false` for clusterd, which does not start with it.",
+            ),
         enforceDiskQuota: booleanField(
             "Kill a task that writes more than the disk space it asked for. Needs the isolator `disk/du`.",
             true,

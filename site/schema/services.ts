@@ -1,6 +1,7 @@
 /** `marathon` and `metronome`, their apps and jobs, and what Mesos itself enforces: quotas, weights, reservations, maintenance. */
 import * as z from "zod";
 import { authorityCertificates, secretName, tlsSchema } from "./certificates";
+import { releaseArchive } from "./distribution";
 import {
     absolutePath,
     booleanField,
@@ -57,6 +58,12 @@ const schedulerFields = (
 ) => ({
     members: hostList(`Hosts that run ${title}. One server leads, the others stand by`).optional(),
     ...frameworkFields(defaults.name),
+    tarball: releaseArchive(
+        `${title}'s release archive, instead of \`package\`. It is unpacked in \`/opt/pulumi-mesos/${defaults.name}\`; Java and Mesos' library are installed with it. Default: none.`,
+    ),
+    mesosLibrary: absolutePath(
+        "Path of a `libmesos.so` with Java bindings, which clusterd's lacks. Default: that of the host's `distribution`.",
+    ).optional(),
     heapMiB: z
         .int()
         .min(128)
@@ -93,7 +100,7 @@ export const marathonSchema = z
         existing: existingServers("Marathon", 8080).optional(),
         ...schedulerFields("Marathon", { name: "marathon", port: 8080, libprocessPort: 15101 }),
         program: absolutePath(
-            "Path of the program. Default: that of Marathon's own package, `/usr/share/marathon/bin/marathon`, or `/usr/bin/marathon` if the package has none there. Mesos is then installed as well, for its library.",
+            "Path of the program. Default: that of `tarball`, or that of Marathon's own package, `/usr/share/marathon/bin/marathon`, or `/usr/bin/marathon` if the package has none there. Mesos is then installed as well, for its library.",
         ).optional(),
         failoverTimeoutSec: durationSec(
             "Maximum downtime of Marathon before Mesos kills its tasks and removes the framework",
@@ -130,7 +137,7 @@ export const metronomeSchema = z
     .strictObject({
         existing: existingServers("Metronome", 9000).optional(),
         ...schedulerFields("Metronome", { name: "metronome", port: 9000, libprocessPort: 15201 }),
-        program: absolutePath("Path of the program.").default("/usr/bin/metronome"),
+        program: absolutePath("Path of the program. Default: that of `tarball`, or `/usr/bin/metronome`.").optional(),
         role: nonEmptyText(
             "Role of the framework. Only with `members`. Default: the principal's first role.",
         ).optional(),

@@ -1,5 +1,6 @@
 /** `zookeeper`: the ensemble in which Mesos elects its leader. */
 import * as z from "zod";
+import { releaseArchive } from "./distribution";
 import { setupSteps } from "./setup";
 import { absolutePath, booleanField, integerField, nonEmptyText, rolloutFields, sizeMiB, tcpPort } from "./values";
 
@@ -71,22 +72,21 @@ export const zookeeperSchema = z
         ),
         heapMiB: sizeMiB("Java heap", 64).default(512),
         dataDir: absolutePath("Directory for snapshots and transaction logs.").default("/var/lib/zookeeper"),
+        tarball: releaseArchive(
+            "Apache's binary release, `apache-zookeeper-VERSION-bin.tar.gz`, for systems without a package of ZooKeeper, such as EL. It is unpacked in `/opt/pulumi-mesos/zookeeper`. Default: none.",
+        ),
         packages: z
             .array(z.string().min(1))
-            .default(["libzookeeper-java", "openjdk-17-jre-headless"])
+            .optional()
             .describe(
-                "Packages with ZooKeeper's jar and a Java runtime. Debian's package `zookeeper` is not among them, because it depends on a desktop.",
+                "Packages with ZooKeeper's jar and a Java runtime. Debian's package `zookeeper` is not needed, and depends on a desktop. Default: `libzookeeper-java` and `openjdk-17-jre-headless`; with `tarball`, only the latter.",
             ),
         version: nonEmptyText(
             "Exact version of the first package. Default: the installed version, or the newest if none is installed.",
         ).optional(),
-        classPath: z
-            .string()
-            .min(1)
-            .default("/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-log4j12.jar:/usr/share/java/log4j-1.2.jar")
-            .describe(
-                "Java class path, without the configuration directory. The manifest of Debian's jar lists everything else that it needs, except a logger.",
-            ),
+        classPath: nonEmptyText(
+            "Java class path, without the configuration directory. Default: the jars of Debian's and Ubuntu's package, or those of `tarball`.",
+        ).optional(),
         setup: setupSteps("every member, after the host's own steps"),
         ...rolloutFields(120),
     })

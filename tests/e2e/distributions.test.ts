@@ -69,7 +69,7 @@ test("a package file from the administrator's machine", async () => {
     expect(await program("bm4", "mesos-agent")).toBe("/usr/lib/mesos/mesos-host");
 
     await on("bm4", "systemctl stop mesos-agent; apt-get -qq purge -y mesos >/dev/null 2>&1");
-    expect(await up("--refresh")).toMatch(/bm4: .*install the debian package file/i);
+    expect(await up("--refresh")).toMatch(/bm4: .*installed mesos_1/);
     await healthy(["bm4"], { quorum: ["bm1"] });
 });
 

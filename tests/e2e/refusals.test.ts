@@ -70,7 +70,9 @@ test("a full disk and a system that is not supported are found before anything i
         expect(text).toMatch(
             /bm8: preflight: .*\/var\/lib\/mesos\S* has \d+ MiB free, \d+ MiB are needed; free some space/,
         );
-        expect(text).toMatch(/bm9: preflight: the host runs AlmaLinux 9\.4 .*; supported: .*debian/);
+        expect(text).toMatch(
+            /bm9: preflight: the host runs AlmaLinux 9\.4 .*: its distribution of Mesos is a Debian package/,
+        );
         expect(errorsOf(text)).toHaveLength(2);
     });
 });

@@ -60,6 +60,9 @@ export function observation(config: HostConfigInputs, changes: Partial<Observati
     return {
         os: "debian",
         osVersion: "12",
+        osLike: [],
+        packageManager: "apt",
+        architecture: "x86_64",
         osName: "Debian GNU/Linux 12 (bookworm)",
         uid: 0,
         systemd: true,

@@ -63,6 +63,9 @@ function look(there: FakeHost, request: HostRequest): Observation {
     return {
         os: "debian",
         osVersion: "12",
+        osLike: [],
+        packageManager: "apt",
+        architecture: "x86_64",
         osName: "a host of the tests",
         uid: 0,
         systemd: true,

@@ -13,23 +13,30 @@ describe("Ansible's variables of a host", () => {
 
     test.each([
         [{}, "all", []],
-        [{ packages: {} }, "install", ["thing"]],
+        [{ packages: {} }, "install", [{ name: "thing" }]],
+        [{ lacksNode: true }, "install", []],
     ])("choose the phase by what is missing: %j", (seen, phase, install) => {
         expect(hostVariables({ config, seen: observation(config, seen) })).toMatchObject({
             phase,
             install,
-            package_manager: "apt",
         });
     });
 
-    test("pin a version in the way of the package manager", () => {
-        const pinned = hostConfig("m1", zookeeperService, { packages: [{ name: "thing", version: "2.0" }] });
-        expect(hostVariables({ config: pinned, seen: observation(pinned) })["install"]).toEqual(["thing=2.0"]);
-        const alma = observation(pinned, { os: "almalinux" });
-        expect(hostVariables({ config: pinned, seen: alma })).toMatchObject({
-            install: ["thing-2.0"],
-            package_manager: "dnf",
-        });
+    test.each([
+        ["apt", "2.0", "2.0-1", true],
+        ["dnf", "2.0", "2.0-1.el9", false],
+        ["dnf", "1:2.0-1.el9", "2.0-1.el9", false],
+        ["dnf", "2.0", "2.0.1-1.el9", true],
+    ] as const)("with %s, version %s is installed over %s: %s", (packageManager, version, installed, isInstalled) => {
+        const pinned = hostConfig("m1", zookeeperService, { packages: [{ name: "thing", version }] });
+        const seen = observation(pinned, { packageManager, packages: { thing: installed } });
+        expect(hostVariables({ config: pinned, seen })["install"]).toEqual(isInstalled ? pinned.packages : []);
+    });
+
+    test("name a release of Node.js for the host's processor, only where it is missing", () => {
+        const seen = observation(config, { lacksNode: true, architecture: "aarch64" });
+        expect(JSON.stringify(hostVariables({ config, seen })["nodejs"])).toContain("linux-arm64.tar.gz");
+        expect(hostVariables({ config, seen: observation(config) })["nodejs"]).toBeUndefined();
     });
 
     test("name the units and files that the service has no more; a new service leaves none", () => {

@@ -2,7 +2,6 @@ import {
     findDrift,
     type FileState,
     buildHostRequest,
-    findPreflightFaults,
     type Observation,
     requiresRestart,
 } from "../../../provider/host/inspect";
@@ -14,43 +13,6 @@ import { agentService, hostConfig, masterService, observation, zookeeperService 
 
 const config = hostConfig("m1", zookeeperService);
 const unit = { enabled: true, active: true, state: "active (running)", stale: false };
-
-describe("preflight", () => {
-    test("passes on a suitable host", () => {
-        expect(findPreflightFaults(config, observation(config))).toEqual([]);
-    });
-
-    test("reports all faults together, with what is allowed and the fix", () => {
-        const seen = observation(config, {
-            os: "fedora",
-            osVersion: "44",
-            osName: "Fedora Linux 44",
-            uid: 1000,
-            cgroup: "v2",
-            freeMiB: { "/var/lib/x": 12 },
-        });
-        expect(findPreflightFaults(config, seen)).toEqual([
-            "the host runs Fedora Linux 44; supported: debian 12",
-            "user root is not root and cannot become it without a password; allow it in sudoers",
-            "the host has cgroup v2, this Mesos needs v1; add systemd.unified_cgroup_hierarchy=0 to the kernel command line and reboot",
-            "/var/lib/x has 12 MiB free, 100 MiB are needed; free some space or add a disk",
-        ]);
-    });
-
-    test.each([
-        ["9", "9.4", true],
-        ["9", "9", true],
-        ["9", "90", false],
-        ["20.04", "20.04", true],
-    ])("release %s accepts a host of %s: %s", (allowed, version, accepted) => {
-        const wanted = hostConfig("m1", zookeeperService, {
-            preflight: { os: { any: [allowed] }, freeMiB: {}, cgroup: "any" },
-        });
-        expect(findPreflightFaults(wanted, observation(wanted, { os: "any", osVersion: version })).length === 0).toBe(
-            accepted,
-        );
-    });
-});
 
 describe("drift", () => {
     test("is empty on a host that is as planned, and its inputs are read back unchanged", () => {

@@ -308,7 +308,7 @@ describe("Mesos masters", () => {
             const change = (before: string[], after: string[], frameworks: () => Promise<Framework[]>) =>
                 new QuorumStrategy(
                     new MasterQuorum(() => ({ listFrameworks: frameworks }) as unknown as MesosClient, zookeeper({})),
-                ).postponeRemovals(
+                ).postponeChanges(
                     hostConfig("m1", masterService, { files: filesOf(...after) }),
                     hostConfig("m1", masterService, { files: filesOf(...before) }),
                 );

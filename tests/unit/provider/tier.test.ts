@@ -165,9 +165,9 @@ describe("a quorum tier", () => {
 
     test("changes nothing when one host fails its preflight", async () => {
         const world = quorum();
-        world.seen.set("m2", { os: "fedora", osName: "Fedora" });
+        world.seen.set("m2", { systemd: false });
         const result = await world.roll("converge", three);
-        expect(result["m2"]).toBe("m2: preflight: the host runs Fedora; supported: debian 12");
+        expect(result["m2"]).toBe("m2: preflight: the host's init system is not systemd");
         expect(result["m1"]).toBe("m1: not changed: the rollout of zookeeper stopped at m2 (preflight)");
         expect(world.events).toEqual([]);
     });

@@ -1,7 +1,7 @@
-// Installed artifacts and removed units in ansible-templates/library/host_state.py.
+// Removed units in ansible-templates/library/host_state.py.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { after, test } from "node:test";
@@ -11,38 +11,20 @@ const library = join(dirname(fileURLToPath(import.meta.url)), "..", "..", "..", 
 const dir = mkdtempSync(join(tmpdir(), "pulumi-mesos-artifacts-"));
 after(() => rmSync(dir, { recursive: true, force: true }));
 
-const owner = "grp.getgrgid(os.getgid()).gr_name";
 const python = (code) =>
     execFileSync(
         "python3",
         [
             "-c",
-            `import sys, os, grp, pwd
+            `import sys, os
 sys.dont_write_bytecode = True
 sys.path.insert(0, ${JSON.stringify(library)})
 import host_state
 host_state.STATE = ${JSON.stringify(join(dir, "state"))}
-write = host_state.write_file
-host_state.write_file = lambda path, data, want: write(path, data, dict(want, owner=pwd.getpwuid(os.getuid()).pw_name, group=${owner}))
-os.makedirs(host_state.STATE + "/artifacts", exist_ok=True)
 ${code}`,
         ],
         { encoding: "utf8" },
     ).trim();
-
-test("a tarball is installed while its stamp and all of its files exist", () => {
-    const prefix = join(dir, "opt");
-    mkdirSync(join(prefix, "sbin"), { recursive: true });
-    writeFileSync(join(prefix, "sbin", "mesos-agent"), "x");
-    const tarball = join(dir, "mesos.tar.gz");
-    execFileSync("tar", ["-C", prefix, "-czf", tarball, "sbin"]);
-    const artifact = `{"kind": "tarball", "prefix": ${JSON.stringify(prefix)}, "sha256": "aa"}`;
-    assert.equal(python('print(host_state.is_artifact_installed("aa"))'), "False");
-    python(`host_state.stamp_artifact(${artifact}, ${JSON.stringify(tarball)})`);
-    assert.equal(python('print(host_state.is_artifact_installed("aa"))'), "True");
-    rmSync(join(prefix, "sbin", "mesos-agent"));
-    assert.equal(python('print(host_state.is_artifact_installed("aa"))'), "False");
-});
 
 test("units that a service no longer has are stopped before the others start, and its old files are removed afterwards", () => {
     const key = join(dir, "key.pem");

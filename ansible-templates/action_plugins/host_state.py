@@ -1,0 +1,42 @@
+"""Calls a function of library/ on the host. Ansible's own modules would need Python 3.8 there, which EL 8 does not have.
+
+The program and its arguments travel on standard input, so secrets reach neither the host's disk nor its process list."""
+import json
+from pathlib import Path
+
+from ansible.plugins.action import ActionBase
+
+LIBRARY = Path(__file__).resolve().parent.parent / "library"
+
+PROGRAM = """import sys
+sys.modules["host_state"] = sys.modules[__name__]
+%s
+try:
+    print(json.dumps({"changes": %s(**json.loads(%r))}))
+except (OSError, KeyError, RuntimeError, tarfile.TarError) as error:
+    print(json.dumps({"failed": True, "msg": str(error)}))
+"""
+
+
+class ActionModule(ActionBase):
+    def run(self, tmp=None, task_vars=None) -> dict:
+        super().run(tmp, task_vars)
+        arguments = dict(self._task.args)
+        function = arguments.pop("call")
+        source = (arguments.get("artifact") or {}).get("source")
+        if source is None or "://" in source:
+            return self._call(function, arguments)
+        folder = self._make_tmp_path()
+        try:
+            upload = self._transfer_file(source, folder + "artifact")
+            return self._call(function, {**arguments, "upload": upload})
+        finally:
+            self._remove_tmp_path(folder)
+
+    def _call(self, function: str, arguments: dict) -> dict:
+        library = "\n".join((LIBRARY / name).read_text() for name in ("host_state.py", "host_install.py"))
+        done = self._low_level_execute_command("/usr/bin/python3 -", in_data=(PROGRAM % (library, function, json.dumps(arguments))).encode())
+        if done["rc"] != 0:
+            return {"failed": True, "msg": done["stderr"].strip() or "Python ended with status %d" % done["rc"]}
+        result = json.loads(done["stdout_lines"][-1])
+        return {**result, "changed": bool(result.get("changes"))}

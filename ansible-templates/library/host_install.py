@@ -1,0 +1,207 @@
+"""Installs packages, package files and tarballs with the host's own apt-get, dnf and tar."""
+import base64
+import contextlib
+import fcntl
+import glob
+import hashlib
+import json
+import os
+import re
+import shutil
+import tarfile
+import tempfile
+import time
+
+from host_state import (ROOT_FILE, artifact_stamp, find_rivals, has_node, is_artifact_installed, must,
+                        package_manager, package_names, read_bytes, run, write_file)
+
+CACHE = "/var/cache/pulumi-mesos"
+LOCK = "/run/pulumi-mesos-install.lock"
+# Time to wait for another apt-get, such as cloud-init's, seconds.
+APT_LOCK_SEC = 300
+# Packages of Mesos enable all of these, on every host.
+PACKAGED_UNITS = ["mesos-master.service", "mesos-agent.service", "mesos-slave.service"]
+
+
+@contextlib.contextmanager
+def installing():
+    """The services of a host are configured at the same time, but install one after the other."""
+    os.environ.update(LC_ALL="C", DEBIAN_FRONTEND="noninteractive", NEEDRESTART_SUSPEND="1")
+    os.umask(0o022)
+    with open(LOCK, "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        yield
+
+
+def apt_get(*arguments):
+    """apt's own time-out does not cover the lock of the package lists."""
+    deadline = time.monotonic() + APT_LOCK_SEC
+    while True:
+        try:
+            return must("apt-get", "-q", "-y", *arguments)
+        except RuntimeError as error:
+            if "Could not get lock" not in str(error) or time.monotonic() > deadline:
+                raise
+            time.sleep(2)
+
+
+def refresh_lists():
+    if package_manager() == "apt":
+        apt_get("update")
+    else:
+        must("dnf", "-q", "-y", "--refresh", "makecache")
+
+
+def is_available(name):
+    if package_manager() == "apt":
+        return bool(re.search(r"Candidate: \d", run("apt-cache", "policy", name)[1]))
+    return bool(run("dnf", "-q", "-y", "repoquery", name)[1].strip())
+
+
+def package_argument(package):
+    """The first of its names that a repository has, with the planned version."""
+    names = package_names(package)
+    name = names[0] if len(names) == 1 else next(filter(is_available, names), None)
+    if name is None:
+        raise RuntimeError("no repository of the host has %s" % " or ".join(names))
+    if not package.get("version"):
+        return name
+    return name + ("=" if package_manager() == "apt" else "-") + package["version"]
+
+
+def run_package_manager(arguments):
+    """Installs, and keeps the files that the plan has written. Both package managers downgrade to an exact version."""
+    before = find_rivals(PACKAGED_UNITS)
+    if package_manager() == "apt":
+        apt_get("-o", "Dpkg::Options::=--force-confdef", "-o", "Dpkg::Options::=--force-confold",
+                "install", "--no-install-recommends", "--allow-downgrades", *arguments)
+    else:
+        must("dnf", "-q", "-y", "--setopt=install_weak_deps=False", "install", *arguments)
+    for name in find_rivals(PACKAGED_UNITS):
+        if name not in before and not os.path.exists("/etc/systemd/system/" + name):
+            must("systemctl", "-q", "disable", "--now", name)
+
+
+def install_packages(packages):
+    with installing():
+        refresh_lists()
+        arguments = [package_argument(package) for package in packages]
+        run_package_manager(arguments)
+    return ["installed " + ", ".join(arguments)]
+
+
+def open_url(url):
+    """Like `urlopen`, and a URL may contain a login, which is not passed on in redirects."""
+    import urllib.parse  # Loading these takes longer than most changes of a host.
+    import urllib.request
+    parts = urllib.parse.urlsplit(url)
+    login, _, server = parts.netloc.rpartition("@")
+    request = urllib.request.Request(parts._replace(netloc=server).geturl(), headers={"User-Agent": "pulumi-mesos"})
+    if login:
+        request.add_unredirected_header("Authorization", b"Basic " + base64.b64encode(urllib.parse.unquote_to_bytes(login)))
+    try:
+        return urllib.request.urlopen(request, timeout=60)
+    except OSError as error:
+        raise RuntimeError("cannot fetch %s: %s" % (request.full_url, error))
+
+
+def binary_key(data):
+    """OpenPGP keys without their armor (RFC 4880, section 6.2). Minimal systems have no gpg to remove it."""
+    blocks = re.findall(b"-----BEGIN PGP PUBLIC KEY BLOCK-----(.*?)-----END", data, re.S)
+    keys = b"".join(base64.b64decode(re.sub(b"(?m)^(.*:.*|=....\r?)$", b"", block)) for block in blocks) or data
+    if not keys or keys[0] < 0x80:
+        raise RuntimeError("the URL of the repository's key does not serve an OpenPGP key")
+    return keys
+
+
+def fetch_key(key):
+    with open_url(key["url"]) as answer:
+        data = binary_key(answer.read(1 << 20))
+    if read_bytes(key["path"]) == data:
+        return []
+    write_file(key["path"], data, ROOT_FILE)
+    return ["file " + key["path"]]
+
+
+def save_checked(artifact, upload, path):
+    """Copies the uploaded file, or downloads the artifact."""
+    digest = hashlib.sha256()
+    with open(upload, "rb") if upload else open_url(artifact["source"]) as source, open(path, "wb") as target:
+        for part in iter(lambda: source.read(1 << 20), b""):
+            digest.update(part)
+            target.write(part)
+    if digest.hexdigest() != artifact["sha256"]:
+        raise RuntimeError("the file has the SHA-256 checksum %s, not %s; it was not installed"
+                           % (digest.hexdigest(), artifact["sha256"]))
+
+
+def install_package_file(path):
+    refresh_lists()  # for its dependencies
+    if package_manager() == "apt":
+        out = must("dpkg-deb", "-W", "--showformat", "${Package}\n${Version}", path)
+        run_package_manager([path])
+    else:
+        out = must("rpm", "-qp", "--qf", "%{NAME}\n%{VERSION}-%{RELEASE}", path)
+        # Its checksum vouches for it. The signatures of its dependencies are still checked.
+        run_package_manager(["--setopt=localpkg_gpgcheck=False", path])
+    name, version = out.split("\n")[:2]
+    return {"package": name, "version": version}
+
+
+def remove_earlier_release(prefix, files):
+    """Removes files that only an earlier tarball had: two versions of a jar must not be in one class path."""
+    for stamp in glob.glob(artifact_stamp("*")):
+        earlier = json.loads(read_bytes(stamp) or b"{}")
+        if earlier.get("prefix") != prefix:
+            continue
+        for name in {os.path.normpath(name) for name in earlier["files"]} - set(files):
+            with contextlib.suppress(FileNotFoundError, IsADirectoryError):
+                os.unlink(os.path.join(prefix, name))
+        os.unlink(stamp)
+
+
+def unpack_tarball(artifact, path):
+    with tarfile.open(path) as archive:
+        names = [member.name for member in archive if not member.isdir()]
+    if not names or any(name.startswith("/") or ".." in name.split("/") for name in names):
+        raise RuntimeError("the tarball is empty, or has files outside its folder")
+    depth = 1 + names[0].startswith("./") if artifact.get("hasTopFolder") else 0
+    if len({tuple(name.split("/")[:depth]) for name in names}) > 1 or names[0].count("/") < depth:
+        raise RuntimeError("the tarball must have all its files in one folder, as the published releases do")
+    files = sorted(os.path.normpath(name.split("/", depth)[-1]) for name in names)
+    if shutil.which("tar") is None:
+        run_package_manager(["tar"])
+    os.makedirs(artifact["prefix"], exist_ok=True)
+    must("tar", "-x", "--no-same-owner", "--strip-components=%d" % depth, "-C", artifact["prefix"], "-f", path)
+    remove_earlier_release(artifact["prefix"], files)
+    return {"prefix": artifact["prefix"], "files": files}
+
+
+def install_artifact(artifact, upload=None):
+    """Installs a package file or a tarball, and records what it has installed."""
+    with installing():
+        # Another service of the host may have installed it meanwhile.
+        if is_artifact_installed(artifact["sha256"]):
+            return []
+        os.makedirs(CACHE, exist_ok=True)
+        with tempfile.TemporaryDirectory(dir=CACHE) as folder:
+            suffix = ".tar" if artifact["kind"] == "tarball" else {"apt": ".deb", "dnf": ".rpm"}[package_manager()]
+            path = os.path.join(folder, artifact["sha256"] + suffix)
+            save_checked(artifact, upload, path)
+            installed = unpack_tarball(artifact, path) if suffix == ".tar" else install_package_file(path)
+        write_file(artifact_stamp(artifact["sha256"]), json.dumps(installed).encode(), ROOT_FILE)
+    return ["installed " + os.path.basename(artifact["source"].partition("?")[0])]
+
+
+def install_node(artifact, upload=None):
+    """Installs a release of Node.js, unless the system's package has brought one that is new enough."""
+    if has_node():
+        return []
+    fix = "the host's system has no Node.js 18 or newer; set `nodejs` in the stack file to a release for this host"
+    try:
+        changes = install_artifact(artifact, upload) if artifact else []
+    except RuntimeError as error:
+        raise RuntimeError("%s; %s" % (error, fix))
+    if not has_node():
+        raise RuntimeError(fix)
+    return changes

@@ -1,0 +1,49 @@
+/** Runs the Python code of ansible-templates/library on a host, without Ansible. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { HostError } from "../../clients/errors";
+import { TEMPLATES_DIR } from "../../clients/project";
+import type { Connection } from "../../clients/ssh/connection";
+import type { RunOptions, Ssh } from "../../clients/ssh/ssh";
+
+export interface HostProgram extends Omit<RunOptions, "stdin"> {
+    /** Besides host_state.py. @default - none */
+    readonly modules?: readonly ("host_install" | "host_survey")[];
+    /** Prints one JSON value. */
+    readonly code: string;
+}
+
+const texts = new Map<string, string>();
+
+function readModule(name: string): string {
+    const text = texts.get(name) ?? readFileSync(join(TEMPLATES_DIR, "library", `${name}.py`), "utf8");
+    texts.set(name, text);
+    return text;
+}
+
+/** A Python expression for a JSON value. */
+export const toPython = (value: unknown): string => `json.loads(${JSON.stringify(JSON.stringify(value))})`;
+
+/** @throws {HostError} when the host is out of reach or has no Python */
+export async function runOnHost(
+    ssh: Ssh,
+    host: string,
+    connection: Connection,
+    { modules = [], code, step, timeoutSec }: HostProgram,
+): Promise<unknown> {
+    // The modules arrive as one text, so they import from the program itself.
+    const prelude = 'import sys\nsys.modules["host_state"] = sys.modules[__name__]';
+    const stdin = [prelude, ...["host_state", ...modules].map(readModule), `${code}\n`].join("\n");
+    const output = await ssh
+        .runCommand(host, connection, "python3 -", { step, stdin, timeoutSec })
+        .catch((error: unknown) => {
+            if (!(error instanceof HostError && /python3.*not found/.test(error.message))) throw error;
+            const fix = "install python3 on the host (apt-get install python3, or dnf install python3)";
+            throw new HostError(host, step, "Python 3 is missing", fix);
+        });
+    try {
+        return JSON.parse(output);
+    } catch {
+        throw new HostError(host, step, `the host's answer is not valid JSON: ${output.slice(0, 200)}`);
+    }
+}

@@ -1,0 +1,60 @@
+/** `distribution` of the site, its pools and its hosts: signatures, and what Marathon and Metronome need from it. */
+import { formatPath } from "../fieldPath";
+import { distributionOf } from "../plan/distribution";
+import { resolveHosts } from "../plan/hosts";
+import type { Distribution, SiteConfig } from "../schema";
+import type { CheckInput, Report } from "./report";
+
+/** Every distribution in the stack file, with its path. */
+export function listDistributions(site: SiteConfig): [path: string, distribution: Distribution][] {
+    const all: [string, Distribution][] = [["distribution", site.distribution]];
+    for (const section of ["pools", "hosts"] as const)
+        for (const [name, { distribution }] of Object.entries<{ distribution?: Distribution }>(site[section]))
+            if (distribution !== undefined) all.push([formatPath([section, name, "distribution"]), distribution]);
+    return all;
+}
+
+function checkKey(path: string, { repository, key }: { repository?: string; key?: string }, report: Report): void {
+    const option = /\b(trusted=yes|signed-by=[^\s\]]+)/.exec(repository ?? "")?.[1];
+    if (key !== undefined && repository === undefined)
+        report.addError("REPOSITORY_KEY", `${path}.key`, "there is no repository for this key", {
+            fix: "add `repository`, or remove the key",
+        });
+    else if (key !== undefined && option !== undefined)
+        report.addError("REPOSITORY_KEY", `${path}.repository`, "this option contradicts `key`", {
+            value: option,
+            fix: "remove the option",
+        });
+    else if (option === "trusted=yes")
+        report.addWarning(
+            "REPOSITORY_UNSIGNED",
+            `${path}.repository`,
+            "packages are installed as root without a check of their signature",
+            {
+                value: option,
+                fix: "remove the option, and set `key` to the repository's public key",
+            },
+        );
+}
+
+function checkJavaBindings(kind: "marathon" | "metronome", { site, hosts }: CheckInput, report: Report): void {
+    const { members = [], mesosLibrary } = site[kind] ?? {};
+    const affected = resolveHosts(members, hosts).filter((host) => distributionOf(site, host).flavour === "clusterd");
+    if (affected.length > 0 && mesosLibrary === undefined)
+        report.addWarning(
+            "JAVA_BINDINGS",
+            `${kind}.members`,
+            "does not start with clusterd's libmesos, which has no Java bindings",
+            {
+                value: affected.map(({ name }) => name),
+                fix: `give these hosts a \`distribution\` of Apache Mesos, or set ${kind}.mesosLibrary to another libmesos.so`,
+            },
+        );
+}
+
+export function checkDistributions(input: CheckInput, report: Report): void {
+    for (const [path, distribution] of listDistributions(input.site))
+        if (distribution.kind === "apt" || distribution.kind === "dnf") checkKey(path, distribution, report);
+    checkJavaBindings("marathon", input, report);
+    checkJavaBindings("metronome", input, report);
+}

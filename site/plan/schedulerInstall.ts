@@ -1,0 +1,68 @@
+/**
+ * Installation of Marathon and Metronome. As published, neither depends on Mesos' library or starts on Java 17 by itself, and Marathon's
+ * package puts the program where no other one does (`tools/packager` and `build.sbt` in Marathon's sources).
+ */
+import type { SiteConfig } from "../schema";
+import type { PlanContext } from "./context";
+import { distributionOf, mesosInstall } from "./distribution";
+import type { Flags } from "./files";
+import { type Host, resolveHosts } from "./hosts";
+import { javaPackage, releaseArtifact, releaseDir } from "./systems";
+import type { HostSpec, Preflight } from "./types";
+
+type Kind = "marathon" | "metronome";
+type Source = Pick<NonNullable<SiteConfig["metronome"]>, "package" | "tarball" | "program" | "mesosLibrary">;
+
+const OFFICIAL = "/usr/share/marathon/bin/marathon";
+/** Of packages that others have made. */
+const LINKED = "/usr/bin/marathon";
+
+/** Starts the official program, or the one that another package has linked. */
+export const marathonCommand = `/bin/sh -c 'if [ -x ${OFFICIAL} ]; then exec ${OFFICIAL}; else exec ${LINKED}; fi'`;
+
+/** @returns undefined for Marathon's package, which {@link marathonCommand} starts */
+export function schedulerProgram(kind: Kind, { program, tarball }: Source): string | undefined {
+    if (program !== undefined) return program;
+    if (tarball !== undefined) return `${releaseDir(kind)}/bin/${kind}`;
+    return kind === "metronome" ? "/usr/bin/metronome" : undefined;
+}
+
+/** A site's own package is expected to bring what it needs. */
+const isAsPublished = (kind: Kind, { program, tarball }: Source): boolean =>
+    tarball !== undefined || (kind === "marathon" && program === undefined);
+
+export function javaVariables(kind: Kind, source: Source, site: SiteConfig, host: Host): Flags {
+    if (!isAsPublished(kind, source)) return { MESOS_NATIVE_JAVA_LIBRARY: source.mesosLibrary };
+    const distribution = distributionOf(site, host);
+    // Java itself looks in /usr/lib.
+    const library = distribution.kind === "tarball" ? `${distribution.prefix}/lib/libmesos.so` : undefined;
+    return {
+        // Java 8 ignores this variable. It does not know the option that later versions need.
+        JDK_JAVA_OPTIONS: "--add-opens=java.base/java.lang=ALL-UNNAMED",
+        MESOS_NATIVE_JAVA_LIBRARY: source.mesosLibrary ?? library,
+    };
+}
+
+/** Masters and agents install Mesos themselves. */
+function hasMesos({ site, hosts }: PlanContext, host: Host): boolean {
+    const members = [...(site.masters.members ?? []), ...Object.values(site.pools).flatMap((pool) => pool.hosts)];
+    return resolveHosts(members, hosts).some(({ name }) => name === host.name);
+}
+
+export function schedulerInstall(
+    kind: Kind,
+    source: Source,
+    context: PlanContext,
+    host: Host,
+): Pick<HostSpec, "packages" | "artifacts" | "files" | "repositoryKey"> & Pick<Preflight, "unsupported"> {
+    const { tarball } = source;
+    const needsMesos = isAsPublished(kind, source) && source.mesosLibrary === undefined && !hasMesos(context, host);
+    const mesos = needsMesos ? mesosInstall(distributionOf(context.site, host)) : undefined;
+    return {
+        packages: [...(mesos?.packages ?? []), tarball ? { name: javaPackage } : source.package],
+        artifacts: [...(mesos?.artifacts ?? []), ...(tarball ? [releaseArtifact(kind, tarball)] : [])],
+        files: mesos?.files ?? {},
+        repositoryKey: mesos?.repositoryKey,
+        unsupported: mesos?.preflight.unsupported,
+    };
+}

@@ -1,0 +1,88 @@
+/** `distribution`: how Mesos is installed. Also archives of other programs. */
+import * as z from "zod";
+import { absolutePath, nonEmptyText } from "./values";
+
+const installFields = {
+    launcherDir: absolutePath(
+        "Directory of mesos-containerizer, mesos-fetcher and the executors. Default: `/usr/libexec/mesos`; for a tarball, `<prefix>/libexec/mesos`.",
+    ).optional(),
+    binDir: absolutePath(
+        "Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, the same below `prefix`.",
+    ).optional(),
+    flavour: z
+        .enum(["apache", "clusterd"])
+        .default("apache")
+        .describe(
+            "`apache`: Apache Mesos, which up to version 1.11 supports cgroup v1 only. `clusterd`: the maintained fork, which needs cgroup v2. It also sets the defaults of `package`, `binDir` and the pools' `systemdSupport`, and installs the SASL modules that its package lacks.",
+        ),
+};
+
+const fileFields = {
+    source: nonEmptyText(
+        "Location of the file: a URL (`http(s)://…`) that the hosts can reach, or an absolute path on the machine that runs Pulumi.",
+    ),
+    sha256: z
+        .string()
+        .regex(/^[0-9a-f]{64}$/, { error: "must be 64 lower-case hexadecimal digits" })
+        .describe("SHA-256 checksum of the file. A file with another checksum is not installed."),
+};
+
+/** A release archive with one folder at its top, as most projects publish it. */
+export const releaseArchive = (description: string) => z.strictObject(fileFields).optional().describe(description);
+
+const repositoryFields = {
+    key: z
+        .string()
+        .regex(/^(https:\/\/[^\s@]+$|-----BEGIN PGP PUBLIC KEY BLOCK-----\r?\n)/, {
+            error: "must be an https URL, or a public key as `gpg --armor --export` prints it",
+        })
+        .optional()
+        .describe(
+            "OpenPGP key that signs the repository: an `https` URL that the hosts can reach, or the ASCII-armored key itself. Default: the keys that the hosts already trust.",
+        ),
+    package: nonEmptyText("Name of the package. Default: `mesos`, or `aventer-mesos` for clusterd.").optional(),
+    version: nonEmptyText(
+        "Exact version. Default: the installed version, or the newest if none is installed.",
+    ).optional(),
+    ...installFields,
+};
+
+export const distributionSchema = z
+    .discriminatedUnion("kind", [
+        z.strictObject({
+            kind: z.literal("apt").describe("A package from an apt repository."),
+            repository: nonEmptyText(
+                "One or more lines for `sources.list`, e.g. `deb https://repo.example.org/mesos ./`. Default: none; the hosts already have the repository.",
+            ).optional(),
+            ...repositoryFields,
+        }),
+        z.strictObject({
+            kind: z.literal("dnf").describe("A package from a dnf repository."),
+            repository: z
+                .string()
+                .regex(/^(https?|file):\/\/[^\s@]+$/, {
+                    error: "must be an http, https or file URL without a password",
+                })
+                .optional()
+                .describe(
+                    "Base URL, e.g. `https://repo.example.org/el/$releasever/$basearch`. Default: none; the hosts already have the repository.",
+                ),
+            ...repositoryFields,
+        }),
+        z.strictObject({
+            kind: z.literal("package").describe("A single .deb or .rpm file."),
+            ...fileFields,
+            ...installFields,
+        }),
+        z.strictObject({
+            kind: z.literal("tarball").describe("An archive of a built tree, unpacked under a prefix."),
+            ...fileFields,
+            prefix: absolutePath("Directory in which the archive is unpacked.").default("/opt/mesos"),
+            ...installFields,
+        }),
+        z.strictObject({
+            kind: z.literal("installed").describe("Mesos is already on the hosts. Nothing is installed."),
+            ...installFields,
+        }),
+    ])
+    .describe("How Mesos is installed.");
