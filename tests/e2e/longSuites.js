@@ -19,6 +19,7 @@ module.exports = {
     https: "certificates of Marathon's servers through their life",
     lostHosts: "disasters",
     mesosTls: "TLS is turned on step by step, once",
+    mixedSystems: "makes hosts of other systems, each with a tree and packages of its own",
     monitoring: "waits for alerts to come and go",
     refusals: "hosts that cannot be used are made for it; refusals by the plan alone are in the unit and engine tiers",
     renewal: "secrets are made anew: a few times a year",
@@ -29,8 +30,10 @@ module.exports = {
     services: "settings, reservations and volumes of Marathon and Metronome, each by several runs",
     serving: "bad updates, a lost leader, a hundred apps; the ordinary update is in `life`",
     standIns: "the lab's own stand-ins, which `life` uses",
+    takeOver: "happens once in a cluster's life",
     tasks: "drains, and a leader's change by hand; tasks outlive an ordinary change in `life`",
     together: "all parts of a site at once",
     upgrade: "another release of Mesos: once a year",
     workqueue: "campaigns of thousands of tasks",
+    yamlProgram: "the engine tier runs the same program without hosts",
 };
