@@ -19,6 +19,7 @@ import { ensureBase, ensureRepository } from "./images.mjs";
 import { ensureMesosPackage } from "./mesos.mjs";
 import { addressOf, hybridEnv, numberOf, readSettings } from "./settings.mjs";
 import { ensureStandInPackages } from "./stand-ins.mjs";
+import { systemNames } from "./systems.mjs";
 import { refuseShared, registerLab, unregisterLab } from "./users.mjs";
 
 export { hostNames, initPid } from "./hosts/inventory.mjs";
@@ -211,7 +212,7 @@ export async function down({ disks = false, all = false, settings = readSettings
         unregisterLab(settings);
       }
       if (all) {
-        if (settings.images === settings.dir) for (const path of ["base", "packages"]) rmSync(join(settings.dir, path), { recursive: true, force: true });
+        if (settings.images === settings.dir) for (const path of ["base", "packages", "suites"]) rmSync(join(settings.dir, path), { recursive: true, force: true });
         for (const path of [settings.repository, settings.logs, settings.key, `${settings.key}.pub`]) rmSync(path, { recursive: true, force: true });
       }
       const left = cgroups(settings);
@@ -222,7 +223,7 @@ export async function down({ disks = false, all = false, settings = readSettings
 const usage = `usage: pulumi-mesos lab host [--hybrid] VERB …      --hybrid: the hosts beside the lab's OpenStack
   up [N]                          creates and starts N hosts (default 6)
   down [--purge|--all]            stops all hosts; --purge: also deletes their disks; --all: also base tree and packages
-  add NAME [--disk SIZE] [--os ubuntu22|alma9]    creates and starts a host
+  add NAME [--disk SIZE] [--os SYSTEM]    creates and starts a host; systems: ${systemNames.join(", ")}
   remove NAME                     stops a host and deletes its disk
   power-on | power-off | power-cut | reboot | partition | heal | wait NAME
   fill-disk | free-disk NAME      only for a host created with --disk

@@ -35,6 +35,7 @@ export function readSettings(env = process.env) {
     suite: env.PULUMI_MESOS_LAB_SUITE || "bookworm",
     basePackages: [...basePackages, ...(env.PULUMI_MESOS_LAB_BAKE ?? "").split(" ").filter(Boolean)],
     repositoryPackages: [...repositoryPackages, ...(env.PULUMI_MESOS_LAB_PACKAGES ?? "").split(" ").filter(Boolean)],
+    el8Python: env.PULUMI_MESOS_LAB_EL8_PYTHON,
     hosts: join(dir, "hosts"),
     // Labs can share one base tree and its packages.
     images: env.PULUMI_MESOS_LAB_IMAGES || dir,
@@ -131,6 +132,7 @@ export function readOpenstackSettings(env = process.env) {
 export function scriptEnv(settings, more = {}) {
   return {
     ...process.env,
+    ...(settings.aptConfig && { APT_CONFIG: settings.aptConfig }),
     LAB_DIR: settings.dir,
     LAB_SUITE: settings.suite,
     LAB_BRIDGE: settings.bridge,

@@ -1,6 +1,7 @@
 // Debian packages of programs that are one bundle for the host's Node.js. Configuration and units are not included.
 //
 //   node toolchain/programs.mjs        # the site's programs, into bin/packages (npm run packages)
+//   node toolchain/programs.mjs --rpm  # also as RPM packages
 import { chmodSync, copyFileSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -9,7 +10,11 @@ import { packTree } from "./debian.mjs";
 import { cacheDir, digest, isCheckout, packageVersion, projectDir } from "./places.mjs";
 import { ensureAliBuildPackage } from "./alibuild.mjs";
 import { ensureModules } from "./project.mjs";
+import { convertToRpm } from "./rpm.mjs";
 import { main, run, say, step } from "./steps.mjs";
+
+/** A line of shell that finds Node.js. The plugin installs one of its own where the system's is older than 18. */
+const findNode = 'node=/opt/pulumi-mesos/node/bin/node; [ -x "$node" ] || node=/usr/bin/node';
 
 /** The project's programs that run on a site's hosts. `what` and `more` are the package's description, `scripts` are additional files. */
 export const sitePrograms = {
@@ -27,7 +32,7 @@ export const sitePrograms = {
     // The path where `dds-submit -r mesos --path /usr/lib/mesos-dds/plugins` looks. Node.js must not use the commander's libraries.
     scripts: {
       "plugins/dds-submit-mesos/dds-submit-mesos":
-        '#!/bin/sh\nunset LD_LIBRARY_PATH\nexec /usr/bin/node /usr/lib/mesos-dds/mesos-dds.js plug-in "$@"\n',
+        `#!/bin/sh\nunset LD_LIBRARY_PATH\n${findNode}\nexec "$node" /usr/lib/mesos-dds/mesos-dds.js plug-in "$@"\n`,
     },
   },
   "mesos-builds": {
@@ -42,7 +47,7 @@ export const controlOf = (name, version, { what, more, depends }) => `Package: $
 Version: ${version}
 Architecture: all
 Maintainer: pulumi-mesos <root@localhost>
-Depends: nodejs (>= 18)${depends === undefined ? "" : `, ${depends}`}
+Depends: nodejs${depends === undefined ? "" : `, ${depends}`}
 Section: net
 Priority: optional
 Description: ${what}
@@ -50,7 +55,7 @@ ${more.split("\n").map((line) => ` ${line}`).join("\n")}
 `;
 
 /** The command in /usr/bin. */
-export const launcherOf = (name) => `#!/bin/sh\nexec /usr/bin/node /usr/lib/${name}/${name}.js "$@"\n`;
+export const launcherOf = (name) => `#!/bin/sh\n${findNode}\nexec "$node" /usr/lib/${name}/${name}.js "$@"\n`;
 
 async function pack(name, bundle, control, file, scripts = {}) {
   const tree = mkdtempSync(join(tmpdir(), `${name}-`));
@@ -109,6 +114,9 @@ if (process.argv[1] === fileURLToPath(import.meta.url)) {
     // A repository must not offer packages of earlier builds.
     const dir = dirname(files[0]);
     for (const name of readdirSync(dir)) if (!files.includes(join(dir, name))) rmSync(join(dir, name), { force: true });
+    // aliBuild's package contains libraries for Debian's Python.
+    const portable = files.filter((file) => file.endsWith("_all.deb"));
+    if (process.argv.includes("--rpm")) for (const file of portable) files.push(await convertToRpm(file, dir));
     files.forEach((file) => console.log(file));
     return 0;
   });

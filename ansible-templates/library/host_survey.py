@@ -8,7 +8,7 @@ import struct
 import threading
 import time
 
-from host_state import process_start, read_bytes, read_stamp, run
+from host_state import process_start, read_bytes, read_stamp, run, sha256
 
 PUBLIC_FLAGS = re.compile(
     r"(authenticate.*|cgroups_(root|enable_cfs)|cluster|containerizers|domain|hostname|image_providers|isolation|launcher"
@@ -130,12 +130,13 @@ def read_environment(pid):
 
 def describe_server(pid, kind, argv, environment):
     flags = zookeeper_flags(pid, argv) if kind == "zookeeper" else mesos_flags(argv, environment)
+    login = flags.get("zk", "").rpartition("@")[0]
     server = {
         "kind": kind, "pid": pid, "started": process_start(pid), **find_owner(pid),
         "program": argv[0] if os.path.isabs(argv[0]) else os.path.realpath("/proc/%d/exe" % pid),
         "flags": {name: re.sub("^zk://.*@", "zk://", value) for name, value in flags.items() if PUBLIC_FLAGS.match(name)},
         "otherFlags": sorted(name for name in flags if not PUBLIC_FLAGS.match(name)),
-        "hasZooKeeperLogin": "@" in flags.get("zk", ""),
+        "loginDigest": sha256(login.encode()) if login else None,
         "hasTls": environment.get("LIBPROCESS_SSL_ENABLED") in ("1", "true") or flags.get("sslQuorum") == "true",
     }
     if kind == "zookeeper":

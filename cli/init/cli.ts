@@ -14,6 +14,7 @@ import {
     renderStack,
     type SiteAnswers,
 } from "./files";
+import { renderProposal, surveyHosts } from "./fromHosts";
 import { describeNewHost, findNewHosts, recordHosts } from "./hostKeys";
 import { pipelines } from "./pipelines";
 
@@ -28,6 +29,8 @@ package.json. Existing files are not changed. In a terminal it asks for what no 
       --agents LIST    addresses of the agents' hosts
       --user NAME      the user for SSH; default: ${exampleAnswers.user}
       --key FILE       its private key; default: ${exampleAnswers.privateKeyFile}
+      --host-keys FILE a known_hosts file that has the keys of these hosts; default: those that ssh uses
+      --from-hosts     read ZooKeeper, masters and agents that already run there, and declare them as they are
       --ci FORGE       also a pipeline that previews every change: github or gitlab
   -C, --cwd DIR        another folder
 `;
@@ -46,6 +49,7 @@ interface SiteOptions {
     readonly agents?: string;
     readonly user?: string;
     readonly key?: string;
+    readonly "host-keys"?: string;
 }
 
 /** Asks for what the options do not give. */
@@ -62,6 +66,7 @@ async function askForSite(name: string, options: SiteOptions): Promise<SiteAnswe
         ),
         user: options.user ?? (await ask("User for SSH, root or one with passwordless sudo", user)),
         privateKeyFile: options.key ?? (await ask("Its private key", privateKeyFile)),
+        knownHostsFile: options["host-keys"],
     };
     if (![1, 3, 5].includes(answers.masters.length))
         throw new UsageError(`--masters lists ${answers.masters.length} hosts: a quorum needs 1, 3 or 5`);
@@ -130,13 +135,18 @@ async function checkHostKeys(addresses: readonly string[]): Promise<void> {
         process.stdout.write("To record them later, connect once with ssh to each host and compare the fingerprint.\n");
 }
 
-async function explainNextSteps({ name, masters, agents, privateKeyFile }: SiteAnswers): Promise<void> {
+async function readRunningSite(answers: SiteAnswers): Promise<string> {
+    if (answers.knownHostsFile === undefined) await checkHostKeys([...answers.masters, ...answers.agents]);
+    return renderProposal(answers, await surveyHosts(answers));
+}
+
+async function explainNextSteps({ name, masters, agents, privateKeyFile, knownHostsFile }: SiteAnswers): Promise<void> {
     process.stdout.write(explainMissingKey(privateKeyFile));
     const examples = [...exampleAnswers.masters, ...exampleAnswers.agents];
     const addresses = [...masters, ...agents];
     if (addresses.some((address) => examples.includes(address)))
         process.stdout.write(`\nReplace the addresses in Pulumi.${name}.yaml: they are examples.\n`);
-    else await checkHostKeys(addresses);
+    else if (knownHostsFile === undefined) await checkHostKeys(addresses);
     const steps = ["check", "preview", "up"].map((verb) => `  npx pulumi-mesos ${verb} -s ${name}\n`);
     process.stdout.write(`\nNext:\n${steps.join("")}`);
 }
@@ -148,24 +158,29 @@ void runCommand({
         agents: { type: "string" },
         user: { type: "string" },
         key: { type: "string" },
+        "host-keys": { type: "string" },
+        "from-hosts": { type: "boolean" },
         ci: { type: "string" },
         cwd: { type: "string", short: "C" },
     },
     allowPositionals: true,
     errorStatus: 3,
-    async run({ ci, cwd, ...options }, [name, ...rest]) {
+    async run({ ci, cwd, "from-hosts": fromHosts, ...options }, [name, ...rest]) {
         if (rest.length > 0) throw new UsageError("give one name for the site, for example prod");
         if (ci !== undefined && !Object.hasOwn(pipelines, ci))
             throw new UsageError(`--ci is "${ci}": ${Object.keys(pipelines).join(" or ")} is allowed`);
+        if (fromHosts === true && [name, options.masters, options.agents].includes(undefined))
+            throw new UsageError("--from-hosts needs a name for the site, --masters and --agents");
         const start = resolve(cwd ?? ".");
         const project = findPulumiProject(start);
         if (name !== undefined) checkName(name, project);
         const folder = project?.folder ?? start;
         const answers = name === undefined ? undefined : await askForSite(name, options);
+        const running = answers && fromHosts === true ? await readRunningSite(answers) : undefined;
         const written = [...writeSharedFiles(folder, ci)];
         if (answers !== undefined) {
             written.push(`Pulumi.${answers.name}.yaml`);
-            writeFileSync(join(folder, `Pulumi.${answers.name}.yaml`), renderStack(answers));
+            writeFileSync(join(folder, `Pulumi.${answers.name}.yaml`), running ?? renderStack(answers));
         }
         process.stdout.write(written.length === 0 ? "all files exist\n" : `wrote ${written.join(", ")}\n`);
         if (answers !== undefined) await explainNextSteps(answers);

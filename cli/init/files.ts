@@ -10,6 +10,8 @@ export interface SiteAnswers {
     readonly agents: readonly string[];
     readonly user: string;
     readonly privateKeyFile: string;
+    /** @default - the files that `ssh` uses */
+    readonly knownHostsFile?: string;
 }
 
 export const exampleAnswers: Omit<SiteAnswers, "name"> = {
@@ -43,6 +45,10 @@ plugins:
       path: ${PACKAGE}/bin/plugin
 `;
 
+export const stackHeader = `# yaml-language-server: $schema=./${PACKAGE}/schema/site.schema.json
+# All fields: ${PACKAGE}/docs/reference.md
+`;
+
 const quote = (text: string): string => JSON.stringify(text);
 
 interface NamedHost {
@@ -70,7 +76,7 @@ function renderPool(masters: readonly NamedHost[], workers: readonly NamedHost[]
 }
 
 /** In the form in which Pulumi writes a stack file, so that \`pulumi config set\` changes nothing else in it. */
-export function renderStack({ name, masters, agents, user, privateKeyFile }: SiteAnswers): string {
+export function renderStack({ name, masters, agents, user, privateKeyFile, knownHostsFile }: SiteAnswers): string {
     const masterHosts = nameHosts("mesos", masters);
     const workers = nameHosts(
         "worker",
@@ -85,12 +91,11 @@ export function renderStack({ name, masters, agents, user, privateKeyFile }: Sit
         agents.length > 0 && agents.length < 5
             ? `, recoveryAgentRemovalLimitPercent: ${Math.ceil(100 / agents.length)}`
             : "";
-    return `# yaml-language-server: $schema=./${PACKAGE}/schema/site.schema.json
-# All fields: ${PACKAGE}/docs/reference.md
-config:
+    const knownHosts = knownHostsFile === undefined ? "" : `, knownHostsFile: ${quote(knownHostsFile)}`;
+    return `${stackHeader}config:
   pulumi-mesos:site:
     cluster: ${name}
-    ssh: {user: ${quote(user)}, privateKeyFile: ${quote(privateKeyFile)}}
+    ssh: {user: ${quote(user)}, privateKeyFile: ${quote(privateKeyFile)}${knownHosts}}
     # Where the hosts get Mesos from: a package repository, a .deb or .rpm file, or a tarball.
     distribution: {kind: apt, repository: "deb https://repo.example.org/mesos ./", key: "https://repo.example.org/key.asc"}
     hosts:

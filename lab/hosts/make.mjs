@@ -4,20 +4,19 @@ import { chmodSync, copyFileSync, existsSync, mkdirSync, readFileSync, renameSyn
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Failure, run } from "../../toolchain/steps.mjs";
+import { enterpriseFiles, replacePython } from "../enterprise.mjs";
 import { ensureBase } from "../images.mjs";
 import { addressOf, numberOf } from "../settings.mjs";
 import { publicKeyFile } from "../signing.mjs";
+import { findSystem, prepareSystem, systemSettings } from "../systems.mjs";
 import { hostNames } from "./inventory.mjs";
 
 const texts = join(dirname(fileURLToPath(import.meta.url)), "..", "host-files");
 
-const otherSystems = {
-  ubuntu22: 'PRETTY_NAME="Ubuntu 22.04.5 LTS"\nNAME="Ubuntu"\nVERSION_ID="22.04"\nVERSION="22.04.5 LTS (Jammy Jellyfish)"\nVERSION_CODENAME=jammy\nID=ubuntu\nID_LIKE=debian\n',
-  alma9: 'NAME="AlmaLinux"\nVERSION="9.4 (Seafoam Ocelot)"\nID="almalinux"\nID_LIKE="rhel centos fedora"\nVERSION_ID="9.4"\nPRETTY_NAME="AlmaLinux 9.4 (Seafoam Ocelot)"\n',
-};
-
 /** The files in which a host differs from the shared tree: [path, text, mode]. */
 export function hostFiles(settings, name, options = {}) {
+  const { release, suite = "", hasDnf } = findSystem(options.os);
+  const url = `http://${settings.gateway}:${settings.port}`;
   const network = `[Match]\nName=host0\n\n[Network]\nAddress=${addressOf(settings, name)}/24\nGateway=${settings.gateway}\nLinkLocalAddressing=no\nIPv6AcceptRA=no\nConfigureWithoutCarrier=yes\n`;
   const names = Array.from({ length: 40 }, (_, i) => `${settings.prefix}${i + 1}`);
   if (!names.includes(name)) names.push(name);
@@ -27,22 +26,23 @@ export function hostFiles(settings, name, options = {}) {
     ["etc/hosts", `127.0.0.1 localhost\n${names.map((n) => `${addressOf(settings, n)} ${n}\n`).join("")}`, 0o644],
     ["etc/systemd/network/10-host0.network", network, 0o644],
     // Hosts have no access beyond the lab: this machine serves their packages.
-    ["etc/apt/sources.list", `deb [signed-by=/etc/apt/keyrings/lab.asc] http://${settings.gateway}:${settings.port} ./\n`, 0o644],
+    ["etc/apt/sources.list", `deb [signed-by=/etc/apt/keyrings/lab.asc] ${url}/${suite} ./\n`, 0o644],
     ["etc/apt/apt.conf.d/90lab", 'APT::Install-Recommends "false";\nAcquire::Languages "none";\n', 0o644],
     ["etc/dpkg/dpkg.cfg.d/90lab", "force-unsafe-io\n", 0o644],
     ["etc/systemd/system/lab-cgroups.service", readFileSync(join(texts, "lab-cgroups.service"), "utf8"), 0o644],
     ["usr/local/sbin/lab-cgroups", readFileSync(join(texts, "lab-cgroups"), "utf8"), 0o755],
     ["root/.ssh/authorized_keys", readFileSync(`${settings.key}.pub`, "utf8"), 0o600],
-    ...(options.os ? [["etc/os-release", otherSystems[options.os], 0o644]] : []),
+    ...(release ? [["etc/os-release", release, 0o644]] : []),
+    ...(hasDnf ? enterpriseFiles(url, options.os) : []),
   ];
 }
 
 export async function createHost(settings, name, options = {}) {
   numberOf(settings, name);
-  if (options.os && !otherSystems[options.os])
-    throw new Failure(`--os ${options.os}: must be ${Object.keys(otherSystems).join(" or ")}`);
+  const system = findSystem(options.os);
   if (options.disk && !/^\d+[MG]$/.test(options.disk)) throw new Failure(`--disk ${options.disk}: must be a size like 300M`);
-  const base = await ensureBase(settings);
+  await prepareSystem(settings, system);
+  const base = await ensureBase(systemSettings(settings, system));
   const dir = join(settings.hosts, `.${name}.new`);
   rmSync(dir, { recursive: true, force: true });
   const upper = join(dir, "upper");
@@ -55,6 +55,7 @@ export async function createHost(settings, name, options = {}) {
   }
   mkdirSync(join(upper, "etc/apt/keyrings"), { recursive: true });
   copyFileSync(publicKeyFile(settings), join(upper, "etc/apt/keyrings/lab.asc"));
+  if (options.os === "el8" && settings.el8Python) replacePython(upper, settings.el8Python);
   chmodSync(join(upper, "root"), 0o700);
   chmodSync(join(upper, "root", ".ssh"), 0o700);
   const wants = join(upper, "etc/systemd/system/sysinit.target.wants");

@@ -1,4 +1,5 @@
 /** Compares a running server with the plan of the service that would take its place. */
+import { createHash } from "node:crypto";
 import { classifyAgentChange } from "../change/agentChange";
 import { type Files, readFlags } from "../change/plannedFlags";
 import { agentPaths, masterPaths, zookeeperPaths } from "../plan/paths";
@@ -62,6 +63,11 @@ function compareMaster(server: RunningServer, { quorum }: MasterService, files: 
         { quorum: flags["quorum"], zkPath: zkPathOf(flags["zk"]) ?? "unset" },
         { quorum, zkPath: zkPathOf(files[masterPaths.zk]?.content) },
     );
+    const login = (files[masterPaths.zk]?.content ?? "").replace(/@[^@]*$/, "");
+    if (server.loginDigest && server.loginDigest !== createHash("sha256").update(login).digest("hex"))
+        conflicts.push(
+            "another login owns its nodes in ZooKeeper: the user must be mesos, and the secret zookeeper-digest its password",
+        );
     if (flags["domain"] !== undefined && planned["domain"] === undefined)
         conflicts.push("it has a fault domain: set domain.region");
     for (const [clients, isRequired] of Object.entries({

@@ -36,7 +36,8 @@ export interface RunningServer {
     /** Names of the other flags, whose values may be secret. */
     readonly otherFlags: readonly string[];
     readonly hasTls: boolean;
-    readonly hasZooKeeperLogin: boolean;
+    /** SHA-256 of `zk://USER:PASSWORD`, if a master logs in to ZooKeeper. */
+    readonly loginDigest?: string | null;
     readonly classPath?: string;
     readonly registration?: Registration | null;
     readonly hasExecutors?: boolean;

@@ -53,9 +53,9 @@ export class Framework {
         });
     }
 
-    public static async subscribe(): Promise<Framework> {
-        const { frameworks } = await outputs();
-        const framework = new Framework(frameworks[PRINCIPAL]?.secret ?? "");
+    /** @param secret @default - the one that the stack has generated */
+    public static async subscribe(secret?: string): Promise<Framework> {
+        const framework = new Framework(secret ?? (await outputs()).frameworks[PRINCIPAL]?.secret ?? "");
         await framework.scheduler.start();
         return framework;
     }
@@ -92,10 +92,10 @@ export class Framework {
     }
 
     /** Runs a command as a task on a host. @returns when it runs */
-    public async launch(task: string, host: string, command: string): Promise<void> {
+    public async launch(task: string, host: string, command: string, hostname = host): Promise<void> {
         // What a task of this name wrote in an earlier run of the tests must not be taken for its own.
         await on(host, `rm -rf /var/lib/mesos/agent/slaves/*/frameworks/*/executors/${task}`);
-        this.wishes.push({ task, host, command });
+        this.wishes.push({ task, host: hostname, command });
         await this.reaches(task, "TASK_RUNNING");
     }
 

@@ -24,7 +24,7 @@ type Verb = "add" | "remove" | "power-on" | "power-off" | "power-cut" | "partiti
 
 /** `node lab/hosts.mjs VERB …` */
 export async function lab(verb: Verb | "free-disk" | "up", ...args: string[]): Promise<void> {
-    await must(process.execPath, [join(ROOT, "lab", "hosts.mjs"), verb, ...args], { timeoutSec: 300 });
+    await must(process.execPath, [join(ROOT, "lab", "hosts.mjs"), verb, ...args], { timeoutSec: 900 });
 }
 
 /** Switches a host on and waits until it answers. */
