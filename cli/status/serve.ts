@@ -1,8 +1,9 @@
 /** `--serve`: the status page over HTTP, for browsers on this machine only. */
 import { once } from "node:events";
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
+import type { Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { firstLine } from "../../clients/errors";
+import { type Answer, createHttpServer, type HttpRequest } from "../../programs/service/httpServer";
 import { UsageError } from "../commandLine";
 import { contentSecurityPolicy, renderLivePage } from "./livePage";
 import type { SiteStatus } from "./model";
@@ -17,14 +18,10 @@ export interface ServeOptions {
     readonly refreshSec: number;
 }
 
-interface Answer {
-    readonly code: number;
-    readonly type?: string;
-    readonly text: string;
-}
-
 const address = "127.0.0.1";
 const defaultPort = 4050;
+/** Reading a large site with many unreachable hosts takes minutes. */
+const maxReadingMs = 300_000;
 
 /** @throws {UsageError} when it is no port */
 export function parsePort(text = String(defaultPort)): number {
@@ -38,7 +35,6 @@ const securityHeaders = {
     "Cache-Control": "no-store",
     "Cross-Origin-Resource-Policy": "same-origin",
     "Referrer-Policy": "no-referrer",
-    "X-Content-Type-Options": "nosniff",
 };
 
 /** A web site whose name points to this machine (DNS rebinding) could read the page otherwise. Tunnels may change the port. */
@@ -66,19 +62,16 @@ function createPageReader({ stack, read, refreshSec }: ServeOptions): () => Prom
             failure = firstLine(error);
         }
         const text = renderLivePage({ stack, status, failure, refreshSec });
-        return { code: failure === undefined ? 200 : 503, type: "text/html", text };
+        return [failure === undefined ? 200 : 503, "text/html; charset=utf-8", text];
     };
     // Browsers ask again this long after the last answer, and their clocks are not exact.
     return shareReading(readPage, refreshSec * 1000 - 500);
 }
 
-async function answerRequest(
-    { method, url, headers }: IncomingMessage,
-    readPage: () => Promise<Answer>,
-): Promise<Answer> {
-    if (!isLocalName(headers.host)) return { code: 403, text: `open this page as http://${address}:PORT/\n` };
-    if (method !== "GET" && method !== "HEAD") return { code: 405, text: "only GET and HEAD are allowed\n" };
-    return url?.split("?")[0] === "/" ? readPage() : { code: 404, text: "the only page is /\n" };
+async function answerRequest({ method, path, headers }: HttpRequest, readPage: () => Promise<Answer>): Promise<Answer> {
+    if (!isLocalName(headers.host)) return [403, "text/plain", `open this page as http://${address}:PORT/\n`];
+    if (method !== "GET" && method !== "HEAD") return [405, "text/plain", "only GET and HEAD are allowed\n"];
+    return path === "/" ? readPage() : [404, "text/plain", "the only page is /\n"];
 }
 
 function explainListenError({ code, message }: NodeJS.ErrnoException, port: number): Error {
@@ -95,12 +88,10 @@ export async function startStatusServer(
     options: ServeOptions,
 ): Promise<{ readonly server: Server; readonly url: string }> {
     const readPage = createPageReader(options);
-    const respond = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
-        const { code, type = "text/plain", text } = await answerRequest(request, readPage);
-        response.writeHead(code, { ...securityHeaders, "Content-Type": `${type}; charset=utf-8` });
-        response.end(request.method === "HEAD" ? undefined : text);
-    };
-    const server = createServer((request, response) => void respond(request, response));
+    const server = createHttpServer((request) => answerRequest(request, readPage), {
+        headers: securityHeaders,
+        limits: { answerMs: maxReadingMs },
+    });
     server.listen(options.port, address);
     try {
         await once(server, "listening");

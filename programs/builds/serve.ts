@@ -1,9 +1,10 @@
 /** The store's servers: rsync for packages, git for sources, and HTTP for its pages. */
 import { type ChildProcess, spawn } from "node:child_process";
-import { createReadStream, lstatSync, readdirSync, writeFileSync } from "node:fs";
-import type { Server, ServerResponse } from "node:http";
+import { lstatSync, readdirSync, writeFileSync } from "node:fs";
+import type { Server } from "node:http";
 import { join } from "node:path";
-import { type Answer, answerStatus, formatJson, pathOf, sendAnswer, startServer } from "../service/statusServer";
+import { type Answer, type FileAnswer, startHttpServer } from "../service/httpServer";
+import { answerStatus, formatJson } from "../service/statusServer";
 import { formatRunPage, formatStoreMetrics, formatStorePage } from "./report";
 import type { StoreConfig } from "./settings";
 import type { Store } from "./store";
@@ -46,28 +47,11 @@ function listFiles(dir: string, prefix = ""): string[] {
     });
 }
 
-function sendFile(path: string, response: ServerResponse): void {
-    const stream = createReadStream(path);
-    stream.once("error", () => response.destroy());
-    stream.once("open", () => {
-        // A browser must not execute files that a build has written.
-        response.writeHead(200, { "Content-Type": "text/plain; charset=utf-8", "X-Content-Type-Options": "nosniff" });
-        stream.pipe(response);
-    });
-}
-
-type StoreAnswer = Answer | { readonly file: string };
+type StoreAnswer = Answer | FileAnswer;
 
 const NOT_FOUND: Answer = [404, "text/plain", "not found\n"];
 
-/** @param encodedPath as the request contains it */
-export function answerPath(encodedPath: string, store: Store): StoreAnswer {
-    let path: string;
-    try {
-        path = decodeURI(encodedPath);
-    } catch {
-        return [400, "text/plain", "the path cannot be decoded\n"];
-    }
+export function answerPath(path: string, store: Store): StoreAnswer {
     if (path.startsWith("/results/")) return answerResult(path, store);
     return answerStatus(path, {
         page: () => formatStorePage(store.status()),
@@ -92,11 +76,7 @@ function answerResult(path: string, store: Store): StoreAnswer {
 }
 
 export const startPageServer = (port: number, store: Store): Promise<Server> =>
-    startServer(port, (request, response) => {
-        const answer = answerPath(pathOf(request), store);
-        if ("file" in answer) sendFile(answer.file, response);
-        else sendAnswer(response, answer);
-    });
+    startHttpServer({ port }, ({ path }) => answerPath(path, store));
 
 /**
  * Starts the servers for packages and sources.

@@ -6,8 +6,9 @@
  */
 import { readFileSync } from "node:fs";
 import { z } from "zod";
+import { startHttpServer } from "../service/httpServer";
 import { exitWith, logLine, messageOf, VERSION } from "../service/process";
-import { answerStatus, pathOf, sendAnswer, startServer, type StatusPages } from "../service/statusServer";
+import { answerStatus, type StatusPages } from "../service/statusServer";
 import { formatCampaignMetrics, formatCampaignPage, type Status } from "./report";
 import { CampaignRun } from "./run";
 import { type Campaign, campaignSchema, workFaults } from "./settings";
@@ -31,9 +32,7 @@ function readCampaign(file: string): Campaign {
 async function runCampaign(campaign: Campaign): Promise<void> {
     const run = new CampaignRun({ campaign, version: VERSION, log: logLine });
     const pages = campaignPages(() => run.status());
-    await startServer(campaign.statusPort, (request, response) =>
-        sendAnswer(response, answerStatus(pathOf(request), pages)),
-    );
+    await startHttpServer({ port: campaign.statusPort }, ({ path }) => answerStatus(path, pages));
     const stopCampaign = (signal: string): void => {
         logLine(`${signal}: stopping; finished tasks are kept`);
         void run.stopRun().then(() => process.exit(0));

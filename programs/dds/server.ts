@@ -1,13 +1,13 @@
 /** The framework's HTTP server: its status, packages for its agents, and the REST calls of the ALICE plug-in of 2016. */
-import type { IncomingMessage, Server, ServerResponse } from "node:http";
+import type { Server } from "node:http";
 import { BlockList, isIP } from "node:net";
 import { answerRequest, statusPages } from "../service/frameworkStatus";
-import { type Answer, pathOf, sendAnswer, startServer } from "../service/statusServer";
+import { type Answer, type HttpRequest, startHttpServer } from "../service/httpServer";
 import type { DdsFramework } from "./framework";
 import { type DdsStatus, formatDdsMetrics, formatDdsPage } from "./report";
 
-/** Enough for a package of 64 MiB in base64. */
-const MAX_BODY_BYTES = 90 * 1024 * 1024;
+/** Enough for a package of 64 MiB in base64, and for all agents of a large host to fetch it at once. */
+const LIMITS = { bodyBytes: 90 * 1024 * 1024, answerMs: 300_000, connections: 16_384, connectionsPerClient: 1024 };
 
 /** @param entries addresses and networks */
 export function createAllowList(entries: readonly string[]): BlockList {
@@ -30,19 +30,6 @@ export function isAllowed(list: BlockList, address = ""): boolean {
     return isIP(plain) !== 0 && list.check(plain, isIP(plain) === 6 ? "ipv6" : "ipv4");
 }
 
-async function readBody(request: IncomingMessage): Promise<string> {
-    const chunks: Buffer[] = [];
-    let length = 0;
-    for await (const chunk of request as AsyncIterable<Buffer>) {
-        length += chunk.length;
-        if (length > MAX_BODY_BYTES) {
-            throw new Error("the request is too large");
-        }
-        chunks.push(chunk);
-    }
-    return Buffer.concat(chunks).toString();
-}
-
 const jsonAnswer = (status: number, value: unknown): Answer => [
     status,
     "application/json",
@@ -59,14 +46,16 @@ export interface ServerOptions {
     readonly submitters?: readonly string[] | undefined;
 }
 
-async function answerSubmission(request: IncomingMessage, framework: DdsFramework, id: string): Promise<Answer> {
+async function answerSubmission(request: HttpRequest, framework: DdsFramework, id: string): Promise<Answer> {
     switch (request.method) {
-        case "POST":
+        case "POST": {
+            const body = await request.readBody();
             try {
-                return jsonAnswer(200, { Id: await framework.submitSession(await readBody(request)) });
+                return jsonAnswer(200, { Id: await framework.submitSession(body) });
             } catch (error) {
                 return jsonAnswer(400, { Error: (error as Error).message });
             }
+        }
         case "DELETE":
             return (await framework.withdrawSubmission(Number(id)))
                 ? jsonAnswer(200, {})
@@ -83,11 +72,11 @@ function answerPackage({ sources }: DdsFramework, id: string): Answer {
         : [200, "application/octet-stream", workerPackage.data];
 }
 
-async function answerCall(request: IncomingMessage, options: ServerOptions, submitters: BlockList): Promise<Answer> {
-    const path = pathOf(request);
+async function answerCall(request: HttpRequest, options: ServerOptions, submitters: BlockList): Promise<Answer> {
+    const { path } = request;
     if (path !== "/dds-submit" && path !== "/dds-work-package" && path !== "/status") {
         const pages = statusPages(options.status, formatDdsPage, formatDdsMetrics);
-        return answerRequest(request.method ?? "GET", path, pages);
+        return answerRequest(request.method, path, pages);
     }
     const framework = options.framework();
     if (framework === undefined) {
@@ -97,10 +86,10 @@ async function answerCall(request: IncomingMessage, options: ServerOptions, subm
     }
     const key = request.headers["x-package-key"];
     const hasKey = typeof key === "string" && framework.sources.isPackageKey(key);
-    if (!isAllowed(submitters, request.socket.remoteAddress) && !(hasKey && path === "/dds-work-package")) {
+    if (!isAllowed(submitters, request.clientAddress) && !(hasKey && path === "/dds-work-package")) {
         return jsonAnswer(403, { Error: "your address is not listed in workloads.dds.submissions.from" });
     }
-    const id = new URLSearchParams(request.url?.split("?")[1]).get("id") ?? "";
+    const id = request.query.get("id") ?? "";
     switch (path) {
         case "/dds-submit":
             return answerSubmission(request, framework, id);
@@ -113,11 +102,6 @@ async function answerCall(request: IncomingMessage, options: ServerOptions, subm
 
 export function startDdsServer(options: ServerOptions): Promise<Server> {
     const submitters = createAllowList(options.submitters ?? []);
-    const handleRequest = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
-        const answer = await answerCall(request, options, submitters).catch((error: unknown) =>
-            jsonAnswer(500, { Error: (error as Error).message }),
-        );
-        sendAnswer(response, answer);
-    };
-    return startServer(options.port, (request, response) => void handleRequest(request, response), options.bind);
+    const listen = { port: options.port, host: options.bind };
+    return startHttpServer(listen, (request) => answerCall(request, options, submitters), { limits: LIMITS });
 }

@@ -96,7 +96,8 @@ export function answerQuery(
         type: "response",
         id,
         flags: AUTHORITATIVE_ANSWER | (flags & RECURSION_DESIRED) | code,
-        questions,
+        // Many questions with compressed names would make the answer far larger than the query.
+        questions: questions.slice(0, 1),
         answers: [...answers],
         authorities: isEmpty ? [authorityRecord(settings)] : [],
         additionals: [...additionals],

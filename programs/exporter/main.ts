@@ -3,10 +3,11 @@
  *
  *   exporter.js FILE     serves /probe, with the parameters `job` and `host`, for the targets in the settings file
  */
-import { createServer, type Server, type ServerResponse } from "node:http";
+import type { Server } from "node:http";
+import { type Answer, createHttpServer, DEFAULT_LIMITS, type HttpRequest } from "../service/httpServer";
 import { formatSamples } from "./metrics";
 import { probeTarget } from "./probe";
-import { type ExporterFile, readSettings, type Target } from "./settings";
+import { type ExporterFile, readSettings } from "./settings";
 
 const printLine = (line: string): void => void process.stdout.write(`${line}\n`);
 
@@ -30,27 +31,23 @@ class FailureLog {
 export function createExporter(jobs: ExporterFile["jobs"]): Server {
     const targets = new Map(Object.entries(jobs));
     const failures = new FailureLog();
-    const answerProbe = async (job: string, target: Target, response: ServerResponse): Promise<void> => {
+    const answerProbe = async ({ path, query }: HttpRequest): Promise<Answer> => {
+        const job = query.get("job") ?? "";
+        const target = targets.get(job)?.find(({ host }) => host === query.get("host"));
+        if (path !== "/probe" || target === undefined)
+            return [404, "text/plain", "use /probe?job=JOB&host=HOST with a job and a host of the site\n"];
         let failure: string | undefined;
         const samples = await probeTarget(target, (line) => (failure = line));
         failures.update(job, target.host, failure);
-        response.writeHead(200, { "Content-Type": "text/plain; version=0.0.4; charset=utf-8" });
-        response.end(formatSamples(samples));
+        return [200, "text/plain; version=0.0.4; charset=utf-8", formatSamples(samples)];
     };
-    return createServer((request, response) => {
-        // Not as a URL: a request may have an invalid one.
-        const [path, query] = (request.url ?? "").split("?");
-        const parameters = new URLSearchParams(query);
-        const job = parameters.get("job") ?? "";
-        const target = targets.get(job)?.find(({ host }) => host === parameters.get("host"));
-        request.resume();
-        if (path === "/probe" && target !== undefined) {
-            void answerProbe(job, target, response);
-            return;
-        }
-        response.writeHead(404, { "Content-Type": "text/plain" });
-        response.end("use /probe?job=JOB&host=HOST with a job and a host of the site\n");
-    });
+    // Prometheus may probe all targets at once.
+    const targetCount = Object.values(jobs).flat().length;
+    const limits = {
+        connections: DEFAULT_LIMITS.connections + targetCount,
+        connectionsPerClient: DEFAULT_LIMITS.connectionsPerClient + targetCount,
+    };
+    return createHttpServer(answerProbe, { limits });
 }
 
 if (require.main === module) {

@@ -1,8 +1,9 @@
 /** The status that every framework reports, as a page and as metrics. */
 import { escapeHtml } from "../../clients/html";
 import { formatPage, formatSection, formatTroubles } from "./html";
+import type { Answer } from "./httpServer";
 import { createMetric, type Metric } from "./prometheus";
-import { type Answer, answerStatus, type StatusPages } from "./statusServer";
+import { answerStatus, type StatusPages } from "./statusServer";
 
 /** Served as `/status.json`. Fields that are optional here are missing while another instance leads. */
 export interface FrameworkStatus {

@@ -1,4 +1,5 @@
 /** Status pages in HTML. */
+import { encodeUrlPath } from "../../clients/formats/url";
 import { escapeHtml } from "../../clients/html";
 
 /** Markup that {@link formatTable} does not escape. */
@@ -6,8 +7,9 @@ export interface Html {
     readonly html: string;
 }
 
-export const linkTo = (url: string, text: string): Html => ({
-    html: `<a href="${escapeHtml(encodeURI(url))}">${escapeHtml(text)}</a>`,
+/** @param path on the same server, not encoded */
+export const linkTo = (path: string, text: string): Html => ({
+    html: `<a href="${escapeHtml(encodeUrlPath(path))}">${escapeHtml(text)}</a>`,
 });
 
 type Cell = string | number | Html;

@@ -1,7 +1,5 @@
-/** A program's HTTP server: `/` for people, `/status.json` for programs, `/metrics` for Prometheus, `/health` for supervisors. */
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
-
-export type Answer = readonly [status: number, type: string, body: string | Buffer];
+/** A program's pages: `/` for people, `/status.json` for programs, `/metrics` for Prometheus, `/health` for supervisors. */
+import type { Answer } from "./httpServer";
 
 export interface StatusPages {
     readonly page: () => string;
@@ -25,26 +23,4 @@ export function answerStatus(path: string, { page, status, metrics, health }: St
         default:
             return [404, "text/plain", "not found; see /, /status.json, /metrics and /health\n"];
     }
-}
-
-/** Path of a request, without its query. */
-export const pathOf = ({ url = "/" }: IncomingMessage): string => url.split("?")[0] ?? "/";
-
-export function sendAnswer(response: ServerResponse, [status, type, body]: Answer): void {
-    response.writeHead(status, { "Content-Type": type, "Content-Length": Buffer.byteLength(body) });
-    response.end(body);
-}
-
-/**
- * Resolves when the server listens.
- * @param host address to listen on. @default all
- */
-export async function startServer(
-    port: number,
-    handle: (request: IncomingMessage, response: ServerResponse) => void,
-    host?: string,
-): Promise<Server> {
-    const server = createServer(handle);
-    await new Promise<void>((resolve, reject) => server.once("error", reject).listen({ port, host }, resolve));
-    return server;
 }

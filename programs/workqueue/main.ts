@@ -6,8 +6,8 @@
  */
 import { readSecretFile } from "../../clients/scheduler";
 import { answerRequest, statusPages } from "../service/frameworkStatus";
+import { startHttpServer } from "../service/httpServer";
 import { exitWithError, loadConfig, runFramework } from "../service/run";
-import { pathOf, sendAnswer, startServer } from "../service/statusServer";
 import { WorkQueueFramework } from "./framework";
 import { formatWorkQueueMetrics, formatWorkQueuePage, type WorkQueueStatus } from "./report";
 import { type Config, readConfig } from "./settings";
@@ -27,11 +27,8 @@ async function runWorkQueue(config: Config): Promise<void> {
         createFramework: (parts) => new WorkQueueFramework({ ...parts, config, password }),
         startServer: (status) => {
             const pages = statusPages(status, formatWorkQueuePage, formatWorkQueueMetrics);
-            return startServer(
-                http.port,
-                (request, response) =>
-                    sendAnswer(response, answerRequest(request.method ?? "GET", pathOf(request), pages)),
-                http.bind,
+            return startHttpServer({ port: http.port, host: http.bind }, ({ method, path }) =>
+                answerRequest(method, path, pages),
             );
         },
     });

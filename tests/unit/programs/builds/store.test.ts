@@ -11,12 +11,13 @@ import {
     rmSync,
     writeFileSync,
 } from "node:fs";
+import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { storeSchema } from "../../../../programs/builds/settings";
 import { tarballPath } from "../../../../programs/builds/publish";
 import type { Package, RunResult } from "../../../../programs/builds/runs";
-import { answerPath } from "../../../../programs/builds/serve";
+import { answerPath, startPageServer } from "../../../../programs/builds/serve";
 import { Store } from "../../../../programs/builds/store";
 
 const ARCH = "slc9_x86-64";
@@ -229,6 +230,20 @@ test("the page server sends only logs", async () => {
     );
 });
 
-test("a path that cannot be decoded is refused", () => {
-    expect(answerPath("/results/%E0%A4%A", openStore())).toEqual([400, "text/plain", "the path cannot be decoded\n"]);
+test("every result opens by its link, and an invalid path is refused", async () => {
+    const names = ["a#1.log", "b?c=d&e", "c 100%.txt", "d%23+;ü"];
+    uploadRun("r1", { zlib: "z" });
+    for (const name of names) write(pathTo(`incoming/r1/log/${name}`), name);
+    const store = openStore();
+    await store.processRuns();
+    const server = await startPageServer(0, store);
+    const page = `http://127.0.0.1:${(server.address() as AddressInfo).port}/results/r1/`;
+    const read = async (link: string): Promise<string> => (await fetch(new URL(link, page))).text();
+    try {
+        expect(await read("%E0%A4%A")).toBe("the path cannot be decoded\n");
+        const hrefs = Array.from((await read("")).matchAll(/href="(.*?)"/g), (match) => match[1] ?? "");
+        expect(await Promise.all(hrefs.map(read))).toEqual(expect.arrayContaining(names));
+    } finally {
+        server.close();
+    }
 });

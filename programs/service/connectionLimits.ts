@@ -1,0 +1,27 @@
+/** Limits the connections of a TCP server, so that one client can neither exhaust it nor lock out the others. */
+import type { Server, Socket } from "node:net";
+
+export interface ConnectionLimits {
+    readonly connections: number;
+    /** Connections from one address. */
+    readonly connectionsPerClient: number;
+}
+
+/** Connections beyond the limits are closed at once. */
+export function limitConnections(server: Server, { connections, connectionsPerClient }: ConnectionLimits): void {
+    const counts = new Map<string, number>();
+    const addToCount = (address: string, change: number): number => {
+        const count = (counts.get(address) ?? 0) + change;
+        if (count === 0) counts.delete(address);
+        else counts.set(address, count);
+        return count;
+    };
+    server.maxConnections = connections;
+    server.on("connection", (socket: Socket) => {
+        const address = socket.remoteAddress ?? "";
+        socket.once("close", () => addToCount(address, -1));
+        if (addToCount(address, 1) > connectionsPerClient) socket.destroy();
+    });
+    // Without a listener, a connection that cannot be accepted would end the process.
+    server.once("listening", () => server.on("error", ({ message }) => process.stderr.write(`${message}\n`)));
+}
