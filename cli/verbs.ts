@@ -76,6 +76,10 @@ export const verbGroups: Readonly<Record<string, Readonly<Record<string, Verb>>>
         },
     },
     Other: {
+        packages: {
+            summary: "build packages of the programs that workloads need",
+            program: { file: "toolchain/programs.mjs" },
+        },
         completion: { summary: "print a completion script for bash or zsh", program: { file: "bin/completion.js" } },
     },
 };

@@ -5,12 +5,13 @@ import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync } from "node:fs"
 import { basename, dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
+import { runCommandLine, UsageError } from "../toolchain/commandLine.mjs";
 import { ensurePackages } from "../toolchain/debian.mjs";
 import { withLock } from "../toolchain/lock.mjs";
 import { cacheDir } from "../toolchain/places.mjs";
 import { commandLine, signal } from "../toolchain/processes.mjs";
 import { ensureSitePackages } from "../toolchain/programs.mjs";
-import { Failure, main, run, say, step } from "../toolchain/steps.mjs";
+import { Failure, run, say, step } from "../toolchain/steps.mjs";
 import { cgroups, clearCgroups, hostDir, hostNames, initPid, linkOf, supervisorPid } from "./hosts/inventory.mjs";
 import { createHost, writeSshFiles } from "./hosts/make.mjs";
 import { ensureNetwork, ensureWatches, ensureServer, serverPid } from "./hosts/network.mjs";
@@ -230,26 +231,23 @@ const usage = `usage: pulumi-mesos lab host [--hybrid] VERB …      --hybrid: t
   ssh NAME [COMMAND…]
   list [--json]`;
 
-async function runCommand([...argv]) {
-  if (argv[0] === "--hybrid") {
-    argv.shift();
-    Object.assign(process.env, hybridEnv());
-  }
-  const flags = {};
-  const words = [];
-  const [verb, ...rest] = argv;
+const optionTypes = { hybrid: "boolean", purge: "boolean", all: "boolean", json: "boolean", disk: "string", os: "string" };
+
+/** What follows `ssh NAME` is a command for the host, with options of its own. */
+function protectCommand(args) {
+  const end = args.indexOf("ssh") + 2;
+  return args.includes("ssh") ? [...args.slice(0, end), "--", ...args.slice(end)] : args;
+}
+
+async function runCommand([verb, ...rest], flags) {
+  if (flags.hybrid) Object.assign(process.env, hybridEnv());
   if (verb === "ssh") {
     const settings = readSettings();
     hostDir(settings, rest[0] ?? "");
     const child = spawn("ssh", ["-F", settings.sshConfig, ...(rest.length === 1 && process.stdin.isTTY ? ["-t"] : []), ...rest], { stdio: "inherit" });
     return new Promise((resolve) => child.on("close", (code) => resolve(code ?? 1)));
   }
-  for (let i = 0; i < rest.length; i++) {
-    if (rest[i] === "--disk" || rest[i] === "--os") flags[rest[i].slice(2)] = rest[++i];
-    else if (rest[i].startsWith("--")) flags[rest[i].slice(2)] = true;
-    else words.push(rest[i]);
-  }
-  const [name] = words;
+  const [name] = rest;
   switch (verb) {
     case "up":
       await up(name === undefined ? 6 : Number(name));
@@ -269,10 +267,10 @@ async function runCommand([...argv]) {
     remove: (n) => remove(n), "power-on": (n) => powerOn(n), "power-off": (n) => powerOff(n), "power-cut": (n) => powerCut(n), reboot: (n) => reboot(n),
     partition: (n) => partition(n), heal: (n) => heal(n), wait: (n) => waitFor(n), "fill-disk": (n) => fillDisk(n), "free-disk": (n) => freeDisk(n),
   }[verb];
-  if (!action || !name) throw new Failure(usage);
+  if (!action || !name) throw new UsageError(action ? "give the name of a host" : "give one of these verbs");
   if (process.getuid() !== 0) throw new Failure("the lab belongs to root: run this as root");
   await step(`${name}: ${verb}`, async () => void (await action(name)));
   return 0;
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) await main(() => runCommand(process.argv.slice(2)));
+if (process.argv[1] === fileURLToPath(import.meta.url)) await runCommandLine(usage, optionTypes, runCommand, protectCommand(process.argv.slice(2)));

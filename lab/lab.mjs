@@ -1,18 +1,16 @@
-// A whole Mesos site on this machine:
-//   pulumi-mesos lab             creates what is missing, runs "pulumi up" and shows the status
-//   pulumi-mesos lab status      shows the status; --json for programs. Exit status 1 if there is a problem
-//   pulumi-mesos lab down        removes the site; --all: also the caches (Debian tree, packages)
+// `pulumi-mesos lab`: a whole Mesos site on this machine.
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
+import { runCommandLine, UsageError } from "../toolchain/commandLine.mjs";
 import { ensurePackages } from "../toolchain/debian.mjs";
 import { ensureEngine, hasEngine } from "../toolchain/engine.mjs";
 import { cacheDir, findSiteDir, isCheckout, projectDir } from "../toolchain/places.mjs";
 import { checkNode, ensureBundle, ensureModules } from "../toolchain/project.mjs";
 import { ensureAnsible, venvPackages } from "../toolchain/python.mjs";
 import { chooseBackend, clearDeadLocks, preparePulumi, pulumi } from "../toolchain/pulumi.mjs";
-import { Failure, main, run, say, step, stopChildren } from "../toolchain/steps.mjs";
+import { Failure, run, say, step, stopChildren } from "../toolchain/steps.mjs";
 import { checkMachine, down as hostsDown, outerPackages, up as hostsUp } from "./hosts.mjs";
 import { mesosBuildPackages } from "./mesos.mjs";
 import { localizeText, readSettings } from "./settings.mjs";
@@ -23,7 +21,7 @@ const here = dirname(fileURLToPath(import.meta.url));
 const stack = "lab";
 const hostCount = 6;
 /** The project that the lab's stack belongs to: the one in the current folder, or this checkout. */
-const siteDir = findSiteDir() ?? (isCheckout ? projectDir : process.cwd());
+let siteDir;
 
 async function up() {
   const begun = Date.now();
@@ -134,9 +132,17 @@ async function down({ all }) {
   return 0;
 }
 
+const usage = `usage: pulumi-mesos lab [up]            create what is missing, run pulumi up and show the status
+       pulumi-mesos lab status [--json] show the status; exit status 1 if there is a problem
+       pulumi-mesos lab down [--all]    remove the site and its hosts; --all: also the caches
+       pulumi-mesos lab host …          work with single hosts
+       pulumi-mesos lab openstack …     run an OpenStack on this machine
+
+  -C, --cwd DIR   a folder of the project; default: the current one`;
+
 const verbs = { up, status, down };
-const [verb, ...rest] = process.argv.slice(2);
-await main(() => {
-  if (!verbs[verb]) throw new Failure("usage: node lab/lab.mjs up | status [--json] | down [--all]");
-  return verbs[verb]({ json: rest.includes("--json"), all: rest.includes("--all") });
+await runCommandLine(usage, { json: "boolean", all: "boolean" }, ([verb = "up", extra], options) => {
+  if (!Object.hasOwn(verbs, verb) || extra !== undefined) throw new UsageError(`"${extra ?? verb}" is not a verb of the lab`);
+  siteDir = findSiteDir() ?? (isCheckout ? projectDir : process.cwd());
+  return verbs[verb](options);
 });

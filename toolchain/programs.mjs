@@ -1,17 +1,15 @@
 // Debian packages of programs that are one bundle for the host's Node.js. Configuration and units are not included.
-//
-//   node toolchain/programs.mjs        # the site's programs, into bin/packages (npm run packages)
-//   node toolchain/programs.mjs --rpm  # also as RPM packages
 import { chmodSync, copyFileSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { runCommandLine } from "./commandLine.mjs";
 import { packTree } from "./debian.mjs";
 import { cacheDir, digest, isCheckout, packageVersion, projectDir } from "./places.mjs";
 import { ensureAliBuildPackage } from "./alibuild.mjs";
 import { ensureModules } from "./project.mjs";
 import { convertToRpm } from "./rpm.mjs";
-import { main, run, say, step } from "./steps.mjs";
+import { run, say, step } from "./steps.mjs";
 
 /** A line of shell that finds Node.js. The plugin installs one of its own where the system's is older than 18. */
 const findNode = 'node=/opt/pulumi-mesos/node/bin/node; [ -x "$node" ] || node=/usr/bin/node';
@@ -108,15 +106,21 @@ export async function ensureSitePackages({ dir = isCheckout ? join(projectDir, "
   return [...programs, await ensureAliBuildPackage({ dir, log })];
 }
 
+const usage = `usage: pulumi-mesos packages [--rpm]
+
+Builds Debian packages of the programs that workloads need, for your package repository, and prints their paths.
+
+      --rpm   also RPM packages, except for aliBuild`;
+
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  await main(async () => {
+  await runCommandLine(usage, { rpm: "boolean" }, async (_, { rpm }) => {
     const files = await ensureSitePackages();
     // A repository must not offer packages of earlier builds.
     const dir = dirname(files[0]);
     for (const name of readdirSync(dir)) if (!files.includes(join(dir, name))) rmSync(join(dir, name), { force: true });
     // aliBuild's package contains libraries for Debian's Python.
     const portable = files.filter((file) => file.endsWith("_all.deb"));
-    if (process.argv.includes("--rpm")) for (const file of portable) files.push(await convertToRpm(file, dir));
+    if (rpm) for (const file of portable) files.push(await convertToRpm(file, dir));
     files.forEach((file) => console.log(file));
     return 0;
   });

@@ -7,8 +7,9 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { runCommandLine, UsageError } from "../../toolchain/commandLine.mjs";
 import { findSiteDir, projectDir } from "../../toolchain/places.mjs";
-import { Failure, main, say, step } from "../../toolchain/steps.mjs";
+import { Failure, say, step } from "../../toolchain/steps.mjs";
 import { checkMachine, down as hostsDown, up as hostsUp } from "../hosts.mjs";
 import { hybridText, readHybridSettings, readOpenstackSettings } from "../settings.mjs";
 import { apiUrls, empty, isAnswering, list, remove, runCloudScript, waitForApi } from "./api.mjs";
@@ -123,14 +124,12 @@ async function showStatus(asJson) {
   return state.problems.length === 0 ? 0 : 1;
 }
 
-async function runCommand([verb, ...rest]) {
-  const words = rest.filter((word) => !word.startsWith("--"));
-  const hasFlag = (name) => rest.includes(`--${name}`);
+async function runCommand([verb = "up", ...words], { wipe, json }) {
   if (verb === "up") await startEverything();
   else if (verb === "down") {
-    await hostsDown({ disks: true, all: hasFlag("wipe"), settings: readHybridSettings() });
-    await down({ wipe: hasFlag("wipe") });
-  } else if (verb === "status") return showStatus(hasFlag("json"));
+    await hostsDown({ disks: true, all: wipe, settings: readHybridSettings() });
+    await down({ wipe });
+  } else if (verb === "status") return showStatus(json);
   else if (verb === "list" && words.length > 0) {
     const contents = await list(words);
     console.log(JSON.stringify(words.length === 1 ? contents[0] : contents, null, 2));
@@ -138,8 +137,8 @@ async function runCommand([verb, ...rest]) {
   else if (verb === "empty" && words.length > 0) await empty(words);
   else if (verb === "kill" && words.length === 1) await kill(words[0]);
   else if (verb === "restart" && words.length === 1) await restart(words[0]);
-  else throw new Failure(usage);
+  else throw new UsageError("give one of these verbs, with its arguments");
   return 0;
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) await main(() => runCommand(process.argv.slice(2)));
+if (process.argv[1] === fileURLToPath(import.meta.url)) await runCommandLine(usage, { wipe: "boolean", json: "boolean" }, runCommand);
