@@ -1,5 +1,6 @@
 /** Changes that fail half-way are remembered: the former stack file, or a corrected one, repairs the site. */
 import { agentAnswers } from "./support/endpoints";
+import { on, QUORUM } from "./support/hosts";
 import { healthy, onTheLabThroughout } from "./support/site";
 import { declare, failingUp, type Site, up } from "./support/stack";
 import { eventually } from "./support/steps";
@@ -22,6 +23,8 @@ const app = (cmd: string): object => ({ id: "/e2e/one", cmd, cpus: 0.1, mem: 32,
 const declareWork = (change: (site: Site) => void = () => undefined): void =>
     declareServices({ timeoutSec: 30 }, (site) => {
         Object.assign(site["marathon"] as object, { onFailure: "keep" });
+        (site["frameworks"] as Record<string, object>)["metronome"] = { roles: ["jobs"], users: ["nobody"] };
+        delete (site["metronome"] as { principal?: string }).principal;
         change(site);
     });
 
@@ -61,20 +64,17 @@ test("a corrected app replaces its own stuck deployment", async () => {
 });
 
 test("Metronome is removed together with its jobs and its principal", async () => {
-    declareWork((site) => {
-        (site["frameworks"] as Record<string, object>)["metronome"] = { roles: ["jobs"], users: ["nobody"] };
-        delete (site["metronome"] as { principal?: string }).principal;
-    });
-    await up();
     expect((await askMetronome("/v1/jobs/e2e-tick")).status).toBe(200);
     removeDefinition("jobs", "tick");
     declareWork((site) => {
         delete site["metronome"];
         delete site["jobs"];
+        delete (site["frameworks"] as Record<string, object>)["metronome"];
     });
-    await up();
+    expect(await up()).toContain("the principal metronome stays until its framework is gone");
     // Only now may the masters forget the principal.
     await up();
+    expect(await on(QUORUM[0], "cat /etc/mesos/acls.json")).not.toContain("metronome");
     await up("--refresh", "--expect-no-changes");
     await eventually("Marathon still answers", async () =>
         (await askMarathon("/v2/apps/e2e/one")).status === 200 ? true : undefined,
