@@ -110,3 +110,9 @@ test("the outcome of a reload is read from HAProxy's list of processes", () => {
     });
     expect(parseReloads("")).toBeUndefined();
 });
+
+test("HAProxy 2.2 shows a failed reload only by having no current worker", () => {
+    const master = "1497  master  0  2  0d00h00m05s  2.2.9\n# workers\n";
+    expect(parseReloads(`${master}1769  worker  1  0\n`)).toEqual({ count: 2, failed: 0 });
+    expect(parseReloads(`${master}# old workers\n1769  worker  [was: 1]  1\n`)).toEqual({ count: 2, failed: 1 });
+});
