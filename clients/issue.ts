@@ -1,4 +1,5 @@
 /** What is wrong with something that the administrator wrote, and how it is printed. */
+import { stringifyForMessage } from "./urlCredentials";
 
 /** A fault or a warning, in a stack file or in the definition of an app, pod, group or job. */
 export interface Issue {
@@ -24,7 +25,7 @@ export interface IssueDetails {
 
 export function makeIssue(code: string, path: string, message: string, details: IssueDetails = {}): Issue {
     const { value, allowed, fix } = details;
-    return { code, path, message, value: JSON.stringify(value), allowed, fix };
+    return { code, path, message, value: stringifyForMessage(value), allowed, fix };
 }
 
 /**

@@ -1,5 +1,6 @@
 /** Errors and warnings about the definition of an app, pod, group, job or schedule. */
 import type { Issue, IssueDetails } from "../issue";
+import { stringifyForMessage } from "../urlCredentials";
 
 /** The two kinds of refusal of Marathon; Metronome has only the second. */
 type ServerMessage = "Invalid JSON" | "Object is not valid";
@@ -32,7 +33,7 @@ export interface FindingDetails extends IssueDetails {
 const secretPath = /^\/env\/|secret|passw|token|credential|private|\bkey\b|apikey|api_key/i;
 
 function formatValue(value: unknown): string {
-    const text = JSON.stringify(value);
+    const text = stringifyForMessage(value) ?? "";
     return text.length > 120 ? `${text.slice(0, 117)}...` : text;
 }
 

@@ -3,6 +3,7 @@ import { formatPath } from "../fieldPath";
 import { distributionOf } from "../plan/distribution";
 import { resolveHosts } from "../plan/hosts";
 import type { Distribution, SiteConfig } from "../schema";
+import { checkAptRepository } from "./aptRepository";
 import type { CheckInput, Report } from "./report";
 
 /** Every distribution in the stack file, with its path. */
@@ -53,8 +54,11 @@ function checkJavaBindings(kind: "marathon" | "metronome", { site, hosts }: Chec
 }
 
 export function checkDistributions(input: CheckInput, report: Report): void {
-    for (const [path, distribution] of listDistributions(input.site))
+    for (const [path, distribution] of listDistributions(input.site)) {
+        if (distribution.kind === "apt")
+            checkAptRepository(`${path}.repository`, distribution.repository ?? "", report);
         if (distribution.kind === "apt" || distribution.kind === "dnf") checkKey(path, distribution, report);
+    }
     checkJavaBindings("marathon", input, report);
     checkJavaBindings("metronome", input, report);
 }

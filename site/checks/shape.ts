@@ -2,6 +2,7 @@
 import type * as z from "zod";
 import { suggestName } from "../../clients/definitions/nearest";
 import { type Issue, makeIssue } from "../../clients/issue";
+import { stringifyForMessage } from "../../clients/urlCredentials";
 import { formatPath } from "../fieldPath";
 import { describeBounds, type JsonSchema, listVariants, siteJsonSchema } from "../jsonSchema";
 
@@ -32,7 +33,7 @@ export function valueAt(config: unknown, path: FieldPath): unknown {
 function abbreviateValue(value: unknown, path: FieldPath): unknown {
     const isSecret = path.some((key) => /secret|password|token|credential/i.test(String(key)));
     if (isSecret || (typeof value === "object" && value !== null && "secure" in value)) return undefined;
-    const text = JSON.stringify(value) as string | undefined;
+    const text = stringifyForMessage(value);
     return text !== undefined && text.length > 120 ? `${text.slice(0, 117)}...` : value;
 }
 
@@ -65,6 +66,12 @@ function explainChoice(value: unknown, allowed: readonly string[]): Explanation 
     };
 }
 
+function suggestLogin(value: unknown, path: FieldPath): string | undefined {
+    if (typeof value !== "string" || !/:.*@/.test(value)) return undefined;
+    const hasFields = schemasAt([...path.slice(0, -2), "passwordSecret"]).length > 0;
+    return `remove the login from the URL${hasFields ? ", and set `user` and `passwordSecret`" : ""}`;
+}
+
 function explainError(error: z.core.$ZodIssue, value: unknown): Explanation {
     const { path } = error;
     if (value === undefined || value === null) {
@@ -94,7 +101,7 @@ function explainError(error: z.core.$ZodIssue, value: unknown): Explanation {
                   }
                 : { code: "EMPTY", message: "must not be empty" };
         default:
-            return { code: "FORMAT", message: error.message };
+            return { code: "FORMAT", message: error.message, fix: suggestLogin(value, path) };
     }
 }
 
