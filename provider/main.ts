@@ -8,6 +8,7 @@ import { probeClient } from "../clients/probe";
 import { schedulerClient } from "../clients/schedulerHealth";
 import { openSsh } from "../clients/ssh/ssh";
 import { zookeeperClient } from "../clients/zookeeper/client";
+import { rootClient } from "../clients/zookeeper/root";
 import { checkCloud, serverFault } from "./functions/checkCloud";
 import { clearLeftovers } from "./functions/clearLeftovers";
 import { type HostConfigInputs, resolveMastersTls } from "./host/config";
@@ -22,6 +23,7 @@ import { lookupType } from "./resources/lookup";
 import { machineType } from "./resources/machine";
 import { createServiceTypes } from "./resources/serviceTypes";
 import { zookeeperOwnerType } from "./resources/zookeeperOwner";
+import { zookeeperRootType } from "./resources/zookeeperRoot";
 import { listMasterAddresses } from "./rollout/masters";
 import { MarathonServiceMover } from "./rollout/moving";
 import { type Clients, hostDependencies } from "./rollout/tiers";
@@ -85,6 +87,7 @@ async function startPlugin(): Promise<void> {
             CloudProject: cloudProjectType(openSession),
             Machine: machineType({ ssh: openSsh, openstack: openSession }),
             ZooKeeperOwner: zookeeperOwnerType(zookeeperClient),
+            ZooKeeperRoot: zookeeperRootType(rootClient),
             ...createServiceTypes(connections),
         },
         functions: {

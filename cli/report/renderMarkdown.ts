@@ -57,6 +57,7 @@ const renderWork = ({ work }: Report): Piece[] =>
 
 const otherTitles: Readonly<Record<string, string>> = {
     GeneratedSecret: "generated secret",
+    ZooKeeperRoot: "ZooKeeper root",
     Lookup: "recorded id of an image or network",
     Machine: "host keys of a machine",
 };

@@ -7,8 +7,11 @@ import { UserError } from "../../clients/errors";
 import { digestId, soleOwnerAcl } from "../../clients/zookeeper/acl";
 import { sessionOptionsVia, type ZooKeeperClient, zookeeperClient } from "../../clients/zookeeper/client";
 import { changeAcls } from "../../clients/zookeeper/owners";
+import { applyRootPolicy, type RootClient, rootClient, type RootPolicy } from "../../clients/zookeeper/root";
 import { ZooKeeperSession } from "../../clients/zookeeper/session";
 import { zookeeperSecret, zookeeperUser } from "../../site/plan/principals";
+import type { LoginPlan } from "../../site/plan/types";
+import { frameworkStates } from "../../site/plan/zookeeperRoot";
 import { setAdministrator } from "./hosts";
 import type { PulumiStack } from "./pulumiStack";
 import type { RescueSite } from "./site";
@@ -27,20 +30,23 @@ export interface OwnedPath {
 
 /** The paths at which the site's own masters and schedulers keep their state. */
 export function listOwnedPaths({ site, plan }: Pick<RescueSite, "site" | "plan">): OwnedPath[] {
-    const { schedulers, workloads, masters } = plan;
-    const paths: OwnedPath[] = [];
-    if (masters.members.length > 0)
-        paths.push({ path: site.masters.zkPath, user: zookeeperUser, secret: zookeeperSecret });
-    const frameworks = [...schedulers, workloads.workQueue, workloads.dds].filter(
-        (framework) => framework !== undefined,
-    );
-    for (const { members, stateOwner } of frameworks) {
-        const service = members[0]?.service;
-        if (service !== undefined && "frameworkName" in service)
-            paths.push({ path: service.zookeeper.path, ...stateOwner });
-    }
-    return paths;
+    const masters = { path: site.masters.zkPath, user: zookeeperUser, secret: zookeeperSecret };
+    return [...(plan.masters.members.length > 0 ? [masters] : []), ...frameworkStates(plan)];
 }
+
+/** Without the frameworks that have no password yet: `up` adds them. */
+function findRootPolicy({ plan }: RescueSite, passwords: ReadonlyMap<string, string>): RootPolicy | undefined {
+    const { root } = plan.zookeeper;
+    if (root === undefined || !passwords.has(root.owner.secret)) return undefined;
+    const login = ({ user, secret }: LoginPlan) => ({ principal: user, secret: passwords.get(secret) ?? "" });
+    return {
+        ...root,
+        owner: login(root.owner),
+        users: root.users.filter(({ secret }) => passwords.has(secret)).map(login),
+    };
+}
+
+const realClient = { ...zookeeperClient, ...rootClient };
 
 const ensembleOf = ({ plan, members }: RescueSite) => ({
     servers: plan.endpoints.zookeeper.map(({ address, port }) => `${address}:${port}`),
@@ -56,11 +62,11 @@ const ensembleOf = ({ plan, members }: RescueSite) => ({
 export async function reclaimPaths(
     site: RescueSite,
     stack: Pick<PulumiStack, "readSecrets">,
-    client: Pick<ZooKeeperClient, "isSoleOwner"> = zookeeperClient,
+    client: Pick<ZooKeeperClient & RootClient, "isSoleOwner" | "claimRoot"> = realClient,
 ): Promise<string[]> {
     const { servers, route } = ensembleOf(site);
     const owned = listOwnedPaths(site);
-    const passwords = await stack.readSecrets(owned.map(({ secret }) => secret));
+    const passwords = await stack.readSecrets([zookeeperSecret, ...owned.map(({ secret }) => secret)]);
     const foreign: { path: string; owner: { user: string; password: string } }[] = [];
     for (const { path, user, secret } of owned) {
         const password = passwords.get(secret);
@@ -68,7 +74,9 @@ export async function reclaimPaths(
         if (!(await client.isSoleOwner({ servers, path, route }, { principal: user, secret: password })))
             foreign.push({ path, owner: { user, password } });
     }
-    if (foreign.length === 0) return [];
+    const root = findRootPolicy(site, passwords);
+    const isRootForeign = root !== undefined && (await client.claimRoot({ servers, route }, root)).kind === "refused";
+    if (foreign.length === 0 && !isRootForeign) return [];
     const digest = { user: SUPER_USER, password: randomBytes(24).toString("hex") };
     const restartWith = (administrator: string): Promise<unknown> =>
         Promise.all(site.members.zookeeper.map((member) => setAdministrator(member, administrator)));
@@ -76,6 +84,7 @@ export async function reclaimPaths(
         await restartWith(digestId(digest));
         const session = await ZooKeeperSession.open({ servers, digest, ...sessionOptionsVia(route, RESTART_MS) });
         try {
+            if (isRootForeign) await applyRootPolicy(session, root);
             for (const { path, owner } of foreign) await changeAcls(session, path, (acl) => soleOwnerAcl(acl, owner));
         } finally {
             await session.close();
@@ -83,7 +92,7 @@ export async function reclaimPaths(
     } finally {
         await restartWith("");
     }
-    return foreign.map(({ path }) => path);
+    return [...(isRootForeign ? ["/"] : []), ...foreign.map(({ path }) => path)];
 }
 
 /**
@@ -98,7 +107,7 @@ export async function sharePaths(
     site: RescueSite,
     found: ReadonlyMap<string, readonly { readonly value: string }[]>,
     chosen: ReadonlyMap<string, string>,
-    client: Pick<ZooKeeperClient, "shareOwnership"> = zookeeperClient,
+    client: Pick<ZooKeeperClient & RootClient, "shareOwnership" | "claimRoot"> = realClient,
 ): Promise<string[]> {
     const { servers, route } = ensembleOf(site);
     const changed = new Set<string>();
@@ -117,5 +126,11 @@ export async function sharePaths(
             changed.add(path);
         }
     }
+    const root = findRootPolicy(site, chosen);
+    const formerOwners = [...new Set((found.get(zookeeperSecret) ?? []).map(({ value }) => value))].map((secret) => ({
+        principal: zookeeperUser,
+        secret,
+    }));
+    if (root !== undefined && formerOwners.length > 1) await client.claimRoot({ servers, route }, root, formerOwners);
     return [...changed];
 }

@@ -99,9 +99,9 @@ export function sessionOptionsVia(route: Route, openMs = OPEN_MS): Omit<SessionO
     };
 }
 
-const toDigest = ({ principal, secret }: Credential): Digest => ({ user: principal, password: secret });
+export const toDigest = ({ principal, secret }: Credential): Digest => ({ user: principal, password: secret });
 
-async function withSession<T>(
+export async function withSession<T>(
     options: SessionOptions,
     owners: readonly Credential[],
     work: (session: ZooKeeperSession) => Promise<T>,

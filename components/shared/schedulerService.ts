@@ -35,6 +35,7 @@ export abstract class SchedulerService extends pulumi.ComponentResource implemen
     ) {
         super(type, name, {}, opts);
         const dependsOn = [...after, ...zookeeper.ready, ...masters.ready, ...hostDependencies(members, site)];
+        if (zookeeper.root !== undefined) dependsOn.push(zookeeper.root);
         const credentials = {
             stateOwner: credentialArgs(stateOwner, site),
             login: login && credentialArgs(login, site),

@@ -56,6 +56,7 @@ interface HostResources {
 export class Turns {
     private readonly resourcesByHost = new Map<string, HostResources>();
     private readonly hostByResource = new WeakMap<pulumi.Resource, string>();
+    private readonly afterQuorum = new WeakSet<pulumi.Resource>();
 
     /** @param replacements in order */
     public constructor(private readonly replacements: Promise<readonly Replacement[]>) {}
@@ -81,6 +82,11 @@ export class Turns {
         this.hostByResource.set(step, host);
     }
 
+    /** Records a resource that waits for several machines of the quorum: services on replaced ones must not wait for it. */
+    public addAfterQuorum(resource: pulumi.Resource): void {
+        this.afterQuorum.add(resource);
+    }
+
     /** Resolves when the host's machine may be created or replaced. */
     public async waitForTurn(host: string): Promise<void> {
         const replacements = await this.replacements;
@@ -98,7 +104,9 @@ export class Turns {
         const positionOf = (name: string | undefined): number => quorum.findIndex((machine) => machine.host === name);
         const position = positionOf(host);
         if (position < 0) return [...dependencies];
-        return dependencies.filter((resource) => positionOf(this.hostByResource.get(resource)) <= position);
+        return dependencies.filter(
+            (resource) => !this.afterQuorum.has(resource) && positionOf(this.hostByResource.get(resource)) <= position,
+        );
     }
 
     private resourcesOf(host: string): HostResources {

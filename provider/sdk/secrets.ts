@@ -40,6 +40,28 @@ export class ZooKeeperOwner extends pulumi.CustomResource {
     }
 }
 
+export interface ZooKeeperRootArgs {
+    /** `host:port` each. */
+    readonly servers: readonly string[];
+    /** Whether other clients may create top-level nodes: never, always, or as long as they have some. */
+    readonly mode: "exclusive" | "shared" | "auto";
+    /** The only user who may change the root's permissions. */
+    readonly owner: CredentialArgs;
+    /** They may create and delete top-level nodes. */
+    readonly users: readonly CredentialArgs[];
+    /** Where the owner and the users keep their state. */
+    readonly paths: readonly string[];
+    /** How to reach the servers: like one of their hosts. */
+    readonly connection: ConnectionArgs;
+}
+
+/** The permissions of ZooKeeper's root. Deleting the resource opens the root to everybody again. */
+export class ZooKeeperRoot extends pulumi.CustomResource {
+    public constructor(name: string, args: ZooKeeperRootArgs, opts?: pulumi.CustomResourceOptions) {
+        super("mesos:index:ZooKeeperRoot", name, { ...args }, opts);
+    }
+}
+
 export interface CertificateAuthorityArgs {
     /** Part of the names in its certificates. */
     readonly organisation: string;

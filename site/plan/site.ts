@@ -19,6 +19,7 @@ import { listServices, type ServicesPlan } from "./services";
 import type { Endpoint, PoolPlan, SitePlan } from "./types";
 import { planWorkloads } from "./workloads";
 import { mastersStateOwner, planZooKeeper, zookeeperMembers, zookeeperServers } from "./zookeeper";
+import { planZooKeeperRoot } from "./zookeeperRoot";
 
 function planPools(context: PlanContext): PoolPlan[] {
     const { site } = context;
@@ -58,7 +59,11 @@ function planServices(context: PlanContext): ServicesPlan {
     const pools = planPools(context);
     return {
         cluster: site.cluster,
-        zookeeper: { members: planZooKeeper(context), connect: servers.join(",") },
+        zookeeper: {
+            members: planZooKeeper(context),
+            connect: servers.join(","),
+            root: planZooKeeperRoot(site, { schedulers, workloads }),
+        },
         masters: {
             members: planMasters(context),
             quorum: quorumSize(site, masters.length),

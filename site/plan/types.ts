@@ -7,6 +7,7 @@
 import type { Issue } from "../../clients/issue";
 import type { Connection } from "../../clients/ssh/connection";
 import type { MesosTls } from "../../clients/tls";
+import type { RootMode } from "../../clients/zookeeper/root";
 import type { Endpoint, HostSpec, SchedulerService } from "./hostSpec";
 
 export type * from "./hostSpec";
@@ -146,6 +147,14 @@ export interface StatePlan extends LoginPlan {
     readonly path: string;
 }
 
+/** Who may use ZooKeeper's root; see `RootPolicy`. */
+export interface RootPlan {
+    readonly mode: RootMode;
+    readonly owner: LoginPlan;
+    readonly users: readonly LoginPlan[];
+    readonly paths: readonly string[];
+}
+
 /** The site's own authority, and the certificates that it signs. */
 export interface CertificatesPlan {
     readonly authority: {
@@ -233,7 +242,12 @@ export interface SitePlan {
     readonly instances: readonly InstancePlan[];
     /** Undefined for a site without virtual machines. */
     readonly openstack?: OpenStackPlan;
-    readonly zookeeper: { readonly members: readonly HostSpec[]; readonly connect: string };
+    readonly zookeeper: {
+        readonly members: readonly HostSpec[];
+        readonly connect: string;
+        /** @default - the site does not manage it */
+        readonly root?: RootPlan;
+    };
     readonly masters: {
         readonly members: readonly HostSpec[];
         readonly quorum: number;

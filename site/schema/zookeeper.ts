@@ -34,6 +34,12 @@ export const zookeeperSchema = z
                 "Server id of each member, by host name; an odd number of members. An id always stays with its host: give a new host a new id.",
             ),
         existing: existingSchema.optional().describe("An ensemble that this stack does not run; instead of `members`."),
+        root: z
+            .enum(["auto", "exclusive", "shared", "unmanaged"])
+            .default("auto")
+            .describe(
+                "Who may create top-level nodes. `exclusive`: only the site's own services. `shared`: every client. `auto`: `shared` as long as other clients use the ensemble, then `exclusive`. In these modes, only the site can change the root's permissions. `unmanaged` leaves them alone, as with `existing`.",
+            ),
         retiredIds: z
             .array(serverId)
             .default([])

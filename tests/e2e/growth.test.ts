@@ -5,6 +5,7 @@ import { on } from "./support/hosts";
 import { AGENTS, healthy, onTheLab } from "./support/site";
 import { declare, destroy, failingUp, markChanged, outputs, type Site, up } from "./support/stack";
 import { eventually } from "./support/steps";
+import { shareRoot } from "./support/zookeeperRoot";
 
 let grown = false;
 // What a failed test has left halfway cannot become the lab's site in one step, so it ends first.
@@ -48,7 +49,9 @@ test("a site of one server grows to three: ZooKeeper member by member, the maste
     await up();
     await healthy(AGENTS, { quorum: ["bm1"] });
     const ids = await agentIds();
+    await shareRoot(true, ["bm1"]);
     await note("bm1", "kept");
+    await shareRoot(false, ["bm1"]);
     const framework = await Framework.subscribe();
     await framework.launch("lasting", "bm4", DIARY);
 

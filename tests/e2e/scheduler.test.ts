@@ -29,6 +29,7 @@ import { addressOf, on, QUORUM } from "./support/hosts";
 import { onTheLab } from "./support/site";
 import { markChanged, outputs } from "./support/stack";
 import { eventually } from "./support/steps";
+import { shareRoot } from "./support/zookeeperRoot";
 
 const PRINCIPAL = "tester";
 const ROLE = "tests";
@@ -115,6 +116,7 @@ let session: ZooKeeperSession;
 const clients: Client[] = [];
 
 onTheLab();
+beforeEach(() => shareRoot(true));
 beforeAll(async () => {
     secret = (await outputs()).frameworks[PRINCIPAL]?.secret ?? "";
     session = await ZooKeeperSession.open({ servers: QUORUM.map((host) => `${addressOf(host)}:2181`), digest: DIGEST });
@@ -123,9 +125,11 @@ afterEach(async () => {
     await Promise.all(clients.splice(0).map(({ scheduler }) => scheduler.tearDown().catch(() => scheduler.stop())));
 });
 afterAll(async () => {
+    await shareRoot(true);
     await session.removeNode(ID_PATH).catch(() => undefined);
     await session.removeNode("/e2e-scheduler").catch(() => undefined);
     await session.close();
+    await shareRoot(false);
 });
 
 async function client(store = new MemoryIdStore() as MemoryIdStore | ZooKeeperIdStore): Promise<Client> {

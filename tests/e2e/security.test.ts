@@ -10,6 +10,7 @@ import { allSecrets, patterns, secretsIn } from "./support/secrets";
 import { AGENTS, healthy, onTheLab } from "./support/site";
 import { exportState, markChanged, outputs, startUp } from "./support/stack";
 import { pause } from "./support/steps";
+import { shareRoot } from "./support/zookeeperRoot";
 
 onTheLab();
 
@@ -71,6 +72,19 @@ describe("authentication", () => {
         expect(answer.status).toBe(403);
     });
 
+    test("a client without a password can only read ZooKeeper's root", async () => {
+        const session = await openSession();
+        const refusal = { code: ERROR_CODE.noAuth };
+        try {
+            expect(await session.getChildren("/")).toContain("mesos");
+            await expect(session.setAcl("/", OPEN_ACL)).rejects.toMatchObject(refusal);
+            await expect(session.createNode("/other")).rejects.toMatchObject(refusal);
+            await expect(session.createNode("/zookeeper/quota/other")).rejects.toMatchObject(refusal);
+        } finally {
+            await session.close();
+        }
+    });
+
     test("a password that is made anew is the new one above a part of ZooKeeper too, and others' parents stay theirs", async () => {
         const top = "/e2e-parents";
         const servers = QUORUM.map((host) => `${addressOf(host)}:2181`);
@@ -82,6 +96,7 @@ describe("authentication", () => {
         const beside = { principal: "marathon", secret: "m" };
         const all = { perms: 31, scheme: "auth", id: "" };
         const acls = { [top]: [all, { perms: READ, scheme: "world", id: "anyone" }], [`${top}/b`]: [all] };
+        await shareRoot(true);
         const session = await openSession();
         const stranger = await openSession();
         try {
@@ -112,7 +127,7 @@ describe("authentication", () => {
         } finally {
             for (const path of [`${top}/b/marathon`, part.path, `${top}/b`, top])
                 await stranger.removeNode(path).catch(() => undefined);
-            await Promise.all([session.close(), stranger.close()]);
+            await Promise.all([session.close(), stranger.close(), shareRoot(false)]);
         }
     });
 

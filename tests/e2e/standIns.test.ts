@@ -4,6 +4,7 @@ import { addressOf, on, QUORUM } from "./support/hosts";
 import { onTheLab } from "./support/site";
 import { outputs } from "./support/stack";
 import { eventually } from "./support/steps";
+import { shareRoot } from "./support/zookeeperRoot";
 
 const PRINCIPAL = "marathon";
 const ROLE = "services";
@@ -13,6 +14,7 @@ const PORTS: Readonly<Record<string, number>> = { [FIRST]: 8181, [SECOND]: 8182 
 const METRONOME_PORT = 9191;
 
 onTheLab();
+beforeAll(() => shareRoot(true));
 
 const ensemble = (): string => QUORUM.map((host) => `${addressOf(host)}:2181`).join(",");
 
@@ -117,6 +119,7 @@ afterAll(async () => {
     };
     await remove(ROOTS.marathon);
     await remove(ROOTS.metronome);
+    await shareRoot(false);
     await session.close();
 });
 

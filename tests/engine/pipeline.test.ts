@@ -73,7 +73,7 @@ describe.each(Object.entries(servers))("%s", (_, { script, env }) => {
     test("a page is made, then edited in place, and the exit status is the policy's", async () => {
         expect(await pipeline()).toBe(0);
         expect(forge.kept).toHaveLength(1);
-        expect(forge.kept[0]?.body).toContain("15 to create");
+        expect(forge.kept[0]?.body).toContain("16 to create");
         stack.declare({ ...lab, zookeepr: {} });
         expect(await pipeline()).toBe(1);
         expect(forge.kept).toHaveLength(1);

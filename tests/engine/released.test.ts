@@ -23,7 +23,7 @@ describe.each(readdirSync(RELEASED))("the lab of %s", (commit) => {
     });
     afterAll(() => stack.remove());
 
-    test("its state is what today's program declares", () => {
+    test("its state is what today's program declares, except for the owner of ZooKeeper's root", () => {
         expect(stack.pulumi("stack", "select", "--create", "lab")).toMatchObject({ ok: true });
         const imported = stack.pulumi("stack", "import", "--stack", "lab", "--file", join(files, "stack-export.json"));
         expect(imported).toMatchObject({ ok: true });
@@ -31,7 +31,8 @@ describe.each(readdirSync(RELEASED))("the lab of %s", (commit) => {
         const count = state.deployment.resources.filter(({ type }) => !type.startsWith("pulumi:providers:")).length;
         const { ok, text } = stack.pulumi("preview", "--stack", "lab", "--diff");
         expect(ok).toBe(true);
-        expect(text.slice(text.indexOf("Resources:"))).toBe(`Resources:\n    ${count} unchanged\n`);
+        expect(text).toContain("+ mesos:index:ZooKeeperRoot: (create)");
+        expect(text.slice(text.indexOf("Resources:"))).toBe(`Resources:\n    + 1 to create\n    ${count} unchanged\n`);
     });
 
     test("its backup opens with its key", () => {

@@ -16,7 +16,7 @@ let secrets: string[];
 beforeAll(() => {
     stack = new Stack(lab);
     const first = stack.up();
-    expect(first.text).toContain("21 created");
+    expect(first.text).toContain("22 created");
     stack.done();
     const plain = JSON.parse(stack.pulumi("stack", "export", "-s", "test", "--show-secrets").text) as {
         deployment: { resources: { type: string; outputs?: { value?: { plaintext?: string } } }[] };
@@ -34,7 +34,7 @@ afterEach(() => stack.declare(lab));
 
 test("a second up makes no change", () => {
     const again = stack.up("--expect-no-changes");
-    expect(again.text).toContain("21 unchanged");
+    expect(again.text).toContain("22 unchanged");
     expect(again.ok).toBe(true);
     expect(stack.done()).toEqual([]);
 });
@@ -110,7 +110,7 @@ test("a changed flag shows its line, the restart and the order with the leader l
 });
 
 test("destroy takes agents off before masters and masters before ZooKeeper", () => {
-    expect(stack.pulumi("destroy", "-s", "test", "--yes", "--skip-preview").text).toContain("21 deleted");
+    expect(stack.pulumi("destroy", "-s", "test", "--yes", "--skip-preview").text).toContain("22 deleted");
     const order = stack.done().map((line) => line.split(" ").slice(0, 2).join(" "));
     expect(
         order.filter((line) => line.startsWith("remove")).map((line) => line.replace("remove ", "").split("/")[0]),

@@ -44,7 +44,7 @@ const changedFrom = (before: Record<string, string>): string[] => {
 
 beforeAll(() => {
     stack = new Stack(lab);
-    expect(stack.up().text).toContain("21 created");
+    expect(stack.up().text).toContain("22 created");
     stack.done();
 });
 afterAll(() => stack.remove());

@@ -18,6 +18,7 @@ import { lookupType } from "../../provider/resources/lookup";
 import { machineType } from "../../provider/resources/machine";
 import { createServiceTypes } from "../../provider/resources/serviceTypes";
 import { zookeeperOwnerType } from "../../provider/resources/zookeeperOwner";
+import { zookeeperRootType } from "../../provider/resources/zookeeperRoot";
 import { HostError } from "../../clients/errors";
 import { type Clients, hostDependencies } from "../../provider/rollout/tiers";
 import { ProviderServer } from "../../provider/server";
@@ -265,6 +266,11 @@ const server = new ProviderServer({
         CloudProject: cloudProjectType(openstack),
         Machine: machineType({ ssh: clients.ssh, openstack }),
         ZooKeeperOwner: zookeeperOwnerType(clients.zookeeper),
+        ZooKeeperRoot: zookeeperRootType({
+            claimRoot: () => Promise.resolve({ kind: "owned", sharedFor: [] }),
+            isRootOwned: () => Promise.resolve(true),
+            releaseRoot: () => Promise.resolve(),
+        }),
         ...createServiceTypes(connections),
     },
     functions: {

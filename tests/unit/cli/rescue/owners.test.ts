@@ -47,6 +47,7 @@ test("if all paths belong to the current passwords, ZooKeeper is not restarted",
     const readSecrets = (names: readonly string[]): Promise<Map<string, string>> =>
         Promise.resolve(new Map(names.map((name) => [name, `${name}!`])));
     const client = {
+        claimRoot: jest.fn().mockResolvedValue({ kind: "owned", sharedFor: [] }),
         isSoleOwner: ({ path }: { path: string }, owner: object) => {
             asked.push([path, owner]);
             return Promise.resolve(true);
@@ -54,6 +55,11 @@ test("if all paths belong to the current passwords, ZooKeeper is not restarted",
     };
     // There are no servers at these addresses: a restart would fail.
     expect(await reclaimPaths(siteWith(), { readSecrets }, client)).toEqual([]);
+    // The backup may be older than a framework, which could not create its node then.
+    expect(client.claimRoot).toHaveBeenCalledWith(
+        expect.anything(),
+        expect.objectContaining({ users: [{ principal: "marathon", secret: "marathon-zookeeper!" }] }),
+    );
     expect(asked).toEqual([
         ["/site/mesos", { principal: "mesos", secret: "zookeeper-digest!" }],
         ["/apps/marathon", { principal: "marathon", secret: "marathon-zookeeper!" }],
@@ -110,7 +116,12 @@ test("after an interrupted rotation, the selected password gets access to all da
         ["zookeeper-digest", "new"],
         ["marathon-zookeeper", "same"],
     ]);
-    expect(await sharePaths(siteWith(), found, values, { shareOwnership: share })).toEqual(["/site/mesos"]);
+    const claimRoot = jest.fn();
+    expect(await sharePaths(siteWith(), found, values, { shareOwnership: share, claimRoot })).toEqual(["/site/mesos"]);
     const owner = (secret: string) => ({ principal: "mesos", secret });
+    expect(claimRoot).toHaveBeenCalledWith(expect.anything(), expect.objectContaining({ owner: owner("new") }), [
+        owner("old"),
+        owner("new"),
+    ]);
     expect(shared).toEqual([["/site/mesos", owner("old"), owner("new")]]);
 });
