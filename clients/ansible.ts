@@ -4,8 +4,9 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { HostError, UserError } from "./errors";
+import { quoteForShell } from "./formats/shell";
 import type { Connection } from "./ssh/connection";
-import { endGroup, quoteForShell } from "./process";
+import { endGroup } from "./process";
 import { loginUser, sshOptions } from "./ssh/arguments";
 import { privateFolder } from "./ssh/privateFolder";
 
@@ -106,6 +107,12 @@ class Results {
     }
 }
 
+/** Ansible evaluates Jinja expressions in variables, unless a text is marked like this. */
+function keepLiteral(key: string, value: unknown): unknown {
+    const mark = "__ansible_unsafe";
+    return key !== mark && typeof value === "string" && /\{[{%#]/.test(value) ? { [mark]: value } : value;
+}
+
 /** Process ids of the running playbooks. */
 const running = new Set<number>();
 
@@ -173,7 +180,7 @@ export async function runPlaybook(
     const tempFolder = mkdtempSync(join(privateFolder(), "run-"));
     try {
         const inventory = join(tempFolder, "inventory.json");
-        const content = JSON.stringify({ all: { hosts: Object.fromEntries(hosts) } });
+        const content = JSON.stringify({ all: { hosts: Object.fromEntries(hosts) } }, keepLiteral);
         writeFileSync(inventory, content, { mode: 0o600 });
         const forks = String(Math.min(hosts.size, MAX_FORKS));
         const results = new Results(onChange);

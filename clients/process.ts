@@ -71,7 +71,3 @@ export function endGroup(pid: number | undefined): void {
         // It has ended already.
     }
 }
-
-/** A word as a POSIX shell reads it. */
-export const quoteForShell = (word: string): string =>
-    /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;

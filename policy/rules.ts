@@ -2,6 +2,7 @@
  * The rules of the policy pack, as pure functions of the resources that are about to be created. The defaults of their settings are
  * in index.ts; a site changes them with `--policy-pack-config FILE`.
  */
+import { escapePattern } from "../clients/formats/pattern";
 import { asNumber, asString, asObject, objectsIn } from "../clients/json";
 
 /** A resource as the engine has it. Unknown values are left out. */
@@ -39,7 +40,7 @@ const createViolation = ({ urn, name }: DeclaredResource, message: string): Viol
 
 /** `*` matches any text. */
 export function matchesPattern(name: string, pattern: string): boolean {
-    const escaped = pattern.replace(/[.+?^${}()|[\]\\]/g, "\\$&").replaceAll("*", ".*");
+    const escaped = pattern.split("*").map(escapePattern).join(".*");
     return new RegExp(`^${escaped}$`).test(name);
 }
 

@@ -14,6 +14,7 @@ import { Empty } from "google-protobuf/google/protobuf/empty_pb";
 import type { Struct } from "google-protobuf/google/protobuf/struct_pb";
 import { ChangeTracker } from "../clients/changeTracker";
 import { UnreachableError, UserError } from "../clients/errors";
+import { maskError, maskMessage } from "./requestSecrets";
 import {
     type CheckResult,
     type Context,
@@ -57,7 +58,10 @@ function handleCall<Request, Response>(
             .then(serve)
             .then(
                 (response) => callback(null, response),
-                (error: unknown) => callback(toServiceError(error)),
+                (error: unknown) => {
+                    maskError(error, call.request);
+                    callback(toServiceError(error));
+                },
             );
     };
 }
@@ -136,7 +140,7 @@ export class ProviderServer {
             log: (severity, message) => {
                 const entry = new LogRequest();
                 entry.setSeverity(SEVERITY[severity]);
-                entry.setMessage(message);
+                entry.setMessage(maskMessage(message, request));
                 entry.setUrn(urn);
                 // A lost log line must not fail the step.
                 this.engine?.log(entry, () => undefined);
@@ -289,6 +293,7 @@ export class ProviderServer {
         const state = await this.typeOf(request)
             .create(value, request.getPreview(), this.createContext(request))
             .catch((error: unknown) => {
+                maskError(error, request);
                 throw error instanceof InitError ? unfinishedError(error, error.state, secrets) : error;
             });
         const response = new rpc.CreateResponse();
@@ -349,6 +354,7 @@ export class ProviderServer {
                 context,
             );
         const state = await tracker.run(update).catch((error: unknown) => {
+            maskError(error, request);
             if (request.getPreview()) throw error;
             if (error instanceof InitError) throw unfinishedError(error, error.state, after.secrets);
             const hasBegun = tracker.hasChanged || (error instanceof UserError && error.mayHaveChanged);

@@ -59,7 +59,7 @@ function textsIn(value: Json | undefined): string[] {
     return typeof value === "object" && value !== null ? Object.values(value).flatMap(textsIn) : [];
 }
 
-function valueAt(value: Json, path: Path): Json | undefined {
+export function valueAt(value: Json, path: Path): Json | undefined {
     return path.reduce<Json | undefined>(
         (inner, key) => (typeof inner === "object" && inner !== null ? (inner as Properties)[key] : undefined),
         value,

@@ -5,6 +5,7 @@
 module.exports = [
     "engine/s3",
     "unit/programs/builds/build",
+    "unit/programs/builds/gitOutput",
     "unit/programs/builds/retry",
     "unit/programs/campaign/run",
     "unit/programs/dds/framework",
@@ -13,7 +14,9 @@ module.exports = [
     "unit/programs/workqueue/settings",
     "unit/provider/certificates",
     "unit/provider/schema/packageReader",
+    "unit/site/launchers",
     "unit/clients/ansible",
+    "unit/clients/formats/readers",
     "unit/clients/http/https",
     "unit/clients/knownHosts",
     "unit/cli/report/workflows",

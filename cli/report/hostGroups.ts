@@ -1,4 +1,5 @@
 /** Hosts with the same changes, as one entry. */
+import { escapePattern } from "../../clients/formats/pattern";
 import { groupBy } from "../../clients/groupBy";
 import { sortNames } from "../text";
 import type { HostChange } from "./hostChanges";
@@ -23,8 +24,7 @@ const sharedFields = (change: HostChange): Omit<HostChange, IndividualField> =>
 /** Replaces whole occurrences: not `bm1` in `bm10`, and not `10.0.0.1` in `10.0.0.1.5`. */
 function replaceName(text: string, name: string, placeholder: string): string {
     if (name === "") return text;
-    const escaped = name.replace(/[.*+?^${}()|[\]\\]/g, "\\$&");
-    return text.replace(new RegExp(`(?<![\\w.-])${escaped}(?![\\w-]|\\.\\d)`, "g"), placeholder);
+    return text.replace(new RegExp(`(?<![\\w.-])${escapePattern(name)}(?![\\w-]|\\.\\d)`, "g"), placeholder);
 }
 
 /** The change as JSON, without the host's own name and address. */

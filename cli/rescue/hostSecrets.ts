@@ -3,6 +3,9 @@
  * has there.
  */
 import { firstLine } from "../../clients/errors";
+import { unescapeJson } from "../../clients/formats/json";
+import { escapePattern } from "../../clients/formats/pattern";
+import { unescapeVariable } from "../../clients/formats/systemd";
 import { findKeyFault } from "../../site/checks/certificates";
 import {
     type AdoptedCertificates,
@@ -10,23 +13,29 @@ import {
     certificateValue,
     privateKeySecret,
 } from "../../site/plan/certificates";
+import { isMaskList } from "../../site/plan/launchers";
+import { markPattern } from "../../site/plan/secrets";
 import { listServices } from "../../site/plan/services";
 import type { HostSpec, SitePlan } from "../../site/plan/types";
 import { readFiles } from "./hosts";
 
-const MARK = /@@(?:secret|value):([A-Za-z0-9][A-Za-z0-9._-]*)@@/g;
 /** Characters around a mark that must be the same on the host. The rest of the file may have changed since. */
 const BEFORE = 48;
 const AFTER = 4;
 
-const escapePattern = (text: string): string => text.replace(/[.*+?^${}()|[\]\\]/g, "\\$&");
+/** What a value looks like, and how it is read, by the escapes of its mark. */
+function readerFor(escapes: string): { readonly pattern: string; readonly read: (text: string) => string } {
+    if (escapes === ":json") return { pattern: String.raw`(?:[^"\\\n]|\\.)+`, read: unescapeJson };
+    return { pattern: ".+", read: escapes === ":env" ? unescapeVariable : (text) => text };
+}
 
 /** Values of the secrets in a file, by name. */
 export function extractSecrets(planned: string, actual: string): Map<string, string> {
     const values = new Map<string, string>();
     // The secret is the whole file, and may have several lines.
     const onlySecret = /^@@(?:secret|value):([A-Za-z0-9][A-Za-z0-9._-]*)@@\s*$/.exec(planned)?.[1];
-    if (onlySecret !== undefined) return actual.trim() === "" ? values : values.set(onlySecret, actual.trimEnd());
+    if (onlySecret !== undefined)
+        return actual.trim() === "" ? values : values.set(onlySecret, actual.replace(/[\r\n]+$/, ""));
     // A key followed by its certificate, as PEM blocks.
     const [, key, certificate] = /^@@secret:([^@]+)@@@@value:([^@]+)@@\s*$/.exec(planned) ?? [];
     if (key !== undefined && certificate !== undefined) {
@@ -36,15 +45,16 @@ export function extractSecrets(planned: string, actual: string): Map<string, str
             : values.set(key, first).set(certificate, second);
     }
     let end = 0;
-    for (const match of planned.matchAll(MARK)) {
-        const [mark, name = ""] = match;
+    for (const match of planned.matchAll(markPattern)) {
+        const [mark, name = "", escapes = ""] = match;
         const before = planned.slice(Math.max(end, match.index - BEFORE), match.index);
         end = match.index + mark.length;
         const after = planned.slice(end, end + AFTER);
         const start = before === "" ? "^" : escapePattern(before);
         const stop = after === "" ? "\\s*$" : escapePattern(after.replace(/@@.*$/s, ""));
-        const value = new RegExp(`${start}([^\\s"'@]+)${stop}`).exec(actual)?.[1];
-        if (value !== undefined) values.set(name, value);
+        const { pattern, read } = readerFor(escapes);
+        const value = new RegExp(`${start}(${pattern})${stop}`).exec(actual)?.[1];
+        if (value !== undefined) values.set(name, read(value));
     }
     return values;
 }
@@ -65,7 +75,7 @@ export async function readHostSecrets(plan: SitePlan): Promise<{ found: FoundSec
     const errors: string[] = [];
     const readService = async (spec: HostSpec): Promise<(FoundSecret & { name: string })[]> => {
         const files = Object.entries(spec.files).filter(
-            ([, { secrets, values = [] }]) => secrets.length + values.length > 0,
+            ([path, { secrets, values = [] }]) => secrets.length + values.length > 0 && !isMaskList(path),
         );
         if (files.length === 0) return [];
         const paths = files.map(([path]) => path);

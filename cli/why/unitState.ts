@@ -1,5 +1,6 @@
 /** The systemd units of a service, read on its host. */
 import { firstLine } from "../../clients/errors";
+import { maskPasswords } from "../../clients/masking";
 import type { Ssh } from "../../clients/ssh/ssh";
 import type { HostSpec } from "../../site/plan/types";
 
@@ -52,7 +53,9 @@ export function parseUnits(text: string): Extract<UnitReport, { units: unknown }
             .split(/\n\n+/)
             .filter((part) => part !== "")
             .map(parseUnit),
-        log: log.split("\n").filter((line) => line.trim() !== ""),
+        log: maskPasswords(log)
+            .split("\n")
+            .filter((line) => line.trim() !== ""),
     };
 }
 

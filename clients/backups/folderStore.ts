@@ -1,6 +1,7 @@
 /** Backups in a folder of this machine, or of another one through SSH. The same shell commands work for both. */
 import { UserError } from "../errors";
-import { failureReason, quoteForShell, runProcess } from "../process";
+import { quoteForShell } from "../formats/shell";
+import { failureReason, runProcess } from "../process";
 import { storeKindOf } from "./location";
 import type { BackupStore } from "./store";
 

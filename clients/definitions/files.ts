@@ -3,10 +3,12 @@
  * its kind; wrappers that APIs and tools put around definitions are removed.
  */
 import { parseAllDocuments } from "yaml";
+import { applyEscapes, type Escape } from "../formats/escapes";
 import { flattenGroup, type GroupSettings } from "../marathon/definitions/group";
 import type { MarathonFacts } from "../marathon/definitions/server";
 import { type Finding, Findings } from "./finding";
 import { isObject, type Json, type JsonObject } from "../json";
+import { isShellArgument, isShellField, type Reference, referenceFormats, replaceReferences } from "./references";
 
 export interface SourceFile {
     /** As shown in messages, e.g. "apps/shop/web.json". */
@@ -36,7 +38,7 @@ export interface StackValues {
     readonly numberText?: (name: string) => string | undefined;
     hasSecret(name: string): boolean;
     /** Stands for the secret until it is filled in. */
-    secretMark(name: string): string;
+    secretMark(name: string, escapes: readonly Escape[]): string;
 }
 
 /** Keys that only an app has. */
@@ -136,23 +138,53 @@ class DefinitionReader {
         return documents.map((document) => document.toJS() as Json).filter((value) => value !== null);
     }
 
-    /** Replaces references to the stack's values. */
-    private fillValues(value: Json, source: string): Json {
-        if (Array.isArray(value)) return value.map((item) => this.fillValues(item, source));
+    /**
+     * Replaces references to the stack's values.
+     * @param field the key of the value
+     */
+    private fillValues(value: Json, source: string, field = "", isCommand = false): Json {
+        if (Array.isArray(value))
+            return value.map((item, index) => this.fillValues(item, source, field, isShellArgument(value, index)));
         if (isObject(value))
-            return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, this.fillValues(item, source)]));
+            return Object.fromEntries(
+                Object.entries(value).map(([key, item]) => [
+                    key,
+                    this.fillValues(item, source, key, isShellField(key, field)),
+                ]),
+            );
         if (typeof value !== "string") return value;
         const number = /^\$\{number:([\w.-]+)\}$/.exec(value)?.[1];
         if (number !== undefined) return this.readNumber(number, source);
-        return value.replace(/\$\{(config|secret|number):([\w.-]+)\}/g, (reference, kind: string, name: string) => {
-            if (kind === "config") return this.readText(name, source);
-            if (kind === "secret")
-                return this.values.hasSecret(name)
-                    ? this.values.secretMark(name)
-                    : this.refuseMissing("secret", name, source);
-            this.findings.refuse("FILE_NUMBER_IN_TEXT", source, `${reference} must be the whole value: it is a number`);
-            return reference;
-        });
+        return replaceReferences(value, isCommand, (reference) => this.resolveReference(reference, source));
+    }
+
+    private resolveReference({ text, kind, name, escapes, unknownFormat, endLine }: Reference, source: string): string {
+        if (kind === "number") {
+            this.findings.refuse("FILE_NUMBER_IN_TEXT", source, `${text} must be the whole value: it is a number`);
+            return text;
+        }
+        if (unknownFormat !== undefined)
+            this.findings.refuse("FILE_VALUE_FORMAT", source, `${text} has an unknown format`, {
+                value: unknownFormat,
+                allowed: referenceFormats.join(", "),
+            });
+        if (kind === "secret")
+            return this.values.hasSecret(name)
+                ? this.values.secretMark(name, escapes)
+                : this.refuseMissing("secret", name, source);
+        const value = this.readText(name, source);
+        if (value.split("\n").some((line) => line.trimStart() === endLine))
+            this.findings.refuse("FILE_VALUE_END", source, `a line of ${text} would end the here-document`, {
+                value: endLine,
+                fix: "choose another word after <<",
+            });
+        // Such a value may be meant as several arguments, as none, or as a variable.
+        if (escapes[0] === "word" && this.values.config(name) !== undefined && /^$|^~|[\s$*]/.test(value))
+            this.findings.warn("FILE_VALUE_WORD", source, `${text} reaches the command as one literal argument`, {
+                value,
+                fix: `write "${text}" if that is meant, or \${config:${name}:raw} to let the shell split and expand it`,
+            });
+        return applyEscapes(value, escapes);
     }
 
     private readText(name: string, source: string): string {

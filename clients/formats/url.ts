@@ -2,3 +2,11 @@
 
 /** Encodes a path whose names may contain `#`, `?` or `%`. Slashes separate the names. */
 export const encodeUrlPath = (path: string): string => path.split("/").map(encodeURIComponent).join("/");
+
+/** Encodes a user and password. What is valid there already stays, so a password that was stored encoded is not encoded twice. */
+export const encodeUrlLogin = (text: string): string =>
+    /^([\w.~!$&'()*+,;=:-]|%[\da-f]{2})*$/i.test(text) ? text : encodeURIComponent(text).replace("%3A", ":");
+
+/** Encodes the value of a parameter, unless it is valid there already. */
+export const encodeUrlParameter = (text: string): string =>
+    /^([\w.~!$'()*,=:@/?-]|%[\da-f]{2})*$/i.test(text) ? text : encodeURIComponent(text);

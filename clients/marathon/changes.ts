@@ -1,4 +1,5 @@
 /** Sends changes to Marathon. They wait for the deployments of others, and replace this stack's own unfinished ones. */
+import { quoteForShell } from "../formats/shell";
 import { asString, asObject } from "../json";
 import { type Endpoint, HttpError, type HttpGroup, type HttpResponse } from "../http/group";
 import { formatReasons, refusalError } from "../http/refusal";
@@ -118,7 +119,7 @@ export class ChangeSender {
     private formatCancel(deploymentId: string): string {
         const { username, ca } = this.endpoint;
         // curl asks for the password.
-        const login = username === undefined ? "" : ` -u ${username}`;
+        const login = username === undefined ? "" : ` -u ${quoteForShell(username)}`;
         const authority = ca === undefined ? "" : " --cacert authorities.pem";
         return `curl -X DELETE${login}${authority} '${this.http.resolveUrl(`/v2/deployments/${deploymentId}?force=true`)}'`;
     }

@@ -1,5 +1,6 @@
 /** Runs a step on its host, or removes it. */
 import { HostError } from "../errors";
+import { maskSecrets, passwordsIn } from "../masking";
 import type { Ssh } from "../ssh/ssh";
 import { composeHostScript, readFailure } from "./hostScript";
 import type { Step } from "./step";
@@ -7,17 +8,9 @@ import type { Step } from "./step";
 /** Beyond the script's own time limit: for the connection, and for a script that must be killed. */
 const MARGIN_SEC = 60;
 
-/** Hides the secrets that a script has printed. */
-function maskSecrets(text: string, { secrets, environment }: Step): string {
-    const values = secrets.flatMap((name) => {
-        const value = environment[name] ?? "";
-        // Short lines, such as a bracket, would hide too much.
-        return [value, ...value.split("\n").filter((line) => line.length > 3)].filter((part) => part !== "");
-    });
-    return values
-        .sort((a, b) => b.length - a.length)
-        .reduce((masked, value) => masked.replaceAll(value, "[secret]"), text);
-}
+/** The values of the secret variables, and the passwords in them. */
+const secretsOf = ({ secrets, environment }: Step): string[] =>
+    secrets.map((name) => environment[name] ?? "").flatMap((value) => [value, ...passwordsIn(value)]);
 
 async function runOnHost(ssh: Ssh, step: Step, script: string, title: string): Promise<void> {
     const { host, connection, environment, timeoutSec } = step;
@@ -28,7 +21,7 @@ async function runOnHost(ssh: Ssh, step: Step, script: string, title: string): P
         timeoutSec: timeoutSec + MARGIN_SEC,
     });
     const failure = readFailure(answer, timeoutSec);
-    if (failure !== undefined) throw new HostError(host, title, maskSecrets(failure, step));
+    if (failure !== undefined) throw new HostError(host, title, maskSecrets(failure, secretsOf(step)));
 }
 
 /** @throws {HostError} when the host cannot be reached or the script fails, with the last lines of its output */

@@ -2,7 +2,8 @@
 import { createHash } from "node:crypto";
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { quoteForShell } from "../process";
+import { quoteForShell } from "../formats/shell";
+import { escapeSshTokens, quoteForSsh } from "../formats/sshConfig";
 import type { Connection, Route } from "./connection";
 import { privateFolder } from "./privateFolder";
 
@@ -38,18 +39,33 @@ export function sshArguments(connection: Connection): string[] {
 export function sshOptions(connection: Connection): string[] {
     const { privateKeyFile } = connection;
     const options = [...STRICT_OPTIONS, ...knownHostsOptions(connection)];
-    if (privateKeyFile !== undefined) options.push("-i", privateKeyFile, "-o", "IdentitiesOnly=yes");
+    if (privateKeyFile !== undefined) options.push(...identityOptions(privateKeyFile), "-o", "IdentitiesOnly=yes");
     const bastion = bastionArguments(connection);
     // Not -J, which does not apply these options to the bastion.
     if (bastion !== undefined) options.push("-o", `ProxyCommand=${formatProxyCommand(bastion)}`);
     return options;
 }
 
+/** A path as the value of an option. If no file has this very name, tokens such as `%d` keep their meaning. */
+function formatFile(path: string): string {
+    const hasTokens = /^([^%]|%[%CdhikLlnpru])*$/.test(path) && !existsSync(path);
+    return quoteForSsh(hasTokens ? path : escapeSshTokens(path));
+}
+
+/** With `-i`, ssh looks for the file both before and after it replaces tokens, so no spelling of `%` works there. */
+const identityOptions = (file: string): string[] =>
+    file.includes("%") ? ["-o", `IdentityFile=${formatFile(file)}`] : ["-i", file];
+
 function knownHostsOptions({ hostKeys, knownHostsFile }: Connection): string[] {
     // In a preview, the keys may be unknown yet.
     if (Array.isArray(hostKeys) && hostKeys.length > 0)
-        return ["-o", `UserKnownHostsFile=${writeKnownHosts(hostKeys)}`, "-o", "GlobalKnownHostsFile=/dev/null"];
-    return knownHostsFile === undefined ? [] : ["-o", `UserKnownHostsFile=${knownHostsFile}`];
+        return [
+            "-o",
+            `UserKnownHostsFile=${formatFile(writeKnownHosts(hostKeys))}`,
+            "-o",
+            "GlobalKnownHostsFile=/dev/null",
+        ];
+    return knownHostsFile === undefined ? [] : ["-o", `UserKnownHostsFile=${formatFile(knownHostsFile)}`];
 }
 
 /** A known_hosts file for one host, whatever its name is. @returns its path */
@@ -62,7 +78,7 @@ function writeKnownHosts(keys: readonly string[]): string {
 
 /** A command for a shell, in which ssh replaces `%h` and `%p`. */
 function formatProxyCommand(bastion: readonly string[]): string {
-    const words = ["ssh", ...bastion].map((word) => quoteForShell(word.replaceAll("%", "%%")));
+    const words = ["ssh", ...bastion].map((word) => quoteForShell(escapeSshTokens(word)));
     return [...words, "-W", "'[%h]:%p'"].join(" ");
 }
 
@@ -75,8 +91,8 @@ export function bastionArguments({ jump, proxyJump, privateKeyFile, knownHostsFi
     const args = [...STRICT_OPTIONS];
     // The user's own files may know the bastion too.
     if (knownHostsFile !== undefined)
-        args.push("-o", `UserKnownHostsFile="${knownHostsFile}" ~/.ssh/known_hosts ~/.ssh/known_hosts2`);
-    if (privateKeyFile !== undefined) args.push("-i", privateKeyFile);
+        args.push("-o", `UserKnownHostsFile=${formatFile(knownHostsFile)} ~/.ssh/known_hosts ~/.ssh/known_hosts2`);
+    if (privateKeyFile !== undefined) args.push(...identityOptions(privateKeyFile));
     if (hops.length > 0) args.push("-J", hops.join(","));
     if (port !== undefined) args.push("-p", port);
     if (user !== undefined) args.push("-l", user);

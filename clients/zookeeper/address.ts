@@ -15,7 +15,8 @@ export interface ZooKeeperAddress {
 
 /** @throws {Error} when the address is invalid; the message never contains a password */
 export function parseZooKeeperAddress(text: string): ZooKeeperAddress {
-    const match = /^zk:\/\/(?:([^/@]*)@)?([^/@]+)(\/.*)?$/.exec(text);
+    // Mesos allows "@" in a password, and Marathon "/".
+    const match = /^zk:\/\/(?:([^/]*|[^/:]+:[^@]*)@)?([^/@]+)(\/.*)?$/.exec(text);
     const [, login = "", hosts = "", path = ""] = match ?? [];
     const servers = hosts.split(",").map((server) => (/:\d+$/.test(server) ? server : `${server}:2181`));
     if (match === null || servers.some((server) => server.startsWith(":"))) {

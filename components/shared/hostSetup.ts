@@ -2,7 +2,7 @@
 import { join, relative } from "node:path";
 import { local } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
-import { quoteForShell } from "../../clients/process";
+import { quoteForShell } from "../../clients/formats/shell";
 import { PROJECT_DIR } from "../../clients/project";
 import type { Connection } from "../../clients/ssh/connection";
 import { formatConnection, formatSettings, ownVariable, stepVariables } from "../../clients/setup/step";

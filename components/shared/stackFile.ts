@@ -12,7 +12,10 @@ import {
     type WorkPlan,
 } from "../../site";
 import { findKeyFault } from "../../site/checks/certificates";
+import { checkGivenSecrets } from "../../site/checks/givenSecrets";
 import { expandHome } from "../../site/load";
+import { fitMesosLaunchers } from "../../site/plan/launchers";
+import { zookeeperSecret } from "../../site/plan/principals";
 import type { SiteDeclaration } from "../../site/schema";
 import { isStackSecret, readNumberTexts, readStackValue } from "./stackConfig";
 
@@ -46,8 +49,10 @@ function readDeclaration(): unknown {
 export function readSite(declaration: unknown = readDeclaration()): PlannedSite {
     const result = planSite(expandHome(declaration, homedir()));
     if ("issues" in result) throw makeError(result.issues);
+    const secretIssues = checkGivenSecrets(result.plan.secrets, readStackValue);
+    if (secretIssues.length > 0) throw makeError(secretIssues);
     logWarnings(result.plan.warnings);
-    return result;
+    return { ...result, plan: fitMesosLaunchers(result.plan, readStackValue(zookeeperSecret)) };
 }
 
 /** @throws {pulumi.RunError} with every error in apps, jobs, quotas, other settings of the masters, and scripts for hosts */

@@ -1,6 +1,8 @@
 /** Keeps copies of git repositories: on the store for all builders, and on each builder for its builds. */
-import { existsSync, mkdirSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { quoteForShell } from "../../clients/formats/shell";
+import { maskPasswords, maskSecrets, passwordsIn } from "../../clients/masking";
 import { type CommandResult, runCommand } from "../service/command";
 
 const ENVIRONMENT: NodeJS.ProcessEnv = {
@@ -31,16 +33,28 @@ export async function updateCopy(
 ): Promise<CommandResult> {
     mkdirSync(dir, { recursive: true });
     const path = join(dir, name);
-    const login = credentialFile === undefined ? [] : ["-c", `credential.helper=store --file=${credentialFile}`];
+    const login =
+        credentialFile === undefined ? [] : ["-c", `credential.helper=store --file=${quoteForShell(credentialFile)}`];
     const command = existsSync(path)
         ? // The URL may differ from that of the clone. Running builds may need deleted commits, so garbage collection is off.
           ["git", "-C", path, ...login, "-c", "gc.auto=0", "fetch", "-q", "--prune", url, "+refs/*:refs/*"]
         : ["sh", "-c", CLONE_SCRIPT, "sh", path, url, ...login];
-    return runCommand("flock", [`${path}.lock`, ...command], {
+    const { code, text } = await runCommand("flock", [`${path}.lock`, ...command], {
         env: { ...ENVIRONMENT, HOME: dir },
         timeoutSec: 3600,
         signal,
     });
+    return { code, text: maskPasswords(maskSecrets(text, readPasswords(credentialFile))) };
+}
+
+/** Git prints what a server answers, and the store shows that on its page. */
+function readPasswords(credentialFile: string | undefined): string[] {
+    try {
+        return credentialFile === undefined ? [] : passwordsIn(readFileSync(credentialFile, "utf8"));
+    } catch {
+        // Then git could not read them either.
+        return [];
+    }
 }
 
 /**

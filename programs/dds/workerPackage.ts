@@ -3,6 +3,7 @@
  * The archive contains the session's id, which is a secret: whoever has it can run tasks in the session.
  */
 import { gunzipSync, gzipSync } from "node:zlib";
+import { escapeInSingleQuotes } from "../../clients/formats/shell";
 
 const PAYLOAD_LINE = Buffer.from("\nPAYLOAD:\n");
 const BLOCK_BYTES = 512;
@@ -133,15 +134,13 @@ export interface AgentSettings {
     readonly environment: Readonly<Record<string, string>>;
 }
 
-const quoteForShell = (value: string): string => `'${value.replaceAll("'", `'\\''`)}'`;
-
 /** Adds settings to what agents run before they start. */
 export function addSettings(data: Buffer, { commander, environment }: AgentSettings): Buffer {
-    const lines = Object.entries(environment).map(([name, value]) => `export ${name}=${quoteForShell(value)}`);
+    const lines = Object.entries(environment).map(([name, value]) => `export ${name}='${escapeInSingleQuotes(value)}'`);
     if (commander !== undefined) {
         // The commander's own host name may not resolve on other hosts.
-        const expression = quoteForShell(`s|^\\(host *= *\\).*|\\1${commander}|`);
-        lines.push(`sed -i -e ${expression} "$DDS_LOCATION/server_info.cfg"`);
+        const expression = escapeInSingleQuotes(`s|^\\(host *= *\\).*|\\1${commander}|`);
+        lines.push(`sed -i -e '${expression}' "$DDS_LOCATION/server_info.cfg"`);
     }
     if (lines.length === 0) {
         return data;

@@ -1,4 +1,5 @@
 /** Metrics of Mesos, ZooKeeper and Marathon in the text format of Prometheus. */
+import { escapeLabel } from "../../clients/formats/prometheus";
 
 /** The current value of a metric. */
 export interface Sample {
@@ -11,9 +12,6 @@ export interface Sample {
 /** "registrar/log/recovered" becomes "registrar_log_recovered"; a leading digit gets a "_" before it. */
 export const metricName = (text: string): string =>
     text.replace(/[^a-zA-Z0-9_]+/g, "_").replace(/^(?=[^a-zA-Z_])/, "_");
-
-const escapeLabel = (text: string): string =>
-    text.replaceAll("\\", "\\\\").replaceAll('"', '\\"').replaceAll("\n", "\\n");
 
 function formatSample({ name, value, labels = {} }: Sample): string {
     const pairs = Object.entries(labels).map(([label, text]) => `${metricName(label)}="${escapeLabel(text)}"`);

@@ -1,4 +1,5 @@
 /** Prometheus' text format, version 0.0.4. */
+import { escapeLabel } from "../../clients/formats/prometheus";
 
 export interface Sample {
     readonly value: number;
@@ -24,8 +25,6 @@ export function createMetric(
     const samples = typeof value === "object" ? value : [{ value: Number(value) }];
     return { type, name, help, samples: value === undefined ? [] : samples };
 }
-
-const escapeLabel = (text: string): string => text.replace(/[\\"]/g, "\\$&").replace(/\n/g, "\\n");
 
 function formatLabels(labels: Readonly<Record<string, string>>): string {
     const pairs = Object.entries(labels).map(([name, text]) => `${name}="${escapeLabel(text)}"`);

@@ -1,6 +1,7 @@
 /** Changes the hosts of one batch, in the order and with the health checks of their strategy. */
 import { ChangeTracker } from "../../clients/changeTracker";
 import { HostError, UserError } from "../../clients/errors";
+import { maskPasswords } from "../../clients/masking";
 import type { HostConfigInputs } from "../host/config";
 import {
     findDrift,
@@ -220,7 +221,7 @@ export class Rollout {
         const log = await this.tools.ssh
             .runCommand(config.host, config.connection, command, { step: "read the log", stdin: "", timeoutSec: 20 })
             .catch((problem: unknown) => (problem as Error).message);
-        const reason = `${error.reason}\n  the service's last log lines: ${log.trim().split("\n").join("\n    ")}`;
+        const reason = `${error.reason}\n  the service's last log lines: ${maskPasswords(log).trim().split("\n").join("\n    ")}`;
         return new HostError(error.host, error.step, reason, error.fix);
     }
 }

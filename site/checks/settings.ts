@@ -41,7 +41,7 @@ export function checkSettings(settings: PassedSettings, report: Report): void {
                 value,
                 fix: refused[name] ?? `set \`${fields[name] ?? findField(name, knownFields) ?? name}\``,
             });
-        if (/['\n\r]/.test(String(value)))
-            report.addError("FLAG_VALUE", path, "the value must not contain a single quote or a line break", { value });
+        if (/[\n\r]/.test(String(value)))
+            report.addError("FLAG_VALUE", path, "the value must not contain a line break", { value });
     }
 }

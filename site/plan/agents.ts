@@ -15,6 +15,7 @@ import {
     mesosDuration,
 } from "./files";
 import { expandNames, faultDomain, type Host, resolveHosts } from "./hosts";
+import { launcherPath } from "./launchers";
 import { makeHostSpec } from "./makeHostSpec";
 import { formatFaultDomain } from "./masters";
 import { executorFlags, tlsEnvironment, tlsFiles } from "./mesosTls";
@@ -32,7 +33,7 @@ import { secretMark } from "./secrets";
 import type { AgentResources, AgentService, HostSpec, ManagedFile, Preflight } from "./types";
 import { mesosZkUrl } from "./zookeeper";
 
-const launcher = "/usr/local/lib/pulumi-mesos/mesos-agent-launch";
+const launcher = launcherPath("mesos-agent");
 
 /** The flag `resources`. */
 function formatResources({ cpus, memMiB, diskMiB, gpus, ports }: AgentResources): string {

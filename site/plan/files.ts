@@ -1,6 +1,7 @@
 /** Building blocks of a {@link HostSpec}: files, directories and units. */
+import { escapeVariable, quoteVariable } from "../../clients/formats/systemd";
 import { renderTemplate } from "../render/templates";
-import { secretsIn, valuesIn } from "./secrets";
+import { escapeSecrets, secretsIn, valuesIn } from "./secrets";
 import type { ManagedDirectory, ManagedFile, ManagedUnit } from "./types";
 
 /** Flags or environment variables by name. Those without a value are not written to files. */
@@ -32,9 +33,10 @@ export function enabledUnit(restartOn: readonly string[]): ManagedUnit {
     return { enabled: true, active: true, restartOn: [...restartOn].sort() };
 }
 
-/** A line of a systemd EnvironmentFile, where single quotes keep their content as it is. */
+/** A line of a systemd EnvironmentFile. Quotes cannot be chosen for a secret, whose value is not known yet. */
 function formatVariable(name: string, value: string): string {
-    return /^[\w.,:;/@%+=*()[\]{}-]*$/.test(value) ? `${name}=${value}` : `${name}='${value}'`;
+    const hasSecrets = secretsIn(value).length > 0;
+    return `${name}=${hasSecrets ? escapeSecrets(escapeVariable(value), "env") : quoteVariable(value)}`;
 }
 
 /**
@@ -58,5 +60,5 @@ export function mesosDuration(sec: number): string {
 }
 
 export function jsonFile(value: unknown): ManagedFile {
-    return managedFile(`${JSON.stringify(value, undefined, 2)}\n`);
+    return managedFile(escapeSecrets(`${JSON.stringify(value, undefined, 2)}\n`, "json"));
 }

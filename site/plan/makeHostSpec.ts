@@ -1,4 +1,5 @@
 /** Completes the plan of a service on a host with what follows from the host: connection, zone and data volume. */
+import { quoteForUnit } from "../../clients/formats/systemd";
 import { managedFile } from "./files";
 import type { Host, VirtualMachineEntry } from "./hosts";
 import { releaseArtifact } from "./systems";
@@ -44,7 +45,7 @@ function requireVolume(
     { mount, filesystem }: NonNullable<VirtualMachineEntry["dataVolume"]>,
 ): HostSpec {
     const comment = "# Written by pulumi-mesos: the service never writes under the mount point of a missing volume.";
-    const dropIn = managedFile(`${comment}\n[Unit]\nRequiresMountsFor=${mount}\n`);
+    const dropIn = managedFile(`${comment}\n[Unit]\nRequiresMountsFor=${quoteForUnit(mount)}\n`);
     const dropIns = Object.keys(spec.units).map((unit) => [`/etc/systemd/system/${unit}.d/data-volume.conf`, dropIn]);
     const freeMiB = Object.entries(spec.preflight.freeMiB).filter(([path]) => !isBelow(path, mount));
     return {

@@ -14,6 +14,7 @@ import {
     mesosDuration,
 } from "./files";
 import { faultDomain, type Host, resolveHosts, resolveMembers } from "./hosts";
+import { launcherPath } from "./launchers";
 import { makeHostSpec } from "./makeHostSpec";
 import { tlsEnvironment, tlsFiles } from "./mesosTls";
 import { masterPaths as paths } from "./paths";
@@ -22,7 +23,7 @@ import { majority } from "./quorum";
 import type { Endpoint, FaultDomain, HostSpec, ManagedFile, QuorumMember } from "./types";
 import { mesosZkUrl } from "./zookeeper";
 
-const launcher = "/usr/local/lib/pulumi-mesos/mesos-master-launch";
+const launcher = launcherPath("mesos-master");
 
 /** Masters in the order of the stack file. */
 export function masterMembers(site: SiteConfig, hosts: ReadonlyMap<string, Host>): QuorumMember[] {

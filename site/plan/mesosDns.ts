@@ -1,12 +1,14 @@
 /** Plans name servers that run the package of Mesos-DNS instead of the site's own program. */
+import { quoteUnitArgument } from "../../clients/formats/systemd";
 import { renderTemplate } from "../render/templates";
 import type { SiteConfig } from "../schema";
 import type { PlanContext } from "./context";
 import { enabledUnit, jsonFile, managedDirectory, managedFile } from "./files";
 import { resolveHosts, resolveMembers } from "./hosts";
+import { launcherPath, maskingLauncher } from "./launchers";
 import { makeHostSpec } from "./makeHostSpec";
 import { mesosClientTls } from "./mesosTls";
-import { mesosCredential, mesosDnsPrincipal } from "./principals";
+import { mesosCredential, mesosDnsPrincipal, principalSecret } from "./principals";
 import type { HostSpec } from "./types";
 import { zookeeperUrl } from "./zookeeper";
 
@@ -61,12 +63,14 @@ export function planMesosDns(
     const { domain, port, healthTimeoutSec } = config;
     const members = resolveMembers(config.hosts, hosts);
     const tls = mesosClientTls(site);
+    const secrets = site.authentication.http ? [principalSecret(mesosDnsPrincipal)] : [];
+    const launcher = maskingLauncher("mesos-dns", systemUser, secrets);
     const unit = renderTemplate("program.service", {
         after: " haproxy.service",
         description: `Names of Mesos' tasks, below ${domain}`,
         user: systemUser,
         lowPort: port < 1024,
-        command: `${mesosDns.program} -config=${paths.config}`,
+        command: `${launcherPath("mesos-dns")} ${quoteUnitArgument(mesosDns.program)} -config=${paths.config}`,
     });
     return resolveHosts(config.hosts, hosts).map((host) => {
         const settings = jsonFile(mesosDnsSettings(config, { ...context, address: host.address }));
@@ -74,12 +78,13 @@ export function planMesosDns(
             ...(tls && { [paths.authorities]: managedFile(tls.ca) }),
             [paths.config]: { ...settings, mode: "0600", owner: systemUser, group: systemUser },
             [paths.unit]: managedFile(unit),
+            ...launcher.files,
         };
         return makeHostSpec(host, {
             rollout: { tier: "discovery", healthTimeoutSec },
             packages: [mesosDns.package],
             users: [{ name: systemUser }],
-            directories: { [paths.dir]: managedDirectory() },
+            directories: { [paths.dir]: managedDirectory(), ...launcher.directories },
             files,
             units: { "mesos-dns.service": enabledUnit(Object.keys(files)) },
             service: { kind: "nameServer", port, domain, members },

@@ -1,10 +1,12 @@
 /** Plans the hosts of Marathon and Metronome. */
+import { quoteUnitArgument } from "../../clients/formats/systemd";
 import { renderTemplate } from "../render/templates";
 import type { SiteConfig } from "../schema";
 import { certificateKeySecrets, serverCertificate, trustedAuthorities } from "./certificates";
 import type { InstanceContext, PlanContext } from "./context";
 import { enabledUnit, environmentFile, type Flags, managedDirectory, managedFile } from "./files";
 import { type Host, resolveHosts, resolveMembers, sampleAgentNames } from "./hosts";
+import { launcherPath, maskingLauncher } from "./launchers";
 import { makeHostSpec } from "./makeHostSpec";
 import { tlsEnvironment, tlsFiles } from "./mesosTls";
 import { tlsPaths } from "./paths";
@@ -234,9 +236,17 @@ function planScheduler(context: PlanContext, kind: Kind, config: SchedulerConfig
     const { site, hosts } = context;
     const members = resolveMembers(config.members ?? [], hosts);
     const paths = schedulerPaths(kind);
+    const launcher = maskingLauncher(kind, config.systemUser, [
+        principalSecret(config.principal),
+        zookeeperSecret(kind),
+        ...(config.tls ? [keystoreSecret(kind)] : []),
+        ...(hasLogin(kind, site) ? [httpSecret(kind)] : []),
+    ]);
+    const program = schedulerProgram(kind, config);
     const unit = renderTemplate("scheduler.service", {
         ...config,
-        program: schedulerProgram(kind, config) ?? marathonCommand,
+        launch: launcherPath(kind),
+        command: program === undefined ? marathonCommand : quoteUnitArgument(program),
         title: titles[kind],
         environmentFiles: [paths.env, paths.secrets],
         kind,
@@ -246,6 +256,7 @@ function planScheduler(context: PlanContext, kind: Kind, config: SchedulerConfig
         // Read as it is: a newline would become part of the secret.
         [paths.secret]: managedFile(secretMark(principalSecret(config.principal)), "0600", config.systemUser),
         [paths.unit]: managedFile(unit),
+        ...launcher.files,
     };
     // Marathon's own HTTP and TCP health checks connect to an agent by its registered name.
     const names = kind === "marathon" ? sampleAgentNames(site, hosts) : undefined;
@@ -272,7 +283,7 @@ function planScheduler(context: PlanContext, kind: Kind, config: SchedulerConfig
                 artifacts: install.artifacts,
                 repositoryKey: install.repositoryKey,
                 users: [{ name: config.systemUser }],
-                directories: { [paths.dir]: managedDirectory() },
+                directories: { [paths.dir]: managedDirectory(), ...launcher.directories },
                 files: { ...files, ...install.files },
                 units: { [`${kind}.service`]: enabledUnit(Object.keys(files)) },
                 service,

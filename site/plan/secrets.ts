@@ -2,17 +2,26 @@
  * Marks in the texts of files for values that are known only when the engine runs. The value is inserted when the file is
  * written to its host.
  */
+import { applyEscapes, type Escape, escapeNames } from "../../clients/formats/escapes";
 
 const name = "[A-Za-z0-9][A-Za-z0-9._-]*";
-const secretPattern = new RegExp(`@@secret:(${name})@@`, "g");
+const escapeList = `(?::(?:${escapeNames.join("|")}))*`;
+const secretPattern = new RegExp(`@@secret:(${name})${escapeList}@@`, "g");
 const valuePattern = new RegExp(`@@value:(${name})@@`, "g");
-const markPattern = new RegExp(`@@(?:secret|value):(${name})@@`, "g");
+/** Captures the name, and the escapes with a colon before each. */
+export const markPattern = new RegExp(`@@(?:secret|value):(${name})(${escapeList})@@`, "g");
 
 const namesIn = (text: string, pattern: RegExp): string[] =>
     [...new Set(Array.from(text.matchAll(pattern), (match) => match[1] ?? ""))].sort();
 
-export function secretMark(name: string): string {
-    return `@@secret:${name}@@`;
+/** @param escapes applied to the value, in this order */
+export function secretMark(name: string, escapes: readonly Escape[] = []): string {
+    return `@@secret:${[name, ...escapes].join(":")}@@`;
+}
+
+/** Has the secrets of a text escaped for the text's format when they are inserted. */
+export function escapeSecrets(text: string, escape: Escape): string {
+    return text.replace(secretPattern, (mark) => `${mark.slice(0, -2)}:${escape}@@`);
 }
 
 /** Names of the secrets whose marks are in a text, sorted and unique. */
@@ -35,9 +44,9 @@ export function valuesIn(text: string): string[] {
  * @throws {Error} when a value is missing: a mark must never reach a host
  */
 export function fillSecrets(text: string, values: Readonly<Record<string, string>>): string {
-    return text.replace(markPattern, (_mark, name: string) => {
+    return text.replace(markPattern, (_mark, name: string, escapes: string) => {
         const value = values[name];
         if (value === undefined) throw new Error(`"${name}" has no value`);
-        return value;
+        return applyEscapes(value, escapes.split(":").slice(1) as Escape[]);
     });
 }

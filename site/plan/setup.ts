@@ -1,6 +1,8 @@
 /** Plans `setup`: which of the site's own scripts run on each host, and in which order. */
 import { readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
+import { referenceFormats, replaceReferences } from "../../clients/definitions/references";
+import { applyEscapes } from "../../clients/formats/escapes";
 import { type Issue, makeIssue } from "../../clients/issue";
 import { formatPath } from "../fieldPath";
 import { expandRanges } from "../hostRanges";
@@ -101,8 +103,16 @@ class StepReader {
     }
 
     private fillValues(text: string, path: string): string {
-        return text.replace(/\$\{(config|secret):([\w.-]+)\}/g, (_reference, kind: string, name: string) => {
-            if (kind === "secret" && this.values.hasSecret(name)) return secretMark(name);
+        return replaceReferences(text, false, ({ text: reference, kind, name, escapes, unknownFormat }) => {
+            if (kind === "number") return reference;
+            if (unknownFormat !== undefined)
+                this.issues.push(
+                    makeIssue("SETUP_VALUE", path, `${reference} has an unknown format`, {
+                        value: unknownFormat,
+                        allowed: referenceFormats.join(", "),
+                    }),
+                );
+            if (kind === "secret" && this.values.hasSecret(name)) return secretMark(name, escapes);
             const value = kind === "config" ? this.values.config(name) : undefined;
             const written = kind === "config" ? this.values.numberText?.(name) : undefined;
             if (value !== undefined && written !== undefined && written !== value)
@@ -112,7 +122,7 @@ class StepReader {
                         fix: `put it in quotation marks in the stack file: "${written}"`,
                     }),
                 );
-            if (value !== undefined) return value;
+            if (value !== undefined) return applyEscapes(value, escapes);
             const [thing, option] = kind === "secret" ? ["secret", "--secret "] : ["value", ""];
             this.issues.push(
                 makeIssue("SETUP_VALUE", path, `the stack has no ${thing} "${name}"`, {

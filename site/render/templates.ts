@@ -7,6 +7,7 @@ import haproxyUnit from "../../ansible-templates/templates/haproxy.service.j2";
 import log4j from "../../ansible-templates/templates/log4j.properties.j2";
 import logback from "../../ansible-templates/templates/logback.xml.j2";
 import keystore from "../../ansible-templates/templates/make-keystore.j2";
+import maskedLaunch from "../../ansible-templates/templates/masked-launch.j2";
 import launch from "../../ansible-templates/templates/mesos-launch.j2";
 import mesosUnit from "../../ansible-templates/templates/mesos.service.j2";
 import nodeExporterLaunch from "../../ansible-templates/templates/node-exporter-launch.j2";
@@ -17,6 +18,8 @@ import schedulerUnit from "../../ansible-templates/templates/scheduler.service.j
 import workloadUnit from "../../ansible-templates/templates/workload.service.j2";
 import zooCfg from "../../ansible-templates/templates/zoo.cfg.j2";
 import zookeeperUnit from "../../ansible-templates/templates/zookeeper.service.j2";
+import { escapeProperty } from "../../clients/formats/properties";
+import { quoteUnitArgument } from "../../clients/formats/systemd";
 
 const environment = new nunjucks.Environment([], {
     autoescape: false,
@@ -24,6 +27,8 @@ const environment = new nunjucks.Environment([], {
     trimBlocks: true,
     lstripBlocks: true,
 });
+environment.addFilter("argument", quoteUnitArgument);
+environment.addFilter("property", escapeProperty);
 
 const templates = {
     "backup.service": backupService,
@@ -33,6 +38,7 @@ const templates = {
     "log4j.properties": log4j,
     "logback.xml": logback,
     "make-keystore": keystore,
+    "masked-launch": maskedLaunch,
     "mesos-launch": launch,
     "mesos.service": mesosUnit,
     "node-exporter-launch": nodeExporterLaunch,

@@ -11,7 +11,7 @@ export function makeSecrets(plan) {
     );
 }
 
-const fill = (text, secrets) => text.replace(/@@secret:([a-z0-9-]+)@@/g, (_, name) => secrets[name]);
+const fill = (text, secrets) => text.replace(/@@secret:([a-z0-9-]+)(?::\w+)*@@/g, (_, name) => secrets[name]);
 
 /** Host → its services, in the order in which they are set up: ZooKeeper, master, agent. */
 function services(plan) {

@@ -1,5 +1,5 @@
 /** What becomes of a playbook's output, with a shell script in place of Ansible. */
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type HostResult, runPlaybook } from "../../../clients/ansible";
@@ -18,6 +18,7 @@ const script = `#!/bin/sh
 case "$5" in
 slow.yml) exec sleep 30 ;;
 late.yml) sleep 1 ;;
+copy.yml) cp "$2" inventory.json ;;
 esac
 cat <<'END'
 ${line("a", { changes: ["/etc/x"] })}
@@ -28,7 +29,7 @@ a warning of Ansible
 END
 `;
 
-beforeAll(() => {
+beforeEach(() => {
     writeFileSync(join(folder, "ansible-playbook"), script, { mode: 0o700 });
     process.env[variable] = join(folder, "ansible-playbook");
 });
@@ -61,4 +62,11 @@ test("a run that takes too long is stopped, and the others continue", async () =
 test("Ansible that cannot be started is an error of the user", async () => {
     process.env[variable] = join(folder, "missing");
     await expect(run("host.yml", ["a"])).rejects.toThrow(UserError);
+});
+
+test("texts that look like Jinja are marked as literal", async () => {
+    await runPlaybook({ folder, file: "copy.yml" }, new Map([["a", { paths: ["/a", "/{{ b }}"] }]]), () => undefined);
+    expect(JSON.parse(readFileSync(join(folder, "inventory.json"), "utf8"))).toEqual({
+        all: { hosts: { a: { paths: ["/a", { __ansible_unsafe: "/{{ b }}" }] } } },
+    });
 });

@@ -27,7 +27,7 @@ describe("the arguments of ssh", () => {
 
     test("add the host's files to the user's own for a bastion, whose key is checked too", () => {
         expect(proxyOf(connection)).toBe(
-            `-o 'UserKnownHostsFile="/h" ~/.ssh/known_hosts ~/.ssh/known_hosts2' -i /k bastion -W '[%h]:%p'`,
+            `-o 'UserKnownHostsFile=/h ~/.ssh/known_hosts ~/.ssh/known_hosts2' -i /k bastion -W '[%h]:%p'`,
         );
         expect(
             sshArguments(connection)
@@ -48,7 +48,7 @@ describe("the arguments of ssh", () => {
             hostKeys: [],
         };
         expect(proxyOf({ address: "10.0.0.1", jump })).toBe(
-            `-i '/my key'\\''s/100%%' -o IdentitiesOnly=yes -p 22 -l ops 10.9.0.1 -W '[%h]:%p'`,
+            `-o 'IdentityFile=\"/my key'\\''s/100%%%%\"' -o IdentitiesOnly=yes -p 22 -l ops 10.9.0.1 -W '[%h]:%p'`,
         );
     });
 

@@ -69,13 +69,17 @@ function readFailure(error: grpc.ServiceError): Failure {
 const structOf = (value: Properties): Struct => Struct.fromJavaScript(value);
 const recordedOutputs = encodeProperties(outputs, [["token"]]);
 
-function update(olds: Properties = recordedOutputs, isPreview = false): Promise<Failure | Properties> {
+function update(
+    olds: Properties = recordedOutputs,
+    isPreview = false,
+    news: Properties = inputs,
+): Promise<Failure | Properties> {
     const request = new rpc.UpdateRequest();
     request.setId("web");
     request.setUrn(URN);
     request.setOlds(structOf(olds));
     request.setOldInputs(structOf(inputs));
-    request.setNews(structOf(inputs));
+    request.setNews(structOf(news));
     request.setPreview(isPreview);
     return new Promise((resolve) =>
         client.update(request, (error, response) =>
@@ -179,4 +183,16 @@ test("a failed preview records nothing", async () => {
         return Promise.reject(new InitError("no", { id: "web", outputs: {} }));
     };
     expect(await update(recordedOutputs, true)).toEqual({ message: "no", recorded: undefined });
+});
+
+test.each([false, true])("secret inputs reach neither the error nor the state (begun: %s)", async (mayHaveChanged) => {
+    const news = encodeProperties(
+        { file: "MARATHON_ZK=zk://marathon:p\\'w/d7@h/m\n", login: { principal: "admin", secret: "hunter2" } },
+        [["file"], ["login"]],
+    );
+    const error = new HostError("bm1", "health", "tried p'w/d7 and admin:hunter2");
+    act = () => Promise.reject(Object.assign(error, { mayHaveChanged }));
+    const failure = await update(recordedOutputs, false, news);
+    expect(failure).toMatchObject({ message: "bm1: health: tried [secret] and admin:[secret]" });
+    expect(JSON.stringify(failure)).not.toContain("hunter2");
 });

@@ -37,8 +37,8 @@ test("Marathon's keystore is created at its start from the certificate and the s
         "MARATHON_SSL_KEYSTORE_PATH=/run/marathon/keystore.p12",
     ]);
     expect(linesOf(files["/etc/marathon/marathon-secrets.env"]?.content)).toEqual([
-        "MARATHON_HTTP_CREDENTIALS=marathon:@@secret:marathon-http@@",
-        "MARATHON_SSL_KEYSTORE_PASSWORD=@@secret:marathon-keystore@@",
+        "MARATHON_HTTP_CREDENTIALS=marathon:@@secret:marathon-http:env@@",
+        "MARATHON_SSL_KEYSTORE_PASSWORD=@@secret:marathon-keystore:env@@",
     ]);
     expect(files["/etc/marathon/tls-key.pem"]).toMatchObject({
         content: "@@secret:marathon-key@@\n",
@@ -64,7 +64,8 @@ test("Marathon's keystore is created at its start from the certificate and the s
         RuntimeDirectory=marathon
         RuntimeDirectoryMode=0700
         ExecStartPre=/etc/marathon/make-keystore
-        ExecStart=/bin/sh -c 'if [ -x /usr/share/marathon/bin/marathon ]; then exec /usr/share/marathon/bin/marathon; else exec /usr/bin/marathon; fi'
+        ExecStart=/usr/local/lib/pulumi-mesos/marathon-launch /bin/sh -c 'if [ -x /usr/share/marathon/bin/marathon ]; then exec /usr/share/marathon/bin/marathon; else exec /usr/bin/marathon; fi'
+        SyslogIdentifier=marathon
         Restart=always
         RestartSec=2
         LimitNOFILE=65536

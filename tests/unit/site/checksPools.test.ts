@@ -210,7 +210,7 @@ const flags: Row[] = [
         { "masters flags": { offer_timeout: "a\nb" } },
         "FLAG_VALUE",
         "masters.flags.offer_timeout",
-        "the value must not contain a single quote or a line break",
+        "the value must not contain a line break",
     ],
 ];
 

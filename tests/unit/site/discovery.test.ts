@@ -72,7 +72,7 @@ describe("with Mesos-DNS", () => {
             listener: "10.0.0.3",
             masters: ["10.0.0.1:5050", "10.0.0.2:5050", "10.0.0.3:5050"],
             mesosAuthentication: "basic",
-            mesosCredentials: { principal: "mesos-dns", secret: "@@secret:principal-mesos-dns@@" },
+            mesosCredentials: { principal: "mesos-dns", secret: "@@secret:principal-mesos-dns:json@@" },
             port: 53,
             refreshSeconds: 10,
             timeout: 3,
@@ -81,7 +81,7 @@ describe("with Mesos-DNS", () => {
         });
         expect(first?.files["/etc/mesos-dns/config.json"]).toMatchObject({ mode: "0600", owner: "mesos-dns" });
         expect(textOf(nameServers, "/etc/systemd/system/mesos-dns.service")).toContain(
-            "AmbientCapabilities=CAP_NET_BIND_SERVICE\nNoNewPrivileges=true\nExecStart=/usr/bin/mesos-dns -config=/etc/mesos-dns/config.json\n",
+            "AmbientCapabilities=CAP_NET_BIND_SERVICE\nNoNewPrivileges=true\nExecStart=/usr/local/lib/pulumi-mesos/mesos-dns-launch /usr/bin/mesos-dns -config=/etc/mesos-dns/config.json\n",
         );
         expect(first?.packages).toEqual([{ name: "mesos-dns", version: "0.9.3" }]);
         expect(first?.service).toMatchObject({ kind: "nameServer", port: 53, domain: "mesos" });
@@ -91,7 +91,7 @@ describe("with Mesos-DNS", () => {
 
     test("its principal can only read; without HTTP authentication it has no credential", () => {
         const { members } = planOf(tree()).masters;
-        expect(textOf(members, "/etc/mesos/credentials.json")).toContain("@@secret:principal-mesos-dns@@");
+        expect(textOf(members, "/etc/mesos/credentials.json")).toContain("@@secret:principal-mesos-dns:json@@");
         const acls = JSON.parse(textOf(members, "/etc/mesos/acls.json")) as Record<string, unknown>;
         const mayDo = Object.keys(acls).filter((name) => JSON.stringify(acls[name]).includes("mesos-dns"));
         expect(mayDo).toEqual(["view_executors", "view_frameworks", "view_roles", "view_tasks"]);

@@ -34,7 +34,7 @@ test.each([
 
 test("another program is started as declared, and needs nothing more", () => {
     const { env, unit, member } = planMarathon({ "marathon members": ["bm1"], "marathon program": "/opt/m/start" });
-    expect(unit).toContain("ExecStart=/opt/m/start");
+    expect(unit).toContain("ExecStart=/usr/local/lib/pulumi-mesos/marathon-launch /opt/m/start");
     expect(env.join()).not.toMatch(/JAVA/);
     expect(member.artifacts).toEqual([]);
 });

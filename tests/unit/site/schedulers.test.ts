@@ -37,8 +37,8 @@ test("Marathon runs on each of its hosts with the site's masters, its own path i
         member.files[`/etc/marathon/${name}`]?.content.split("\n").filter((line) => line.startsWith("MARATHON_"));
     // A preview shows the lines of a file without secrets only.
     expect(lines("marathon-secrets.env")).toEqual([
-        "MARATHON_HTTP_CREDENTIALS=marathon:@@secret:marathon-http@@",
-        "MARATHON_ZK=zk://marathon:@@secret:marathon-zookeeper@@@10.0.0.1:2181,10.0.0.2:2181,10.0.0.3:2181/marathon",
+        "MARATHON_HTTP_CREDENTIALS=marathon:@@secret:marathon-http:env@@",
+        "MARATHON_ZK=zk://marathon:@@secret:marathon-zookeeper:env@@@10.0.0.1:2181,10.0.0.2:2181,10.0.0.3:2181/marathon",
     ]);
     expect(member.files["/etc/marathon/marathon-secrets.env"]?.mode).toBe("0600");
     expect(member.files["/etc/marathon/marathon.env"]).toMatchObject({ mode: "0644", secrets: [] });
@@ -73,7 +73,7 @@ test("Metronome gets its settings under its own names", () => {
     expect(text).toContain("METRONOME_LEADER_ELECTION_HOSTNAME=10.0.0.3\n");
     expect(text).toContain("METRONOME_MESOS_ROLE=jobs\n");
     expect(member.files["/etc/metronome/metronome-secrets.env"]?.content).toContain(
-        "METRONOME_ZK_URL=zk://metronome:@@secret:metronome-zookeeper@@@",
+        "METRONOME_ZK_URL=zk://metronome:@@secret:metronome-zookeeper:env@@@",
     );
 });
 

@@ -109,7 +109,7 @@ describe("secrets in the files of hosts", () => {
     });
 
     test("several in one file to which others have been added", () => {
-        const planned = '{"p": "a", "secret": "@@secret:a@@"}, {"p": "b", "secret": "@@secret:b@@"}';
+        const planned = '{"p": "a", "secret": "@@secret:a:json@@"}, {"p": "b", "secret": "@@secret:b:json@@"}';
         const actual = '{"p": "x", "secret": "zzz"}, {"p": "a", "secret": "AAA"}, {"p": "b", "secret": "BBB"}';
         expect(extract(planned, actual)).toEqual({ a: "AAA", b: "BBB" });
     });

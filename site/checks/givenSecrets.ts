@@ -1,0 +1,38 @@
+/** Passwords from the stack's configuration that their readers cannot take, however they are written. */
+import { type Issue, makeIssue } from "../../clients/issue";
+import { zookeeperSecret } from "../plan/principals";
+import type { SecretPlan } from "../plan/types";
+
+/** From Mesos' zookeeper/url.hpp, and Marathon's ZookeeperConf.scala and HttpModule.scala. None of them has an escape. */
+const separators: Readonly<Record<string, readonly [character: string, reason: string]>> = {
+    [zookeeperSecret]: ["/", "Mesos takes for the start of the path in a zk:// address"],
+    "marathon-zookeeper": ["@", "Marathon takes for the end of the login in a zk:// address"],
+    "metronome-zookeeper": ["@", "Metronome takes for the end of the login in a zk:// address"],
+    "marathon-http": [":", "Marathon takes for the end of the user's name"],
+};
+
+/** Secrets that hosts keep in files with one entry in each line. */
+const isOneLine = (name: string): boolean =>
+    name in separators || name.endsWith("-keystore") || name === "builds-password";
+
+function findFault(name: string, value: string): string | undefined {
+    if (isOneLine(name) && /[\r\n]/.test(value)) return "contains a line break";
+    const [character, reason = ""] = separators[name] ?? [];
+    return character !== undefined && value.includes(character)
+        ? `contains "${character}", which ${reason}`
+        : undefined;
+}
+
+/** The messages never contain a value. */
+export function checkGivenSecrets(
+    secrets: readonly SecretPlan[],
+    readValue: (name: string) => string | undefined,
+): Issue[] {
+    return secrets.flatMap(({ name }) => {
+        const fault = findFault(name, readValue(name) ?? "");
+        const fix = `set a password without it: pulumi config set --secret ${name}; or have one generated: pulumi config rm ${name}`;
+        return fault === undefined
+            ? []
+            : [makeIssue("SECRET_VALUE", name, `this secret of the stack's configuration ${fault}`, { fix })];
+    });
+}
