@@ -61,6 +61,17 @@ export function listStackFiles({ file, stackFolder }: PulumiProject): string[] {
         .sort();
 }
 
+/** The folder for data that must outlive a checkout, as in toolchain/places.mjs. */
+export function findStateFolder(env = process.env): string {
+    const xdgState = env["XDG_STATE_HOME"] || join(homedir(), ".local", "state");
+    return env["PULUMI_MESOS_STATE"] || join(xdgState, "pulumi-mesos");
+}
+
+const localBackend = (env: NodeJS.ProcessEnv): string => pathToFileURL(join(findStateFolder(env), "stacks")).href;
+
+/** In a process that the engine has started: whether the backend is the folder for users who have not chosen one. */
+export const usesLocalBackend = (env = process.env): boolean => env["PULUMI_BACKEND_URL"] === localBackend(env);
+
 interface PulumiFolders {
     /** Pulumi's home folders that this machine may have. */
     readonly homes: readonly string[];
@@ -70,12 +81,11 @@ interface PulumiFolders {
 
 /** The toolchain has its own home folder and backend for machines where Pulumi is not installed. */
 function findPulumiFolders(env: NodeJS.ProcessEnv): PulumiFolders {
-    const xdgState = env["XDG_STATE_HOME"] || join(homedir(), ".local", "state");
-    const state = env["PULUMI_MESOS_STATE"] || join(xdgState, "pulumi-mesos");
+    const state = findStateFolder(env);
     const home = env["PULUMI_HOME"];
     return {
         homes: home ? [home] : [join(homedir(), ".pulumi"), join(state, "pulumi-home")],
-        backend: env["PULUMI_BACKEND_URL"] || pathToFileURL(join(state, "stacks")).href,
+        backend: env["PULUMI_BACKEND_URL"] || localBackend(env),
     };
 }
 

@@ -69,6 +69,10 @@ export class MetronomeClient {
         return objectsIn(await this.request("reading the jobs", "GET", "/v1/jobs"));
     }
 
+    public async listJobsWithRuns(): Promise<JsonObject[]> {
+        return objectsIn(await this.request("reading the jobs", "GET", "/v1/jobs?embed=activeRuns"));
+    }
+
     public async createJob(job: JsonObject): Promise<void> {
         await this.request(`creating job ${formatValue(job["id"])}`, "POST", "/v1/jobs", job);
     }

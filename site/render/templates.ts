@@ -1,5 +1,6 @@
 /** Renders the files of hosts from ansible-templates/templates. */
 import nunjucks from "nunjucks";
+import autoscalerUnit from "../../ansible-templates/templates/autoscaler.service.j2";
 import backupService from "../../ansible-templates/templates/backup.service.j2";
 import backupTimer from "../../ansible-templates/templates/backup.timer.j2";
 import environmentFile from "../../ansible-templates/templates/flags.env.j2";
@@ -31,6 +32,7 @@ environment.addFilter("argument", quoteUnitArgument);
 environment.addFilter("property", escapeProperty);
 
 const templates = {
+    "autoscaler.service": autoscalerUnit,
     "backup.service": backupService,
     "backup.timer": backupTimer,
     "flags.env": environmentFile,

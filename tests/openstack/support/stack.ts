@@ -55,11 +55,13 @@ export class Stack {
      * @param name The stack's name
      * @param source Path of the stack file that every declaration begins from
      * @param cloudsFile Where the clouds' credentials are
+     * @param variables Further variables of every command, such as another backend
      */
     public constructor(
         private readonly name: string,
         private readonly source: string,
         private readonly cloudsFile = (): string => CLOUDS_FILE,
+        private readonly variables = (): NodeJS.ProcessEnv => ({}),
     ) {}
 
     /** Writes the site's declaration with a change; without one, as its source is. What else the stack file has stays. */
@@ -90,6 +92,7 @@ export class Stack {
                 PULUMI_BACKEND_URL: pathToFileURL(state).href,
                 PULUMI_CONFIG_PASSPHRASE: "hybrid",
                 OS_CLIENT_CONFIG_FILE: this.cloudsFile(),
+                ...this.variables(),
             },
         };
     }
@@ -103,6 +106,13 @@ export class Stack {
             throw new Error(`rescue ${args.join(" ")}: exit status ${code}\n${text}`);
         }
         return text;
+    }
+
+    /** A verb of `pulumi-mesos`. */
+    public runVerb(...args: string[]): Promise<Result> {
+        tell(`pulumi-mesos ${args.join(" ")}`);
+        const all = [join("bin", "pulumi-mesos.js"), ...args, "--stack", this.name];
+        return new Running("pulumi-mesos", process.execPath, all, this.surroundings(600)).ended;
     }
 
     /** The state is lost, the stack file is not. */
