@@ -1,4 +1,5 @@
 import { connect, type Socket } from "node:net";
+import { connect as connectTls } from "node:tls";
 
 export class ConnectionClosed extends Error {
     public override readonly name = "ConnectionClosed";
@@ -6,6 +7,13 @@ export class ConnectionClosed extends Error {
     public constructor() {
         super("the server has closed the connection");
     }
+}
+
+export interface ConnectionOptions {
+    /** Limit for establishing the TCP connection. */
+    readonly connectMs?: number | undefined;
+    /** Encrypts with TLS, and accepts any certificate. */
+    readonly unverifiedTls?: boolean | undefined;
 }
 
 /** A TCP connection whose data is read step by step. */
@@ -19,10 +27,23 @@ export class Connection {
      * @param address `host:port`
      * @param timeoutMs limit for the whole connection, until {@link removeTimeout}
      */
-    public constructor(address: string, timeoutMs: number) {
+    public constructor(
+        address: string,
+        timeoutMs: number,
+        { connectMs, unverifiedTls = false }: ConnectionOptions = {},
+    ) {
         const colon = address.lastIndexOf(":");
         const [host, port] = [address.slice(0, colon), Number(address.slice(colon + 1))];
-        this.socket = connect({ host, port, keepAlive: true });
+        this.socket = unverifiedTls
+            ? connectTls({ host, port, rejectUnauthorized: false })
+            : connect({ host, port, keepAlive: true });
+        if (connectMs !== undefined) {
+            const timer = setTimeout(
+                () => this.socket.destroy(new Error(`no connection within ${connectMs} ms`)),
+                connectMs,
+            );
+            this.socket.once("connect", () => clearTimeout(timer)).once("close", () => clearTimeout(timer));
+        }
         // The reader of the chunks receives errors too.
         this.socket.on("error", () => undefined);
         this.chunks = this.socket[Symbol.asyncIterator]();

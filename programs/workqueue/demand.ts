@@ -1,15 +1,20 @@
 /** Derives from the managers' queues how many workers of each size each project needs. */
 import type { MissingWorkers } from "./placing";
-import type { Queue, TaskGroup } from "./records";
+import type { Manager, Queue, TaskGroup } from "./records";
 import { describeTaskSize, type Size, sizeFor, tasksPerWorker } from "./sizes";
 import type { Worker } from "./workers";
 
 /** One manager's queue, with its tasks by size. */
 export interface Backlog {
     readonly project: string;
+    readonly manager: Manager;
+    /** Whether the framework has ever reached the manager. */
+    readonly hasAnswered: boolean;
     readonly queue: Queue;
     readonly groups: readonly TaskGroup[];
 }
+
+export type ProjectTasks = Pick<Backlog, "project" | "queue" | "groups">;
 
 /** Workers that a project needs, regardless of the ceiling. */
 export interface Demand {
@@ -41,7 +46,7 @@ export const workerKey = (project: string, size: string): string => `${size} ${p
  * @param workers all reachable ones of this framework
  */
 export function computeDemand(
-    backlogs: readonly Backlog[],
+    backlogs: readonly ProjectTasks[],
     workers: readonly Worker[],
     sizes: readonly Size[],
 ): { demand: Demand[]; misfits: Misfit[] } {
@@ -71,7 +76,7 @@ export function computeDemand(
 
 /** For each project, the connected cores that do not belong to this framework's workers. */
 function countForeignCores(
-    backlogs: readonly Backlog[],
+    backlogs: readonly ProjectTasks[],
     workers: readonly Worker[],
     sizes: readonly Size[],
 ): Map<string, number> {

@@ -1,4 +1,4 @@
-/** Starts workers for the Work Queue managers that need them. */
+/** Starts workers for the Work Queue and TaskVine managers that need them. */
 import { type FrameworkParts, type TaskDescription, TaskFramework } from "../service/framework";
 import type { MissingWorkers } from "./placing";
 import { QueueWatcher } from "./queueWatcher";
@@ -45,7 +45,8 @@ export class WorkQueueFramework extends TaskFramework<Worker, MissingWorkers, Wo
     }
 
     protected describeTask(id: string, { project, size }: MissingWorkers): TaskDescription {
-        return describeWorkerTask(id, project, size, this.parts.config, this.parts.password);
+        const { config, password } = this.parts;
+        return describeWorkerTask(id, project, size, config, password, this.tracker.backlogOf(project)?.manager);
     }
 
     protected summaryLines(): ReadonlyMap<string, string> {
@@ -53,7 +54,7 @@ export class WorkQueueFramework extends TaskFramework<Worker, MissingWorkers, Wo
         const { tasks, missing } = this.tracker;
         const waiting = managers.reduce((sum, manager) => sum + manager.waiting, 0);
         const line = `${managers.length} managers, ${waiting} tasks waiting; ${tasks.size} workers, ${sumCounts(missing)} to be started`;
-        return new Map([["", line]]);
+        return new Map([["", line], ...this.tracker.describeFaults()]);
     }
 
     private findTroubles(): string[] {
@@ -63,6 +64,7 @@ export class WorkQueueFramework extends TaskFramework<Worker, MissingWorkers, Wo
                 .filter(({ error }) => error !== undefined)
                 .map(({ address, error }) => `catalog ${address} does not answer: ${error}`),
             ...managers.filter(({ error }) => error !== undefined).map(({ project, error }) => `${project}: ${error}`),
+            ...this.tracker.describeFaults().values(),
             ...this.tracker.misfits.map(
                 ({ project, count, task }) => `${project}: ${count} tasks fit no size of worker (${task})`,
             ),

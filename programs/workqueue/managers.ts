@@ -1,4 +1,4 @@
-/** Asks Work Queue's catalogs and managers. */
+/** Asks catalogs, and managers of Work Queue and TaskVine. */
 import { createHash, randomBytes, timingSafeEqual } from "node:crypto";
 import { Connection, ConnectionClosed } from "../service/connection";
 
@@ -70,6 +70,13 @@ async function authenticate(connection: Connection, password: string): Promise<v
     }
 }
 
+interface AskOptions {
+    readonly timeoutMs: number;
+    readonly connectMs?: number;
+    readonly password?: string | undefined;
+    readonly tls?: boolean;
+}
+
 /**
  * Asks a manager as `work_queue_status` does.
  * @param address `host:port`
@@ -77,10 +84,11 @@ async function authenticate(connection: Connection, password: string): Promise<v
  */
 export async function askManager(
     address: string,
-    question: "queue_status" | "task_status",
-    { timeoutMs, password }: { readonly timeoutMs: number; readonly password?: string | undefined },
+    question: "queue_status" | "manager_status" | "task_status",
+    { timeoutMs, connectMs, password, tls }: AskOptions,
 ): Promise<unknown> {
-    const connection = new Connection(address, timeoutMs);
+    // Managers sign their own certificates, and CCTools' workers do not verify them either.
+    const connection = new Connection(address, timeoutMs, { connectMs, unverifiedTls: tls });
     try {
         if (password !== undefined) {
             await authenticate(connection, password);

@@ -9,6 +9,8 @@ export const OVERHEAD_MIB = 64;
 export interface MissingWorkers extends MissingTasks {
     readonly project: string;
     readonly size: Size;
+    /** @default all hosts */
+    readonly allowsHost?: (host: string) => boolean;
 }
 
 const resourcesOf = ({ size }: MissingWorkers): Readonly<Record<string, number>> => ({
@@ -31,5 +33,6 @@ export const placeWorkers = (
 ): Placement<MissingWorkers> =>
     placeTasks([...missing].sort(compareSizes), offers, hosts, nowMs, {
         resourcesOf,
-        isAllowed: ({ size }, { resources }) => sumScalar(resources, "gpus") > 0 === size.gpus > 0,
+        isAllowed: ({ size, allowsHost }, { resources, hostname }) =>
+            sumScalar(resources, "gpus") > 0 === size.gpus > 0 && allowsHost?.(hostname) !== false,
     });

@@ -1,24 +1,14 @@
 /** Reads the queues of all managers that the catalogs list. */
 import { messageOf } from "../service/process";
 import type { Backlog } from "./demand";
-import { askCatalog, askManager, ManagerError } from "./managers";
-import {
-    groupQueue,
-    type Manager,
-    newestManagers,
-    parseManagers,
-    parseQueueStatus,
-    parseTaskStatus,
-    type Queue,
-    type TaskGroup,
-} from "./records";
+import { askCatalog } from "./managers";
+import { type ManagerReport, ManagerWatcher } from "./managerWatcher";
+import { type Manager, managerId, newestManagers, parseManagers } from "./records";
+import { describeSoftware, protocolOf } from "./versions";
 
 const TIMEOUT_MS = 2000;
 /** Managers that are asked at the same time. */
 const CONCURRENCY = 50;
-/** A manager's tasks are listed at most so often, and for at most a twentieth of its time. */
-const LIST_INTERVAL_MS = 2000;
-const LIST_PAUSE_FACTOR = 20;
 
 export interface WatcherOptions {
     /** `host:port` each. */
@@ -40,21 +30,33 @@ export interface CatalogState {
 export interface ManagerState {
     readonly project: string;
     readonly address: string;
+    /** Version and protocol. */
+    readonly software?: string;
     readonly waiting: number;
     readonly onWorkers: number;
     readonly workersConnected: number;
-    /** Why the manager could not be asked. The numbers then are the catalog's, up to a minute old. */
+    /** Why the manager could not be asked, or gets no workers. The numbers then are the last known ones. */
     readonly error?: string | undefined;
 }
 
-interface ManagerReport {
-    readonly backlog?: Backlog;
-    readonly state?: ManagerState;
+/** Workers find managers by name, so a project can have only one kind: that of its oldest manager, preferably one that has answered. */
+function excludeConflicts(reports: readonly ManagerReport[]): ManagerReport[] {
+    const ranked = reports
+        .filter(({ groups }) => groups !== undefined)
+        .sort((a, b) => Number(b.hasAnswered) - Number(a.hasAnswered) || a.manager.startedSec - b.manager.startedSec);
+    return reports.map((report) => {
+        const { manager } = report;
+        const first = ranked.find((other) => other.manager.project === manager.project)?.manager ?? manager;
+        if (first.system === manager.system && protocolOf(first) === protocolOf(manager)) return report;
+        const error = `${report.address} gets no workers: ${first.address} uses the same project name with ${describeSoftware(first)}; rename one of them`;
+        return { ...report, groups: undefined, error };
+    });
 }
 
-const managerState = ({ project, address }: Manager, queue: Queue, error?: string): ManagerState => ({
-    project,
+const managerState = ({ manager, address, queue, error }: ManagerReport): ManagerState => ({
+    project: manager.project,
     address,
+    software: describeSoftware(manager),
     waiting: queue.waiting,
     onWorkers: queue.onWorkers,
     workersConnected: queue.workersConnected,
@@ -66,11 +68,8 @@ export class QueueWatcher {
     public managers: readonly ManagerState[] = [];
     /** Kept while no catalog answers. */
     private listedManagers: readonly Manager[] = [];
-    /** The last task list of each manager, by address. */
-    private readonly taskLists = new Map<
-        string,
-        { readonly groups: readonly TaskGroup[]; readonly expiresMs: number }
-    >();
+    /** By {@link managerId}. */
+    private readonly watchers = new Map<string, ManagerWatcher>();
 
     public constructor(private readonly options: WatcherOptions) {
         this.catalogs = options.catalogs.map((address) => ({ address }));
@@ -80,15 +79,18 @@ export class QueueWatcher {
         await this.updateManagers();
         const nowSec = Date.now() / 1000;
         const managers = this.listedManagers.filter(({ heardSec }) => nowSec - heardSec < this.options.staleSec);
-        const reports: ManagerReport[] = [];
+        const answers: (ManagerReport | undefined)[] = [];
         for (let start = 0; start < managers.length; start += CONCURRENCY) {
             const batch = managers.slice(start, start + CONCURRENCY);
-            reports.push(...(await Promise.all(batch.map((manager) => this.readManager(manager)))));
+            answers.push(...(await Promise.all(batch.map((manager) => this.readManager(manager)))));
         }
-        const addresses = new Set(managers.map(({ address }) => address));
-        [...this.taskLists.keys()].filter((key) => !addresses.has(key)).forEach((key) => this.taskLists.delete(key));
-        this.managers = reports.flatMap(({ state }) => state ?? []);
-        return reports.flatMap(({ backlog }) => backlog ?? []);
+        const ids = new Set(managers.map(managerId));
+        [...this.watchers.keys()].filter((id) => !ids.has(id)).forEach((id) => this.watchers.delete(id));
+        const reports = excludeConflicts(answers.flatMap((answer) => answer ?? []));
+        this.managers = reports.map(managerState);
+        return reports.flatMap(({ manager, hasAnswered, queue, groups }) =>
+            groups === undefined ? [] : { project: manager.project, manager, hasAnswered, queue, groups },
+        );
     }
 
     private async updateManagers(): Promise<void> {
@@ -110,54 +112,9 @@ export class QueueWatcher {
         }
     }
 
-    /** Asks the manager itself, which reports to the catalog only once a minute. */
-    private async readManager(manager: Manager): Promise<ManagerReport> {
-        const { project, address, queue: listed } = manager;
-        const { password } = this.options;
-        try {
-            const answer = await askManager(address, "queue_status", { timeoutMs: TIMEOUT_MS, password });
-            const queue = parseQueueStatus(answer) ?? listed;
-            const { groups, exact } = groupQueue(queue);
-            const tasks = exact ? groups : await this.listTasks(address, groups);
-            return { backlog: { project, queue, groups: tasks }, state: managerState(manager, queue) };
-        } catch (error) {
-            switch (error instanceof ManagerError ? error.kind : "unknown") {
-                case "gone":
-                    // The catalog lists managers for some time after their end.
-                    return {};
-                case "password": {
-                    const noTasks = { ...listed, waiting: 0, onWorkers: 0, workersConnected: 0 };
-                    return { state: managerState(manager, noTasks, messageOf(error)) };
-                }
-                case "unknown":
-                    return {
-                        backlog: { project, queue: listed, groups: groupQueue(listed).groups },
-                        state: managerState(manager, listed, messageOf(error)),
-                    };
-            }
-        }
-    }
-
-    /**
-     * Lists the tasks one by one, for queues whose sums do not reveal the sizes. This is work for the manager, so it is done rarely.
-     * @param fallback used while there is no list
-     */
-    private async listTasks(address: string, fallback: readonly TaskGroup[]): Promise<readonly TaskGroup[]> {
-        const last = this.taskLists.get(address);
-        const startMs = Date.now();
-        if (last !== undefined && last.expiresMs > startMs) {
-            return last.groups;
-        }
-        try {
-            const { password } = this.options;
-            const answer = await askManager(address, "task_status", { timeoutMs: 10 * TIMEOUT_MS, password });
-            const endMs = Date.now();
-            const pauseMs = Math.max(LIST_INTERVAL_MS, LIST_PAUSE_FACTOR * (endMs - startMs));
-            const groups = parseTaskStatus(answer);
-            this.taskLists.set(address, { groups, expiresMs: endMs + pauseMs });
-            return groups;
-        } catch {
-            return last?.groups ?? fallback;
-        }
+    private readManager(manager: Manager): Promise<ManagerReport | undefined> {
+        const watcher = this.watchers.get(managerId(manager)) ?? new ManagerWatcher(this.options.password);
+        this.watchers.set(managerId(manager), watcher);
+        return watcher.read(manager);
     }
 }

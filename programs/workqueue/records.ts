@@ -1,16 +1,31 @@
 /**
- * Reads the JSON of Work Queue's catalogs (`/query.json`) and managers (`queue_status`, `task_status`).
+ * Reads the JSON of catalogs (`/query.json`) and managers (`queue_status`, `manager_status`, `task_status`).
  *
- * Field names are those of CCTools 8.0 (Debian's 9.9-2). Nothing may be taken for granted: a catalog accepts records from anyone.
+ * Nothing may be taken for granted: fields differ between releases, and a catalog accepts records from anyone.
  */
+import { isIP } from "node:net";
 import { asObject, asString, type JsonObject, objectsIn } from "../../clients/json";
 import type { TaskSize } from "./sizes";
+import { DEBIAN, type Software, type System } from "./versions";
 
-/** A Work Queue manager as the catalog knows it. */
-export interface Manager {
+const SYSTEMS = new Map<string, System>([
+    ["wq_master", "Work Queue"],
+    ["wq_manager", "Work Queue"],
+    ["vine_manager", "TaskVine"],
+]);
+const DIMENSIONS = ["cores", "memMiB", "diskMiB", "gpus"] as const;
+const MAX_INTERFACES = 16;
+const LINK_LOCAL = /^(169\.254\.|fe80:)/i;
+
+/** A manager as the catalog knows it. */
+export interface Manager extends Software {
     readonly project: string;
-    /** `host:port` */
+    /** `host:port` at which the catalog has seen it. */
     readonly address: string;
+    /** This address, and all others that its workers try. */
+    readonly addresses: readonly string[];
+    /** Seconds since 1970. */
+    readonly startedSec: number;
     /** Time of its last report to the catalog, seconds since 1970. */
     readonly heardSec: number;
     readonly queue: Queue;
@@ -69,16 +84,55 @@ export function parseQueue(record: Readonly<Record<string, unknown>>): Queue {
     };
 }
 
+/** Differs after a restart of the manager. */
+export const managerId = ({ address, startedSec }: Manager): string => `${address} ${startedSec}`;
+
+/** Hosts that CCTools' workers try besides the one that the catalog has seen. */
+function parseOtherHosts(record: JsonObject): string[] {
+    if (record["manager_preferred_connection"] === "by_hostname") return [asString(record["name"])].filter(Boolean);
+    // The field is `address` since 7.9.
+    return parseInterfaces(record)
+        .map(({ address, host }) => asString(address ?? host))
+        .filter((host) => isIP(host) !== 0 && !LINK_LOCAL.test(host))
+        .slice(0, MAX_INTERFACES);
+}
+
+function parseInterfaces(record: JsonObject): readonly JsonObject[] {
+    const areIgnored = ["by_hostname", "by_apparent_ip"].includes(asString(record["manager_preferred_connection"]));
+    return areIgnored ? [] : objectsIn(record["network_interfaces"]);
+}
+
+function parseSoftware(record: JsonObject, system: System): Software {
+    const version = /^[\w. -]{0,40}/.exec(asString(record["version"]))?.[0] ?? "";
+    // Later builds of the development branch report `ssl`.
+    const isDebian = version.startsWith("8.0.0") && record["ssl"] === undefined;
+    return {
+        system,
+        version,
+        release: isDebian ? DEBIAN : /^7\.\d+/.exec(version)?.[0],
+        protocol: parseAmount(record["protocol"]) || undefined,
+        tls: record["ssl"] === true,
+        usesInterfaces: parseInterfaces(record).length > 0,
+    };
+}
+
 function parseManager(record: JsonObject): Manager | undefined {
     const project = asString(record["project"]);
     const host = asString(record["address"]) || asString(record["name"]);
     const port = parseAmount(record["port"]);
-    const isManager = ["wq_master", "wq_manager"].includes(asString(record["type"]));
-    if (!isManager || project === "" || host === "" || port > 65_535) {
+    const system = SYSTEMS.get(asString(record["type"]));
+    if (system === undefined || project === "" || host === "" || port > 65_535) {
         return undefined;
     }
-    const heardSec = parseAmount(record["lastheardfrom"]);
-    return { project, address: `${host}:${port}`, heardSec, queue: parseQueue(record) };
+    return {
+        ...parseSoftware(record, system),
+        project,
+        address: `${host}:${port}`,
+        addresses: [...new Set([host, ...parseOtherHosts(record)])].map((name) => `${name}:${port}`),
+        startedSec: parseAmount(record["starttime"]),
+        heardSec: parseAmount(record["lastheardfrom"]),
+        queue: parseQueue(record),
+    };
 }
 
 /** The newest record of each manager. */
@@ -109,11 +163,17 @@ export function parseQueueStatus(answer: unknown): Queue | undefined {
     return record && parseQueue(record);
 }
 
+/** False if the answer to `queue_status` names another project than the catalog does. */
+export const isStatusOf = (manager: Manager, answer: unknown): boolean =>
+    objectsIn(answer).every(({ project = manager.project }) => project === manager.project);
+
 /** Reads a manager's answer to `task_status`: its waiting and running tasks by size. */
 export function parseTaskStatus(answer: unknown): TaskGroup[] {
     const groups = new Map<string, { size: TaskSize; count: number }>();
-    for (const { state, cores, memory, disk, gpus } of objectsIn(answer)) {
-        if (!/^(waiting|running)$/i.test(asString(state))) {
+    for (const { state, cores, memory, disk, gpus, needs_library: library } of objectsIn(answer)) {
+        // A running function call of TaskVine uses the resources of its library, which is listed as a task.
+        const isRunningCall = library !== undefined && state === "RUNNING";
+        if (isRunningCall || !/^(waiting|ready|running)$/i.test(asString(state))) {
             continue;
         }
         const size = parseSize(cores, memory, disk, gpus);
@@ -127,16 +187,31 @@ export function parseTaskStatus(answer: unknown): TaskGroup[] {
 
 /**
  * Derives the sizes of a queue's tasks from its sums.
- * @returns `exact` is false when the tasks differ; then all are assumed to be as large as the largest
+ * @returns `exact` is false when the tasks may differ; then all are assumed to be as large as the largest, or as the average if the
+ * manager does not report the largest
  */
 export function groupQueue({ waiting, onWorkers, largest, total }: Queue): { groups: TaskGroup[]; exact: boolean } {
     const count = waiting + onWorkers;
     if (count === 0) {
         return { groups: [], exact: true };
     }
-    const size = { ...largest, gpus: largest.gpus ?? (Math.ceil(total.gpus / count) || undefined) };
-    const exact = (["cores", "memMiB", "diskMiB", "gpus"] as const).every(
-        (name) => Math.abs(total[name] - (size[name] ?? 0) * count) < 1e-6 * count,
-    );
+    const declared = { ...largest, gpus: largest.gpus ?? (Math.ceil(total.gpus / count) || undefined) };
+    const exact = DIMENSIONS.every((name) => Math.abs(total[name] - (declared[name] ?? 0) * count) < 1e-6 * count);
+    const sizeIn = (name: keyof TaskSize): number => {
+        const [most, average] = [declared[name] ?? 0, total[name] / count];
+        return most > average - 1e-6 ? most : Math.ceil(average);
+    };
+    const size = parseSize(sizeIn("cores"), sizeIn("memMiB"), sizeIn("diskMiB"), sizeIn("gpus"));
     return { groups: [{ size, count }], exact };
+}
+
+/** Scales an older task list to the queue's length. Uses the sums instead if they show that larger tasks have arrived. */
+export function estimateGroups(queue: Queue, listed: readonly TaskGroup[]): TaskGroup[] {
+    const count = queue.waiting + queue.onWorkers;
+    const listedCount = listed.reduce((sum, group) => sum + group.count, 0);
+    const explainsSums = DIMENSIONS.every((name) =>
+        listed.some(({ size }) => (size[name] ?? 0) * count >= queue.total[name]),
+    );
+    if (!explainsSums) return groupQueue(queue).groups;
+    return listed.map((group) => ({ size: group.size, count: Math.ceil((group.count * count) / listedCount) }));
 }

@@ -129,10 +129,11 @@ export function formatWorkQueuePage(status: WorkQueueStatus): string {
         formatProjects(status),
         formatSection(
             "Managers",
-            ["project", "address", "tasks waiting", "on workers", "workers", ""],
-            managers.map(({ project, address, waiting, onWorkers, workersConnected, error = "" }) => [
+            ["project", "address", "version", "tasks waiting", "on workers", "workers", ""],
+            managers.map(({ project, address, software = "", waiting, onWorkers, workersConnected, error = "" }) => [
                 project,
                 address,
+                software,
                 waiting,
                 onWorkers,
                 workersConnected,

@@ -38,7 +38,7 @@ export const sizeSchema = z
 
 export const containerSchema = z
     .strictObject({
-        image: z.string().min(1).describe("Docker image that contains `work_queue_worker`."),
+        image: z.string().min(1).describe("Docker image that contains the worker program."),
         containerizer: z
             .enum(["docker", "mesos"])
             .default("docker")
@@ -67,6 +67,27 @@ function isPattern(text: string): boolean {
         return false;
     }
 }
+
+export const projectWorkerSchema = z
+    .strictObject({
+        projects: patternSchema.describe("Regular expression for whole project names."),
+        worker: z.string().min(1).optional().describe("Worker program for Work Queue. Default: the site's `worker`."),
+        vineWorker: z
+            .string()
+            .min(1)
+            .optional()
+            .describe("Worker program for TaskVine. Default: the site's `vineWorker`."),
+        arguments: z
+            .array(z.string())
+            .optional()
+            .describe(
+                "Additional arguments of the program. Default: the site's `arguments` for Work Queue, none for TaskVine.",
+            ),
+        container: containerSchema
+            .optional()
+            .describe("Image in which these workers run. Default: the site's `container`."),
+    })
+    .describe("The worker program or image of certain projects.");
 
 /** Arguments of `work_queue_worker` that the framework sets. */
 const RESERVED_ARGUMENTS = [
@@ -100,6 +121,8 @@ const schema = z
 
         /** Program of the worker, on the agents or in the container. */
         worker: z.string().min(1).default("work_queue_worker"),
+        vineWorker: z.string().min(1).default("vine_worker"),
+        projectWorkers: z.array(projectWorkerSchema).default([]),
         arguments: z.array(z.string()).default([]),
         environment: z.record(variableSchema, z.string()).default({}),
         container: containerSchema.optional(),
@@ -107,7 +130,8 @@ const schema = z
     })
     .superRefine((config, context) => {
         const addFault = faultsTo(context);
-        const { sizes, passwordFile, passwordFileOnAgents, container } = config;
+        const { sizes, passwordFile, passwordFileOnAgents, projectWorkers } = config;
+        const usesDocker = [config, ...projectWorkers].some(({ container }) => container?.containerizer === "docker");
         checkCredential(config, addFault);
         sizes.forEach(({ name }, index) => {
             if (sizes.findIndex((size) => size.name === name) !== index) {
@@ -117,18 +141,21 @@ const schema = z
         if (passwordFileOnAgents !== undefined && passwordFile === undefined) {
             addFault(["passwordFile"], "required with passwordFileOnAgents: the framework needs the password too");
         }
-        if (passwordFile !== undefined && passwordFileOnAgents === undefined && container?.containerizer === "docker") {
+        if (passwordFile !== undefined && passwordFileOnAgents === undefined && usesDocker) {
             addFault(
                 ["passwordFileOnAgents"],
                 "required with Docker's containerizer, which does not support secrets; or use the containerizer mesos",
             );
         }
         checkEnvironment(config.environment, addFault);
-        config.arguments.forEach((argument, index) => {
-            if (RESERVED_ARGUMENTS.includes(argument.split("=")[0] ?? "")) {
-                addFault(["arguments", index], `"${argument}" is set by the framework`);
-            }
-        });
+        const checkArguments = (path: readonly (string | number)[], values: readonly string[] = []): void =>
+            values.forEach((argument, index) => {
+                if (RESERVED_ARGUMENTS.includes(argument.split("=")[0] ?? "")) {
+                    addFault([...path, "arguments", index], `"${argument}" is set by the framework`);
+                }
+            });
+        checkArguments([], config.arguments);
+        projectWorkers.forEach((entry, index) => checkArguments(["projectWorkers", index], entry.arguments));
     });
 
 /** A configuration as it may be written: defaults may be omitted. */

@@ -5,6 +5,8 @@ import { containerInfo } from "../service/containers";
 import type { TaskDescription } from "../service/framework";
 import type { Config } from "./settings";
 import type { Size } from "./sizes";
+import { DEBIAN, incompatibleReleases, type Software, type System } from "./versions";
+import { chooseWorkerProgram } from "./workerProgram";
 
 /** A worker removes its files when it is told to end. */
 const GRACE_SEC = 10;
@@ -15,11 +17,12 @@ const PASSWORD = "WORK_QUEUE_PASSWORD";
 /** POSIX regular expression for exactly this name: a worker takes the name of its manager as a pattern. */
 export const exactPattern = (project: string): string => `^${project.replace(/[.[\]{}()*+?^$|\\]/g, "\\$&")}$`;
 
-export function workerArguments(project: string, size: Size, config: Config): string[] {
-    const { catalogs, idleSec, worker, passwordFile, passwordFileOnAgents } = config;
+export function workerArguments(project: string, size: Size, config: Config, system?: System): string[] {
+    const program = chooseWorkerProgram(config, project, system);
+    const { catalogs, idleSec, passwordFile, passwordFileOnAgents } = config;
     const password = passwordFileOnAgents ?? (passwordFile === undefined ? undefined : ".work-queue-password");
     return [
-        worker,
+        program.command,
         // The worker exits with its manager, or after `-t` seconds without a task.
         "--single-shot",
         ...["-t", String(idleSec)],
@@ -30,33 +33,56 @@ export function workerArguments(project: string, size: Size, config: Config): st
         ...["--disk", String(size.diskMiB)],
         ...["--gpus", String(size.gpus)],
         ...(password === undefined ? [] : ["-P", password]),
-        ...config.arguments,
+        ...program.arguments,
     ];
 }
 
 /** Exit status of a worker that has never reached its manager. Its own status would be 0. */
 const NO_MANAGER_STATUS = 75;
+/** Exit status when the worker's release does not fit its manager. */
+const INCOMPATIBLE_STATUS = 76;
 
-export const endedWithoutManager = ({ state, message = "" }: TaskStatus): boolean =>
-    state === "TASK_FAILED" && new RegExp(`status ${NO_MANAGER_STATUS}\\b`).test(message);
+const exitedWith = ({ state, message = "" }: TaskStatus, ...statuses: number[]): boolean =>
+    state === "TASK_FAILED" && statuses.includes(Number(/status (\d+)\b/.exec(message)?.[1]));
+
+export const endedWithoutManager = (status: TaskStatus): boolean => exitedWith(status, NO_MANAGER_STATUS);
+
+export const wasIncompatible = (status: TaskStatus): boolean => exitedWith(status, INCOMPATIBLE_STATUS);
+
+/** The image or the program is missing, or the program has refused its arguments (1) or crashed (139). */
+export const couldNotRun = (status: TaskStatus): boolean =>
+    exitedWith(status, 1, 126, 127, 139) || status.reason === "REASON_CONTAINER_LAUNCH_FAILED";
 
 /**
  * Runs the worker in the task's sandbox, which Mesos removes later. The password moves from the environment to a file in the sandbox.
+ *
+ * Only the agent knows the worker's version, so the script checks it: a rejected worker would exit with 0 and no message.
  *
  * Work Queue cannot stop a worker after its current task: `--wall-time` ends it together with its tasks. So when the worker's life is
  * over, the script waits until the worker starts a process that did not exist before. The manager then has the result of the previous
  * task, and gives the new one, which is at most a second old, to another worker.
  */
 const SCRIPT = `cd "\${MESOS_SANDBOX:-.}" || exit 1
-life=$1; shift
+life=$1 workspace=$2 incompatible=$3; shift 3
 if [ -n "\${${PASSWORD}+set}" ]; then
   (umask 077; printf %s "$${PASSWORD}" >.work-queue-password) || exit 1
   unset ${PASSWORD}
 fi
+if [ -n "$incompatible" ]; then
+  version=$("$1" --version 2>/dev/null </dev/null)
+  case $version in
+    *" version 8.0.0 "*"Debian build"*) release=${DEBIAN} ;;
+    *) release=\${version#* version }; release=\${release%% *}; release=\${release%.*} ;;
+  esac
+  case " $incompatible " in *" $release "*)
+    echo "this worker does not fit its manager: $version" >&2
+    exit ${INCOMPATIBLE_STATUS} ;;
+  esac
+fi
 echo "the worker's log is worker.log"
 stopping= worker=
 trap 'stopping=yes; [ -z "$worker" ] || kill -TERM $worker' TERM INT
-"$@" -s . >worker.log 2>&1 &
+"$@" -s "$workspace" >worker.log 2>&1 &
 worker=$!
 [ -z "$stopping" ] || kill -TERM $worker
 tasks() {
@@ -116,7 +142,10 @@ function environmentVariables({ environment, passwordFileOnAgents }: Config, pas
     return variables;
 }
 
-function containerOf({ container, volumes, passwordFileOnAgents: path }: Config): object | undefined {
+function containerOf(
+    container: Config["container"],
+    { volumes, passwordFileOnAgents: path }: Config,
+): object | undefined {
     const passwordMount = path === undefined ? [] : [{ host_path: path, container_path: path, mode: "RO" as const }];
     return containerInfo(container, volumes, passwordMount);
 }
@@ -128,14 +157,28 @@ export function describeWorkerTask(
     size: Size,
     config: Config,
     password?: string,
+    manager?: Software,
 ): TaskDescription {
+    const system = manager?.system;
+    // vine_worker deletes the folder that it is given; work_queue_worker creates its own in there.
+    const workspace = system === "TaskVine" ? "workspace" : ".";
+    const incompatible = manager === undefined ? "" : incompatibleReleases(manager).join(" ");
     const life = config.lifeSec === undefined ? "" : String(workerLifeSec(id, config.lifeSec));
     return {
         name: `worker ${size.name} for ${project}`,
         command: {
             shell: false,
             value: "/bin/sh",
-            arguments: ["sh", "-c", SCRIPT, "work-queue-worker", life, ...workerArguments(project, size, config)],
+            arguments: [
+                "sh",
+                "-c",
+                SCRIPT,
+                "work-queue-worker",
+                life,
+                workspace,
+                incompatible,
+                ...workerArguments(project, size, config, system),
+            ],
             user: config.user,
             environment: { variables: environmentVariables(config, password) as { name: string; value: string }[] },
         },
@@ -146,6 +189,6 @@ export function describeWorkerTask(
                 { key: "work-queue-size", value: size.name },
             ],
         },
-        container: containerOf(config),
+        container: containerOf(chooseWorkerProgram(config, project, system).container, config),
     };
 }

@@ -6,8 +6,12 @@ import { isStuck, reachableTasks } from "../service/tasks";
 import { TaskTracker } from "../service/taskTracker";
 import { type Backlog, computeDemand, type Demand, type Misfit, missingWorkers, workerKey } from "./demand";
 import { type MissingWorkers, placeWorkers } from "./placing";
+import { ACCEPTED_MS, ProjectFaults } from "./projectFaults";
+import { managerId } from "./records";
 import { type Config, roleOfProject, rolesOf } from "./settings";
-import { endedWithoutManager } from "./task";
+import { couldNotRun, endedWithoutManager, wasIncompatible } from "./task";
+import { describeCompatible, describeSoftware } from "./versions";
+import { chooseWorkerProgram, type ProgramConfig } from "./workerProgram";
 import { parseWorkerId, type Worker } from "./workers";
 
 const MAX_PAUSE_MS = 60_000;
@@ -28,7 +32,11 @@ export interface Waits {
     lastMs: number;
 }
 
-export type WorkerTrackerConfig = Pick<Config, "sizes" | "ceiling" | "avoid" | "startSec" | "role" | "roles">;
+export type WorkerTrackerConfig = Pick<
+    Config,
+    "sizes" | "ceiling" | "avoid" | "startSec" | "role" | "roles" | "idleSec" | "lifeSec"
+> &
+    ProgramConfig;
 
 export class WorkerTracker extends TaskTracker<Worker, MissingWorkers> {
     public demand: readonly Demand[] = [];
@@ -37,6 +45,8 @@ export class WorkerTracker extends TaskTracker<Worker, MissingWorkers> {
     public readonly counters: Counters = { launched: 0, finished: 0, failed: 0, lost: 0, offers: 0, declined: 0 };
     public readonly waits: Waits = { count: 0, sumMs: 0, lastMs: 0 };
     private backlogs: readonly Backlog[] = [];
+    /** By project. */
+    private faults = new Map<string, ProjectFaults>();
     /** When each project without a running worker began to need one. */
     private readonly waitingSince = new Map<string, number>();
     private readonly roleOf: (project: string) => string;
@@ -50,7 +60,59 @@ export class WorkerTracker extends TaskTracker<Worker, MissingWorkers> {
 
     public setBacklogs(backlogs: readonly Backlog[], nowMs: number): void {
         this.backlogs = backlogs;
+        const served = this.findServedProjects(nowMs);
+        const before = this.faults;
+        this.faults = new Map();
+        for (const project of new Set(backlogs.map((backlog) => backlog.project))) {
+            const own = backlogs.filter((backlog) => backlog.project === project);
+            const ids = own
+                .map(({ manager }) => managerId(manager))
+                .sort()
+                .join();
+            const known = before.get(project);
+            const faults =
+                known?.managerIds === ids ? known : new ProjectFaults(ids, nowMs, this.config.avoid.avoidSec * 1000);
+            faults.update(nowMs, {
+                hasWaitingTasks: own.some(({ queue }) => queue.waiting > 0),
+                isServed: served.has(project),
+            });
+            this.faults.set(project, faults);
+        }
         this.onTasksChanged(nowMs);
+    }
+
+    /** That of any of the project's managers: all need the same kind of worker. */
+    public backlogOf(project: string): Backlog | undefined {
+        return this.backlogs.find((backlog) => backlog.project === project);
+    }
+
+    /** A message for each project whose workers cannot serve it. */
+    public describeFaults(): Map<string, string> {
+        const messages = new Map<string, string>();
+        for (const [project, { message }] of this.faults) {
+            if (message !== undefined) messages.set(project, `${project}: ${message}`);
+        }
+        return messages;
+    }
+
+    /** Projects whose manager has accepted one of our workers. */
+    private findServedProjects(nowMs: number): Set<string> {
+        const connected = new Set(
+            this.backlogs.filter(({ queue }) => queue.workersConnected > 0).map(({ project }) => project),
+        );
+        const accepted = reachableTasks(this.tasks).filter(
+            ({ project, runningSince = nowMs }) => nowMs - runningSince >= ACCEPTED_MS && connected.has(project),
+        );
+        return new Set(accepted.map(({ project }) => project));
+    }
+
+    private limitDemand(nowMs: number): readonly Demand[] {
+        if (this.describeFaults().size === 0) return this.demand;
+        const served = this.findServedProjects(nowMs);
+        return this.demand.map((demand) => {
+            const faults = served.has(demand.project) ? undefined : this.faults.get(demand.project);
+            return { ...demand, workers: Math.min(demand.workers, faults?.workerLimit(nowMs) ?? Infinity) };
+        });
     }
 
     protected override onTasksChanged(nowMs: number): void {
@@ -59,10 +121,11 @@ export class WorkerTracker extends TaskTracker<Worker, MissingWorkers> {
         const { demand, misfits } = computeDemand(this.backlogs, workers, sizes);
         this.demand = demand;
         this.misfits = misfits;
-        this.missing = missingWorkers(demand, workers, sizes, ceiling).map((missing) => ({
+        this.missing = missingWorkers(this.limitDemand(nowMs), workers, sizes, ceiling).map((missing) => ({
             ...missing,
             key: workerKey(missing.project, missing.size.name),
             role: this.roleOf(missing.project),
+            allowsHost: (host: string) => this.faults.get(missing.project)?.allowsHost(host, nowMs) ?? true,
         }));
         this.updateWaiting(workers, nowMs);
     }
@@ -126,9 +189,54 @@ export class WorkerTracker extends TaskTracker<Worker, MissingWorkers> {
             this.pauseUntil(nowMs + Math.min(MAX_PAUSE_MS, 1000 * 2 ** Math.min(this.rejections, 10)));
         }
         const host = this.hostOf(worker);
-        if (host !== undefined && !hasNoWork) {
+        if (host !== undefined && !hasNoWork && !this.judgeProject(host, worker, status, nowMs)) {
             this.judgeHost(host, worker, status, nowMs);
         }
+    }
+
+    /** @returns whether the worker has failed because of its project, not its host */
+    private judgeProject(host: string, worker: Worker, status: TaskStatus, nowMs: number): boolean {
+        const backlog = this.backlogOf(worker.project);
+        const faults = this.faults.get(worker.project);
+        if (backlog === undefined || faults === undefined) return wasIncompatible(status) || couldNotRun(status);
+        const { manager, hasAnswered } = backlog;
+        const { command, container, isDefault } = chooseWorkerProgram(this.config, worker.project, manager.system);
+        const program = container === undefined ? command : `${command} in ${container.image}`;
+        const software = describeSoftware(manager);
+        const fix = `name a program or image of ${describeCompatible(manager)} in workloads.workQueue.projectWorkers`;
+        // Older workers may have served a manager that has ended.
+        const current = worker.host !== undefined && worker.since >= faults.sinceMs ? faults : undefined;
+        const { idleSec, lifeSec = Infinity, avoid } = this.config;
+        const lifeMs = nowMs - (worker.runningSince ?? nowMs);
+        const failure = { host, timeMs: nowMs };
+        if (wasIncompatible(status)) {
+            current?.addFailure({ ...failure, message: `${program} does not fit the manager (${software}); ${fix}` });
+            return true;
+        }
+        if (!isDefault && couldNotRun(status) && lifeMs < avoid.earlySec * 1000) {
+            current?.addFailure({
+                ...failure,
+                message: `${program} cannot be run (see worker.log in a worker's sandbox); ${fix}`,
+            });
+            return true;
+        }
+        if (endedWithoutManager(status) && !hasAnswered) {
+            current?.addFailure({
+                ...failure,
+                message: `workers cannot reach the manager at ${manager.addresses.join(" or ")}`,
+            });
+            return true;
+        }
+        if (
+            status.state === "TASK_FINISHED" &&
+            lifeMs < Math.min(ACCEPTED_MS, (Math.min(idleSec, lifeSec) * 1000) / 2)
+        ) {
+            current?.addDismissal({
+                ...failure,
+                message: `the manager (${software}) disconnects ${program} at once; if its log reports another protocol, ${fix}`,
+            });
+        }
+        return false;
     }
 
     private judgeHost(host: string, worker: Worker, status: TaskStatus, nowMs: number): void {

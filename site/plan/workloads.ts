@@ -60,6 +60,8 @@ export function workQueueSettings(
         startSec: config.startSec,
         avoid: config.avoid,
         worker: config.worker,
+        vineWorker: config.vineWorker,
+        projectWorkers: config.projectWorkers,
         arguments: config.arguments,
         environment: config.environment,
         container: config.container,

@@ -3,7 +3,7 @@ import * as z from "zod";
 import { productionFields, validationFields } from "../../programs/campaign/settings";
 import { sessionSchema, submissionsSchema, toolsSchema } from "../../programs/dds/settings";
 import { avoidSchema, volumeSchema } from "../../programs/service/settings";
-import { ceilingSchema, containerSchema, sizeSchema } from "../../programs/workqueue/settings";
+import { ceilingSchema, containerSchema, projectWorkerSchema, sizeSchema } from "../../programs/workqueue/settings";
 import { buildsSchema } from "./builds";
 import { frameworkFields } from "./services";
 import { absolutePath, booleanField, durationSec, hostList, nonEmptyText, rolloutFields, tcpPort } from "./values";
@@ -63,8 +63,19 @@ export const workQueueSchema = z
             .describe(
                 "Time after which a worker exits instead of starting another task, in seconds. Mesos can then offer its resources to other roles according to `weights`. Use a time much longer than a task. Default: workers stay while there are tasks.",
             ),
-        worker: nonEmptyText("Worker program, in the container if there is one.").default("work_queue_worker"),
-        arguments: z.array(z.string()).default([]).describe("Additional arguments of the worker program."),
+        worker: nonEmptyText("Worker program for Work Queue, in the container if there is one.").default(
+            "work_queue_worker",
+        ),
+        vineWorker: nonEmptyText(
+            "Worker program for TaskVine, in the container if there is one. Default: `vine_worker`.",
+        ).optional(),
+        projectWorkers: z
+            .array(projectWorkerSchema)
+            .optional()
+            .describe(
+                "Other worker programs or images for certain projects, such as those with another version of CCTools. The first match applies. Default: none.",
+            ),
+        arguments: z.array(z.string()).default([]).describe("Additional arguments of `worker`."),
         environment: z
             .record(z.string(), z.string())
             .default({})
@@ -75,7 +86,7 @@ export const workQueueSchema = z
             .default([])
             .describe("Directories of the agents that are mounted in the workers' containers."),
     })
-    .describe("A Mesos framework that starts workers for the tasks of Work Queue projects.");
+    .describe("A Mesos framework that starts workers for the tasks of Work Queue and TaskVine projects.");
 
 export const ddsSchema = z
     .strictObject({

@@ -1,6 +1,7 @@
 /** A Work Queue catalog and its managers over real HTTP and TCP, as far as a framework sees them. */
 import { createHash } from "node:crypto";
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
+import { createServer as createTlsServer, type TlsOptions } from "node:tls";
 
 type Closable = Pick<Server, "close" | "address">;
 
@@ -45,12 +46,24 @@ export class FakeManager {
     /** Takes connections and says nothing. */
     public mute = false;
     private readonly sockets = new Set<Socket>();
-    private readonly server = createServer((socket) => this.talk(socket));
+    private readonly server: Server;
 
-    private constructor(private readonly password?: string) {}
+    private constructor(
+        private readonly password?: string,
+        tls?: TlsOptions,
+    ) {
+        const talk = (socket: Socket): void => this.talk(socket);
+        this.server = tls === undefined ? createServer(talk) : createTlsServer(tls, talk);
+    }
 
-    public static async start(password?: string): Promise<FakeManager> {
-        const manager = new FakeManager(password);
+    /** Answers the connections that have arrived while it was mute. */
+    public resume(): void {
+        this.mute = false;
+        [...this.sockets].filter((socket) => socket.listenerCount("data") === 0).forEach((socket) => this.talk(socket));
+    }
+
+    public static async start(password?: string, tls?: TlsOptions): Promise<FakeManager> {
+        const manager = new FakeManager(password, tls);
         await listen(manager.server);
         return manager;
     }
@@ -108,7 +121,7 @@ export class FakeManager {
 
     private answer(socket: Socket, question: string): void {
         this.questions.push(question);
-        socket.end(JSON.stringify(question === "queue_status" ? this.queue : this.tasks));
+        socket.end(JSON.stringify(question === "task_status" ? this.tasks : this.queue));
     }
 
     public async stop(): Promise<void> {

@@ -1,5 +1,5 @@
 /** Reads Work Queue's records, and derives how many workers are needed. */
-import { type Backlog, computeDemand, missingWorkers } from "../../../../programs/workqueue/demand";
+import { computeDemand, missingWorkers, type ProjectTasks } from "../../../../programs/workqueue/demand";
 import {
     groupQueue,
     parseManagers,
@@ -27,7 +27,7 @@ const SIZES = [SMALL, GPU, LARGE];
 const workers = (count: number, project: string, { name }: Size, state: Worker["state"] = "running"): Worker[] =>
     Array.from({ length: count }, (_, index) => ({ id: String(index), project, size: name, state, since: 0 }));
 
-function backlog(project: string, groups: readonly (readonly [number, TaskSize])[], coresConnected = 0): Backlog {
+function backlog(project: string, groups: readonly (readonly [number, TaskSize])[], coresConnected = 0): ProjectTasks {
     const count = groups.reduce((sum, [each]) => sum + each, 0);
     const queue = { ...parseQueue({}), waiting: count, coresConnected };
     return { project, queue, groups: groups.map(([each, task]) => ({ count: each, size: task })) };
@@ -110,7 +110,7 @@ describe("sizes", () => {
 });
 
 describe("demand", () => {
-    const demandOf = (backlogs: readonly Backlog[], alive: readonly Worker[] = []): [string, string, number][] =>
+    const demandOf = (backlogs: readonly ProjectTasks[], alive: readonly Worker[] = []): [string, string, number][] =>
         computeDemand(backlogs, alive, SIZES).demand.map((demand) => [
             demand.project,
             demand.size.name,

@@ -1,8 +1,11 @@
 /** Catalogs and managers over real sockets, with all kinds of failures. */
+import type { TlsOptions } from "node:tls";
+import { makeAuthority } from "../../../../clients/x509/issue";
 import { askManager } from "../../../../programs/workqueue/managers";
 import { QueueWatcher } from "../../../../programs/workqueue/queueWatcher";
 import { FakeCatalog, FakeManager } from "../../../fakes/workqueue";
-import { MIXED, MIXED_TASKS, SAME } from "./samples";
+import { until } from "../../../support/until";
+import { MIXED, MIXED_TASKS, RECORDS, SAME, VINE_TASKS } from "./samples";
 
 const stops: (() => Promise<void>)[] = [];
 afterEach(async () => {
@@ -14,8 +17,8 @@ const startCatalog = async (): Promise<FakeCatalog> => {
     stops.push(() => catalog.stop());
     return catalog;
 };
-const startManager = async (password?: string): Promise<FakeManager> => {
-    const manager = await FakeManager.start(password);
+const startManager = async (password?: string, tls?: TlsOptions): Promise<FakeManager> => {
+    const manager = await FakeManager.start(password, tls);
     stops.push(() => manager.stop());
     return manager;
 };
@@ -79,7 +82,7 @@ describe("the watcher", () => {
     test("lists tasks of different sizes, but rarely", async () => {
         const [catalog, one] = [await startCatalog(), await startManager()];
         catalog.records = [record(one.port)];
-        one.queue = [MIXED];
+        one.queue = [{ ...MIXED, project: SAME.project }];
         one.tasks = MIXED_TASKS;
         const watcher = createWatcher(catalog);
         expect((await watcher.readBacklogs())[0]?.groups).toHaveLength(3);
@@ -117,5 +120,85 @@ describe("the watcher", () => {
         first.status = second.status = 500;
         expect(await watcher.readBacklogs()).toHaveLength(2);
         expect(watcher.catalogs.map(({ error }) => error)).toEqual(["HTTP status 500", "HTTP status 500"]);
+    });
+});
+
+describe("managers of CCTools 7.16", () => {
+    /** Lists the manager with a real record, but with addresses on loopback only. */
+    async function watch(manager: FakeManager, real: object, more: object = {}) {
+        const catalog = await startCatalog();
+        const listed = {
+            ...real,
+            project: "alirelval_new",
+            port: manager.port,
+            lastheardfrom: now(),
+            network_interfaces: [],
+            ...more,
+        };
+        catalog.records = manager.queue = [listed];
+        return { catalog, listed, watcher: createWatcher(catalog) };
+    }
+    const readGroups = async (watcher: QueueWatcher) => (await watcher.readBacklogs())[0]?.groups;
+    const VINE_GROUPS = [
+        { size: { cores: 8 }, count: 1 },
+        { size: { cores: 1 }, count: 3 },
+    ];
+
+    test("are asked with TLS if their record says so", async () => {
+        const { key, certificate } = await makeAuthority(
+            { organisation: "test", name: "manager", days: 1 },
+            Date.now(),
+        );
+        const one = await startManager(undefined, { key, cert: certificate });
+        await (await watch(one, RECORDS.tls716)).watcher.readBacklogs();
+        expect(one.questions).toEqual(["queue_status", "task_status"]);
+    });
+    test("are sized by their sums while they are busy, and by their answer when it arrives", async () => {
+        const one = await startManager();
+        one.mute = true;
+        one.tasks = VINE_TASKS;
+        const { watcher } = await watch(one, RECORDS.tls716, { ssl: false });
+        expect(await readGroups(watcher)).toEqual([{ size: { cores: 8 }, count: 3 }]);
+        one.resume();
+        await until(() => one.questions.length === 2);
+        await until(async () => (await readGroups(watcher))?.length === 2);
+    });
+    test("of TaskVine are listed, and keep their last list while they are busy", async () => {
+        const one = await startManager();
+        one.tasks = VINE_TASKS;
+        const { watcher, catalog, listed } = await watch(one, RECORDS.vine716);
+        expect(await readGroups(watcher)).toEqual(VINE_GROUPS);
+        expect(one.questions).toEqual(["manager_status", "task_status"]);
+        one.mute = true;
+        expect(await readGroups(watcher)).toEqual(VINE_GROUPS);
+        catalog.records = [{ ...listed, lastheardfrom: now() + 1, tasks_waiting: 8, tasks_total_cores: 22 }];
+        expect(await readGroups(watcher)).toMatchObject([{ count: 2 }, { count: 6 }]);
+        catalog.records = [{ ...listed, lastheardfrom: now() + 1, tasks_total_cores: 64 }];
+        expect(await readGroups(watcher)).toEqual([{ size: { cores: 16 }, count: 4 }]);
+    });
+    test.each(["address", "host"])("are found by the %s of an interface", async (field) => {
+        const one = await startManager();
+        const { watcher } = await watch(one, RECORDS.workQueue716, {
+            address: "127.0.0.2",
+            network_interfaces: [{ [field]: "127.0.0.1" }],
+        });
+        await watcher.readBacklogs();
+        expect(watcher.managers).toMatchObject([{ address: one.address, waiting: 3, error: undefined }]);
+    });
+    test("are reported if they keep reporting, but their address leads elsewhere", async () => {
+        const one = await startManager();
+        const { watcher, catalog, listed } = await watch(one, RECORDS.workQueue716);
+        one.queue = [SAME];
+        expect(await watcher.readBacklogs()).toEqual([]);
+        catalog.records = [{ ...listed, lastheardfrom: now() + 60 }];
+        expect(await watcher.readBacklogs()).toMatchObject([{ hasAnswered: false }]);
+        expect(watcher.managers[0]?.error).toBe(`cannot reach the manager at ${one.address}: another manager answers`);
+    });
+    test("get no workers if an older manager of another kind has their name", async () => {
+        const [one, older] = [await startManager(), await startManager()];
+        const { watcher, catalog, listed } = await watch(one, RECORDS.vine716);
+        catalog.records = [listed, record(older.port, { project: listed.project })];
+        expect(await watcher.readBacklogs()).toMatchObject([{ manager: { system: "Work Queue" } }]);
+        expect(watcher.managers[0]?.error).toContain("rename one of them");
     });
 });

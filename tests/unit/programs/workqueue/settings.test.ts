@@ -5,27 +5,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { BadConfiguration } from "../../../../programs/service/settings";
 import { readZooKeeperDigest } from "../../../../programs/service/secrets";
-import {
-    type Config,
-    projectPattern,
-    readConfig,
-    roleOfProject,
-    rolesOf,
-} from "../../../../programs/workqueue/settings";
+import { projectPattern, readConfig, roleOfProject, rolesOf } from "../../../../programs/workqueue/settings";
 import type { TaskDescription } from "../../../../programs/service/framework";
 import type { Size } from "../../../../programs/workqueue/sizes";
 import { readPassword } from "../../../../programs/workqueue/main";
 import { exactPattern, workerArguments, workerLifeSec, describeWorkerTask } from "../../../../programs/workqueue/task";
-
-const MINIMUM = {
-    masters: "zk://m1:2181,m2:2181/mesos",
-    zookeeper: "zk://m1:2181/workqueue",
-    user: "wq",
-    catalogs: ["catalog:9097"],
-    sizes: [{ name: "small", memMiB: 1000, diskMiB: 500 }],
-};
-
-const createConfig = (settings: object = {}): Config => readConfig(JSON.stringify({ ...MINIMUM, ...settings }));
+import { createConfig, MINIMUM, RECORDS, toManager, VERSION_TEXTS } from "./samples";
 
 function findFaults(text: string): readonly string[] {
     try {
@@ -96,6 +81,21 @@ test.each<[string, object, RegExp]>([
     [
         "a secret for Docker's containerizer",
         { passwordFile: "/p", container: { image: "i" } },
+        /^passwordFileOnAgents: /,
+    ],
+    [
+        "a bad pattern of a project's worker",
+        { projectWorkers: [{ projects: "(" }] },
+        /^projectWorkers\[0\]\.projects: /,
+    ],
+    [
+        "a project's reserved argument",
+        { projectWorkers: [{ projects: "a", arguments: ["-M"] }] },
+        /^projectWorkers\[0\]\.arguments\[0\]: /,
+    ],
+    [
+        "a secret for a project's Docker image",
+        { passwordFile: "/p", projectWorkers: [{ projects: "a", container: { image: "i" } }] },
         /^passwordFileOnAgents: /,
     ],
     ["a password on agents only", { passwordFileOnAgents: "/p" }, /^passwordFile: /],
@@ -196,6 +196,51 @@ describe("the task", () => {
         } finally {
             rmSync(dir, { recursive: true });
         }
+    });
+    test.each([
+        ["debian", "debian", 0],
+        ["debian", "workQueue716", 76],
+        ["workQueue716", "debian", 76],
+        ["workQueue716", "workQueue716", 0],
+        ["vine710", "vine716", 76],
+        ["vine716", "vine710", 76],
+        ["vine716", "vine716", 0],
+    ] as const)("of a worker %s for a manager %s ends with %d", (release, manager, expected) => {
+        const dir = mkdtempSync(join(tmpdir(), "worker-"));
+        try {
+            const worker = join(dir, "worker");
+            const body = `[ "$1" != --version ] || exec echo '${VERSION_TEXTS[release]}'; echo connected to manager "$@"`;
+            writeFileSync(worker, `#!/bin/sh\n${body}\n`, { mode: 0o755 });
+            const isVine = manager.startsWith("vine");
+            const config = createConfig(isVine ? { vineWorker: worker } : { worker });
+            const { command } = describeWorkerTask(
+                "small.1.p",
+                "p",
+                config.sizes[0] as Size,
+                config,
+                undefined,
+                toManager(RECORDS[manager]),
+            );
+            const { status } = spawnSync("/bin/sh", command?.arguments?.slice(1) ?? [], {
+                env: { ...process.env, MESOS_SANDBOX: dir },
+            });
+            expect(status).toBe(expected);
+            // vine_worker would delete the sandbox.
+            if (status === 0)
+                expect(readFileSync(join(dir, "worker.log"), "utf8")).toContain(isVine ? "-s workspace" : "-s .");
+        } finally {
+            rmSync(dir, { recursive: true });
+        }
+    });
+    test("has the program and image of the first entry that matches its project", () => {
+        const projectWorkers = [
+            { projects: "pp", worker: "other" },
+            { projects: "p|q", worker: "/new/worker", container: { image: "new" } },
+            { projects: ".*", worker: "other" },
+        ];
+        const { command, container } = createTask({ container: { image: "old" }, projectWorkers });
+        expect(command?.arguments).toContain("/new/worker");
+        expect(container).toMatchObject({ docker: { image: "new" } });
     });
     test("passes SIGTERM to the worker, and waits for its end", () => {
         const dir = mkdtempSync(join(tmpdir(), "worker-"));

@@ -7,6 +7,7 @@ import { parseQueue } from "../../../../programs/workqueue/records";
 import type { Size } from "../../../../programs/workqueue/sizes";
 import { createWorkerId, parseWorkerId } from "../../../../programs/workqueue/workers";
 import { WorkerTracker } from "../../../../programs/workqueue/workerTracker";
+import { createConfig, SAME, toManager } from "./samples";
 
 const size = (name: string, cores: number, gpus = 0): Size => ({
     name,
@@ -36,6 +37,8 @@ const offer = (host: string, cpus: number, gpus = 0, mem = 100_000): Offer => ({
 });
 const backlog = (project: string, count: number): Backlog => ({
     project,
+    manager: toManager(SAME),
+    hasAnswered: true,
     queue: { ...parseQueue({}), waiting: count },
     groups: count > 0 ? [{ size: { cores: 1 }, count }] : [],
 });
@@ -43,6 +46,7 @@ const backlog = (project: string, count: number): Backlog => ({
 const AVOID = { failures: 2, earlySec: 60, avoidSec: 600, maxAvoidSec: 2000 };
 const createTracker = (): WorkerTracker =>
     new WorkerTracker({
+        ...createConfig(),
         sizes: [SMALL, LARGE],
         ceiling: {},
         avoid: AVOID,
