@@ -48,7 +48,7 @@ describe("the arguments of ssh", () => {
             hostKeys: [],
         };
         expect(proxyOf({ address: "10.0.0.1", jump })).toBe(
-            `-o 'IdentityFile=\"/my key'\\''s/100%%%%\"' -o IdentitiesOnly=yes -p 22 -l ops 10.9.0.1 -W '[%h]:%p'`,
+            `-o 'IdentityFile="/my key'\\''s/100%%%%"' -o IdentitiesOnly=yes -p 22 -l ops 10.9.0.1 -W '[%h]:%p'`,
         );
     });
 
