@@ -6,6 +6,7 @@ module.exports = [
     "engine/s3",
     "unit/programs/builds/build",
     "unit/programs/builds/gitOutput",
+    "unit/programs/builds/mirror",
     "unit/programs/builds/retry",
     "unit/programs/campaign/run",
     "unit/programs/dds/framework",

@@ -13,7 +13,8 @@ import { hostname } from "node:os";
 import { join, resolve } from "node:path";
 import { type CommandOptions, type CommandResult, runCommand } from "../service/command";
 import { sha256OfFile } from "../service/files";
-import { redirectGit, updateCopy } from "./git";
+import { redirectGit } from "./git";
+import { fetchFromMirror } from "./mirror";
 import { tarballPath } from "./publish";
 import { isUnavailable, retryCommand } from "./retry";
 import { type Package, packageSchema, type RunProgress, type RunRecord, type RunResult, type Stage } from "./runs";
@@ -178,7 +179,7 @@ class BuildRun {
         const { mirror, recipes, patienceSec } = build;
         for (const name of Object.keys(mirror.sources)) {
             const { code, text } = await retryCommand(
-                () => updateCopy(`${mirror.url}/${name}`, mirror.dir, name, { signal }),
+                () => fetchFromMirror(mirror, name, build.store.passwordFile, signal),
                 () => isUnavailable(mirror.url),
                 { patienceSec, signal, log },
             );

@@ -18,6 +18,8 @@ const CLONE_SCRIPT =
 export interface CopyOptions {
     /** Logins in the format of `git credential-store`. @default none */
     readonly credentialFile?: string | undefined;
+    /** Further variables for git. @default none */
+    readonly environment?: Readonly<Record<string, string>>;
     readonly signal?: AbortSignal | undefined;
 }
 
@@ -29,7 +31,7 @@ export async function updateCopy(
     url: string,
     dir: string,
     name: string,
-    { credentialFile, signal }: CopyOptions = {},
+    { credentialFile, environment, signal }: CopyOptions = {},
 ): Promise<CommandResult> {
     mkdirSync(dir, { recursive: true });
     const path = join(dir, name);
@@ -40,7 +42,7 @@ export async function updateCopy(
           ["git", "-C", path, ...login, "-c", "gc.auto=0", "fetch", "-q", "--prune", url, "+refs/*:refs/*"]
         : ["sh", "-c", CLONE_SCRIPT, "sh", path, url, ...login];
     const { code, text } = await runCommand("flock", [`${path}.lock`, ...command], {
-        env: { ...ENVIRONMENT, HOME: dir },
+        env: { ...ENVIRONMENT, ...environment, HOME: dir },
         timeoutSec: 3600,
         signal,
     });
@@ -69,4 +71,15 @@ export function redirectGit(copies: Readonly<Record<string, string>>): Record<st
         environment[`GIT_CONFIG_VALUE_${index}`] = original;
     });
     return environment;
+}
+
+/** Whether a repository's server answers a client that has no credentials. */
+export async function isReadableWithoutLogin(url: string, signal?: AbortSignal): Promise<boolean> {
+    const args = ["-c", "credential.helper=", "ls-remote", url, "HEAD"];
+    const { code } = await runCommand("git", args, {
+        env: { ...ENVIRONMENT, HOME: "/nonexistent" },
+        timeoutSec: 60,
+        signal,
+    });
+    return code === 0;
 }

@@ -5,6 +5,7 @@ import type { Server } from "node:http";
 import { join } from "node:path";
 import { type Answer, type FileAnswer, startHttpServer } from "../service/httpServer";
 import { answerStatus, formatJson } from "../service/statusServer";
+import { servedDir } from "./mirror";
 import { formatRunPage, formatStoreMetrics, formatStorePage } from "./report";
 import type { StoreConfig } from "./settings";
 import type { Store } from "./store";
@@ -78,18 +79,21 @@ function answerResult(path: string, store: Store): StoreAnswer {
 export const startPageServer = (port: number, store: Store): Promise<Server> =>
     startHttpServer({ port }, ({ path }) => answerPath(path, store));
 
+export function gitDaemonArguments(config: StoreConfig): string[] {
+    const served = servedDir(config);
+    return ["--reuseaddr", `--port=${config.ports.git}`, "--export-all", `--base-path=${served}`, served];
+}
+
 /**
  * Starts the servers for packages and sources.
  * @param onEnd called when one of them ends
  */
 export function startFileServers(config: StoreConfig, onEnd: (message: string) => void): ChildProcess[] {
-    const { dir, ports } = config;
-    const rsyncConfig = join(dir, "rsyncd.conf");
+    const rsyncConfig = join(config.dir, "rsyncd.conf");
     writeFileSync(rsyncConfig, formatRsyncConfig(config));
-    const mirror = join(dir, "mirror");
     const servers: [string, string[]][] = [
         ["rsync", ["--daemon", "--no-detach", `--config=${rsyncConfig}`, "--log-file=/dev/null"]],
-        ["git", ["daemon", "--reuseaddr", `--port=${ports.git}`, "--export-all", `--base-path=${mirror}`, mirror]],
+        ["git", ["daemon", ...gitDaemonArguments(config)]],
     ];
     return servers.map(([program, args]) => {
         const child = spawn(program, args, { stdio: ["ignore", "inherit", "inherit"] });

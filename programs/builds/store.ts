@@ -6,6 +6,7 @@ import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statfsSync, s
 import { join } from "node:path";
 import { formatJson } from "../service/statusServer";
 import { updateCopy } from "./git";
+import { isPublicSource, MirrorLinks } from "./mirror";
 import { findRefusal, publishRun, type Refusal } from "./publish";
 import {
     progressSchema,
@@ -44,7 +45,7 @@ export interface StoreOptions {
     readonly freeMiB?: () => number;
 }
 
-const FOLDERS = ["store", "incoming", "publishing", "results", "mirror"] as const;
+const FOLDERS = ["store", "incoming", "publishing", "results"] as const;
 
 /** The parsed file; undefined when it is missing or incomplete. */
 function readJson(path: string): unknown {
@@ -59,10 +60,12 @@ export class Store {
     private readonly runs = new Map<string, RunRecord>();
     private readonly mirror = new Map<string, SourceState>();
     private readonly startMs: number;
+    private readonly links: MirrorLinks;
     private isBusy = false;
 
     public constructor(private readonly options: StoreOptions) {
         for (const folder of FOLDERS) mkdirSync(this.pathTo(folder), { recursive: true });
+        this.links = new MirrorLinks(options.config);
         this.startMs = this.currentMs();
         for (const name of readdirSync(this.pathTo("results"))) {
             const run = readJson(this.pathTo("results", name, "run.json"));
@@ -111,11 +114,12 @@ export class Store {
         return [...this.runs.values()].find((run) => run.build === build && run.task?.includes(id) === true);
     }
 
-    /** Handles what builders have uploaded. Does nothing while an earlier call is running. */
+    /** Handles what builders have uploaded, and a new password. Does nothing while an earlier call is running. */
     public async processRuns(): Promise<void> {
         if (this.isBusy) return;
         this.isBusy = true;
         try {
+            this.links.refresh();
             // An earlier process may have been interrupted.
             for (const name of readdirSync(this.pathTo("publishing"))) this.publishAccepted(name);
             for (const name of readdirSync(this.pathTo("incoming"))) await this.checkIncoming(name);
@@ -224,9 +228,13 @@ export class Store {
     public async fetchSources(signal?: AbortSignal): Promise<void> {
         const { sources, credentialFile } = this.options.config.mirror;
         for (const [name, url] of Object.entries(sources)) {
+            const isPublic = await isPublicSource(url, credentialFile, signal);
+            if (!isPublic) this.links.withdraw(name);
             const { code, text } = await updateCopy(url, this.pathTo("mirror"), name, { credentialFile, signal });
             const before = this.mirror.get(name);
             if (code === 0) {
+                // Not earlier: the copy may be from a time when the store had credentials.
+                if (isPublic) this.links.publish(name);
                 this.mirror.set(name, { name, freshAt: this.currentMs() });
                 if (before?.freshAt === undefined) this.options.log(`${name} fetched`);
             } else {
