@@ -12,6 +12,7 @@ import { MarathonWork } from "./marathon/marathonWork";
 import { AgentPool } from "./mesos/agentPool";
 import { type IMesosMasters, MesosMasters } from "./mesos/mesosMasters";
 import { OperatorSettings } from "./mesos/operatorSettings";
+import { MetronomeFirewall } from "./metronome/metronomeFirewall";
 import { MetronomeService } from "./metronome/metronomeService";
 import { MetronomeWork } from "./metronome/metronomeWork";
 import { Monitoring } from "./monitoring/monitoring";
@@ -221,9 +222,18 @@ export class MesosSite {
         const { zookeeper, masters, context } = this;
         const scheduler = this.plan.schedulers.find((candidate) => candidate.kind === kind);
         const Service = kind === "marathon" ? MarathonService : MetronomeService;
+        const after = kind === "metronome" ? this.createFirewalls(scheduler) : [];
         return scheduler === undefined
             ? Service.fromExisting()
-            : new Service(kind, { ...scheduler, zookeeper, masters, site: context }, this.options);
+            : new Service(kind, { ...scheduler, zookeeper, masters, after, site: context }, this.options);
+    }
+
+    /** @returns those on Metronome's own hosts, which it must not start without */
+    private createFirewalls(metronome: SchedulerPlan | undefined): pulumi.Resource[] {
+        const { firewalls: members = [] } = this.plan;
+        if (metronome === undefined || members.length === 0) return [];
+        const { ready } = new MetronomeFirewall("firewall", { members, site: this.context }, this.options);
+        return ready.filter((_, index) => metronome.members.some(({ host }) => host === members[index]?.host));
     }
 
     private createDiscovery(marathon: IScheduler | undefined): void {

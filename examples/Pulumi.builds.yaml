@@ -15,26 +15,23 @@ config:
       services:
         hosts: [store1]
         resources: {cpus: 4, memMiB: 8000, diskMiB: 50000}
-        users: [{name: builder}]
       build:
         hosts: ["build[01-10]"]
         attributes: {architecture: slc9_x86-64}
         resources: {cpus: 24, memMiB: 60000, diskMiB: 900000}
-        users: [{name: builder}]
       arm:
         hosts: ["arm[01-02]"]
         attributes: {architecture: slc9_aarch64}
         resources: {cpus: 32, memMiB: 120000, diskMiB: 900000}
-        users: [{name: builder}]
+    taskUsers: separate
     frameworks:
-      marathon: {roles: [services], users: [builder]}
-      metronome: {roles: [builds], users: [builder]}
+      marathon: {roles: [services]}
+      metronome: {roles: [builds]}
     quotas: {builds: {limits: {cpus: 200}}} # services keep the rest
     marathon: {members: ["mesos[1-2]"]}
-    metronome: {members: ["mesos[2-3]"]}
+    metronome: {members: ["mesos[2-3]"], access: {networks: [10.9.0.0/24]}}
     workloads:
       builds:
-        user: builder
         store: {host: store1, dir: /srv/builds, freeMiB: 20000}
         mirror:
           sources:

@@ -39,4 +39,4 @@ config:
         healthTimeoutSec: 120
     frameworks:
       marathon: {roles: [services], users: [root, nobody]}
-      tester: {roles: ["*", tests], users: [root, nobody]}
+      tester: {roles: ["*", tests], users: [root]}

@@ -53,7 +53,9 @@ const frameworkSchema = z
             .array(z.string().min(1))
             .min(1)
             .default(["nobody"])
-            .describe("System users that its tasks may run as."),
+            .describe(
+                "System users that its tasks may run as. With `taskUsers: separate`, the default is `task-PRINCIPAL`.",
+            ),
         reserve: booleanField(
             "Let the framework reserve resources and create volumes in its roles, and release its own.",
             true,
@@ -84,6 +86,12 @@ export const siteSchema = z
             .optional()
             .describe("Give every master and agent a fault domain (region and zone). Default: none."),
         authentication: authenticationSchema.prefault({}),
+        taskUsers: z
+            .enum(["separate", "shared"])
+            .default("shared")
+            .describe(
+                "Users of tasks for which this file names none. `separate`, which `init` writes: each framework, the builds and their store get a user of their own, and other work may not use the last two. `shared`: all run as `nobody`.",
+            ),
         certificates: certificatesSchema.prefault({}),
         secrets: secretsSchema.optional(),
         openstack: openstackSchema.optional(),

@@ -57,6 +57,7 @@ export const serviceKinds: Readonly<Record<ServiceKindName, ServiceKind>> = {
         restartSec: 40,
         job: { name: "marathon", from: "exporter" },
     },
+    firewall: { title: "firewall", servers: "timer", resource: "firewall", restartSec: 5 },
     metronome: {
         title: "Metronome",
         isName: true,
@@ -144,6 +145,9 @@ export function titleInSentence(kind: ServiceKindName): string {
 
 /** Kinds whose servers elect a leader. */
 export const hasLeader = (kind: ServiceKindName): boolean => ["quorum", "leader"].includes(serviceKinds[kind].servers);
+
+/** Kinds that have a port. */
+export const listens = (kind: ServiceKindName): boolean => serviceKinds[kind].servers !== "timer";
 
 /** First part of the name of a service's resource; a campaign's is its own. */
 export const resourcePrefix = ({ service, rollout }: Pick<HostSpec, "service" | "rollout">): string =>

@@ -24,6 +24,7 @@ import { checkSchedulers } from "./checks/schedulers";
 import { checkSecrets } from "./checks/secrets";
 import { checkSetup } from "./checks/setup";
 import { translateError } from "./checks/shape";
+import { checkTaskUsers } from "./checks/taskUsers";
 import { checkVirtualMachines } from "./checks/virtualMachines";
 import { checkWork } from "./checks/work";
 import { checkWorkloads } from "./checks/workloads";
@@ -31,7 +32,8 @@ import { checkDomains } from "./checks/zones";
 import { checkZooKeeper } from "./checks/zookeeper";
 import { formatPath } from "./fieldPath";
 import { expandHosts, type Host } from "./plan/hosts";
-import { siteSchema, type SiteConfig } from "./schema";
+import { withTaskUsers } from "./plan/taskUsers";
+import { siteSchema, type SiteConfig, type SiteDeclaration } from "./schema";
 
 export interface ValidatedSite {
     /** Undefined if the shape of the file has errors. Without issues, it can be planned. */
@@ -65,6 +67,7 @@ const checks: readonly Check[] = [
     checkDds,
     checkBackup,
     checkBuilds,
+    checkTaskUsers,
     checkMesosTls,
     checkMesosVersion,
     checkMonitoring,
@@ -115,8 +118,9 @@ export function validateSite(value: unknown): ValidatedSite {
     const config = sortKeys(value);
     const parsed = siteSchema.safeParse(config);
     if (parsed.success) {
-        const { hosts, report } = checkSite(parsed.data);
-        return { site: parsed.data, hosts, issues: report.errors, warnings: report.warnings };
+        const site = withTaskUsers(parsed.data, config as SiteDeclaration);
+        const { hosts, report } = checkSite(site);
+        return { site, hosts, issues: report.errors, warnings: report.warnings };
     }
     const errors = parsed.error.issues;
     const issues = errors.flatMap((error) => translateError(error, config));
@@ -129,7 +133,7 @@ export function validateSite(value: unknown): ValidatedSite {
         if (error.code === "invalid_union" && error.discriminator !== undefined)
             changedPaths.push(formatPath(error.path.slice(0, -1)));
     const isHostMissing = issues.some(({ path }) => isSameOrInside(path, "hosts"));
-    const others = checkSite(repaired).report.errors.filter(
+    const others = checkSite(withTaskUsers(repaired, config as SiteDeclaration)).report.errors.filter(
         ({ code, path }) =>
             !(isHostMissing && code === "HOST_UNKNOWN") &&
             !changedPaths.some((changed) => isSameOrInside(changed, path)),

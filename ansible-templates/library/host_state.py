@@ -515,8 +515,20 @@ def apply_users(users, changes):
         argv = ["useradd", "--system", "--user-group", "--shell", "/usr/sbin/nologin", "--no-create-home"]
         argv += ["--uid", str(user["uid"])] if user.get("uid") else []
         argv += ["--home-dir", user["home"]] if user.get("home") else []
-        must(*argv, user["name"])
+        try:
+            must(*argv, user["name"])
+        except RuntimeError:
+            # Another service of the host may have created it at the same time.
+            if user_id(user["name"]) is None:
+                raise
         changes.append("user %s created" % user["name"])
+
+
+def hand_over(path, owner):
+    """A service that gets another user keeps its data. Root's directories may contain anything, and are left alone."""
+    former = os.stat(path).st_uid if os.path.isdir(path) else 0
+    if former != 0 and user_id(owner) not in (0, former):
+        must("chown", "-R", "-P", "--from=%d" % former, owner + ":", os.path.realpath(path))
 
 
 def apply_files(request, changes):
@@ -527,6 +539,7 @@ def apply_files(request, changes):
     for path, want in sorted(request.get("directories", {}).items()):
         wanted = {key: want[key] for key in ("mode", "owner", "group")}
         if not os.path.isdir(path) or permissions(path) != wanted:
+            hand_over(path, want["owner"])
             make_directory(path, **wanted)
             changes.append("directory %s" % path)
     written = set()

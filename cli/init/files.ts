@@ -96,13 +96,14 @@ export function renderStack({ name, masters, agents, user, privateKeyFile, known
   pulumi-mesos:site:
     cluster: ${name}
     ssh: {user: ${quote(user)}, privateKeyFile: ${quote(privateKeyFile)}${knownHosts}}
+    taskUsers: separate # the tasks of each framework run as a user of their own
     # Where the hosts get Mesos from: a package repository, a .deb or .rpm file, or a tarball.
     distribution: {kind: apt, repository: "deb https://repo.example.org/mesos ./", key: "https://repo.example.org/key.asc"}
     hosts:
 ${hosts.join("")}    # Marathon runs the apps in the folder apps/, Metronome the jobs in jobs/:
     # marathon: {members: [mesos1]}
     # apps: [apps]
-    # metronome: {members: [mesos1]}
+    # metronome: {members: [mesos1], access: {networks: [192.0.2.0/24]}} # it has no password: list your own networks
     # jobs: [jobs]
     zookeeper: {members: {${members}}}
     masters: {members: [${formatGroup("mesos", masters.length)}]${limit}}${limit === "" ? "" : " # one agent may be away when the leader changes"}

@@ -5,6 +5,7 @@ import { asNumber } from "../../clients/json";
 import { openSsh, type Ssh } from "../../clients/ssh/ssh";
 import { listServices } from "../../site/plan/services";
 import type { HostSpec, SitePlan } from "../../site/plan/types";
+import { listens } from "../../site/serviceKinds";
 import { readBackups } from "../report/backups";
 import { compareNames } from "../text";
 import { authorityExpiries, readMemberExpiries, readMesosExpiries, readServerExpiry } from "./expiries";
@@ -70,7 +71,7 @@ export async function readStatus(options: StatusOptions): Promise<SiteStatus> {
         };
     };
     // Nothing listens on a backup timer; `backups` shows its results.
-    const specs = listServices(plan).filter(({ service }) => service.kind !== "backup");
+    const specs = listServices(plan).filter(({ service }) => listens(service.kind));
     const routes = new Map(specs.map(({ connection }) => [connection.address, connection]));
     const [services, backups, ...expiries] = await Promise.all([
         Promise.all(specs.map(readOne)),

@@ -105,7 +105,12 @@ export async function readService({ host, service, connection }: HostSpec): Prom
         const isLeader = [`${address}:${port}`, `${host}:${port}`].includes(health.leader);
         return { what, state: isLeader ? "leader" : "follower" };
     }
-    if (service.kind === "mesosMaster" || service.kind === "mesosAgent" || service.kind === "backup")
+    if (
+        service.kind === "mesosMaster" ||
+        service.kind === "mesosAgent" ||
+        service.kind === "backup" ||
+        service.kind === "firewall"
+    )
         throw new Error(`the ${what} on ${host} does not report its state`);
     return (await probeClient.isHealthy(service, address, connection))
         ? { what, state: "serving" }

@@ -4,7 +4,7 @@ import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../
 import { listServices } from "../../site/plan/services";
 import { schedulerRole } from "../../site/plan/schedulers";
 import type { HostSpec, SchedulerPlan } from "../../site/plan/types";
-import { serviceKinds } from "../../site/serviceKinds";
+import { listens, serviceKinds } from "../../site/serviceKinds";
 import type { ServiceStatus } from "../status/model";
 import { agentStatus, readMaster, readService } from "../status/serviceStatus";
 import { type Answer, makeAnswer } from "./answer";
@@ -178,7 +178,7 @@ export async function explainDeclaredHost(
             : readService(spec);
     };
     // Nothing listens on a backup timer.
-    const specs = listServices(plan).filter((spec) => spec.host === host && spec.service.kind !== "backup");
+    const specs = listServices(plan).filter((spec) => spec.host === host && listens(spec.service.kind));
     const services = await Promise.all(specs.map(async (spec) => addUnits(servers, spec, await readStatus(spec))));
     return explainHost(host, services, mesos, nowMs);
 }

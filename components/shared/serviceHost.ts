@@ -64,7 +64,8 @@ export function createHostConfig(
         },
         { parent: opts.parent, dependsOn: orderDependencies(spec.host, dependencies, site), protect },
     );
-    site.turns?.addService(spec.host, service, spec.service.kind === "mesosAgent");
+    if (spec.service.kind === "firewall") site.turns?.addSetupStep(spec.host, service);
+    else site.turns?.addService(spec.host, service, spec.service.kind === "mesosAgent");
     return service;
 }
 
@@ -92,8 +93,8 @@ function operatorArgs(
     { service }: HostSpec,
     { plan, secrets }: SiteContext,
 ): Pick<HostConfigArgs, "operator" | "mastersTls"> {
-    // A restart of ZooKeeper needs no information from the masters.
-    if (service.kind === "zookeeper") return {};
+    // A restart of ZooKeeper or a firewall needs no information from the masters.
+    if (service.kind === "zookeeper" || service.kind === "firewall") return {};
     const { principal, secret } = plan.operator;
     const { tls } = plan.masters;
     return {
@@ -113,12 +114,15 @@ export function hostConnection(
 
 /**
  * @returns by host, the number of services that must be healthy before the next machine is replaced. Agents are not counted: they
- * are updated after all masters. A host with an agent alone has 0.
+ * are updated after all masters. Neither are firewalls. A host with an agent alone has 0.
  */
 export function countServicesByHost(plan: SitePlan): ReadonlyMap<string, number> {
     const counts = new Map<string, number>();
     for (const { host, service } of listServices(plan))
-        counts.set(host, (counts.get(host) ?? 0) + (service.kind === "mesosAgent" ? 0 : 1));
+        counts.set(
+            host,
+            (counts.get(host) ?? 0) + (service.kind === "mesosAgent" || service.kind === "firewall" ? 0 : 1),
+        );
     return counts;
 }
 

@@ -2,6 +2,7 @@
 import { isSecretName } from "../../programs/service/settings";
 import { formatPath } from "../fieldPath";
 import { type BuildsConfig, distinguishingAttribute } from "../plan/builds";
+import { storeUserOf } from "../plan/taskUsers";
 import type { SiteConfig } from "../schema";
 import { poolOf } from "./hostUses";
 import { reportUnknownName } from "./names";
@@ -31,23 +32,32 @@ function checkJobName(code: string, path: string, name: string, report: Report):
         });
 }
 
-function checkUser({ user, builders }: BuildsConfig, storePool: string, site: SiteConfig, report: Report): void {
-    const path = pathOf("user");
-    if (user !== "root" && user !== "nobody")
-        for (const pool of new Set([...Object.values(builders).map((builder) => builder.pool), storePool]))
+function checkUsers(builds: BuildsConfig, storePool: string, site: SiteConfig, report: Report): void {
+    const builderPools = Object.values(builds.builders).map(({ pool }) => pool);
+    const isShared = builds.store.user === undefined;
+    const uses = [
+        { path: pathOf("user"), user: builds.user, pools: builderPools, scheduler: site.metronome },
+        {
+            path: isShared ? pathOf("user") : pathOf("store", "user"),
+            user: storeUserOf(builds),
+            pools: isShared && builderPools.includes(storePool) ? [] : [storePool],
+            scheduler: site.marathon,
+        },
+    ];
+    for (const { path, user, pools, scheduler } of uses) {
+        for (const pool of user === "root" || user === "nobody" ? [] : new Set(pools))
             if (site.pools[pool]?.users.every(({ name }) => name !== user) === true)
                 report.addError("BUILDS_USER", path, `the pool ${pool} does not create this user`, {
                     value: user,
                     fix: `users: [{ name: ${user} }] under pools.${pool}`,
                 });
-    for (const kind of ["marathon", "metronome"] as const) {
-        const { members, principal = "" } = site[kind] ?? {};
+        const { members, principal = "" } = scheduler ?? {};
         const framework = site.frameworks[principal];
         if (members !== undefined && framework?.users.includes(user) === false)
             report.addError("BUILDS_USER", path, `the principal ${principal} may not use this user`, {
                 value: user,
                 allowed: framework.users.join(", "),
-                fix: `add it to frameworks.${principal}.users`,
+                fix: `set taskUsers: separate, or add it to frameworks.${principal}.users`,
             });
     }
 }
@@ -201,7 +211,7 @@ export function checkBuilds(input: CheckInput, report: Report): void {
     if (builds === undefined) return;
     const storePool =
         uses.filter(({ host }) => host === builds.store.host).flatMap((use) => poolOf(use) ?? [])[0] ?? "";
-    checkUser(builds, storePool, site, report);
+    checkUsers(builds, storePool, site, report);
     checkStore(builds, storePool, input, report);
     for (const [name, builder] of Object.entries(builds.builders)) checkBuilder(name, builder, site, report);
     for (const name of Object.keys(builds.releases)) checkRelease(name, builds, report);

@@ -21,7 +21,7 @@ export function checkPrincipal(path: string, config: FrameworkConfig, site: Site
             value: principal,
             fix:
                 suggestName(principal, Object.keys(site.frameworks)) ??
-                `frameworks: { ${principal}: { roles: [services], users: [nobody] } }`,
+                `frameworks: { ${principal}: { roles: [services] } }`,
         });
         return;
     }

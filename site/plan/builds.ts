@@ -9,6 +9,7 @@ import { managedDirectory, managedFile } from "./files";
 import { expandNames } from "./hosts";
 import { schedulerServer } from "./schedulers";
 import { secretMark } from "./secrets";
+import { storeUserOf } from "./taskUsers";
 import type { BuildsPlan, HostSpec, SecretPlan, SitePlan } from "./types";
 
 export type BuildsConfig = NonNullable<SiteConfig["workloads"]["builds"]>;
@@ -168,7 +169,7 @@ function patrolSettings({ releases }: BuildsConfig, site: SiteConfig, plan: Buil
 }
 
 function storeDefinition(config: BuildsConfig, site: SiteConfig, plan: BuildsContext): JsonObject {
-    const { store, mirror, user } = config;
+    const { store, mirror } = config;
     const settings: StoreText = {
         dir: store.dir,
         keepRuns: store.keepRuns,
@@ -186,7 +187,7 @@ function storeDefinition(config: BuildsConfig, site: SiteConfig, plan: BuildsCon
         cpus: store.cpus,
         mem: store.memMiB,
         instances: 1,
-        user,
+        user: storeUserOf(config),
         env: { MESOS_BUILDS_STORE: JSON.stringify(settings) },
         constraints: [["hostname", "LIKE", storeHostname(config, plan).replaceAll(".", "\\.")]],
         portDefinitions: [],
@@ -244,8 +245,8 @@ export function withBuildFiles({ workloads: { builds } }: SiteConfig, pool: stri
     const isStore = spec.host === store.host;
     if (!isBuilder && !isStore) return spec;
     // The group stays root: not every user has a group of the same name.
-    const directory = { ...managedDirectory(), owner: user };
-    const secretFile = (content: string) => ({ ...managedFile(content), owner: user });
+    const directory = (owner: string, mode?: string) => ({ ...managedDirectory("root", mode), owner });
+    const secretFile = (owner: string, content: string) => ({ ...managedFile(content), owner });
     const present = new Set(spec.packages.map(({ name }) => name));
     const packages = ["mesos-builds", ...(isBuilder ? ["alibuild"] : [])].filter((name) => !present.has(name));
     return {
@@ -254,13 +255,16 @@ export function withBuildFiles({ workloads: { builds } }: SiteConfig, pool: stri
         directories: {
             ...spec.directories,
             [etc]: managedDirectory(),
-            ...(isBuilder && { [mirror.dir]: directory }),
-            ...(isStore && { [store.dir]: directory }),
+            // Sources may be private.
+            ...(isBuilder && { [mirror.dir]: directory(user, "0700") }),
+            ...(isStore && { [store.dir]: directory(storeUserOf(builds)) }),
         },
         files: {
             ...spec.files,
-            ...(isBuilder && { [paths.password]: secretFile(secretMark(passwordSecret)) }),
-            ...(isStore && { [paths.logins]: secretFile(`${storeUser}:${secretMark(passwordSecret)}\n`) }),
+            ...(isBuilder && { [paths.password]: secretFile(user, secretMark(passwordSecret)) }),
+            ...(isStore && {
+                [paths.logins]: secretFile(storeUserOf(builds), `${storeUser}:${secretMark(passwordSecret)}\n`),
+            }),
         },
         preflight: {
             ...spec.preflight,

@@ -201,14 +201,26 @@ export interface BackupService {
     readonly members: readonly QuorumMember[];
 }
 
+/** Rules that guard Metronome's port. */
+export interface FirewallService {
+    readonly kind: "firewall";
+    readonly members: readonly QuorumMember[];
+}
+
 export type Service =
-    ZooKeeperService | MasterService | AgentService | SchedulerService | AccessService | BackupService;
+    | ZooKeeperService
+    | MasterService
+    | AgentService
+    | SchedulerService
+    | AccessService
+    | BackupService
+    | FirewallService;
 
 /** How the hosts of a tier are changed. */
 export interface Rollout {
     /**
      * "zookeeper", "masters", "marathon", "metronome", "loadBalancer", "discovery", "workQueue", "workQueue/catalog", "dds",
-     * "backup", "monitoring", "nodeExporter", `pool/NAME`, `validation/NAME` or `production/NAME`.
+     * "backup", "firewall", "monitoring", "nodeExporter", `pool/NAME`, `validation/NAME` or `production/NAME`.
      */
     readonly tier: string;
     /** Hosts that may be out of service at the same time. */

@@ -111,7 +111,7 @@ export function planOpenStack({ site, hosts }: PlanContext, services: readonly H
         const hostServices = used.get(name);
         if (hostServices === undefined) continue;
         const project = host.vm && resolveName(host.vm.project, config.projects);
-        members.push({ address: host.address, project, ...hostServices });
+        members.push({ name, address: host.address, project, ...hostServices });
         const instance = planInstance(site, config, host, hostServices);
         if (instance !== undefined) instances.push(instance);
     }

@@ -29,6 +29,7 @@ const commonTier = "hosts";
 
 /** What the rules depend on of a host. */
 export interface GroupedHost {
+    readonly name: string;
     readonly address: string;
     /** Undefined for a host that is not in OpenStack. */
     readonly project?: string;
@@ -92,7 +93,11 @@ const networkRemotes = (addresses: readonly string[]): Remote[] =>
     coveringNetworks(addresses).map((cidr) => ({ cidr }));
 
 /** Groups and networks that rules of a project refer to. */
-function projectRemotes({ cluster, masters, openstack }: SiteConfig, hosts: readonly GroupedHost[], project: string) {
+function projectRemotes(
+    { cluster, masters, openstack, metronome, workloads }: SiteConfig,
+    hosts: readonly GroupedHost[],
+    project: string,
+) {
     /** The hosts of a tier, or all hosts of the site. */
     const hostsOf = (tier?: Tier): Remote[] => {
         const peers = hosts.filter((host) => tier === undefined || host.tiers.includes(tier));
@@ -103,12 +108,21 @@ function projectRemotes({ cluster, masters, openstack }: SiteConfig, hosts: read
     const admins = (openstack?.security.admins ?? []).map((cidr): Remote => ({ cidr }));
     const clients = (openstack?.security.clients ?? []).map((cidr): Remote => ({ cidr }));
     const siteHosts = hostsOf();
+    const store = hosts.filter(({ name }) => name === workloads.builds?.store.host).map(({ address }) => address);
     return {
         admins,
         clients,
         siteHosts,
         everybody: [...siteHosts, ...admins, ...clients],
         operators: [...admins, ...hostsOf("bastions")],
+        // The firewall of the store's host keeps its other tasks away.
+        metronomeClients: [
+            ...(["metronome", "balancers", "monitors", "bastions"] as const).flatMap((tier) => hostsOf(tier)),
+            ...networkRemotes(store),
+            ...admins,
+            ...clients,
+            ...(metronome?.access.networks ?? []).map((cidr): Remote => ({ cidr })),
+        ],
         monitors: hostsOf("monitors"),
         zookeeper: hostsOf("zookeeper"),
         masters: masters.existing ? networkRemotes(Object.values(masters.existing.addresses)) : hostsOf("masters"),
@@ -138,7 +152,11 @@ function serviceOpenings(site: SiteConfig, remotes: Remotes): Opening[] {
         { tier: "masters", ports: masters.port, remotes: everybody },
         { tier: "marathon", ports: marathon?.port, remotes: everybody },
         { tier: "marathon", ports: marathon?.libprocessPort, remotes: mesos },
-        { tier: "metronome", ports: metronome?.port, remotes: everybody },
+        {
+            tier: "metronome",
+            ports: metronome?.port,
+            remotes: metronome?.access.restricted === true ? remotes.metronomeClients : everybody,
+        },
         { tier: "metronome", ports: metronome?.libprocessPort, remotes: mesos },
         ...balancerPorts.map((ports): Opening => ({ tier: "balancers", ports, remotes: everybody })),
         { tier: "names", ports: discovery?.port, remotes: everybody, protocol: "udp" },

@@ -4,7 +4,7 @@ import type { HostSpec, SitePlan } from "./types";
 export type ServicesPlan = Pick<
     SitePlan,
     | ("cluster" | "zookeeper" | "masters" | "pools" | "schedulers" | "loadBalancers" | "nameServers")
-    | ("workloads" | "backups" | "endpoints" | "monitoring")
+    | ("workloads" | "backups" | "endpoints" | "monitoring" | "firewalls")
 >;
 
 /** Every service of a site, in the order in which they are created. */
@@ -14,6 +14,7 @@ export function listServices(plan: ServicesPlan): HostSpec[] {
         ...plan.zookeeper.members,
         ...plan.masters.members,
         ...plan.pools.flatMap(({ agents }) => agents),
+        ...(plan.firewalls ?? []),
         ...plan.schedulers.flatMap(({ members }) => members),
         ...plan.loadBalancers,
         ...plan.nameServers,

@@ -7,6 +7,7 @@ import { planBuilds, withBuildFiles } from "./builds";
 import { planCertificates } from "./certificates";
 import type { PlanContext } from "./context";
 import { planLoadBalancers, planNameServers } from "./discovery";
+import { planFirewalls } from "./firewall";
 import { siteSecrets } from "./generations";
 import type { Host } from "./hosts";
 import { masterEndpoints, masterMembers, planMasters, quorumSize } from "./masters";
@@ -92,10 +93,12 @@ export function makePlan(site: SiteConfig, hosts: ReadonlyMap<string, Host>, war
     const context = { site, hosts, servers, masters };
     const services = planServices(context);
     const monitoring = planMonitoring(context, services);
-    const openstack = planOpenStack(context, listServices({ ...services, monitoring }));
+    const specs = listServices({ ...services, monitoring });
+    const openstack = planOpenStack(context, specs);
     return {
         ...services,
         monitoring,
+        firewalls: planFirewalls(context, specs),
         openstack,
         instances: openstack?.instances ?? [],
         secrets: siteSecrets(site),

@@ -262,6 +262,8 @@ export interface SitePlan {
     readonly loadBalancers: readonly HostSpec[];
     readonly nameServers: readonly HostSpec[];
     readonly workloads: WorkloadsPlan;
+    /** Rules that guard Metronome. @default - none */
+    readonly firewalls?: readonly HostSpec[];
     readonly backups: readonly HostSpec[];
     /** Prometheus on the monitoring hosts, and the node exporter on every host. @default - no monitoring */
     readonly monitoring?: { readonly monitors: readonly HostSpec[]; readonly nodes: readonly HostSpec[] };

@@ -3,6 +3,8 @@ import nunjucks from "nunjucks";
 import autoscalerUnit from "../../ansible-templates/templates/autoscaler.service.j2";
 import backupService from "../../ansible-templates/templates/backup.service.j2";
 import backupTimer from "../../ansible-templates/templates/backup.timer.j2";
+import firewallRules from "../../ansible-templates/templates/firewall.nft.j2";
+import firewallUnit from "../../ansible-templates/templates/firewall.service.j2";
 import environmentFile from "../../ansible-templates/templates/flags.env.j2";
 import haproxyUnit from "../../ansible-templates/templates/haproxy.service.j2";
 import log4j from "../../ansible-templates/templates/log4j.properties.j2";
@@ -35,6 +37,8 @@ const templates = {
     "autoscaler.service": autoscalerUnit,
     "backup.service": backupService,
     "backup.timer": backupTimer,
+    "firewall.nft": firewallRules,
+    "firewall.service": firewallUnit,
     "flags.env": environmentFile,
     "haproxy.service": haproxyUnit,
     "log4j.properties": log4j,

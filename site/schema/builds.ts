@@ -7,6 +7,9 @@ const storeSchema = z
     .strictObject({
         host: nonEmptyText("Agent that runs the store and keeps its packages. Use a host with `protect: true`."),
         dir: absolutePath("Folder for packages, sources and results, on a data volume or on the host's own disk."),
+        user: nonEmptyText(
+            "System user of the store. Default: `mesos-store` with `taskUsers: separate`, otherwise the user of the builds.",
+        ).optional(),
         port: tcpPort("of the store's rsync server, for downloads and for the builders' uploads", 8730),
         gitPort: tcpPort("of the mirror of the sources", 9418),
         statusPort: tcpPort("of the store's page, results, metrics and health check", 8731),
@@ -74,7 +77,7 @@ const releaseSchema = z
 export const buildsSchema = z
     .strictObject({
         user: nonEmptyText(
-            "System user of the builds and the store. The pools must create it, and the principals must allow it.",
+            "System user of the builds. The pools must create it, and Metronome's principal must allow it. With `taskUsers: separate`, the default is `mesos-build`, which needs neither.",
         ).default("nobody"),
         store: storeSchema,
         mirror: mirrorSchema,

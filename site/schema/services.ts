@@ -1,5 +1,6 @@
 /** `marathon` and `metronome`, their apps and jobs, and what Mesos itself enforces: quotas, weights, reservations, maintenance. */
 import * as z from "zod";
+import { parseCidr } from "../plan/addresses";
 import { authorityCertificates, secretName, tlsSchema } from "./certificates";
 import { releaseArchive } from "./distribution";
 import {
@@ -133,10 +134,40 @@ export const marathonSchema = z
     })
     .describe("Marathon, which runs the apps. Their definitions are in the folders listed under `apps`.");
 
+const metronomeAccessSchema = z
+    .strictObject({
+        restricted: booleanField(
+            "Keep tasks away from the port, with nftables on the hosts and with OpenStack's security groups.",
+            true,
+        ),
+        networks: z
+            .array(
+                z
+                    .string()
+                    .refine(
+                        (text) => /^[\d.]+\/\d\d?$/.test(text) && parseCidr(text) !== undefined,
+                        "must be a network such as 10.1.2.0/24, or 10.1.2.3/32 for one address",
+                    ),
+            )
+            .optional()
+            .describe(
+                "Networks of administrators and clients, in addition to those of `openstack.security`. The machine that runs Pulumi must be in one of them. Agents in them stay excluded, unless one is listed as `ADDRESS/32`. Default: the hosts admit every address that is not an agent's.",
+            ),
+        users: z
+            .array(z.string().regex(/^[A-Za-z_][\w.-]*$/, { error: "must be a login name" }))
+            .default([])
+            .describe(
+                "Users who may connect from admitted hosts that run tasks, besides root, the user for SSH and the site's services.",
+            ),
+    })
+    .prefault({})
+    .describe("Who may connect to Metronome, which has no password. Only with `members`.");
+
 export const metronomeSchema = z
     .strictObject({
         existing: existingServers("Metronome", 9000).optional(),
         ...schedulerFields("Metronome", { name: "metronome", port: 9000, libprocessPort: 15201 }),
+        access: metronomeAccessSchema,
         program: absolutePath("Path of the program. Default: that of `tarball`, or `/usr/bin/metronome`.").optional(),
         role: nonEmptyText(
             "Role of the framework. Only with `members`. Default: the principal's first role.",

@@ -3,6 +3,7 @@
  * in ordinary days is in `life` and `security`.
  */
 module.exports = {
+    access: "a site moves to users of their own once",
     adopt: "happens once in a site's life",
     brokenUp: "a disaster: the engine is killed in the middle of a change",
     builds: "builds real software",

@@ -146,7 +146,7 @@ describe("release builds", () => {
         expect(files["/etc/mesos-builds/password"]).toMatchObject({
             content: "value-of-builds-password",
             mode: "0600",
-            owner: "builder",
+            owner: "mesos-build",
         });
     });
 });

@@ -1,5 +1,6 @@
 /** Checks that apps, pods and jobs fit the rest of the stack file. */
 import type { Issue } from "../../../clients/issue";
+import { checkBuildUsers } from "./buildUsers";
 import { checkQuotaFit } from "./quotas";
 import { checkReach } from "./reach";
 import { checkRequiredPorts } from "./requiredPorts";
@@ -12,6 +13,7 @@ export function checkDefinitions(
 ): void {
     const report = new DefinitionReport(issues, warnings);
     checkRights(work, report);
+    checkBuildUsers(work, report);
     checkQuotaFit(work, report);
     checkReach(work, report);
     checkRequiredPorts(work, report);

@@ -38,7 +38,7 @@ const jobOf = (site: Tree, name: string): JobDefinition =>
 
 test("a job's settings are valid for its program and contain no secret", () => {
     const { run } = jobOf(example(), "builds.daily.el9");
-    expect(run).toMatchObject({ cpus: 20, mem: 40_000, disk: 200_000, user: "builder" });
+    expect(run).toMatchObject({ cpus: 20, mem: 40_000, disk: 200_000, user: "mesos-build" });
     expect(buildSchema.parse(JSON.parse(run.env.MESOS_BUILD))).toMatchObject({
         name: "daily.el9",
         architecture: "slc9_x86-64",
@@ -104,11 +104,12 @@ test("only builders and the store's host get programs, folders and a password, w
         Object.entries(spec?.files ?? {})
             .filter(([path]) => path.startsWith("/etc/mesos-builds/"))
             .map(([path, { mode, owner, secrets: names }]) => [path, mode, owner, ...names]);
-    expect(secrets(build01)).toEqual([["/etc/mesos-builds/password", "0600", "builder", "builds-password"]]);
-    expect(secrets(store1)).toEqual([["/etc/mesos-builds/logins", "0600", "builder", "builds-password"]]);
+    expect(secrets(build01)).toEqual([["/etc/mesos-builds/password", "0600", "mesos-build", "builds-password"]]);
+    expect(secrets(store1)).toEqual([["/etc/mesos-builds/logins", "0600", "mesos-store", "builds-password"]]);
     expect(build01?.packages.map(({ name }) => name)).toEqual(["mesos", "mesos-builds", "alibuild"]);
     expect(store1?.packages.map(({ name }) => name)).toEqual(["mesos", "mesos-builds"]);
-    expect(store1?.directories["/srv/builds"]).toMatchObject({ owner: "builder" });
+    expect(store1?.directories["/srv/builds"]).toMatchObject({ owner: "mesos-store" });
+    expect(build01?.directories["/var/lib/mesos-builds"]).toMatchObject({ owner: "mesos-build", mode: "0700" });
     expect(store1?.preflight.freeMiB["/srv/builds"]).toBe(20_000);
     expect(build01?.units["mesos-agent.service"]?.restartOn).not.toContain("/etc/mesos-builds/password");
     expect(plan.secrets.map(({ name }) => name)).toContain("builds-password");
@@ -170,10 +171,10 @@ test.each<[string, Record<string, unknown>, string]>([
         "STORE_DIR workloads.builds.store.dir",
     ],
     ["the agent's port", { [`${builds} store port`]: 5051 }, "PORT_CLASH pools.services.port"],
-    ["a user that a pool does not make", { "pools build users": [] }, "BUILDS_USER workloads.builds.user"],
+    ["a user that a pool does not make", { [`${builds} user`]: "builder" }, "BUILDS_USER workloads.builds.user"],
     [
         "a user that is not the principal's",
-        { "frameworks metronome users": ["nobody"] },
+        { taskUsers: "shared", "frameworks metronome users": ["root"] },
         "BUILDS_USER workloads.builds.user",
     ],
     [
