@@ -10,12 +10,13 @@ import { formatIssues, type HostSetupPlan, planSiteWork, type Issue, type SitePl
 import { renderReference } from "../site/generate/reference";
 import { renderStackSchema } from "../site/generate/stackSchema";
 import type { LoadedStack } from "../site/load";
+import { formatOpenPorts, listOpenPorts, type OpenPorts } from "../site/openPorts";
 import { drawSite, insertPicture } from "../site/picture";
 import { describePlan } from "../site/summary";
 import { runCommand, UsageError } from "./commandLine";
 import { locateStack, planStackFile, stackOptions } from "./stack";
 
-const usage = `usage: pulumi-mesos check   [-s STACK] [--json]   list every error in a stack file
+const usage = `usage: pulumi-mesos check   [-s STACK] [--json]   list every error in a stack file, and the open ports
        pulumi-mesos plan    [-s STACK] [--json]   show what it declares, host by host
        pulumi-mesos picture [-s STACK]            draw the site as a Mermaid diagram
        npm run generated                          rewrite the JSON Schema, the reference and the picture of the lab
@@ -51,6 +52,7 @@ function printIssues(file: string, stack: LoadedStack, issues: readonly Issue[],
 }
 
 interface PrintedPlan extends SitePlan {
+    readonly openPorts: readonly OpenPorts[];
     /** @default - no host has setup steps */
     readonly setup?: readonly HostSetupPlan[];
 }
@@ -71,7 +73,12 @@ function planOrPrintIssues(file: string, isJson: boolean): PrintedPlan | undefin
     );
     if ("work" in work) {
         const warnings = [...plan.warnings, ...work.work.warnings];
-        return { ...plan, warnings, ...(work.setup.length > 0 && { setup: work.setup }) };
+        return {
+            ...plan,
+            warnings,
+            openPorts: listOpenPorts(site, plan),
+            ...(work.setup.length > 0 && { setup: work.setup }),
+        };
     }
     printIssues(file, stack, work.issues, isJson);
     return undefined;
@@ -105,14 +112,15 @@ function generateFiles(onlyCheck: boolean): number {
     return status;
 }
 
-function printCheck(file: string, { warnings }: SitePlan, isJson: boolean): void {
+function printCheck(file: string, { warnings, openPorts }: PrintedPlan, isJson: boolean): void {
     if (isJson) {
-        printJson({ file, issues: [], warnings });
+        printJson({ file, issues: [], warnings, openPorts });
         return;
     }
     if (warnings.length > 0) printText(formatIssues(warnings, "warning"));
     const count = warnings.length === 1 ? "1 warning" : `${warnings.length} warnings`;
     printText(`${file}: no errors${warnings.length > 0 ? `, ${count}` : ""}`);
+    if (openPorts.length > 0) printText(`\n${formatOpenPorts(openPorts)}`);
 }
 
 void runCommand({

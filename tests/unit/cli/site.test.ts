@@ -74,10 +74,18 @@ function runProcess(...args: string[]) {
     return { status, stdout, stderr };
 }
 
-test("check: a sound stack", () => {
+test("check: a sound stack, and what is open to whom", () => {
     expect(runProcess("check", "-s", "lab")).toEqual({
         status: 0,
-        stdout: `${join(root, "lab/Pulumi.lab.yaml")}: no errors\n`,
+        stdout: `${join(root, "lab/Pulumi.lab.yaml")}: no errors
+
+open to everybody who can reach the hosts:
+  ZooKeeper 2181               passwords for writing, unless other clients already keep nodes there
+  ZooKeeper quorum 2888, 3888  no login
+  master 5050                  passwords
+  agent 5051                   passwords
+  tasks 31000-31100            up to each task
+`,
         stderr: "",
     });
 });
