@@ -14,6 +14,7 @@
 //   bin/report.js, bin/comment.js       the effect of a preview, as a page and as a comment
 //   bin/status.js                       the status of a site, as a table and as a page
 //   bin/why.js                          why something does not run
+//   bin/autoscale.js                    the autoscaler of elastic pools
 //   bin/build-now.js                    a release build at once
 //   bin/setup.js                        runs a script of `setup` on a host; the plugin `command` starts it
 //   bin/policy.js                       the policy pack
@@ -70,6 +71,7 @@ export const bundles = {
     "bin/comment.js": { entry: "cli/report/comment.ts", ...lean },
     "bin/status.js": { entry: "cli/status/cli.ts", ...lean },
     "bin/why.js": { entry: "cli/why/cli.ts", ...lean },
+    "bin/autoscale.js": { entry: "cli/autoscale/cli.ts", ...lean },
     "bin/build-now.js": { entry: "cli/build/cli.ts", ...lean },
     "bin/setup.js": { entry: "clients/setup/main.ts", ...lean },
     "bin/policy.js": {

@@ -39,6 +39,10 @@ export const verbGroups: Readonly<Record<string, Readonly<Record<string, Verb>>>
     "Run a site": {
         status: { summary: "show hosts, services and problems", program: { file: "bin/status.js" } },
         why: { summary: "explain why an app, a job or an agent does not run", program: { file: "bin/why.js" } },
+        autoscale: {
+            summary: "show what waits, and how elastic pools would change",
+            program: { file: "bin/autoscale.js" },
+        },
         build: { summary: "run a declared release build now", program: { file: "bin/build-now.js" } },
         backup: {
             summary: "back up the site; also: backup list, backup inspect",

@@ -4,7 +4,7 @@ import type { Route } from "./ssh/connection";
 import { dialPort, timeoutVia } from "./ssh/dial";
 
 interface HttpService {
-    readonly kind: "loadBalancer" | "workQueueCatalog" | "campaign" | "monitoring" | "nodeExporter";
+    readonly kind: "loadBalancer" | "workQueueCatalog" | "campaign" | "monitoring" | "nodeExporter" | "autoscaler";
     readonly port: number;
 }
 
@@ -30,6 +30,7 @@ const HEALTH_PATHS: Readonly<Record<HttpService["kind"], string>> = {
     campaign: "/health",
     monitoring: "/-/ready",
     nodeExporter: "/",
+    autoscaler: "/health",
 };
 
 /** A question, and the test of what has arrived so far. */

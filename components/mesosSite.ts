@@ -2,8 +2,11 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { HostSetupPlan, SchedulerPlan, SitePlan } from "../site";
 import type { MastersArgs, ServerArgs } from "../provider/sdk";
+import { findAbsentHosts, keepMembers, listElasticPools } from "../site/plan/elastic";
 import { listServices } from "../site/plan/services";
 import type { WorkPlan } from "../site/plan/work";
+import { Autoscaler } from "./autoscale/autoscaler";
+import { readMembers } from "./autoscale/members";
 import { HostBackups } from "./backup/hostBackups";
 import { BareMetalHost } from "./baremetal/bareMetalHost";
 import { Discovery, LoadBalancer } from "./discovery/discovery";
@@ -110,9 +113,13 @@ export class MesosSite {
         private readonly options: Options = {},
     ) {
         const site = readSite(declaration);
-        const { plan } = site;
+        const members = readMembers(site.plan);
+        const plan = keepMembers(site.plan, members);
         this.plan = plan;
-        const { work, setup } = readWork(site);
+        // Apps and jobs are checked against the agents that elastic pools can have.
+        const { work, setup: declaredSetup } = readWork(site);
+        const absent = findAbsentHosts(site.plan, members);
+        const setup = declaredSetup.filter(({ host }) => !absent.has(host));
         this.work = work;
         requireSecrets(plan, this.work);
         requireOwnKeys(site);
@@ -120,7 +127,7 @@ export class MesosSite {
         const certificates = plan.certificates && new SiteCertificates("certificates", plan.certificates, options);
         this.secrets = new SiteSecrets("secrets", plan.secrets, readStackSecret, certificates?.values, options);
         const hosts = { plan, secrets: this.secrets, ...createHosts(plan, options) };
-        this.context = { ...hosts, ...(setup.length > 0 && { setup: this.createSetup(setup, hosts) }) };
+        this.context = { ...hosts, ...(declaredSetup.length > 0 && { setup: this.createSetup(setup, hosts) }) };
         this.zookeeper = this.createZooKeeper();
         this.masters = this.createMasters();
         this.pools = this.createPools();
@@ -169,11 +176,13 @@ export class MesosSite {
         );
     }
 
-    /** Backups and monitoring. */
+    /** Backups, monitoring and the autoscaler. */
     private createServicesBesideMesos(): void {
         const { plan, options } = this;
         const args = { site: this.context, after: this.quorum };
         if (plan.backups.length > 0) new HostBackups("backups", { members: plan.backups, ...args }, options);
+        if (plan.autoscaler !== undefined)
+            new Autoscaler("autoscaler", { members: [plan.autoscaler], ...args }, options);
         if (plan.monitoring !== undefined) new Monitoring("monitoring", { ...plan.monitoring, ...args }, options);
     }
 
@@ -198,14 +207,14 @@ export class MesosSite {
         const outputs = this.createFrameworks();
         if (metronome !== undefined) new MetronomeWork("metronome", { ...work, ...metronome }, options);
         if (work.builds !== undefined && marathon !== undefined && metronome !== undefined) {
-            const pools = [...this.pools.values()];
+            const pools = [...this.fixedPools.values()];
             new ReleaseBuilder("builds", { ...work.builds, marathon, metronome, pools }, options);
         }
         return outputs;
     }
 
     private createOperatorSettings(): void {
-        const { plan, work, pools } = this;
+        const { plan, work, fixedPools: pools } = this;
         if (work.quotas.length + work.weights.length + work.maintenance.length + work.reservations.length === 0) return;
         const args = {
             ...work,
@@ -266,6 +275,12 @@ export class MesosSite {
             ...(builds && { builds }),
             campaigns: Object.fromEntries(campaigns.map(({ kind, name, url }) => [`${kind}/${name}`, url])),
         };
+    }
+
+    /** Nothing may depend on an elastic pool: the engine would refuse to delete its agents alone. */
+    private get fixedPools(): ReadonlyMap<string, AgentPool> {
+        const elastic = new Set(listElasticPools(this.plan).map(({ name }) => name));
+        return new Map([...this.pools].filter(([name]) => !elastic.has(name)));
     }
 
     /** The services that all others need. */

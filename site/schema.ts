@@ -1,5 +1,6 @@
 /** Schema of the stack file's key `pulumi-mesos:site`. Editors use it as schema/site.schema.json. */
 import * as z from "zod";
+import { autoscalerSchema } from "./schema/autoscale";
 import { backupSchema } from "./schema/backup";
 import { certificatesSchema } from "./schema/certificates";
 import { distributionSchema, releaseArchive } from "./schema/distribution";
@@ -99,6 +100,7 @@ export const siteSchema = z
         zookeeper: zookeeperSchema,
         masters: mastersSchema,
         pools: z.record(z.string(), poolSchema).default({}).describe("Agent pools by name."),
+        autoscaler: autoscalerSchema.optional(),
         frameworks: z.record(z.string(), frameworkSchema).default({}).describe("Frameworks by principal."),
         marathon: marathonSchema.optional(),
         metronome: metronomeSchema.optional(),

@@ -125,6 +125,14 @@ export const serviceKinds: Readonly<Record<ServiceKindName, ServiceKind>> = {
         restartSec: 15,
         job: { name: "dds", from: "service" },
     },
+    autoscaler: {
+        title: "autoscaler",
+        servers: "independent",
+        resource: "autoscaler",
+        securityGroup: "autoscaler",
+        restartSec: 5,
+        job: { name: "autoscaler", from: "service" },
+    },
     backup: { title: "backup", servers: "timer", resource: "backup", restartSec: 5 },
     nodeExporter: { title: "node exporter", servers: "independent", resource: "node-exporter", restartSec: 5 },
     monitoring: {

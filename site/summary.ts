@@ -18,10 +18,12 @@ function describeHost({ host, connection, service }: HostSpec): string {
     return `  ${host.padEnd(20)} ${connection.address.padEnd(16)} ${details.join(" ")}`.trimEnd();
 }
 
-function describeTier({ zookeeper, masters }: SitePlan, tier: string, hosts: readonly HostSpec[]): string {
+function describeTier({ zookeeper, masters, pools }: SitePlan, tier: string, hosts: readonly HostSpec[]): string {
     const kind = hosts[0]?.service.kind ?? "mesosAgent";
     if (kind === "zookeeper") return `ZooKeeper: ${zookeeper.connect}`;
     if (kind === "mesosMaster") return `masters: ${hosts.length}, quorum ${masters.quorum}`;
+    const limits = pools.find(({ name }) => tier === `pool/${name}`)?.autoscale;
+    if (limits !== undefined) return `${tier.replace("/", " ")}: ${limits.min} to ${limits.max} agents, elastic`;
     if (kind === "mesosAgent") return `${tier.replace("/", " ")}: ${hosts.length} agents`;
     // A campaign's tier is "production/NAME".
     const name = kind === "campaign" ? tier.replace("/", " ") : serviceKinds[kind].title;

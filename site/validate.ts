@@ -1,5 +1,6 @@
 /** Checks a whole stack file at once. */
 import type { Issue } from "../clients/issue";
+import { checkAutoscale } from "./checks/autoscale";
 import { checkBackup } from "./checks/backup";
 import { checkBuilds } from "./checks/builds";
 import { checkDds } from "./checks/dds";
@@ -56,6 +57,7 @@ const checks: readonly Check[] = [
     checkZooKeeper,
     checkMasters,
     checkPools,
+    checkAutoscale,
     checkPorts,
     checkFrameworks,
     checkSchedulers,

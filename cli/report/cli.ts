@@ -11,6 +11,7 @@ import { formatNames } from "../text";
 import { readDeclaredBackups } from "./backups";
 import { dangerKinds } from "./dangers";
 import { findDeviations } from "./deviations";
+import { readElasticPools } from "./elasticPools";
 import { findFailures, parsePolicy, type PolicyWord, policyWords } from "./policy";
 import { defaultMaxBytes, renderMarkdown } from "./renderMarkdown";
 import { postComment } from "./postComment";
@@ -115,7 +116,8 @@ async function runReport(values: Values): Promise<number> {
         values.events === undefined
             ? await readDeclaredBackups(result.site, settings.look !== "no", openSsh)
             : undefined;
-    const report = createReport(result, backups);
+    const elasticPools = await readElasticPools(result, values.events === undefined && settings.look !== "no");
+    const report = { ...createReport(result, backups), elasticPools };
     if (values.json !== undefined) write(values.json, `${JSON.stringify(report, undefined, 2)}\n`);
     const page = renderMarkdown(report, settings.maxBytes);
     writePage(page, values);

@@ -1,5 +1,6 @@
 /** The report as a Markdown page, for a comment on a pull request. */
 import { formatCount, summarizeNames, toGiB } from "../text";
+import { describePool } from "../autoscale/status";
 import { formatBackup } from "./backups";
 import { type Amount, noCapacity, roundCpus, worstZones } from "./capacity";
 import { securityRule } from "./cloudChanges";
@@ -164,6 +165,9 @@ function renderCapacity({ capacity }: Report): Piece[] {
     ]);
 }
 
+const renderElasticPools = ({ elasticPools = [] }: Report): Piece[] =>
+    toPieces(elasticPools.flatMap(describePool).map(({ name, text }) => `- ${escapeMarkdown(`${name}: ${text}`)}`));
+
 const renderDrift = ({ drift = [] }: Report): Piece[] =>
     toPieces(
         drift.flatMap(({ names, lines }) => lines.map((line) => `- ${nameResources(names)}: ${escapeMarkdown(line)}`)),
@@ -181,6 +185,7 @@ const sectionsOf = (report: Report): Section[] =>
         { title: "Certificates", pieces: renderCertificates(report) },
         { title: "Latest backup", pieces: renderBackups(report) },
         { title: "Capacity", pieces: renderCapacity(report) },
+        { title: "Elastic pools", pieces: renderElasticPools(report) },
         { title: "Drift", pieces: renderDrift(report) },
         { title: "Not checked", pieces: toPieces(report.unseen.map((line) => `- ${escapeMarkdown(line)}`)) },
         { title: "Warnings", pieces: renderMessages(report.warnings) },

@@ -1,5 +1,6 @@
 /** The report as data: what `--json` prints, and what the page shows. */
 import { groupBy } from "../../clients/groupBy";
+import type { PoolStatus } from "../autoscale/status";
 import { compareNames, sortNames, summarizeNames } from "../text";
 import { type AccessChange, findAccessChanges } from "./accessChanges";
 import type { Backups } from "./backups";
@@ -57,6 +58,8 @@ export interface Report {
     readonly unseen: readonly string[];
     /** Undefined for a recorded preview. */
     readonly backups?: Backups;
+    /** After the change. @default - no pool is elastic, or the preview ended early */
+    readonly elasticPools?: readonly PoolStatus[];
 }
 
 /** Whether the step is of a resource, not of a component or the stack. */

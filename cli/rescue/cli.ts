@@ -4,6 +4,8 @@ import { storeKindOf } from "../../clients/backups/location";
 import { type BackupStore, openStore } from "../../clients/backups/store";
 import { UserError } from "../../clients/errors";
 import { type OptionValues, runCommand, UsageError } from "../commandLine";
+import { keepMembers } from "../../site/plan/elastic";
+import { recoverMembers } from "../autoscale/members";
 import { locateStack, stackOptions } from "../stack";
 import { adoptSite } from "./adopt";
 import { createBackup } from "./backup";
@@ -174,8 +176,13 @@ void runCommand({
         const command = commands.get(verb);
         if (command === undefined || rest.length > 0)
             throw new UsageError(`give one of these commands: ${[...commands.keys()].join(", ")}`);
-        const site = readSite(locateStack(values));
-        const stack = new PulumiStack(site.folder, site.stack);
+        const declared = readSite(locateStack(values));
+        const stack = new PulumiStack(declared.folder, declared.stack);
+        const needsHosts = ["backup", "restore", "adopt"].includes(verb);
+        const plan = needsHosts
+            ? keepMembers(declared.plan, await recoverMembers(declared.plan, stack))
+            : declared.plan;
+        const site = { ...declared, plan };
         const isHealthy = (await command({ site, stack, options: values, progress: new Progress() })) !== false;
         return isHealthy ? 0 : 1;
     },

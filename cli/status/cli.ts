@@ -2,9 +2,13 @@
 import { renameSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { firstLine } from "../../clients/errors";
+import { keepMembers } from "../../site/plan/elastic";
+import { readMembers } from "../autoscale/members";
+import { readAutoscalerStatus } from "../autoscale/status";
 import { hasColors, runCommand, UsageError } from "../commandLine";
 import { createReport, type Report } from "../report/report";
 import { runPreview } from "../report/runPreview";
+import { PulumiStack } from "../rescue/pulumiStack";
 import { locateStack, planStack, stackOptions } from "../stack";
 import { readStackSecrets } from "../stackSecrets";
 import { secureUrls } from "./expiries";
@@ -94,9 +98,14 @@ void runCommand({
         const read = async (): Promise<SiteStatus> => {
             // An `up` in the meantime may have replaced the credential.
             if (isRefused) secrets = readStackSecrets(stack, folder, plan);
+            const autoscaler = await readAutoscalerStatus(plan, () =>
+                readMembers(plan, new PulumiStack(folder, stack)),
+            );
             const status = await readStatus({
                 stack,
                 ...secrets,
+                plan: keepMembers(secrets.plan, new Set(autoscaler?.pools.flatMap(({ hosts }) => hosts))),
+                autoscaler,
                 urls: secureUrls(secrets.plan, site),
                 maxBackupHours: site.backup?.maxAgeHours,
                 pages: listPages(plan, site),

@@ -1,6 +1,7 @@
 /** The state of a site as data: what `pulumi-mesos status --json` prints, and what table and page show. */
 import type { CertificateValidity } from "../../clients/x509/validity";
 import { serviceKinds } from "../../site/serviceKinds";
+import type { AutoscalerStatus } from "../autoscale/status";
 import type { BackupStatus } from "../report/backups";
 import type { ServicePage } from "./pages";
 
@@ -75,6 +76,8 @@ export interface SiteStatus {
     readonly backups: readonly BackupStatus[];
     /** An older backup is a problem, hours. @default - no limit */
     readonly maxBackupHours?: number;
+    /** @default - no pool is elastic */
+    readonly autoscaler?: AutoscalerStatus;
     /** Web pages of the site's services. */
     readonly pages: readonly ServicePage[];
     /** Undefined when drift was not checked. */

@@ -105,6 +105,7 @@ export function problemsOf(status: Omit<SiteStatus, "problems">): string[] {
         ...reachProblems(status),
         ...serverProblems(status),
         ...hostProblems(status),
+        ...(status.autoscaler?.troubles ?? []).map((trouble) => `autoscaler: ${trouble}`),
         ...(tasks !== undefined && tasks.staging > 2 ? [`${tasks.staging} tasks are staging`] : []),
         ...expiries.flatMap(expiryProblems),
         ...backups.flatMap((backup) => backupProblems(backup, maxBackupHours)),

@@ -24,6 +24,7 @@ export interface StatusOptions {
     readonly operator?: Credential;
     /** Certificates of the site's own authority, PEM. @default - it has none */
     readonly authorities?: string;
+    readonly autoscaler?: SiteStatus["autoscaler"];
     readonly drift?: readonly string[];
     /** An older backup is a problem, hours. @default - no limit */
     readonly maxBackupHours?: number;
@@ -97,6 +98,7 @@ export async function readStatus(options: StatusOptions): Promise<SiteStatus> {
         backups,
         maxBackupHours,
         pages,
+        autoscaler: options.autoscaler,
         drift,
     };
     return { ...status, problems: problemsOf(status) };

@@ -2,6 +2,7 @@
 import { groupBy } from "../../clients/groupBy";
 import { warnDays } from "../../site/checks/certificates";
 import { serviceKinds } from "../../site/serviceKinds";
+import { describePool } from "../autoscale/status";
 import { formatCount, formatNames, toGiB } from "../text";
 import { servicesOnHosts, type SiteStatus, type Usage } from "./model";
 
@@ -88,6 +89,9 @@ function taskFacts({ tasks, frameworks = 0 }: SiteStatus): Fact[] {
     return [{ name: "tasks", text, state: tasks.staging > 2 ? "bad" : "well" }];
 }
 
+const elasticFacts = ({ autoscaler }: SiteStatus): Fact[] =>
+    (autoscaler?.pools ?? []).flatMap(describePool).map((fact) => ({ ...fact, state: "well" }));
+
 function backupFacts({ backups, maxBackupHours = Infinity }: SiteStatus): Fact[] {
     if (backups.length === 0) return [];
     const text = backups.map(({ part, ageHours, trouble }) => `${part} ${trouble ?? `${ageHours ?? "?"} h old`}`);
@@ -121,6 +125,7 @@ export function factsOf(status: SiteStatus): Fact[] {
         ...versionFacts(status),
         ...loadFacts(status),
         ...taskFacts(status),
+        ...elasticFacts(status),
         ...backupFacts(status),
         ...expiryFacts(status),
         driftFact(status),

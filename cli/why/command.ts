@@ -1,9 +1,11 @@
 /** `pulumi-mesos why`: why something does not run. */
 import { firstLine } from "../../clients/errors";
 import { openSsh } from "../../clients/ssh/ssh";
+import { keepMembers } from "../../site/plan/elastic";
 import { schedulerServer } from "../../site/plan/schedulers";
 import { listServices } from "../../site/plan/services";
 import type { ServerPlan } from "../../site/plan/types";
+import { readMembers } from "../autoscale/members";
 import { type Command, hasColors, UsageError } from "../commandLine";
 import { PulumiStack } from "../rescue/pulumiStack";
 import { locateStack, planStack, type StackLocation, stackOptions } from "../stack";
@@ -100,7 +102,8 @@ async function readPasswords(
 async function connect(location: StackLocation): Promise<SiteServers> {
     const { stack, folder, file } = location;
     const { plan: declared, site } = planStack(stack, folder);
-    const { plan, operator } = readStackSecrets(stack, folder, declared);
+    const members = await readMembers(declared, new PulumiStack(folder, stack));
+    const { plan, operator } = readStackSecrets(stack, folder, keepMembers(declared, members));
     const marathon = site.marathon && schedulerServer("marathon", site, plan);
     const metronome = site.metronome && schedulerServer("metronome", site, plan);
     const passwords = await readPasswords(location, [marathon, metronome]);

@@ -55,7 +55,7 @@ function bastionUses(site: SiteConfig): HostUse[] {
 }
 
 /** Hosts that are named one by one, where no range is allowed. */
-function singleUses({ zookeeper, workloads }: SiteConfig): HostUse[] {
+function singleUses({ zookeeper, workloads, autoscaler }: SiteConfig): HostUse[] {
     const members = Object.keys(zookeeper.members ?? {}).map((host): HostUse => ({
         host,
         role: "zookeeper",
@@ -69,6 +69,8 @@ function singleUses({ zookeeper, workloads }: SiteConfig): HostUse[] {
         }),
     );
     const uses = [...members, ...campaigns];
+    if (autoscaler !== undefined)
+        uses.push({ host: autoscaler.host, role: "autoscaler", section: ["autoscaler"], path: "autoscaler.host" });
     if (workloads.builds !== undefined) {
         const section = ["workloads", "builds", "store"];
         uses.push({

@@ -12,6 +12,8 @@ export interface MonitoredServices {
     /** Jobs of services that work independently, such as load balancers. */
     readonly access: readonly string[];
     readonly backups: boolean;
+    /** @default false */
+    readonly autoscaler?: boolean;
     /** Some service uses TLS. */
     readonly certificates: boolean;
 }
@@ -74,12 +76,23 @@ const host = "{{ $labels.instance }}";
 const value = "{{ $value }}";
 const formatValue = (format: string): string => `{{ $value | printf "${format}" }}`;
 
-function hostAlerts({ diskFreePercent, memoryFreePercent, clockOffsetMs }: Thresholds): Alert[] {
+/** Hosts of elastic pools may be absent. The autoscaler reports those that exist and are down. */
+const permanentHosts = ({ autoscaler }: MonitoredServices): string => (autoscaler === true ? ',elastic!="true"' : "");
+
+function hostAlerts(
+    services: MonitoredServices,
+    { diskFreePercent, memoryFreePercent, clockOffsetMs }: Thresholds,
+): Alert[] {
     const disks = 'fstype!~"tmpfs|ramfs|squashfs|nsfs|proc"';
     const isShort = (free: string) => `min by (instance, mountpoint) (100 * ${free}) < ${diskFreePercent}`;
     const percent = `${formatValue("%.1f")} %`;
     return [
-        warning("HostDown", "check", 'up{job="node"} == 0', `the node exporter on ${host} is down`),
+        warning(
+            "HostDown",
+            "check",
+            `up{job="node"${permanentHosts(services)}} == 0`,
+            `the node exporter on ${host} is down`,
+        ),
         warning(
             "DiskFilling",
             "storage",
@@ -245,12 +258,20 @@ const exporterAlert = warning(
     `the exporter for {{ $labels.job }} on ${host} is down`,
 );
 
-const agentAlert = warning(
-    "AgentDown",
+const autoscalerAlert = warning(
+    "AutoscalerTrouble",
     "agents",
-    'probe_success{job="mesos-agent"} == 0',
-    `the agent on ${host} is down`,
+    "autoscaler_troubles > 0",
+    `the autoscaler on ${host} has a problem; see pulumi-mesos status`,
 );
+
+const agentAlert = (services: MonitoredServices): Alert =>
+    warning(
+        "AgentDown",
+        "agents",
+        `probe_success{job="mesos-agent"${permanentHosts(services)}} == 0`,
+        `the agent on ${host} is down`,
+    );
 
 const certificateAlert = (days: number): Alert =>
     warning(
@@ -265,10 +286,10 @@ export function alertRules(services: MonitoredServices, thresholds: Thresholds):
     const { cluster, zookeeper, schedulers, access, backups, certificates } = services;
     const groups: Readonly<Record<string, readonly Alert[]>> = {
         monitoring: [exporterAlert],
-        hosts: hostAlerts(thresholds),
+        hosts: hostAlerts(services, thresholds),
         zookeeper: zookeeperAlerts(zookeeper),
         mesos: mesosAlerts(services, thresholds),
-        agents: [agentAlert],
+        agents: [agentAlert(services), ...(services.autoscaler === true ? [autoscalerAlert] : [])],
         ...Object.fromEntries(schedulers.map((kind) => [kind, schedulerAlerts(kind)])),
         access: access.map(accessAlert),
         backup: backups ? backupAlerts(thresholds.backupAgeHours) : [],

@@ -7,6 +7,7 @@ import type { SiteConfig } from "../schema";
 import { serviceKinds } from "../serviceKinds";
 import { alertRules, type MonitoredServices } from "./alerts";
 import type { PlanContext } from "./context";
+import { listElasticPools, listPoolHosts } from "./elastic";
 import { enabledUnit, jsonFile, managedDirectory, managedFile, programMark } from "./files";
 import { type Host, resolveHosts, resolveMembers } from "./hosts";
 import { makeHostSpec } from "./makeHostSpec";
@@ -84,7 +85,7 @@ function planExporterJobs(site: SiteConfig, plan: ServicesPlan): ExporterJobs {
 
 function monitoredServices(site: SiteConfig, plan: ServicesPlan, jobs: ExporterJobs): MonitoredServices {
     const activeAgents = plan.pools
-        .flatMap(({ agents }) => agents)
+        .flatMap(({ agents, autoscale }) => agents.slice(0, autoscale?.min))
         .filter(({ service }) => service.kind === "mesosAgent" && service.drained !== true);
     const independentJobs = Object.values(serviceKinds).flatMap(({ servers, job }) =>
         servers === "independent" && job !== undefined ? [job.name] : [],
@@ -96,6 +97,7 @@ function monitoredServices(site: SiteConfig, plan: ServicesPlan, jobs: ExporterJ
         agents: activeAgents.length,
         schedulers: (["marathon", "metronome"] as const).filter((kind) => jobs[kind] !== undefined),
         access: independentJobs.filter((name) => jobs[name] !== undefined),
+        autoscaler: plan.autoscaler !== undefined,
         backups: plan.backups.length > 0,
         certificates: Object.values(jobs)
             .flat()
@@ -126,16 +128,20 @@ function prometheusConfig(
     jobs: ExporterJobs,
     nodes: readonly Host[],
 ): object {
+    const elastic = new Set(listElasticPools(plan).flatMap(listPoolHosts));
+    const labelsOf = (host: string): Record<string, string> => (elastic.has(host) ? { elastic: "true" } : {});
     const nodeScrape = {
         job_name: "node",
-        static_configs: nodes.map(({ name, address }) => staticTarget(`${address}:${nodeExporterPort}`, name)),
+        static_configs: nodes.map(({ name, address }) =>
+            staticTarget(`${address}:${nodeExporterPort}`, name, labelsOf(name)),
+        ),
     };
     const exporterScrapes = Object.entries(jobs).map(([job, targets]) => ({
         job_name: job,
         metrics_path: "/probe",
         params: { job: [job] },
         static_configs: targets.map(({ host }) =>
-            staticTarget(`127.0.0.1:${exporterPort}`, host, { __param_host: host }),
+            staticTarget(`127.0.0.1:${exporterPort}`, host, { __param_host: host, ...labelsOf(host) }),
         ),
     }));
     return {

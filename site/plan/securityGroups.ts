@@ -21,6 +21,7 @@ export const tiers = [
     "workloads",
     "agents",
     "bastions",
+    "autoscaler",
 ] as const;
 export type Tier = (typeof tiers)[number];
 
@@ -114,7 +115,7 @@ function projectRemotes(
         clients,
         siteHosts,
         everybody: [...siteHosts, ...admins, ...clients],
-        operators: [...admins, ...hostsOf("bastions")],
+        operators: [...admins, ...hostsOf("bastions"), ...hostsOf("autoscaler")],
         // The firewall of the store's host keeps its other tasks away.
         metronomeClients: [
             ...(["metronome", "balancers", "monitors", "bastions"] as const).flatMap((tier) => hostsOf(tier)),
@@ -161,6 +162,7 @@ function serviceOpenings(site: SiteConfig, remotes: Remotes): Opening[] {
         ...balancerPorts.map((ports): Opening => ({ tier: "balancers", ports, remotes: everybody })),
         { tier: "names", ports: discovery?.port, remotes: everybody, protocol: "udp" },
         { tier: "names", ports: discovery?.port, remotes: everybody },
+        { tier: "autoscaler", ports: site.autoscaler?.port, remotes: everybody },
         { tier: "monitors", ports: monitoring?.port, remotes: [...admins, ...clients] },
     ];
 }

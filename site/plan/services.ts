@@ -4,7 +4,7 @@ import type { HostSpec, SitePlan } from "./types";
 export type ServicesPlan = Pick<
     SitePlan,
     | ("cluster" | "zookeeper" | "masters" | "pools" | "schedulers" | "loadBalancers" | "nameServers")
-    | ("workloads" | "backups" | "endpoints" | "monitoring" | "firewalls")
+    | ("workloads" | "backups" | "endpoints" | "monitoring" | "autoscaler" | "firewalls")
 >;
 
 /** Every service of a site, in the order in which they are created. */
@@ -22,6 +22,7 @@ export function listServices(plan: ServicesPlan): HostSpec[] {
         ...(workQueue?.members ?? []),
         ...(dds?.members ?? []),
         ...campaigns.map(({ member }) => member),
+        ...(plan.autoscaler === undefined ? [] : [plan.autoscaler]),
         ...plan.backups,
         ...(plan.monitoring?.nodes ?? []),
         ...(plan.monitoring?.monitors ?? []),

@@ -2,6 +2,7 @@
 import type { Issue } from "../../clients/issue";
 import type { SiteConfig } from "../schema";
 import { planAgents } from "./agents";
+import { planAutoscaler } from "./autoscaler";
 import { planBackups } from "./backup";
 import { planBuilds, withBuildFiles } from "./builds";
 import { planCertificates } from "./certificates";
@@ -27,6 +28,7 @@ function planPools(context: PlanContext): PoolPlan[] {
     return Object.entries(site.pools).map(([name, pool]) => ({
         name,
         agents: planAgents(context, name, pool).map((agent) => withBuildFiles(site, name, agent)),
+        autoscale: pool.autoscale,
     }));
 }
 
@@ -78,6 +80,7 @@ function planServices(context: PlanContext): ServicesPlan {
         workloads: { ...workloads, builds: planBuilds(site, { pools }) },
         backups: planBackups(context, schedulers, workloads),
         pools,
+        autoscaler: planAutoscaler(context),
         endpoints: { zookeeper: zookeeperEndpoints(context), masters, agents: agentEndpoints(context, pools) },
     };
 }

@@ -8,6 +8,7 @@ import type { Issue } from "../../clients/issue";
 import type { Connection } from "../../clients/ssh/connection";
 import type { MesosTls } from "../../clients/tls";
 import type { RootMode } from "../../clients/zookeeper/root";
+import type { AutoscaleLimits } from "../schema/autoscale";
 import type { Endpoint, HostSpec, SchedulerService } from "./hostSpec";
 
 export type * from "./hostSpec";
@@ -235,6 +236,8 @@ export interface WorkloadsPlan {
 export interface PoolPlan {
     readonly name: string;
     readonly agents: readonly HostSpec[];
+    /** @default - all of its hosts always exist */
+    readonly autoscale?: AutoscaleLimits;
 }
 
 export interface SitePlan {
@@ -268,6 +271,8 @@ export interface SitePlan {
     /** Prometheus on the monitoring hosts, and the node exporter on every host. @default - no monitoring */
     readonly monitoring?: { readonly monitors: readonly HostSpec[]; readonly nodes: readonly HostSpec[] };
     readonly pools: readonly PoolPlan[];
+    /** @default - no pool is elastic */
+    readonly autoscaler?: HostSpec;
     readonly secrets: readonly SecretPlan[];
     /** @default - no server uses the site's own authority */
     readonly certificates?: CertificatesPlan;

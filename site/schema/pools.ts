@@ -1,5 +1,6 @@
 /** `pools`: groups of Mesos agents with the same settings. */
 import * as z from "zod";
+import { autoscaleSchema } from "./autoscale";
 import { distributionSchema } from "./distribution";
 import { setupSteps } from "./setup";
 import {
@@ -66,6 +67,7 @@ const overrideSchema = z.strictObject({
 export const poolSchema = z
     .strictObject({
         hosts: hostList("Hosts of the pool"),
+        autoscale: autoscaleSchema.optional(),
         distribution: distributionSchema
             .optional()
             .describe("How Mesos is installed on the pool's hosts. Default: as on the whole site."),

@@ -106,6 +106,8 @@ async function registerHere(site: unknown, config: Record<string, string>, answe
         },
         "pulumi-mesos",
         "test",
+        false,
+        "organization",
     );
     const monitor = sdk.runtime.getMonitor() as unknown as Mocked;
     // The SDK's mocks know nothing of hooks.

@@ -2,6 +2,7 @@
  * Suites of the tier `openstack-long`, which `npm test` leaves out (`node tests/run.mjs openstack-long`), each with its reason.
  */
 module.exports = {
+    elastic: "a pool grows and shrinks by itself, which is mostly waiting",
     inner: "a network of its own, a bastion, volumes to boot from, and what may happen to each part",
     machines: "a machine is lost; every machine is made anew in turn, which a site does a few times a year",
     rescue: "disasters",

@@ -1,0 +1,66 @@
+/** Finds the empty agents that waiting tasks would use. */
+import { allowsAnother, type Capacity, type Demand, hasPorts } from "../../clients/marathon/definitions";
+import { subtractRanges } from "../../clients/ranges";
+import { resourceKinds, roundAmount } from "../why/amounts";
+import type { Waiting } from "./demand";
+
+/** An agent without tasks, or one that could be created. */
+export interface EmptyAgent {
+    readonly host: string;
+    readonly capacity: Capacity;
+}
+
+function canStart({ containers }: Capacity, { container }: Demand): boolean {
+    if (containers === undefined || container === undefined) return true;
+    const { containerizer, images } = container;
+    return (
+        containers.containerizers.includes(containerizer) &&
+        (images === undefined || containers.imageProviders.includes(images))
+    );
+}
+
+function hasRoom(free: Capacity, demand: Demand, placed: readonly Capacity[]): boolean {
+    return (
+        (demand.acceptedRoles ?? ["*", demand.role]).includes(free.role) &&
+        resourceKinds.every(({ key }) => demand[key] <= free[key]) &&
+        hasPorts(free, demand.hostPorts) &&
+        canStart(free, demand) &&
+        demand.constraints.every((constraint) => allowsAnother(constraint, free, placed, demand.instances))
+    );
+}
+
+const subtractTask = (free: Capacity, { cpus, memMiB, diskMiB, gpus, hostPorts }: Demand): Capacity => ({
+    ...free,
+    cpus: roundAmount(free.cpus - cpus),
+    memMiB: free.memMiB - memMiB,
+    diskMiB: free.diskMiB - diskMiB,
+    gpus: free.gpus - gpus,
+    ports: subtractRanges(
+        free.ports,
+        hostPorts.map((port) => [port, port] as const),
+    ),
+});
+
+/**
+ * Fills the agents in their order, large tasks first.
+ * @returns the hosts that get a task, and the tasks that find no room
+ */
+export function packTasks(
+    waiting: readonly Waiting[],
+    agents: readonly EmptyAgent[],
+): { readonly hosts: string[]; readonly left: Waiting[] } {
+    const bins = agents.map((agent) => ({ ...agent, free: agent.capacity }));
+    const left: Waiting[] = [];
+    for (const work of [...waiting].sort(
+        (a, b) => b.demand.cpus - a.demand.cpus || b.demand.memMiB - a.demand.memMiB,
+    )) {
+        const placed: Capacity[] = [];
+        for (const bin of bins.filter(({ capacity }) => work.avoidsGpus !== true || capacity.gpus === 0))
+            while (placed.length < work.count && hasRoom(bin.free, work.demand, placed)) {
+                placed.push(bin.capacity);
+                bin.free = subtractTask(bin.free, work.demand);
+            }
+        if (placed.length < work.count) left.push({ ...work, count: work.count - placed.length });
+    }
+    return { hosts: bins.filter(({ free, capacity }) => free !== capacity).map(({ host }) => host), left };
+}

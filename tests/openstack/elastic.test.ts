@@ -1,0 +1,140 @@
+/** An elastic pool from a backlog to an empty project, with a killed run in between. The state is in an S3 store. */
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import type { AutoscalerStatus } from "../../cli/autoscale/status";
+import type { Status as CampaignStatus } from "../../programs/campaign/report";
+import { eventually, tell } from "../e2e/support/steps";
+import { type S3, startS3 } from "../support/s3";
+import { AUTOSCALER, CHECKOUT, cleanAutoscalerHost, prepareAutoscalerHost } from "./support/autoscalerHost";
+import { emptyProjects, expectNoOrphans, expectOnlyVolumes, serverIds } from "./support/cloud";
+import { addressOf, on } from "./support/site";
+import { Stack } from "./support/stack";
+
+const UNIT = "pulumi-mesos-autoscaler";
+const STACK_FILE = "Pulumi.elastic.yaml";
+let s3: S3;
+
+const backend = (): Record<string, string> => ({
+    PULUMI_BACKEND_URL: `s3://state?endpoint=${s3.endpoint}&use_path_style=true&region=us-east-1`,
+    PULUMI_CONFIG_PASSPHRASE: "elastic",
+    AWS_ACCESS_KEY_ID: s3.accessKey,
+    AWS_SECRET_ACCESS_KEY: s3.secretKey,
+    AWS_EC2_METADATA_DISABLED: "true",
+});
+const stack = new Stack("elastic", join(__dirname, STACK_FILE), undefined, backend);
+
+function listLocks(): string[] {
+    const folder = join(s3.folder, ".pulumi", "locks");
+    const names = existsSync(folder) ? readdirSync(folder, { recursive: true, encoding: "utf8" }) : [];
+    return names.filter((name) => name.endsWith(".json"));
+}
+
+function listPending(): string[] {
+    const text = readFileSync(join(s3.folder, ".pulumi", "stacks", "pulumi-mesos", "elastic.json"), "utf8");
+    const { checkpoint } = JSON.parse(text) as {
+        checkpoint: { latest: { pending_operations?: { resource: { urn: string } }[] } };
+    };
+    return (checkpoint.latest.pending_operations ?? []).map(({ resource }) => resource.urn.replace(/.*::/, ""));
+}
+
+async function waitForStatus<Status>(
+    what: string,
+    server: string,
+    isReached: (status: Status) => boolean,
+): Promise<void> {
+    tell(`waits until ${what}`);
+    let last: Status | undefined;
+    const probe = async (): Promise<true | undefined> => {
+        last = await fetch(`http://${server}/status.json`, { signal: AbortSignal.timeout(5000) })
+            .then((answer) => answer.json() as Promise<Status>)
+            .catch(() => undefined);
+        return (last !== undefined && isReached(last)) || undefined;
+    };
+    await eventually(what, probe, { timeoutSec: 900, everyMs: 1000 }, () => JSON.stringify(last));
+}
+
+const waitForAutoscaler = (what: string, isReached: (status: AutoscalerStatus) => boolean): Promise<void> =>
+    waitForStatus(what, `${addressOf(AUTOSCALER)}:9110`, isReached);
+
+const waitForHosts = (...hosts: string[]): Promise<void> =>
+    waitForAutoscaler(
+        `the pool has settled at [${hosts.join()}]`,
+        ({ pools: [pool] }) => pool?.hosts.join() === hosts.join() && pool.activity === "no work waits",
+    );
+
+const readLog = (): Promise<string> => on(AUTOSCALER, `journalctl -u ${UNIT} -o cat`);
+
+const setGraceInCheckout = (seconds: number): Promise<string> =>
+    on(AUTOSCALER, `sed -i 's/drainGraceSec: .*/drainGraceSec: ${seconds}/' ${CHECKOUT}/${STACK_FILE}`);
+
+beforeAll(async () => {
+    [s3] = await Promise.all([startS3("state", "10.214.0.1"), emptyProjects()]);
+    stack.declare();
+    await stack.init();
+    await prepareAutoscalerHost(STACK_FILE, backend());
+});
+
+afterAll(async () => {
+    await cleanAutoscalerHost();
+    await s3.stop();
+});
+
+test("the pool starts empty, and does not grow from a checkout that differs from the last up", async () => {
+    await setGraceInCheckout(31);
+    await stack.up();
+    await waitForAutoscaler("the plan is refused", ({ troubles }) =>
+        troubles.some((text) => text.includes("checkout declares another site")),
+    );
+    expect(await serverIds()).toEqual({});
+});
+
+test("the backlog gets one machine, although the run is killed while Nova creates it", async () => {
+    await setGraceInCheckout(30);
+    const isCreating = (): true | undefined => listPending().includes("vm1-instance") || undefined;
+    await eventually("the instance is being created", isCreating, { timeoutSec: 600 });
+    // Stops the engine alone, so that its plugin creates a server that the state never records.
+    const lock = readFileSync(join(s3.folder, ".pulumi", "locks", listLocks()[0] ?? ""), "utf8");
+    await on(AUTOSCALER, `sleep 1; kill -STOP ${(JSON.parse(lock) as { pid: number }).pid}`);
+    const orphan = await eventually("Nova has the server", async () => (await serverIds())["vm1"], { timeoutSec: 180 });
+    await on(AUTOSCALER, `systemctl kill -s KILL ${UNIT}`);
+    expect([listLocks().length, listPending()]).toEqual([1, ["vm1-instance"]]);
+
+    await waitForHosts("vm1");
+    expect([listLocks(), listPending()]).toEqual([[], []]);
+    expect(await readLog()).toMatch(/removed the lock of a killed run[^]*cleared the pending creation of vm1-instance/);
+    const { servers } = await expectNoOrphans(stack);
+    expect(servers.map(({ name }) => name)).toEqual(["vm1"]);
+    expect(servers[0]?.id).not.toBe(orphan);
+    expect(await on("vm1", "ls /etc/elastic-setup")).toContain("elastic-setup");
+});
+
+test("an administrator's up and a pipeline's report keep the size; all commands show limits, cost and quota", async () => {
+    await stack.up("--expect-no-changes");
+    const results = await Promise.all(["report", "status", "autoscale"].map((verb) => stack.runVerb(verb)));
+    for (const { code, text } of results) {
+        expect({ code, text }).toMatchObject({ code: 0 });
+        expect(text).toContain("pool burst: 1 machine (vm1)");
+        expect(text).toContain("0 to 2 machines; wait 5 s, idle 10 s, cooldown 10 s");
+        expect(text).toContain("1 core-day a day at this size, 0 to 2 within the limits");
+        expect(text).toContain("project one uses 1 of 40 cores, 1 of 20 instances");
+    }
+    expect(results[0]?.stdout).toContain("no change;");
+});
+
+test("when the work is done, the agent is drained and its machine deleted", async () => {
+    await on("vm1", "touch /etc/elastic-finish");
+    await waitForStatus<CampaignStatus>(
+        "the jobs are done",
+        `${addressOf("hy1")}:9180`,
+        ({ tasks }) => tasks.done === 2,
+    );
+    await waitForHosts();
+    expect(await readLog()).toMatch(/removing vm1[^]*vm1: .*drain[^]*is marked gone/);
+    expect(await expectNoOrphans(stack)).toMatchObject({ servers: [], ports: [] });
+    await stack.preview("--expect-no-changes");
+});
+
+test("destroy leaves the project empty", async () => {
+    await stack.destroy();
+    await expectOnlyVolumes([]);
+});

@@ -1,0 +1,60 @@
+/** Prepares a registered host as docs/autoscaling.md describes. It has no network, so the tools are copied from this machine. */
+import { realpathSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { copyDir, ROOT } from "../../e2e/support/places";
+import { must } from "../../e2e/support/processes";
+import { addressOf, on } from "./site";
+import { CLOUDS_FILE, HYBRID } from "./stack";
+
+export const AUTOSCALER = "hy2";
+export const CHECKOUT = "/srv/site";
+const HOME = "/home/autoscaler";
+
+async function copyTo(target: string, source: string, names: readonly string[]): Promise<void> {
+    const ssh = `ssh -i ${HYBRID}/id_ed25519 -o UserKnownHostsFile=${HYBRID}/known_hosts root@${addressOf(AUTOSCALER)}`;
+    const script = `set -o pipefail; tar -c -C "$@" | ${ssh} 'mkdir -p ${target} && tar -x -C ${target}'`;
+    await must("bash", ["-c", script, "copy", source, ...names], { timeoutSec: 600 });
+}
+
+/** @returns the path of ansible-playbook on the host */
+async function copyTools(): Promise<string> {
+    const program = `
+        import { ensureBuilt } from "./toolchain/engine/build.mjs";
+        import { ensureAnsible } from "./toolchain/python.mjs";
+        const options = { log: console.error };
+        console.log((await ensureAnsible(options)).ansiblePlaybook);
+        for (const name of ["engine", "openstack", "command"]) console.log(await ensureBuilt(name, options));`;
+    const output = await must(process.execPath, ["--input-type=module", "-e", program], { cwd: ROOT, timeoutSec: 900 });
+    const [playbook = "", ...built] = output.trim().split("\n");
+    for (const folder of built) await copyTo(`${HOME}/.cache/pulumi-mesos/engine`, dirname(folder), [basename(folder)]);
+    await copyTo("/usr/local/bin", dirname(realpathSync(process.execPath)), ["node"]);
+    await copyTo("/opt/ansible", join(playbook, "..", ".."), ["."]);
+    await on(AUTOSCALER, "sed -i '1s|.*|#!/opt/ansible/bin/python3|' /opt/ansible/bin/ansible-playbook");
+    return "/opt/ansible/bin/ansible-playbook";
+}
+
+/** @param variables for the backend and the passphrase */
+export async function prepareAutoscalerHost(
+    stackFile: string,
+    variables: Readonly<Record<string, string>>,
+): Promise<void> {
+    await on(AUTOSCALER, "id autoscaler || useradd --create-home autoscaler");
+    const playbook = await copyTools();
+    const installed = ["ansible-templates", "bin", "cli/pulumi-mesos.mjs", "package.json", "toolchain"];
+    await copyTo(CHECKOUT, copyDir(), [...installed, "node_modules/@pulumi/pulumi", "Pulumi.yaml", stackFile]);
+    await copyTo(HYBRID, HYBRID, ["id_ed25519", "id_ed25519.pub", "known_hosts"]);
+    await copyTo(`${HOME}/.config/openstack`, dirname(CLOUDS_FILE), [basename(CLOUDS_FILE)]);
+    const all = { ...variables, PULUMI_MESOS_ENGINE: "build", PULUMI_MESOS_ANSIBLE_PLAYBOOK: playbook };
+    const lines = Object.entries(all).map(([name, value]) => `${name}=${value}\n`);
+    await on(AUTOSCALER, `umask 077; cat >/etc/pulumi-mesos-autoscaler.env <<'END'\n${lines.join("")}END`);
+    await on(
+        AUTOSCALER,
+        `chmod +x ${CHECKOUT}/cli/pulumi-mesos.mjs; chown -R autoscaler: ${HOME} ${CHECKOUT} ${HYBRID}`,
+    );
+}
+
+/** Also ends an autoscaler that a failed test has left. */
+export async function cleanAutoscalerHost(): Promise<void> {
+    const paths = `${HOME} ${CHECKOUT} ${HYBRID} /opt/ansible /usr/local/bin/node /etc/pulumi-mesos-autoscaler.env`;
+    await on(AUTOSCALER, `systemctl disable --now pulumi-mesos-autoscaler; rm -rf ${paths}`);
+}
