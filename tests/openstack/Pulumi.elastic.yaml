@@ -1,4 +1,4 @@
-# The smallest site with an elastic pool: all services on hy1, the autoscaler on hy2, and no agent until work waits.
+# A small site with an elastic pool: Mesos and frameworks on hy1, autoscaler and Prometheus on hy2.
 config:
   pulumi-mesos:site:
     cluster: elastic
@@ -12,7 +12,8 @@ config:
       keyPairs: {elastic: {publicKeyFile: /var/lib/pulumi-mesos/hybrid/id_ed25519.pub}}
       security: {admins: [10.77.0.1/32]}
     hosts:
-      "vm[1-2]": {kind: openstack, flavor: m1.tiny, address: "10.77.0.[41-42]"}
+      vm1: {kind: openstack, flavor: m1.tiny, address: 10.77.0.41}
+      vm2: {kind: openstack, flavor: m1.nowhere, address: 10.77.0.42} # fits on no compute host
       "hy[1-2]":
         kind: bareMetal
         address: 10.214.0.[11-12]
@@ -28,8 +29,18 @@ config:
         systemdSupport: false # the machines are containers
         drainGraceSec: 30
         setup: [{name: mark, script: touch /etc/elastic-setup}]
-    autoscaler: {host: hy2, directory: /srv/site, program: /srv/site/cli/pulumi-mesos.mjs, pollSec: 3}
+    autoscaler:
+      host: hy2
+      directory: /srv/site
+      program: /srv/site/cli/pulumi-mesos.mjs
+      update: cp ~/Pulumi.elastic.yaml .
+      pollSec: 3
+    marathon: {members: [hy1], package: {name: marathon-stand-in}, program: /usr/bin/marathon-stand-in}
+    metronome: {members: [hy1], package: {name: metronome-stand-in}, program: /usr/bin/metronome-stand-in}
+    monitoring: {hosts: [hy2]}
     frameworks:
+      marathon: {roles: [services], users: [nobody]}
+      metronome: {roles: [jobs], users: [nobody]}
       workqueue: {roles: [workqueue], users: [nobody]}
     workloads:
       workQueue:

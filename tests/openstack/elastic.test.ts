@@ -2,10 +2,11 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { AutoscalerStatus } from "../../cli/autoscale/status";
+import { MetronomeClient } from "../../clients/metronome/client";
 import type { Status as CampaignStatus } from "../../programs/campaign/report";
 import { eventually, tell } from "../e2e/support/steps";
 import { type S3, startS3 } from "../support/s3";
-import { AUTOSCALER, CHECKOUT, cleanAutoscalerHost, prepareAutoscalerHost } from "./support/autoscalerHost";
+import { AUTOSCALER, cleanAutoscalerHost, prepareAutoscalerHost, publishStackFile } from "./support/autoscalerHost";
 import { emptyProjects, expectNoOrphans, expectOnlyVolumes, serverIds } from "./support/cloud";
 import { addressOf, on } from "./support/site";
 import { Stack } from "./support/stack";
@@ -64,8 +65,12 @@ const waitForHosts = (...hosts: string[]): Promise<void> =>
 
 const readLog = (): Promise<string> => on(AUTOSCALER, `journalctl -u ${UNIT} -o cat`);
 
-const setGraceInCheckout = (seconds: number): Promise<string> =>
-    on(AUTOSCALER, `sed -i 's/drainGraceSec: .*/drainGraceSec: ${seconds}/' ${CHECKOUT}/${STACK_FILE}`);
+async function callMarathon(method: string, path: string, body?: object): Promise<void> {
+    const { urls, username = "", password = "" } = (await stack.outputs()).workloads.marathon;
+    const headers = { "Content-Type": "application/json", Authorization: `Basic ${btoa(`${username}:${password}`)}` };
+    const answer = await fetch(`${urls[0] ?? ""}${path}`, { method, headers, body: JSON.stringify(body) });
+    expect({ ok: answer.ok, text: await answer.text() }).toMatchObject({ ok: true });
+}
 
 beforeAll(async () => {
     [s3] = await Promise.all([startS3("state", "10.214.0.1"), emptyProjects()]);
@@ -80,7 +85,9 @@ afterAll(async () => {
 });
 
 test("the pool starts empty, and does not grow from a checkout that differs from the last up", async () => {
-    await setGraceInCheckout(31);
+    stack.declare(({ pools }) => Object.assign(pools["burst"] ?? {}, { drainGraceSec: 31 }));
+    await publishStackFile(STACK_FILE);
+    stack.declare();
     await stack.up();
     await waitForAutoscaler("the plan is refused", ({ troubles }) =>
         troubles.some((text) => text.includes("checkout declares another site")),
@@ -89,7 +96,7 @@ test("the pool starts empty, and does not grow from a checkout that differs from
 });
 
 test("the backlog gets one machine, although the run is killed while Nova creates it", async () => {
-    await setGraceInCheckout(30);
+    await publishStackFile(STACK_FILE);
     const isCreating = (): true | undefined => listPending().includes("vm1-instance") || undefined;
     await eventually("the instance is being created", isCreating, { timeoutSec: 600 });
     // Stops the engine alone, so that its plugin creates a server that the state never records.
@@ -129,12 +136,42 @@ test("when the work is done, the agent is drained and its machine deleted", asyn
         ({ tasks }) => tasks.done === 2,
     );
     await waitForHosts();
-    expect(await readLog()).toMatch(/removing vm1[^]*vm1: .*drain[^]*is marked gone/);
+    expect(await readLog()).toMatch(/removing vm1[^]*is marked gone[^]*vm1-instance deleting/);
     expect(await expectNoOrphans(stack)).toMatchObject({ servers: [], ports: [] });
     await stack.preview("--expect-no-changes");
 });
 
+test("a job waits for a machine that Nova cannot place: the failure is reported, and nothing is left", async () => {
+    const metronome = new MetronomeClient((await stack.outputs()).workloads.metronome);
+    const placement = { constraints: [{ attribute: "hostname", operator: "LIKE", value: "vm2" }] };
+    await metronome.createJob({ id: "pinned", run: { cmd: "true", cpus: 0.1, mem: 32, disk: 0, placement } });
+    const run = await metronome.startRun("pinned");
+    await waitForAutoscaler("the failure is reported", ({ troubles }) =>
+        troubles.some((text) => text.includes("adding vm2 failed")),
+    );
+    await metronome.stopRun("pinned", run);
+    await waitForHosts();
+    expect(await readLog()).toContain("No valid host");
+    expect(await expectNoOrphans(stack)).toMatchObject({ servers: [], ports: [] });
+});
+
+test("an app in Marathon's queue brings a removed host back", async () => {
+    await callMarathon("POST", "/v2/apps", { id: "/web", cmd: "sleep 3600", cpus: 0.1, mem: 32 });
+    await waitForHosts("vm1");
+});
+
+test("after the loss of the state, adopt finds the pool's size in the cloud", async () => {
+    const before = await serverIds();
+    await on(AUTOSCALER, `systemctl stop ${UNIT}`);
+    await stack.forget();
+    await stack.rescue("adopt");
+    await stack.up();
+    expect(await serverIds(await expectNoOrphans(stack))).toEqual(before);
+});
+
 test("destroy leaves the project empty", async () => {
+    await on(AUTOSCALER, `systemctl stop ${UNIT}`);
+    await callMarathon("DELETE", "/v2/apps/web");
     await stack.destroy();
     await expectOnlyVolumes([]);
 });

@@ -7,7 +7,7 @@ import { addressOf, on } from "./site";
 import { CLOUDS_FILE, HYBRID } from "./stack";
 
 export const AUTOSCALER = "hy2";
-export const CHECKOUT = "/srv/site";
+const CHECKOUT = "/srv/site";
 const HOME = "/home/autoscaler";
 
 async function copyTo(target: string, source: string, names: readonly string[]): Promise<void> {
@@ -51,6 +51,12 @@ export async function prepareAutoscalerHost(
         AUTOSCALER,
         `chmod +x ${CHECKOUT}/cli/pulumi-mesos.mjs; chown -R autoscaler: ${HOME} ${CHECKOUT} ${HYBRID}`,
     );
+}
+
+/** Stands for a push to the site's repository: `autoscaler.update` copies the file from there. */
+export async function publishStackFile(stackFile: string): Promise<void> {
+    await copyTo(HOME, copyDir(), [stackFile]);
+    await on(AUTOSCALER, `chown autoscaler: ${HOME}/${stackFile}`);
 }
 
 /** Also ends an autoscaler that a failed test has left. */

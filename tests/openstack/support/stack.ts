@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { parse, stringify } from "yaml";
+import type { Endpoint } from "../../../clients/http/group";
 import { copyDir, ROOT } from "../../e2e/support/places";
 import { must, type Result, Running, type RunOptions } from "../../e2e/support/processes";
 import type { Site } from "../../e2e/support/stack";
@@ -27,6 +28,7 @@ interface StateResource {
 }
 
 export interface Outputs {
+    readonly workloads: Readonly<Record<"marathon" | "metronome", Endpoint>>;
     readonly operator: { readonly principal: string; readonly secret: string };
 }
 
