@@ -161,6 +161,7 @@ function listenersByRole(site: SiteConfig, plan: SitePlan): Record<Role, Listene
         nodeExporter: [
             { ports: [monitoring?.nodeExporterPort], protection: readOnly, groups: "monitors and administrators" },
         ],
+        autoscaler: [{ ports: [site.autoscaler?.port], protection: readOnly }],
         backup: [],
         firewall: [],
     };

@@ -5,12 +5,18 @@ import type { AutoscaleLimits } from "../schema/autoscale";
 import type { CheckInput, Report } from "./report";
 
 /** Why a host cannot be created and deleted at any time. */
-function findObstacle({ name, vm, protect }: Host, pool: string, { site, uses }: CheckInput): string | undefined {
+function findObstacle(
+    { name, address, vm, protect }: Host,
+    pool: string,
+    { site, uses }: CheckInput,
+): string | undefined {
     if (vm === undefined) return "is not of kind openstack";
     if (protect) return "is protected";
     if (vm.dataVolume !== undefined) return "has a data volume, which would be left behind each time";
     const use = uses.find(({ host, role }) => host === name && role !== "mesosAgent" && role !== "nodeExporter");
     if (use !== undefined) return `is also in ${use.path}`;
+    // It would get firewall rules, on which Metronome depends.
+    if (site.metronome?.access.networks?.includes(`${address}/32`)) return "is in metronome.access.networks";
     const reservation = Object.entries(site.reservations).find(
         ([, entry]) => entry.pool === pool || expandNames(entry.hosts ?? [], "").some((host) => host.name === name),
     );

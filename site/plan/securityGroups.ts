@@ -118,7 +118,9 @@ function projectRemotes(
         operators: [...admins, ...hostsOf("bastions"), ...hostsOf("autoscaler")],
         // The firewall of the store's host keeps its other tasks away.
         metronomeClients: [
-            ...(["metronome", "balancers", "monitors", "bastions"] as const).flatMap((tier) => hostsOf(tier)),
+            ...(["metronome", "balancers", "monitors", "bastions", "autoscaler"] as const).flatMap((tier) =>
+                hostsOf(tier),
+            ),
             ...networkRemotes(store),
             ...admins,
             ...clients,

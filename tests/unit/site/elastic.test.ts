@@ -59,3 +59,12 @@ test("the unit changes with the declaration, but not with the administrator's ho
     expect(filesOf({ "ssh privateKeyFile": "/home/a/key" })).toEqual(filesOf({ "ssh privateKeyFile": "/home/b/key" }));
     expect(filesOf({ "pools burst resources cpus": 1 })).not.toEqual(filesOf({}));
 });
+
+test("Metronome's firewall admits the autoscaler, but no elastic host", () => {
+    const siteWith = (network: string): Tree =>
+        elasticSite({ "frameworks metronome": {}, metronome: { members: ["bm3"], access: { networks: [network] } } });
+    expect(textOf(planOf(siteWith("10.8.0.0/16")).firewalls ?? [], "/etc/pulumi-mesos/firewall.nft")).toMatch(
+        /10\.0\.0\.1\b/,
+    );
+    expect(faultsOf(siteWith("10.0.0.11/32"))).toMatchObject([{ code: "AUTOSCALE_HOST" }]);
+});
