@@ -110,6 +110,10 @@ export const submissionsSchema = z
         withinSec: agentFields.withinSec,
         agentsPerHost: agentFields.agentsPerHost,
         commander: agentFields.commander,
+        volumes: z
+            .array(volumeSchema)
+            .optional()
+            .describe("Directories of the hosts that are mounted into the images of submissions. Default: none."),
     })
     .describe("Sessions submitted with `dds-submit` or the REST interface. Default: submissions are refused.");
 

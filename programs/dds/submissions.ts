@@ -61,7 +61,9 @@ export interface Submission {
 }
 
 /** Settings that apply to all submissions. */
-export type SubmissionRules = Pick<SessionSpec, "replacements" | "withinSec" | "agentsPerHost" | "commander">;
+export type SubmissionRules = Pick<SessionSpec, "replacements" | "withinSec" | "agentsPerHost" | "commander"> & {
+    readonly volumes?: SessionSpec["volumes"] | undefined;
+};
 
 /** @throws {Error} with all faults */
 export function parseSubmission(body: string, rules: SubmissionRules): Submission {
@@ -83,6 +85,8 @@ export function parseSubmission(body: string, rules: SubmissionRules): Submissio
         memMiB: Math.ceil(resources.MemorySizePerTask),
         slots: resources.SlotsPerAgent,
         container: docker?.ImageName ? { image: docker.ImageName } : undefined,
+        // Agents without an image see the host's directories, and their hosts may be unable to mount any.
+        volumes: docker?.ImageName ? rules.volumes : undefined,
         replacements,
         withinSec,
         agentsPerHost,

@@ -1,7 +1,7 @@
 /** The protocol, worker packages, submissions, the configuration, and the agents' Mesos tasks. */
 import { gunzipSync, gzipSync } from "node:zlib";
 import { parseAgents } from "../../../../programs/dds/joinedAgents";
-import { readConfig, specOf } from "../../../../programs/dds/settings";
+import { readConfig, specOf, submissionsSchema } from "../../../../programs/dds/settings";
 import { explainError, preparePackage } from "../../../../programs/dds/packageReader";
 import { createAllowList, isAllowed } from "../../../../programs/dds/server";
 import { createRequest, parseSubmission, parseSubmitFile } from "../../../../programs/dds/submissions";
@@ -136,6 +136,19 @@ test("requests of the plug-in of 2016 are accepted, and all faults are reported"
     for (const part of ["DDSSubmissionId", "Resources.NumAgents", "Resources.CpusPerTask", "WorkerPackageData"]) {
         expect(error).toContain(part);
     }
+});
+
+test("submitted images get the site's volumes", () => {
+    const rules = submissionsSchema.parse({ volumes: [{ host: "/cvmfs" }] });
+    const containerFor = (image: string): unknown => {
+        const request = createRequest({ agents: 1, cpus: "1", memMiB: "512", image, directory: "" }, "u", PACKAGE);
+        const { spec } = parseSubmission(JSON.stringify(request), rules);
+        return describeAgentTask("s.a.1", "s", spec, "dds", { digest: "d", address: "h:1", key: "k" }).container;
+    };
+    expect(containerFor("slc9")).toMatchObject({
+        volumes: [{ host_path: "/cvmfs", container_path: "/cvmfs", mode: "RO" }],
+    });
+    expect(containerFor("")).toBeUndefined();
 });
 
 test("only listed addresses may submit", () => {
