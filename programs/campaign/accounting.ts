@@ -16,6 +16,8 @@ export interface ResultFile {
     readonly path: string;
     readonly bytes: number;
     readonly sha256: string;
+    /** Where an uploaded result is. The run's folder then has only its receipt. */
+    readonly url?: string;
 }
 
 /** By name of the chunk, then by the task's position in it. */

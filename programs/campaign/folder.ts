@@ -13,9 +13,18 @@ import {
 import { basename, join } from "node:path";
 import { sha256OfFile, writeText } from "../service/files";
 import type { Histories, ResultFile, RunFiles, TaskFacts } from "./accounting";
-import { formatMakeflow, formatTaskScript, logPath, type NodeHistory, parseMakeflowLog } from "./makeflow";
+import { credentialName, writeUndated } from "./credentials";
+import { formatGridScript, GRID_SCRIPT, needsGridScript, RECEIPT_SUFFIX, URL_SUFFIX } from "./gridScript";
+import {
+    formatMakeflow,
+    formatTaskScript,
+    type GridFiles,
+    logPath,
+    type NodeHistory,
+    parseMakeflowLog,
+} from "./makeflow";
 import type { Chunk, Plan } from "./plan";
-import type { Work } from "./settings";
+import { isXrootdUrl, type Work } from "./settings";
 
 /** Lines of a failed task's output that the summary shows. */
 const LAST_LINES = 20;
@@ -47,16 +56,31 @@ export class RunFolder {
         }
         // Links, because inputs may be large.
         for (const [name, input] of Object.entries(this.plan.inputs)) {
-            if (!existsSync(this.pathTo(name))) {
+            if (isXrootdUrl(input)) {
+                writeText(this.pathTo(`${name}${URL_SUFFIX}`), input);
+            } else if (!existsSync(this.pathTo(name))) {
                 rmSync(this.pathTo(name), { force: true });
                 symlinkSync(input, this.pathTo(name));
             }
         }
         writeText(this.pathTo("task.sh"), formatTaskScript(this.plan));
+        const grid = needsGridScript(this.work) ? this.prepareGridFiles() : undefined;
         const fileNames = this.work.files.map((file) => basename(file));
         for (const chunk of this.plan.chunks) {
-            writeText(this.pathTo(makeflowName(chunk)), formatMakeflow(chunk, fileNames));
+            writeText(this.pathTo(makeflowName(chunk)), formatMakeflow(chunk, fileNames, grid));
         }
+    }
+
+    private prepareGridFiles(): GridFiles {
+        const { work, plan } = this;
+        writeUndated(this.pathTo(GRID_SCRIPT), formatGridScript(work, basename(this.path)));
+        return {
+            credentials: (work.credentials ?? []).map(credentialName),
+            downloads: new Set(
+                Object.entries(plan.inputs).flatMap(([name, input]) => (isXrootdUrl(input) ? name : [])),
+            ),
+            uploads: new Set(work.upload === undefined ? [] : plan.results),
+        };
     }
 
     /** History of each task of the chunk that has been started, by its position. */
@@ -102,6 +126,11 @@ export class RunFolder {
         const files: ResultFile[] = [];
         for (const name of readdirSync(this.pathTo("results")).sort()) {
             const file = this.pathTo("results", name);
+            if (name.endsWith(RECEIPT_SUFFIX)) {
+                const [sha256 = "", bytes, url = ""] = readFileSync(file, "utf8").trim().split(/\s+/);
+                files.push({ path: `results/${basename(name, RECEIPT_SUFFIX)}`, bytes: Number(bytes), sha256, url });
+                continue;
+            }
             files.push({ path: `results/${name}`, bytes: statSync(file).size, sha256: await sha256OfFile(file) });
         }
         return files;

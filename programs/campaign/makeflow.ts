@@ -1,4 +1,5 @@
 /** Writes makeflow's input, and reads its log. */
+import { GRID_SCRIPT, RECEIPT_SUFFIX, URL_SUFFIX } from "./gridScript";
 import type { Chunk, Plan, Task } from "./plan";
 
 /** A task's log: the output of its command, and a last line with its host and times. */
@@ -49,19 +50,33 @@ exit $status
 const formatCategory = (stage: string, { cores, memMiB, diskMiB, gpus }: Task["resources"]): string =>
     `CATEGORY=${stage}\nCORES=${cores}\nMEMORY=${memMiB}\nDISK=${diskMiB}\n${gpus > 0 ? `GPUS=${gpus}\n` : ""}`;
 
+/** Files of a campaign whose tasks run through {@link GRID_SCRIPT}, by their paths in the run's folder. */
+export interface GridFiles {
+    readonly credentials: readonly string[];
+    readonly downloads: ReadonlySet<string>;
+    readonly uploads: ReadonlySet<string>;
+}
+
 /**
  * The text must not change between versions, like that of {@link formatTaskScript}.
  * @param files names of the user's files in the run's folder
  */
-export function formatMakeflow({ tasks }: Chunk, files: readonly string[]): string {
+export function formatMakeflow({ tasks }: Chunk, files: readonly string[], grid?: GridFiles): string {
     const rules = tasks.map((task, position) => {
         const { stage, inputs, output, values, resources } = task;
         const log = logPath(task);
         // A category applies to all rules that follow.
         const category = stage === tasks[position - 1]?.stage ? "" : formatCategory(stage, resources);
         const assignments = Object.entries(values).map(([name, value]) => `${name}=${value}`);
-        const sources = ["task.sh", ...files, ...inputs].join(" ");
+        const sent = inputs.map((input) => (grid?.downloads.has(input) ? `${input}${URL_SUFFIX}` : input));
+        const sources = ["task.sh", ...files, ...sent].join(" ");
         const args = [stage, log, output, ...assignments, ...inputs].join(" ");
+        if (grid !== undefined) {
+            const isUploaded = grid.uploads.has(output);
+            const target = isUploaded ? `${output}${RECEIPT_SUFFIX}` : output;
+            const allSources = [sources, GRID_SCRIPT, ...grid.credentials].join(" ");
+            return `${category}${target} ${log}: ${allSources}\n\tsh ${GRID_SCRIPT} ${isUploaded ? "upload" : "keep"} ${args}\n`;
+        }
         return `${category}${output} ${log}: ${sources}\n\tsh task.sh ${args}\n`;
     });
     return rules.join("\n");
@@ -99,4 +114,22 @@ export function parseMakeflowLog(log: string): Map<number, NodeHistory> {
         });
     }
     return nodes;
+}
+
+/**
+ * Whether tasks remain, and all of them depend on failed ones. Debian's makeflow then waits forever.
+ * @param startUs makeflow's start, microseconds since 1970: it retries earlier failures
+ */
+export function isBlocked({ tasks }: Chunk, history: ReadonlyMap<number, NodeHistory>, startUs: number): boolean {
+    const neverMade = new Set<string>();
+    let hasWaiting = false;
+    // A task comes after those that it depends on.
+    for (const [position, { inputs, output }] of tasks.entries()) {
+        const node = history.get(position);
+        if (node?.state === "complete") continue;
+        if (inputs.some((input) => neverMade.has(input))) hasWaiting = true;
+        else if (node?.state !== "failed" || node.lastUs < startUs) return false;
+        neverMade.add(output);
+    }
+    return hasWaiting;
 }

@@ -24,7 +24,7 @@ export interface Chunk {
 export interface Plan {
     readonly stages: readonly { readonly name: string; readonly command: string }[];
     readonly chunks: readonly Chunk[];
-    /** Original paths of the inputs by their paths in the run's folder. */
+    /** Original paths or URLs of the inputs by their paths in the run's folder. */
     readonly inputs: Readonly<Record<string, string>>;
     /** Results of the campaign: all files of a production, or those of a validation's last stage. */
     readonly results: readonly string[];
@@ -135,5 +135,6 @@ export function identifyRun(work: Work, fileDigests: readonly string[]): string 
                   ]),
               ];
     const fileNames = work.files.map((file) => basename(file));
-    return sha256Of(JSON.stringify([work.kind, settings, fileNames, fileDigests])).slice(0, 12);
+    const target = work.upload === undefined ? [] : [work.upload];
+    return sha256Of(JSON.stringify([work.kind, settings, fileNames, fileDigests, ...target])).slice(0, 12);
 }

@@ -69,8 +69,9 @@ function formatSummary(summary: Summary, run: string): string {
     const events = production
         ? `<p>${production.eventsMade} of ${production.eventsAsked} events; seeds ${production.seeds.join(" to ")}.</p>`
         : "";
+    const location = summary.results[0]?.url?.replace(/\/[^/]*$/, "") ?? `${run}/results`;
     const stageRows = stages.map((stage) => [stage.name, stage.wallSec, stage.taskSec]);
-    return `${events}<p>Duration: ${wallSec} s. The results are in ${escapeHtml(run)}/results.</p>
+    return `${events}<p>Duration: ${wallSec} s. The results are in ${escapeHtml(location)}.</p>
 <figure>${plotProgress(summary)}</figure>
 <h2>Stages</h2>${formatTable(["stage", "duration (s)", "sum of tasks (s)"], stageRows)}
 <h2>Hosts</h2>${formatTable(["host", "tasks"], Object.entries(hosts))}

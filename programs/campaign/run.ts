@@ -7,7 +7,9 @@ import { sha256OfFile, writeText } from "../service/files";
 import { formatJson } from "../service/statusServer";
 import { computeProgress, countTask, sumCounts, summarizeRun, type Summary } from "./accounting";
 import { checkRequirements } from "./checks";
+import { CredentialCopies } from "./credentials";
 import { makeflowName, RunFolder } from "./folder";
+import { isBlocked } from "./makeflow";
 import { type Chunk, identifyRun, type Plan, planCampaign } from "./plan";
 import { formatCampaignPage, plotProgress, type State, type Status } from "./report";
 import type { Campaign } from "./settings";
@@ -29,6 +31,8 @@ export const makeflowArguments = (campaign: Campaign, chunk: Pick<Chunk, "name">
     ...(campaign.passwordFile === undefined ? [] : ["--password", campaign.passwordFile]),
     // The tasks of an unresponsive worker are reassigned after 60 s. The default is 150 s.
     ...["-u", "30", "-t", "30"],
+    // Workers would keep using their cached copy of a renewed credential.
+    ...((campaign.work.credentials ?? []).length > 0 ? ["--disable-cache"] : []),
     "--skip-file-check",
     makeflowName(chunk),
 ];
@@ -40,6 +44,8 @@ export interface CampaignOptions {
     readonly makeflow?: string;
     /** Pause before makeflow is restarted, doubled after each fruitless start. @default 1000 */
     readonly pauseMs?: number;
+    /** Interval at which progress and credentials are read. @default 5000 */
+    readonly intervalMs?: number;
     readonly log: (line: string) => void;
 }
 
@@ -48,6 +54,9 @@ export class CampaignRun {
     private state: State = "checking";
     private troubles: readonly string[] = [];
     private folder: RunFolder | undefined;
+    private credentials: CredentialCopies | undefined;
+    /** Whether makeflow has been stopped because a credential has expired. */
+    private isInterrupted = false;
     private summary: Summary | undefined;
     private child: ChildProcess | undefined;
     private stopped = false;
@@ -66,7 +75,7 @@ export class CampaignRun {
             version,
             state: this.state,
             run: this.folder?.path ?? campaign.dir,
-            troubles: this.troubles,
+            troubles: [...this.troubles, ...(this.credentials?.troubles ?? [])],
             ...this.progress,
             summary: this.summary,
         };
@@ -81,6 +90,7 @@ export class CampaignRun {
             child.kill("SIGTERM");
             await ended;
         }
+        this.credentials?.remove();
     }
 
     /** Resolves when the campaign has passed or failed, or is stopped. */
@@ -97,15 +107,21 @@ export class CampaignRun {
         this.updateProgress(folder);
         this.state = "running";
         log(`${campaign.work.kind} ${campaign.name}: ${this.progress.tasks.total} tasks in ${folder.path}`);
-        const timer = setInterval(() => this.updateProgress(folder), PROGRESS_INTERVAL_MS);
+        const credentials = new CredentialCopies(campaign.work.credentials ?? [], folder.path);
+        this.credentials = credentials;
+        const timer = setInterval(() => {
+            this.updateProgress(folder);
+            this.refreshCredentials(credentials);
+        }, this.options.intervalMs ?? PROGRESS_INTERVAL_MS);
         try {
             for (const chunk of this.plan.chunks) {
-                await this.runChunk(chunk, folder);
+                await this.runChunk(chunk, folder, credentials);
                 this.updateProgress(folder);
                 if (this.isStopped()) return;
             }
         } finally {
             clearInterval(timer);
+            credentials.remove();
         }
         await this.finishCampaign(folder);
     }
@@ -122,6 +138,32 @@ export class CampaignRun {
             if (faults.length > 0 || remainingMs <= 0 || this.isStopped()) return false;
             await sleep(Math.min(CHECK_INTERVAL_MS, remainingMs));
         }
+    }
+
+    private refreshCredentials(credentials: CredentialCopies): void {
+        const before = credentials.troubles;
+        credentials.refresh(Date.now());
+        credentials.troubles.filter((text) => !before.includes(text)).forEach((text) => this.options.log(text));
+        // Otherwise all remaining tasks would use up their retries.
+        if (credentials.hasExpired(Date.now()) && !this.isInterrupted) {
+            this.isInterrupted = true;
+            this.child?.kill("SIGTERM");
+        }
+    }
+
+    /** @returns false if the run has been stopped */
+    private async waitForCredentials(credentials: CredentialCopies): Promise<boolean> {
+        while (!this.isStopped()) {
+            this.refreshCredentials(credentials);
+            if (credentials.troubles.length === 0) {
+                this.state = "running";
+                this.isInterrupted = false;
+                return true;
+            }
+            this.state = "checking";
+            await sleep(this.options.intervalMs ?? CHECK_INTERVAL_MS);
+        }
+        return false;
     }
 
     /** Prepares the run's folder, and makes it the target of the link `current`. */
@@ -154,18 +196,24 @@ export class CampaignRun {
         return { done, isSettled: done === total || (failed > 0 && running === 0) };
     }
 
-    private async runChunk(chunk: Chunk, folder: RunFolder): Promise<void> {
-        const { log, pauseMs = 1000 } = this.options;
+    private async runChunk(chunk: Chunk, folder: RunFolder, credentials: CredentialCopies): Promise<void> {
+        const { log, pauseMs = 1000, intervalMs = PROGRESS_INTERVAL_MS } = this.options;
         const total = chunk.tasks.length;
         let doneBefore = this.checkChunk(chunk, folder).done;
         if (doneBefore === total) return;
         let fruitlessStarts = 0;
-        while (fruitlessStarts < MAX_FRUITLESS_STARTS && !this.isStopped()) {
-            const status = await this.runMakeflow(chunk, folder);
+        while (fruitlessStarts < MAX_FRUITLESS_STARTS && (await this.waitForCredentials(credentials))) {
+            const startUs = Date.now() * 1000;
+            const isChunkBlocked = (): boolean => isBlocked(chunk, folder.readHistory(chunk), startUs);
+            const timer = setInterval(() => {
+                if (isChunkBlocked()) this.child?.kill("SIGTERM");
+            }, intervalMs);
+            const status = await this.runMakeflow(chunk, folder).finally(() => clearInterval(timer));
             folder.collectFailures(chunk);
             const { done, isSettled } = this.checkChunk(chunk, folder);
+            if (this.isInterrupted && done < total) continue;
             // The status is 0 even if tasks have failed.
-            if ((status === 0 && isSettled) || this.isStopped()) return;
+            if ((status === 0 && isSettled) || isChunkBlocked() || this.isStopped()) return;
             fruitlessStarts = done > doneBefore ? 0 : fruitlessStarts + 1;
             doneBefore = done;
             log(`${chunk.name}: makeflow has ended (${status}) after ${done} of ${total} tasks; restarting`);

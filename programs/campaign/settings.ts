@@ -4,7 +4,7 @@
  */
 import { basename } from "node:path";
 import { z } from "zod";
-import { plainPathSchema } from "../service/settings";
+import { plainPathSchema, variableSchema } from "../service/settings";
 
 /** The limit of generators such as Pythia 8 (`Random:seed`). */
 const MAX_SEED = 900_000_000;
@@ -42,6 +42,32 @@ const requires = z
     .prefault({})
     .describe("Requirements that are checked before the first task starts.");
 
+const taskCredential = z
+    .strictObject({
+        file: plainPathSchema.describe("Grid proxy (PEM) or JSON Web Token on the host. You can renew it at any time."),
+        variable: variableSchema
+            .default("X509_USER_PROXY")
+            .describe("Environment variable that gives tasks the path of their copy, e.g. `BEARER_TOKEN_FILE`."),
+        hours: z
+            .number()
+            .min(0)
+            .default(1)
+            .describe("Minimum remaining validity, at least the duration of a task; hours."),
+    })
+    .describe("A credential that is sent with each task.");
+
+/** Without a login or a query, which could carry secrets into logs. */
+const XROOTD_URL = /^x?roots?:\/\/(?:[\w.-]+|\[[\da-fA-F:]+\])(?::\d{1,5})?\/\/[^\s'"?\\]*$/;
+const XROOTD_FORM = "like root://HOST[:PORT]//PATH, with two slashes before the path and no login or query";
+
+export const isXrootdUrl = (text: string): boolean => XROOTD_URL.test(text);
+
+const input = z
+    .string()
+    .refine((text) => plainPathSchema.safeParse(text).success || (isXrootdUrl(text) && !text.endsWith("/")), {
+        error: `must be a file's absolute path without spaces or quotes, or ${XROOTD_FORM}`,
+    });
+
 const common = {
     files: z
         .array(plainPathSchema)
@@ -49,6 +75,17 @@ const common = {
         .describe("Programs and data on the host that are copied into the folder of each task."),
     resources: resources.prefault({}),
     requires,
+    credentials: z
+        .array(taskCredential)
+        .optional()
+        .describe("Credentials for the tasks. Renewing one does not start a new run. Default: none."),
+    upload: z
+        .string()
+        .regex(XROOTD_URL, { error: `must be ${XROOTD_FORM}` })
+        .optional()
+        .describe(
+            "XRootD folder to which tasks upload the campaign's results: `root://HOST//PATH`. Default: results are kept on the host.",
+        ),
     retries: z
         .int()
         .min(0)
@@ -109,7 +146,10 @@ const stage = z
 
 export const validationFields = {
     ...common,
-    inputs: z.array(plainPathSchema).min(1).describe("Files on the host, each for one task of the first stage."),
+    inputs: z
+        .array(input)
+        .min(1)
+        .describe("Files on the host or `root://` URLs, each for one task of the first stage."),
     stages: z.array(stage).min(1).describe("Stages, in order."),
 };
 
@@ -135,6 +175,7 @@ export type Validation = z.output<typeof validationSchema>;
 export type Work = Production | Validation;
 export type Campaign = z.output<typeof campaignSchema>;
 export type CampaignText = z.input<typeof campaignSchema>;
+export type TaskCredential = z.output<typeof taskCredential>;
 export type Resources = Production["resources"];
 
 export const seedsOf = ({ seed, jobs }: Pick<Production, "seed" | "jobs">): readonly [first: number, last: number] => [
@@ -192,6 +233,23 @@ function fileFaults(files: readonly string[]): WorkFault[] {
     });
 }
 
+function credentialFaults({ credentials = [], files }: Work): WorkFault[] {
+    return credentials.flatMap(({ file, variable }, index): WorkFault[] => {
+        if (files.includes(file)) {
+            const message = "remove this file from `files`, where each renewal would start a new run";
+            return [{ path: `credentials[${index}].file`, message, value: file }];
+        }
+        if (credentials.findIndex((other) => other.variable === variable) === index) return [];
+        return [
+            {
+                path: `credentials[${index}].variable`,
+                message: "another credential uses this variable",
+                value: variable,
+            },
+        ];
+    });
+}
+
 function productionFaults(work: Production): WorkFault[] {
     const faults = commandFaults("command", work.command, ["seed", "output"], ["seed", "events", "job", "output"]);
     const [, lastSeed] = seedsOf(work);
@@ -226,5 +284,6 @@ function validationFaults({ stages, inputs }: Validation): WorkFault[] {
 /** Finds the faults that the schema cannot express. */
 export const workFaults = (work: Work): WorkFault[] => [
     ...fileFaults(work.files),
+    ...credentialFaults(work),
     ...(work.kind === "production" ? productionFaults(work) : validationFaults(work)),
 ];

@@ -49,3 +49,5 @@ for (let progress = true; progress;) {
         if (tries.get(node) <= retries) set(node, 0);
     }
 }
+// The real one never ends while rules wait for failed ones.
+if (rules.some((_, node) => !states.get(node))) setTimeout(() => undefined, 120_000);

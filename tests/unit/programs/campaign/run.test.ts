@@ -11,11 +11,13 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { sha256Of } from "../../../../programs/service/files";
 import type { Summary } from "../../../../programs/campaign/accounting";
 import { checkRequirements, remainingDays } from "../../../../programs/campaign/checks";
-import { type Campaign, campaignSchema } from "../../../../programs/campaign/settings";
+import { type Campaign, campaignSchema, workFaults } from "../../../../programs/campaign/settings";
 import { campaignPages } from "../../../../programs/campaign/main";
 import { CampaignRun, makeflowArguments } from "../../../../programs/campaign/run";
+import { until } from "../../../support/until";
 
 let dir: string;
 const makeflow = join(__dirname, "makeflow.mjs");
@@ -52,7 +54,14 @@ const production = (more: object = {}): Campaign =>
     });
 
 async function runCampaign(settings: Campaign): Promise<CampaignRun> {
-    const run = new CampaignRun({ campaign: settings, version: "0", makeflow, pauseMs: 5, log: () => undefined });
+    const run = new CampaignRun({
+        campaign: settings,
+        version: "0",
+        makeflow,
+        pauseMs: 5,
+        intervalMs: 50,
+        log: () => undefined,
+    });
     await run.runCampaign();
     return run;
 }
@@ -221,5 +230,115 @@ test("makeflow reads the password from a file", () => {
     const settings = { ...production(), passwordFile: "/etc/pw" };
     expect(makeflowArguments(settings, { name: "chunk-0001" }).join(" ")).toBe(
         "-T wq -N production-test -C c:9097 -p 9123 -r 3 --password /etc/pw -u 30 -t 30 --skip-file-check chunk-0001.makeflow",
+    );
+});
+
+describe("credentials", () => {
+    function writeToken(lifeSec: number): string {
+        const token = `e30.${Buffer.from(JSON.stringify({ exp: Date.now() / 1000 + lifeSec })).toString("base64url")}.x`;
+        writeFileSync(join(dir, "token"), token);
+        return token;
+    }
+    const withToken = (jobs: number, before = ":"): Campaign =>
+        production({
+            jobs,
+            credentials: [{ file: join(dir, "token"), variable: "T" }],
+            command: `${before}; echo {seed} $(stat -c %a "$T") $(cat "$T") >{output}`,
+        });
+
+    test("reach the tasks, are renewed without repeating any, and are not left behind", async () => {
+        const first = writeToken(7200);
+        await runCampaign(withToken(1));
+        const second = writeToken(9000);
+        await runCampaign(withToken(2));
+        expect(events()).toEqual([`50 600 ${first}`, `51 600 ${second}`]);
+        expect(readdirSync(current()).join()).not.toContain("credential");
+        expect(makeflowArguments(withToken(1), { name: "c" })).toContain("--disable-cache");
+        rmSync(join(dir, "token"));
+        expect((await runCampaign(withToken(2))).status()).toMatchObject({ state: "passed", troubles: [] });
+    });
+    test("pause the run until they are valid for long enough, and again when they expire", async () => {
+        writeFileSync(join(dir, "token"), "s3cret");
+        const settings = withToken(
+            1,
+            `touch ${dir}/started; for n in $(seq 600); do [ -e ${dir}/go ] || sleep 0.1; done`,
+        );
+        const run = new CampaignRun({
+            campaign: settings,
+            version: "0",
+            makeflow,
+            intervalMs: 20,
+            log: () => undefined,
+        });
+        const ended = run.runCampaign();
+        const waitForPause = (reason: string) =>
+            until(() => run.status().state === "checking" && run.status().troubles.join().includes(reason));
+        try {
+            await waitForPause("neither a proxy");
+            writeToken(600);
+            await waitForPause("expires in less than 1 h");
+            expect(existsSync(join(dir, "started"))).toBe(false);
+            writeToken(7200);
+            await until(() => existsSync(join(dir, "started")));
+            const now = Date.now.bind(Date);
+            jest.spyOn(Date, "now").mockImplementation(() => now() + 8_000_000);
+            await waitForPause("has expired");
+            writeFileSync(join(dir, "go"), "");
+            writeToken(7200);
+            await ended;
+            expect(run.status()).toMatchObject({ state: "passed", tasks: { done: 1, retried: 0 } });
+        } finally {
+            jest.restoreAllMocks();
+            await run.stopRun();
+        }
+    });
+    test("must not be among the files, or share a variable", () => {
+        const { work } = production({ files: ["/a/proxy"], credentials: [{ file: "/a/proxy" }, { file: "/a/other" }] });
+        expect(workFaults(work).map(({ path }) => path)).toEqual(["credentials[0].file", "credentials[1].variable"]);
+    });
+});
+
+describe("XRootD", () => {
+    const path = process.env["PATH"];
+    beforeEach(() => {
+        // Like xrdcp 5.9.2 with a server that exports `dir`: only --path creates folders.
+        const script = `#!/bin/sh
+while [ $# -gt 2 ]; do [ $1 != --path ] || parents=-D; shift; done
+locate() { echo "$1" | sed 's,^root://store.invalid/,${dir},'; }
+install $parents "$(locate "$1")" "$(locate "$2")" || exit 54\n`;
+        writeFileSync(join(dir, "src", "xrdcp"), script, { mode: 0o755 });
+        process.env["PATH"] = `${join(dir, "src")}:${path}`;
+    });
+    afterEach(() => {
+        process.env["PATH"] = path;
+    });
+
+    test("inputs are downloaded, and only the last stage is uploaded", async () => {
+        writeFileSync(join(dir, "proxy"), PEM);
+        const inputs = [join(dir, "src", "in1"), "root://store.invalid//src/in3"];
+        await runCampaign(
+            validation({ inputs, upload: "root://store.invalid//up$x/", credentials: [{ file: join(dir, "proxy") }] }),
+        );
+        const [run = ""] = readdirSync(join(dir, "up$x"));
+        expect(readdirSync(join(dir, "up$x", run))).toEqual(["qa-00001.out"]);
+        expect(summary()).toMatchObject({
+            passed: true,
+            results: [{ url: `root://store.invalid//up$x/${run}/qa-00001.out`, bytes: 4, sha256: sha256Of("2+6\n") }],
+        });
+    });
+    test.each([{ inputs: ["root://store.invalid//none"] }, { upload: "root://store.invalid//src/in1" }])(
+        "a failed transfer fails its task: %j",
+        async (settings) => {
+            await runCampaign(validation(settings));
+            expect(summary()).toMatchObject({ passed: false, results: [] });
+            expect(summary().failures[0]?.lastLines).toMatch(/^xrdcp .* failed: /);
+        },
+    );
+    test.each(["root://h/one-slash", "root://h//f?authz=x", "root://u:p@h//f", "https://h//f"])(
+        "%s is refused",
+        (url) => {
+            expect(() => validation({ inputs: [url] })).toThrow("root://HOST");
+            expect(() => production({ upload: url })).toThrow("root://HOST");
+        },
     );
 });
