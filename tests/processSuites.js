@@ -20,6 +20,7 @@ module.exports = [
     "unit/clients/formats/readers",
     "unit/clients/http/https",
     "unit/clients/knownHosts",
+    "unit/clients/sshKeys",
     "unit/cli/report/workflows",
     "unit/programs/backup/hostBackup",
     "unit/cli/rescue/pieces",

@@ -1,6 +1,7 @@
 /** Explains why OpenSSH's client could not connect. */
 import { loginUser } from "./arguments";
 import type { Connection } from "./connection";
+import { explainKeyFailure } from "./keyFailure";
 
 export interface SshFailure {
     readonly reason: string;
@@ -24,6 +25,9 @@ export function explainFailure(connection: Connection, stderr: string): SshFailu
     const lastLine = lines.at(-1)?.trim() ?? "ssh failed without a message";
     const target = `${loginUser(connection)}@${address}:${port}`;
     const bastion = connection.jump?.host ?? connection.proxyJump;
+    const isRefused = /permission denied|too many authentication failures/i.test(stderr);
+    const keyFailure = isRefused ? explainKeyFailure(privateKeyFile, stderr) : undefined;
+    if (keyFailure !== undefined) return keyFailure;
     if (bastion !== undefined && stderr.includes(PROXY_COMMAND_END)) {
         const reason = lines.findLast((line) => !line.includes(PROXY_COMMAND_END)) ?? "without a message";
         return {
@@ -31,9 +35,6 @@ export function explainFailure(connection: Connection, stderr: string): SshFailu
             fix: "check that it is up, and that its host key and this machine's key are accepted; if it was recreated, run pulumi up first",
         };
     }
-    // ssh then tries without a key, and is refused: the first message is the one that matters.
-    if (/no such identity|identity file .* not accessible/i.test(stderr))
-        return { reason: `there is no key file ${privateKeyFile ?? ""}`, fix: "correct ssh.privateKeyFile" };
     if (/permission denied/i.test(stderr))
         return {
             reason: `${target} does not accept ${privateKeyFile ?? "the keys of the ssh agent"}`,

@@ -48,7 +48,7 @@ test("a key that a host does not accept, and a host that is out of reach: each i
         await lab("partition", "bm5");
         const text = await failingUp().finally(() => lab("heal", "bm5"));
         expect(text).toContain(`bm4: preflight: root@${addressOf("bm4")}:22 does not accept ${key}`);
-        expect(text).toMatch(/fix: put the public key into authorized_keys there/);
+        expect(text).toMatch(/fix: add the public key to authorized_keys there/);
         expect(text).toMatch(new RegExp(`bm5: preflight: cannot reach root@${addressOf("bm5")}:22`));
         expect(text).toMatch(/fix: check power, network and sshd of the host/);
         expect(errorsOf(text)).toHaveLength(2);
