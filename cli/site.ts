@@ -44,11 +44,9 @@ function printText(text: string): void {
 const printJson = (value: unknown): void => printText(JSON.stringify(value, undefined, 2));
 
 function printIssues(file: string, stack: LoadedStack, issues: readonly Issue[], isJson: boolean): void {
-    const located = issues.map((issue) => ({ ...issue, line: stack.lineOf(issue.path) }));
+    const located = stack.locate(issues, file);
     if (isJson) printJson({ file, issues: located });
-    else
-        for (const issue of located)
-            printText(`${file}${issue.line === undefined ? "" : `:${issue.line}`}\n${formatIssues([issue])}`);
+    else printText(formatIssues(located));
 }
 
 interface PrintedPlan extends SitePlan {
@@ -72,7 +70,7 @@ function planOrPrintIssues(file: string, isJson: boolean): PrintedPlan | undefin
         stack.values,
     );
     if ("work" in work) {
-        const warnings = [...plan.warnings, ...work.work.warnings];
+        const warnings = stack.locate([...stack.warnings, ...plan.warnings, ...work.work.warnings], file);
         return {
             ...plan,
             warnings,

@@ -54,7 +54,8 @@ export function locateStack(
 
 export function planStackFile(file: string): { readonly stack: LoadedStack; readonly result: PlanResult } {
     const stack = loadStack(file);
-    return { stack, result: stack.issues.length > 0 ? { issues: stack.issues } : planSite(stack.config) };
+    const result: PlanResult = stack.issues.length > 0 ? { issues: stack.issues } : planSite(stack.config);
+    return { stack, result: "issues" in result ? { issues: stack.locate(result.issues, file) } : result };
 }
 
 /**

@@ -13,6 +13,10 @@ export interface Issue {
     readonly value?: string;
     readonly allowed?: string;
     readonly fix?: string;
+    /** The file in which it was written, where that is known. */
+    readonly file?: string;
+    /** From 1. */
+    readonly line?: number;
 }
 
 /** The optional parts of an {@link Issue}. */
@@ -39,7 +43,8 @@ export function formatIssues(
 ): string {
     const place = definition === undefined ? "" : ` in ${definition}`;
     return issues
-        .flatMap(({ code, path, message, value, allowed, fix }) => [
+        .flatMap(({ code, path, message, value, allowed, fix, file, line }) => [
+            ...(file === undefined ? [] : [`${file}${line === undefined ? "" : `:${line}`}`]),
             `${severity} ${code}${place} at ${path}: ${message}`,
             ...(value === undefined ? [] : [`    value:   ${value}`]),
             ...(allowed === undefined ? [] : [`    allowed: ${allowed}`]),

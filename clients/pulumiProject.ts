@@ -23,7 +23,9 @@ const PROJECT_FILES = ["Pulumi.yaml", "Pulumi.yml", "Pulumi.json"];
 
 function readProject(file: string): PulumiProject {
     const folder = dirname(file);
-    const settings = parse(readFileSync(file, "utf8")) as Partial<Record<string, unknown>> | null;
+    const settings = parse(readFileSync(file, "utf8"), { merge: true, maxAliasCount: -1 }) as Partial<
+        Record<string, unknown>
+    > | null;
     const name = settings?.["name"];
     const stackFolder = settings?.["stackConfigDir"] ?? settings?.["config"];
     const backend = (settings?.["backend"] as { readonly url?: string } | null | undefined)?.url;

@@ -1,6 +1,7 @@
 /** Public interface of `site/`: from the configuration in a stack file to a plan, or to all errors in it. */
 import type { Issue } from "../clients/issue";
-import { readFolders } from "./load";
+import { mergeRepeated } from "./checks/report";
+import { readFolders } from "./definitionFolders";
 import { expandNames } from "./plan/hosts";
 import { makePlan } from "./plan/site";
 import type { SitePlan } from "./plan/types";
@@ -45,9 +46,10 @@ export function planSiteWork(
     const jobs = readFolders(root, site.jobs, "jobs");
     const { setup, issues: setupIssues } = planSetup(site, plan, root, values);
     const issues = [...apps.issues, ...jobs.issues, ...setupIssues];
-    if (apps.issues.length + jobs.issues.length > 0) return { issues };
+    if (issues.some(({ code }) => code === "FOLDER_MISSING")) return { issues };
     const sources = { apps: apps.files, jobs: jobs.files, ...values };
     const planned = planWork(site, plan, sources, (names) => expandNames(names, "maintenance").map(({ name }) => name));
-    if ("issues" in planned) return { issues: [...issues, ...planned.issues] };
-    return issues.length > 0 ? { issues } : { work: planned.work, setup };
+    if ("issues" in planned) return { issues: mergeRepeated([...issues, ...planned.issues]) };
+    const warnings = [...apps.warnings, ...jobs.warnings, ...planned.work.warnings];
+    return issues.length > 0 ? { issues } : { work: { ...planned.work, warnings }, setup };
 }

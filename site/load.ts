@@ -1,12 +1,17 @@
-/** Reads a stack file, and the definitions of apps and jobs in the folders that it lists. */
-import { readdirSync, readFileSync, statSync } from "node:fs";
+/** Reads a stack file. */
+import { readFileSync } from "node:fs";
 import { homedir } from "node:os";
-import { dirname, join, resolve } from "node:path";
-import { type Document, isNode, isScalar, LineCounter, parseDocument } from "yaml";
-import type { SourceFile } from "../clients/definitions/files";
+import { dirname, resolve } from "node:path";
+import { stableText } from "../clients/definitions/compare";
+import { findNearest } from "../clients/definitions/nearest";
 import { type Issue, makeIssue } from "../clients/issue";
+import { asObject, isObject, type Json, type JsonObject } from "../clients/json";
 import { findPulumiProject } from "../clients/pulumiProject";
+import { locateIssues, type Position } from "../clients/source/positions";
+import { decodeText, normalizeText, type SourceFault } from "../clients/source/text";
 import { parsePath } from "./fieldPath";
+import { EngineReader, type Respelling } from "./stackFile/engineReader";
+import { checkRespelling } from "./stackFile/respellings";
 
 const PACKAGE = "pulumi-mesos";
 
@@ -41,7 +46,14 @@ export interface LoadedStack {
     /** The value of the site's key; undefined if there are issues. */
     readonly config: unknown;
     readonly issues: readonly Issue[];
+    /** About values that the engine reads in another way than they were probably meant. */
+    readonly warnings: readonly Issue[];
     readonly values: StackValues;
+    /**
+     * Adds file and line to the issues of the site.
+     * @param file the stack file, as messages name it
+     */
+    locate(issues: readonly Issue[], file: string): Issue[];
     /** Line of an issue's path, from 1. If the field itself is missing, the line of the nearest field around it. */
     lineOf(path: string): number | undefined;
 }
@@ -50,97 +62,110 @@ export interface LoadedStack {
 export interface StackValues {
     config(name: string): string | undefined;
     /**
-     * What the stack file says, if YAML reads it as a number that is written in another way: `1.10` is the number 1.1.
+     * What the stack file says, if YAML reads it as a number or a time that is written in another way: `1.10` is the number 1.1.
      * @default - such values are not recognised
      */
     readonly numberText?: (name: string) => string | undefined;
     hasSecret(name: string): boolean;
 }
 
-function readValues(project: string, document?: Document): StackValues {
-    const { config = {} } = (document?.toJS() ?? {}) as { config?: Readonly<Record<string, unknown>> | null };
+function hasSecure(value: Json): boolean {
+    if (Array.isArray(value)) return value.some(hasSecure);
+    return isObject(value) && (typeof value["secure"] === "string" || Object.values(value).some(hasSecure));
+}
+
+function readValues(project: string, config: JsonObject, respellings: readonly Respelling[]): StackValues {
     const keyOf = (name: string): string | undefined =>
-        listConfigKeys(name, project).find((key) => config?.[key] !== undefined);
-    const valueOf = (name: string): unknown => config?.[keyOf(name) ?? ""];
+        listConfigKeys(name, project).find((key) => Object.hasOwn(config, key));
+    const writtenTexts = new Map(
+        respellings
+            .filter(({ path, value, isName }) => path.length === 2 && !isName && typeof value !== "boolean")
+            .map(({ path, written }) => [path[1], written]),
+    );
     return {
-        numberText(name) {
-            const node = document?.getIn(["config", keyOf(name)], true);
-            if (!isScalar(node) || typeof node.value !== "number") return undefined;
-            return node.source === String(node.value) ? undefined : node.source;
-        },
+        numberText: (name) => writtenTexts.get(keyOf(name)),
         config(name) {
-            const value = valueOf(name);
-            return typeof value === "string" || typeof value === "number" ? String(value) : undefined;
+            const value = config[keyOf(name) ?? ""];
+            if (value === undefined || hasSecure(value)) return undefined;
+            if (value === null) return "";
+            return typeof value === "string" ? value : stableText(value);
         },
-        hasSecret: (name) => valueOf(name) !== undefined,
+        hasSecret: (name) => keyOf(name) !== undefined,
     };
 }
 
+const toIssue = ({ kind, line, message, fix }: SourceFault): Issue => ({
+    ...makeIssue(kind === "encoding" ? "ENCODING" : "YAML", `line ${line}`, message, { fix }),
+    line,
+});
+
+function checkKeys({ positions }: EngineReader, config: JsonObject, project: string, keyOfSite: string): Issue[] {
+    const lineOf = (key: string): number => positions.find(config, [key])?.line ?? 1;
+    const keys = Object.keys(config);
+    if (!keys.includes(keyOfSite)) {
+        const similar = keys.find((key) => key.endsWith(":site")) ?? findNearest(siteKey, keys);
+        const fix = similar === undefined ? "see README.md for the shortest one" : `rename ${similar} to ${siteKey}`;
+        const issue = makeIssue("SITE_MISSING", `config["${siteKey}"]`, "the stack file declares no site", { fix });
+        return [{ ...issue, line: similar === undefined ? undefined : lineOf(similar) }];
+    }
+    return keys
+        .filter(
+            (key) =>
+                Object.hasOwn(config, `${project}:${key}`) &&
+                stableText(config[key]) !== stableText(config[`${project}:${key}`]),
+        )
+        .map((key) =>
+            toIssue({
+                kind: "duplicate",
+                line: lineOf(key),
+                message: `"${key}" is also set as "${project}:${key}", and Pulumi takes either at random`,
+                fix: "keep only one of them",
+            }),
+        );
+}
+
+function listWarnings({ respellings, ignoredLine: line }: EngineReader, keyOfSite: string): Issue[] {
+    const warnings = respellings
+        .filter(({ path }) => path[0] === "config" && path[1] === keyOfSite)
+        .flatMap((respelling) => checkRespelling({ ...respelling, path: respelling.path.slice(2) }));
+    if (line !== undefined)
+        warnings.push(
+            toIssue({
+                kind: "syntax",
+                line,
+                message: "Pulumi ignores all but the first document",
+                fix: "remove the --- before it",
+            }),
+        );
+    return warnings;
+}
+
 /**
+ * Reads the text of a stack file as the engine does.
  * @param home replaces `~`
  * @param project name of the Pulumi project
  */
 export function parseStack(text: string, home = homedir(), project = PACKAGE): LoadedStack {
-    const lines = new LineCounter();
-    const document = parseDocument(text, { lineCounter: lines });
-    const keyOfSite =
-        listConfigKeys("site", project).find(
-            (key) => document.errors.length === 0 && document.hasIn(["config", key]),
-        ) ?? siteKey;
-    const lineOf = (path: string): number | undefined => {
-        const keys = ["config", keyOfSite, ...parsePath(path)];
-        for (; keys.length > 0; keys.pop()) {
-            const node = document.getIn(keys, true);
-            if (isNode(node) && node.range) return lines.linePos(node.range[0]).line;
-        }
-        return undefined;
-    };
-    if (document.errors.length > 0) {
-        const issues = document.errors.map(({ message, linePos }) => {
-            const [summary = ""] = message.split("\n");
-            return makeIssue("YAML", `line ${linePos?.[0].line ?? "?"}`, summary.replace(/ at line.*$/, ""));
-        });
-        return { config: undefined, issues, values: readValues(project), lineOf };
-    }
-    const stack = document.toJS() as { config?: Record<string, unknown> } | null;
-    const config = stack?.config?.[keyOfSite];
-    const missing = makeIssue("SITE_MISSING", `config["${siteKey}"]`, "the stack file declares no site", {
-        fix: "see README.md for the shortest one",
-    });
+    const reader = new EngineReader(normalizeText(text));
+    const config = asObject(asObject(reader.readFile())["config"]);
+    const keyOfSite = listConfigKeys("site", project).find((key) => Object.hasOwn(config, key)) ?? siteKey;
+    const positionOf = (path: string): Position | undefined =>
+        reader.positions.find(config, [keyOfSite, ...parsePath(path)]);
+    const issues =
+        reader.faults.length > 0 ? reader.faults.map(toIssue) : checkKeys(reader, config, project, keyOfSite);
     return {
-        config: expandHome(config, home),
-        issues: config === undefined ? [missing] : [],
-        values: readValues(project, document),
-        lineOf,
+        config: issues.length > 0 ? undefined : expandHome(config[keyOfSite], home),
+        issues,
+        warnings: listWarnings(reader, keyOfSite),
+        values: readValues(project, config, reader.respellings),
+        locate: (found, file) =>
+            locateIssues(found, (path) => ({ file, position: positionOf(path), key: parsePath(path).at(-1) })),
+        lineOf: (path) => positionOf(path)?.line,
     };
 }
 
 export function loadStack(path: string): LoadedStack {
-    return parseStack(readFileSync(path, "utf8"), homedir(), findPulumiProject(dirname(resolve(path)))?.name);
-}
-
-/**
- * Reads every `.json`, `.yaml` and `.yml` file in folders and their subfolders, sorted by name. Names that begin with a dot are
- * skipped.
- * @param root the folder to which relative paths refer
- * @param path of the list in the stack file, for messages
- */
-export function readFolders(
-    root: string,
-    folders: readonly string[],
-    path: string,
-): { readonly files: readonly SourceFile[]; readonly issues: readonly Issue[] } {
-    const files: SourceFile[] = [];
-    const issues: Issue[] = [];
-    folders.forEach((folder, index) => {
-        const absolute = resolve(root, folder);
-        if (statSync(absolute, { throwIfNoEntry: false })?.isDirectory() !== true) {
-            issues.push(makeIssue("FOLDER_MISSING", `${path}[${index}]`, "there is no such folder", { value: folder }));
-            return;
-        }
-        for (const name of readdirSync(absolute, { recursive: true, encoding: "utf8" }).sort())
-            if (/\.(json|ya?ml)$/.test(name) && !/(^|\/)\./.test(name))
-                files.push({ path: join(folder, name), text: readFileSync(join(absolute, name), "utf8") });
-    });
-    return { files, issues };
+    const text = decodeText(readFileSync(path));
+    if (typeof text !== "string") return { ...parseStack(""), issues: [toIssue(text)] };
+    return parseStack(text, homedir(), findPulumiProject(dirname(resolve(path)))?.name);
 }

@@ -20,12 +20,13 @@ import { checkPools } from "./checks/pools";
 import { checkPorts } from "./checks/ports";
 import { checkReferences } from "./checks/references";
 import { repairSite } from "./checks/repair";
-import { type Check, type CheckInput, Report } from "./checks/report";
+import { type Check, type CheckInput, mergeRepeated, Report } from "./checks/report";
 import { checkSchedulers } from "./checks/schedulers";
 import { checkSecrets } from "./checks/secrets";
 import { checkSetup } from "./checks/setup";
-import { translateError } from "./checks/shape";
+import { translateErrors } from "./checks/shape";
 import { checkTaskUsers } from "./checks/taskUsers";
+import { correctSpellings } from "./checks/spellings";
 import { checkVirtualMachines } from "./checks/virtualMachines";
 import { checkWork } from "./checks/work";
 import { checkWorkloads } from "./checks/workloads";
@@ -89,7 +90,7 @@ function checkConfirm({ site: { confirm, cluster } }: CheckInput, report: Report
 function checkSite(site: SiteConfig): { readonly hosts: ReadonlyMap<string, Host>; readonly report: Report } {
     const { hosts, issues } = expandHosts(site);
     const report = new Report();
-    report.errors.push(...issues);
+    for (const issue of issues) report.errors.push(issue);
     const input = { site, hosts, uses: hostUses(site) };
     for (const check of checks) check(input, report);
     return { hosts, report };
@@ -117,7 +118,12 @@ function sortKeys(config: unknown): unknown {
  * errors are reported at once.
  */
 export function validateSite(value: unknown): ValidatedSite {
-    const config = sortKeys(value);
+    const spelling = correctSpellings(sortKeys(value));
+    const { site, hosts, issues, warnings } = validateConfig(spelling.config);
+    return { site, hosts, issues: mergeRepeated([...spelling.issues, ...issues]), warnings: mergeRepeated(warnings) };
+}
+
+function validateConfig(config: unknown): ValidatedSite {
     const parsed = siteSchema.safeParse(config);
     if (parsed.success) {
         const site = withTaskUsers(parsed.data, config as SiteDeclaration);
@@ -125,11 +131,14 @@ export function validateSite(value: unknown): ValidatedSite {
         return { site, hosts, issues: report.errors, warnings: report.warnings };
     }
     const errors = parsed.error.issues;
-    const issues = errors.flatMap((error) => translateError(error, config));
+    const issues = translateErrors(errors, config);
     const repaired = repairSite(config, errors);
     if (repaired === undefined) return { hosts: new Map(), issues, warnings: [] };
     // The repair has changed these parts, so further errors there may not be real.
-    const changedPaths = issues.map(({ path }) => path);
+    const changedPaths = [
+        ...issues.map(({ path }) => path),
+        ...errors.filter(({ code }) => code !== "unrecognized_keys").map(({ path }) => formatPath(path)),
+    ];
     for (const error of errors)
         // With another kind, all fields beside it have another meaning.
         if (error.code === "invalid_union" && error.discriminator !== undefined)

@@ -6,6 +6,13 @@ export const requiredText: Field = { type: "text", required: true };
 /** Text in which a placeholder can only be a mistake. */
 export const literalText: Field = { type: "text", template: "refused" };
 export const requiredLiteralText: Field = { ...literalText, required: true, minLength: 1 };
+export const imageName = (image: "docker" | "any"): Field => ({
+    type: "text",
+    template: "refused",
+    required: true,
+    minLength: 1,
+    image,
+});
 export const shellText: Field = { type: "text", template: "shell" };
 export const shellCommand: Field = { ...shellText, minLength: 1 };
 

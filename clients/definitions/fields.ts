@@ -5,6 +5,8 @@
 import { isObject, type Json, type JsonObject, omitUndefined, UNKNOWN } from "../json";
 import type { FindingDetails, Findings } from "./finding";
 import { suggestName } from "./nearest";
+import { FILL_IN, findImageFix } from "./placeholders";
+import { convertAmount } from "./units";
 
 interface CommonField {
     readonly required?: boolean;
@@ -30,6 +32,8 @@ export type Field = CommonField &
                * @default "warned"
                */
               readonly template?: "refused" | "warned" | "shell";
+              /** Set if the text names an image: of Docker, or of any kind. */
+              readonly image?: "docker" | "any";
           }
         | { readonly type: "number" | "integer"; readonly min?: number; readonly max?: number }
         | { readonly type: "boolean" }
@@ -95,6 +99,13 @@ function suggestQuotes(type: Field["type"], value: Json): string | undefined {
     return isUnquoted && (type === "text" || type === "textOrObject") ? "put it in quotation marks" : undefined;
 }
 
+/** Definitions stay in the servers' own format, which has no units. */
+function suggestAmount(path: string, value: Json): string | undefined {
+    if (typeof value !== "string") return undefined;
+    const conversion = convertAmount(path.replace(/\/(mem|disk|size|maxSize|shmSize)$/, "MiB"), value);
+    return conversion && ("fix" in conversion ? conversion.fix : String(conversion.amount));
+}
+
 function formatLimits(min: number | undefined, max: number | undefined): string {
     if (min === undefined) return `${max ?? ""} or less`;
     return max === undefined ? `${min} or more` : `${min}..${max}`;
@@ -126,7 +137,7 @@ class FieldReader {
 
     private refuseType({ type }: Field, value: Json, path: string): undefined {
         const { name, error } = types[type];
-        const fix = suggestQuotes(type, value);
+        const fix = suggestQuotes(type, value) ?? suggestAmount(path, value);
         return this.refuse("TYPE", path, `must be ${name}, not ${describeType(value)}`, error, { value, fix });
     }
 
@@ -171,6 +182,13 @@ class FieldReader {
             const code = found === undefined ? "PATTERN" : "TEMPLATE";
             return this.refuse(code, path, message, "error.pattern", { value, allowed: field.allowed });
         }
+        const fix = field.image !== undefined && found === undefined ? findImageFix(value, field.image) : undefined;
+        if (fix !== undefined)
+            this.findings.refuse(`${this.dialect.code}_IMAGE`, path, "is not the name of an image", {
+                value,
+                allowed: "[REGISTRY[:PORT]/]NAME[:TAG][@DIGEST]",
+                fix,
+            });
         if (found !== undefined)
             this.findings.add(
                 field.template === "refused" ? "refused" : "warning",
@@ -179,7 +197,7 @@ class FieldReader {
                 message,
                 {
                     value,
-                    fix: "fill it in: ${config:NAME} and ${secret:NAME} are replaced from the stack's configuration",
+                    fix: FILL_IN,
                 },
             );
         return value;

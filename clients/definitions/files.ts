@@ -2,12 +2,16 @@
  * Reads the definitions that sites keep in folders: Marathon's and Metronome's own JSON or YAML. The keys of each document tell
  * its kind; wrappers that APIs and tools put around definitions are removed.
  */
-import { parseAllDocuments } from "yaml";
 import { applyEscapes, type Escape } from "../formats/escapes";
 import { flattenGroup, type GroupSettings } from "../marathon/definitions/group";
 import type { MarathonFacts } from "../marathon/definitions/server";
 import { type Finding, Findings } from "./finding";
 import { isObject, type Json, type JsonObject } from "../json";
+import { findJsonFault } from "../source/jsonSyntax";
+import { normalizeText, type SourceFault } from "../source/text";
+import { YamlReader } from "../source/yamlReader";
+import { checkVariables } from "./placeholders";
+import { DefinitionSources } from "./sources";
 import { isShellArgument, isShellField, type Reference, referenceFormats, replaceReferences } from "./references";
 
 export interface SourceFile {
@@ -29,6 +33,9 @@ export interface ReadFiles {
     readonly groups: readonly GroupSettings[];
     /** `path` starts with the file's path. */
     readonly findings: readonly Finding[];
+    readonly sources: DefinitionSources;
+    /** Paths of the files that hold nothing, or only comments. */
+    readonly emptyFiles: readonly string[];
 }
 
 /** Values that replace `${config:NAME}`, `${number:NAME}` and `${secret:NAME}`. */
@@ -89,16 +96,33 @@ class DefinitionReader {
     public readonly definitions: Definition[] = [];
     public readonly groups: GroupSettings[] = [];
     public readonly findings = new Findings();
+    public readonly sources = new DefinitionSources();
+    public readonly emptyFiles: string[] = [];
 
     public constructor(
         private readonly values: StackValues,
         private readonly server: MarathonFacts,
     ) {}
 
-    public readFile({ path, text }: SourceFile): void {
-        const documents = this.parseDocuments(path, text.replace(/^\uFEFF/, "")).flatMap(unwrap);
+    public readFile(file: SourceFile): void {
+        const { path } = file;
+        const text = normalizeText(file.text);
+        const jsonFault = /\.json$/i.test(path) && text.trim() !== "" ? findJsonFault(text) : undefined;
+        if (jsonFault !== undefined) {
+            this.refuseFile("FILE_JSON", path, jsonFault);
+            return;
+        }
+        // JSON is YAML too, and this reader finds lines and repeated keys.
+        const reader = new YamlReader(text);
+        const values = reader.parse().map((document) => reader.readDocument(document));
+        for (const fault of reader.faults)
+            this.refuseFile(fault.kind === "duplicate" ? "FILE_KEY_TWICE" : "FILE_YAML", path, fault);
+        if (reader.faults.length > 0) return;
+        const documents = values.filter((value) => value !== null).flatMap(unwrap);
+        if (documents.length === 0) this.emptyFiles.push(path);
         documents.forEach((document, index) => {
             const source = documents.length > 1 ? `${path}#${index + 1}` : path;
+            this.sources.add(source, { file: path, positions: reader.positions, document });
             if (isObject(document)) this.addDocument(this.fillValues(document, source) as JsonObject, source);
             else
                 this.findings.refuse("FILE_NOT_A_MAP", source, "contains no definition: a definition is a map", {
@@ -107,35 +131,8 @@ class DefinitionReader {
         });
     }
 
-    private parseDocuments(path: string, text: string): Json[] {
-        const isJson = path.endsWith(".json");
-        if (isJson) {
-            try {
-                JSON.parse(text);
-            } catch (error) {
-                this.findings.refuse("FILE_JSON", path, `is not valid JSON: ${(error as Error).message}`, {
-                    fix: "JSON has no comments, no comma before a closing bracket, and every name in quotation marks",
-                });
-                return [];
-            }
-        }
-        const documents = parseAllDocuments(text, {
-            uniqueKeys: true,
-            version: "1.2",
-            // Similar definitions share settings with `<<: *name`.
-            ...(isJson ? { schema: "json" } : { merge: true }),
-        });
-        if (!Array.isArray(documents)) return [];
-        const errors = documents.flatMap((document) => document.errors);
-        for (const { code, message } of errors) {
-            const isDuplicate = code === "DUPLICATE_KEY";
-            const [firstLine = message] = message.split("\n");
-            this.findings.refuse(isDuplicate ? "FILE_KEY_TWICE" : "FILE_YAML", path, firstLine.replace(/:$/, ""), {
-                fix: isDuplicate ? "remove all but one: the server would keep the last" : undefined,
-            });
-        }
-        if (errors.length > 0) return [];
-        return documents.map((document) => document.toJS() as Json).filter((value) => value !== null);
+    private refuseFile(code: string, path: string, { line, message, fix }: SourceFault): void {
+        this.findings.all.push({ severity: "refused", code, path, message, fix, file: path, line });
     }
 
     /**
@@ -144,12 +141,14 @@ class DefinitionReader {
      */
     private fillValues(value: Json, source: string, field = "", isCommand = false): Json {
         if (Array.isArray(value))
-            return value.map((item, index) => this.fillValues(item, source, field, isShellArgument(value, index)));
+            return value.map((item, index) =>
+                this.fillValues(item, `${source}(${index})`, field, isShellArgument(value, index)),
+            );
         if (isObject(value))
             return Object.fromEntries(
                 Object.entries(value).map(([key, item]) => [
                     key,
-                    this.fillValues(item, source, key, isShellField(key, field)),
+                    this.fillValues(item, `${source}/${key}`, key, isShellField(key, field)),
                 ]),
             );
         if (typeof value !== "string") return value;
@@ -201,7 +200,8 @@ class DefinitionReader {
     private refuseMissing(kind: "value" | "secret", name: string, source: string): string {
         const fix = kind === "secret" ? `pulumi config set --secret ${name}` : `pulumi config set ${name} …`;
         this.findings.refuse("FILE_VALUE_MISSING", source, `the stack has no ${kind} "${name}"`, { fix });
-        return "";
+        // Most fields accept this text, so that the error has no consequences.
+        return "missing";
     }
 
     private readNumber(name: string, source: string): number {
@@ -236,9 +236,10 @@ class DefinitionReader {
 
     private addGroup(document: JsonObject, source: string): void {
         const { groups, apps, pods, findings } = flattenGroup(document, this.server);
-        // The errors of apps and pods are reported, with better paths, when each is checked. Nothing is lost without a group's version.
+        // The errors of apps and pods are reported, with better paths, when each is checked. In an export, every group has a version.
+        const version = findings.find(({ code }) => code === "GROUP_READ_ONLY");
         for (const finding of findings)
-            if (finding.code.startsWith("GROUP_") && finding.code !== "GROUP_READ_ONLY")
+            if (finding === version || (finding.code.startsWith("GROUP_") && finding.code !== "GROUP_READ_ONLY"))
                 this.findings.all.push({ ...finding, path: `${source}${finding.path}` });
         this.groups.push(
             ...groups.filter(
@@ -254,5 +255,7 @@ class DefinitionReader {
 export function readDefinitions(files: readonly SourceFile[], values: StackValues, server: MarathonFacts): ReadFiles {
     const reader = new DefinitionReader(values, server);
     for (const file of files) reader.readFile(file);
-    return { definitions: reader.definitions, groups: reader.groups, findings: reader.findings.all };
+    const { definitions, groups, findings, sources, emptyFiles } = reader;
+    for (const { definition, source } of definitions) checkVariables(definition, source, findings);
+    return { definitions, groups, findings: findings.all, sources, emptyFiles };
 }

@@ -49,7 +49,7 @@ function readClouds(name: string, given: string | undefined, key: string, enviro
         if (text === undefined) continue;
         let content: unknown;
         try {
-            content = parse(text);
+            content = parse(text, { merge: true, maxAliasCount: -1 });
         } catch (error) {
             // The rest of the message quotes the file, which has passwords.
             throw new UserError(`${path} is not valid YAML: ${(error as Error).message.split(":\n")[0]}`);

@@ -1,8 +1,9 @@
 /** Values of the stack's configuration. */
 import { existsSync } from "node:fs";
+import { relative } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { findPulumiProject, stackFileOf } from "../../clients/pulumiProject";
-import { listConfigKeys, loadStack, type StackValues } from "../../site/load";
+import { listConfigKeys, type LoadedStack, loadStack } from "../../site/load";
 
 const findKey = (name: string): string | undefined =>
     listConfigKeys(name, pulumi.getProject()).find((key) => pulumi.runtime.getConfig(key) !== undefined);
@@ -13,11 +14,21 @@ export function readStackValue(name: string): string | undefined {
     return key === undefined ? undefined : pulumi.runtime.getConfig(key);
 }
 
-/** The engine passes on numbers as it writes them itself: only the stack file has their original text. */
-export function readNumberTexts(): StackValues["numberText"] {
+export interface StackSource {
+    /** Relative to the project's folder. */
+    readonly file: string;
+    readonly stack: LoadedStack;
+}
+
+/**
+ * The engine passes on values as it writes them itself: only the stack file has their lines and their original text.
+ * @returns undefined if the stack has no file
+ */
+export function readStackSource(): StackSource | undefined {
     const project = findPulumiProject(pulumi.getRootDirectory());
-    const file = project && stackFileOf(project, pulumi.getStack());
-    return file !== undefined && existsSync(file) ? loadStack(file).values.numberText : undefined;
+    if (project === undefined) return undefined;
+    const file = stackFileOf(project, pulumi.getStack());
+    return existsSync(file) ? { file: relative(project.folder, file), stack: loadStack(file) } : undefined;
 }
 
 export function isStackSecret(name: string): boolean {

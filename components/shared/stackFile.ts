@@ -17,7 +17,7 @@ import { expandHome } from "../../site/load";
 import { fitMesosLaunchers } from "../../site/plan/launchers";
 import { zookeeperSecret } from "../../site/plan/principals";
 import type { SiteDeclaration } from "../../site/schema";
-import { isStackSecret, readNumberTexts, readStackValue } from "./stackConfig";
+import { isStackSecret, readStackSource, readStackValue, type StackSource } from "./stackConfig";
 
 export type { SiteDeclaration };
 
@@ -31,7 +31,13 @@ function logWarnings(warnings: readonly Issue[]): void {
     void pulumi.log.warn(`in the site of stack ${pulumi.getStack()}\n${formatIssues(warnings, "warning")}`);
 }
 
-export type PlannedSite = Extract<PlanResult, { plan: unknown }>;
+export type PlannedSite = Extract<PlanResult, { plan: unknown }> & {
+    /** @default - the site is not declared in the stack file */
+    readonly source?: StackSource;
+};
+
+const locate = (issues: readonly Issue[], source?: StackSource): readonly Issue[] =>
+    source?.stack.locate(issues, source.file) ?? issues;
 
 function readDeclaration(): unknown {
     const text = readStackValue("site");
@@ -46,28 +52,30 @@ function readDeclaration(): unknown {
  * @param declaration by default the stack's
  * @throws {pulumi.RunError} with every error in the declaration
  */
-export function readSite(declaration: unknown = readDeclaration()): PlannedSite {
-    const result = planSite(expandHome(declaration, homedir()));
-    if ("issues" in result) throw makeError(result.issues);
+export function readSite(declaration?: unknown): PlannedSite {
+    const result = planSite(expandHome(declaration ?? readDeclaration(), homedir()));
+    const inFile = declaration === undefined ? readStackSource() : undefined;
+    const source = inFile?.stack.config === undefined ? undefined : inFile;
+    if ("issues" in result) throw makeError(locate(result.issues, source));
     const secretIssues = checkGivenSecrets(result.plan.secrets, readStackValue);
     if (secretIssues.length > 0) throw makeError(secretIssues);
-    logWarnings(result.plan.warnings);
-    return { ...result, plan: fitMesosLaunchers(result.plan, readStackValue(zookeeperSecret)) };
+    logWarnings(locate([...(source?.stack.warnings ?? []), ...result.plan.warnings], source));
+    return { ...result, source, plan: fitMesosLaunchers(result.plan, readStackValue(zookeeperSecret)) };
 }
 
 /** @throws {pulumi.RunError} with every error in apps, jobs, quotas, other settings of the masters, and scripts for hosts */
-export function readWork({ site, plan }: PlannedSite): {
+export function readWork({ site, plan, source }: PlannedSite): {
     readonly work: WorkPlan;
     readonly setup: readonly HostSetupPlan[];
 } {
     const result = planSiteWork(site, plan, pulumi.getRootDirectory(), {
         // A secret must not be filled in as plain text.
         config: (name) => (isStackSecret(name) ? undefined : readStackValue(name)),
-        numberText: readNumberTexts(),
+        numberText: (source ?? readStackSource())?.stack.values.numberText,
         hasSecret: (name) => readStackValue(name) !== undefined,
     });
-    if ("issues" in result) throw makeError(result.issues);
-    logWarnings(result.work.warnings);
+    if ("issues" in result) throw makeError(locate(result.issues, source));
+    logWarnings(locate(result.work.warnings, source));
     return result;
 }
 

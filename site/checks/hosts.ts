@@ -4,6 +4,7 @@ import { formatPath } from "../fieldPath";
 import { expandRanges } from "../hostRanges";
 import { sshSections } from "./hostUses";
 import type { CheckInput, Report } from "./report";
+import { formatList, splitList } from "./typeFixes";
 
 /** Lower-case letters, digits and dashes, in labels of up to 63 (RFC 1123): accepted by DNS, certificates and Mesos alike. */
 function isHostname(name: string): boolean {
@@ -18,6 +19,26 @@ function findAddressFault(address: string): string | undefined {
     return isHostname(address) ? undefined : "is neither an IPv4 address nor a host name";
 }
 
+function suggestAddress(address: string): string {
+    const extra = /^\w+:\/\/|\/[\d.]*$|\.$/.exec(address)?.[0];
+    if (extra !== undefined) return `write it without ${extra === "." ? "the last dot" : extra}`;
+    if (/^[^:]+:\d+$/.test(address)) return "write it without the port; that of SSH is `ssh.port`";
+    if (address.includes("@")) return "write it without the user, which is `ssh.user`";
+    if (/\s/.test(address)) return "write one address, without spaces";
+    if (/^[\d.]+$/.test(address) && /\b0\d/.test(address)) return "write its numbers without leading zeros";
+    if (/[A-Z]/.test(address) && isHostname(address.toLowerCase())) return "write it in lower case";
+    return "use the address of the host's network interface: ZooKeeper and Mesos announce it to each other";
+}
+
+function checkZoneList(path: string, zone: unknown, report: Report): void {
+    const joined = [zone].flat().find((name) => typeof name === "string" && name.includes(","));
+    if (typeof joined === "string")
+        report.addWarning("ZONE_LIST", `${path}.zone`, "is one zone with commas in its name", {
+            value: joined,
+            fix: formatList(splitList(joined)),
+        });
+}
+
 function checkAddresses({ hosts }: CheckInput, report: Report): void {
     const owners = new Map<string, string>();
     for (const { name, address, path } of hosts.values()) {
@@ -27,7 +48,7 @@ function checkAddresses({ hosts }: CheckInput, report: Report): void {
             report.addError("ADDRESS_UNUSABLE", `${path}.address`, `the address of ${name} ${fault}`, {
                 value: address,
                 allowed: "an address at which the other hosts and this machine reach the host",
-                fix: "use the address of the host's network interface: ZooKeeper and Mesos announce it to each other",
+                fix: suggestAddress(address),
             });
         const owner = owners.get(address);
         if (owner !== undefined)
@@ -46,12 +67,13 @@ export function checkHosts(input: CheckInput, report: Report): void {
             report.addError("HOST_NAME", path, "is not a valid host name", {
                 value: name,
                 allowed: "lower-case letters, digits and dashes (RFC 1123)",
-                fix: name.includes("_") ? `"${name.replaceAll("_", "-").toLowerCase()}"` : undefined,
+                fix: /[_A-Z]/.test(name) ? `"${name.replaceAll("_", "-").toLowerCase()}"` : undefined,
             });
     checkAddresses(input, report);
     const usedHosts = new Set(uses.map(({ host }) => host));
-    for (const [key, { region, kind, setup }] of Object.entries(site.hosts)) {
+    for (const [key, { region, kind, setup, zone }] of Object.entries(site.hosts)) {
         const path = formatPath(["hosts", key]);
+        checkZoneList(path, zone, report);
         const unused = expandRanges([key]).filter((name) => !usedHosts.has(name));
         const isOnlySetUp = kind === "bareMetal" && setup.length > 0;
         if (unused.length > 0 && !isOnlySetUp)

@@ -1,10 +1,10 @@
 /** `pools`: users, isolation, directories and overrides. */
-import { suggestName } from "../../clients/definitions/nearest";
 import { formatPath } from "../fieldPath";
 import { expandRanges } from "../hostRanges";
 import { poolDistribution } from "../plan/distribution";
 import type { Distribution, PoolConfig, SiteConfig } from "../schema";
 import { checkAttributes } from "./attributes";
+import { HostSuggestions } from "./hostSuggestions";
 import { checkName } from "./names";
 import type { CheckInput, Report } from "./report";
 
@@ -127,15 +127,15 @@ function checkOverrides(
     distribution: Distribution,
     report: Report,
 ): void {
+    const known = new Map(members.map((name) => [name, undefined]));
+    const suggestions = new HostSuggestions(known);
     for (const [range, { attributes = {} }] of Object.entries(overrides)) {
         const path = formatPath(["pools", pool, "overrides", range]);
         checkAttributes(`${path}.attributes`, attributes, distribution, report);
-        for (const name of expandRanges([range]))
-            if (!members.includes(name))
-                report.addError("OVERRIDE_UNKNOWN", path, "the pool does not have this host", {
-                    value: name,
-                    fix: suggestName(name, members),
-                });
+        const unknown = expandRanges([range]).filter((name) => !known.has(name));
+        const fix = unknown.length === 0 ? undefined : suggestions.suggest(range);
+        for (const name of unknown)
+            report.addError("OVERRIDE_UNKNOWN", path, "the pool does not have this host", { value: name, fix });
     }
 }
 

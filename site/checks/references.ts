@@ -1,11 +1,13 @@
 /** Where the stack file names hosts: that they exist, and that what runs on a host fits together. */
-import { suggestName } from "../../clients/definitions/nearest";
-import { formatPath } from "../fieldPath";
+import { groupBy } from "../../clients/groupBy";
+import { formatPath, parsePath } from "../fieldPath";
 import { expandRange } from "../hostRanges";
 import type { SiteConfig } from "../schema";
 import { hasLeader } from "../serviceKinds";
+import { HostSuggestions } from "./hostSuggestions";
 import { type HostUse, hostLists } from "./hostUses";
 import type { CheckInput, Report } from "./report";
+import { valueAt } from "./shape";
 
 /** A range that cannot be read stands for no host, which must not remain unnoticed. */
 function checkRange(range: string, path: string, report: Report): void {
@@ -34,13 +36,21 @@ function checkLists(site: SiteConfig, report: Report): void {
             hosts.forEach((host, index) => checkRange(host, formatPath([section, name, "hosts", index]), report));
 }
 
-function checkKnown({ hosts, uses }: CheckInput, report: Report): void {
-    for (const { host, path } of uses)
-        if (!hosts.has(host))
-            report.addError("HOST_UNKNOWN", path, "there is no such host", {
-                value: host,
-                fix: suggestName(host, hosts.keys()) ?? "declare it under `hosts`",
-            });
+function checkKnown({ site, hosts, uses }: CheckInput, report: Report): void {
+    // The hosts may be those of an entry that cannot be read, which has an error of its own.
+    if (Object.keys(site.hosts).some((range) => expandRange(range).fault !== undefined)) return;
+    const suggestions = new HostSuggestions(hosts);
+    const unknown = uses.filter(({ host, role }) => role !== "nodeExporter" && !hosts.has(host));
+    for (const [path, [{ host }, ...others]] of groupBy(unknown, (use) => use.path)) {
+        const written = valueAt(site, parsePath(path));
+        const range = typeof written === "string" ? written : host;
+        const more = others.length === 0 ? "" : ` and ${others.length} more`;
+        const fix = host.includes("[") ? "name a single host: a range is not allowed here" : suggestions.suggest(range);
+        report.addError("HOST_UNKNOWN", path, `there is no such host${range === host ? "" : `: ${host}${more}`}`, {
+            value: range,
+            fix: fix ?? `declare ${others.length === 0 ? "it" : "them"} under \`hosts\``,
+        });
+    }
 }
 
 /** A host can run several campaigns, but only one instance of any other service. */
@@ -56,10 +66,12 @@ function checkRepeated(uses: readonly HostUse[], report: Report): void {
 }
 
 function checkAgentsOnQuorum(uses: readonly HostUse[], report: Report): void {
+    const servers = groupBy(
+        uses.filter(({ role }) => role === "zookeeper" || role === "mesosMaster"),
+        ({ host }) => host,
+    );
     for (const { host, path } of uses.filter(({ role }) => role === "mesosAgent")) {
-        const server = uses.find(
-            (use) => use.host === host && (use.role === "zookeeper" || use.role === "mesosMaster"),
-        );
+        const server = servers.get(host)?.[0];
         if (server === undefined) continue;
         const title = server.role === "zookeeper" ? "ZooKeeper" : "the master";
         report.addWarning("AGENT_ON_QUORUM", path, `tasks can starve ${title}, which also runs on ${host}`, {

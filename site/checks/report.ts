@@ -1,4 +1,5 @@
 /** What checks get, and where they report what they find. */
+import { groupBy } from "../../clients/groupBy";
 import { type Issue, type IssueDetails, makeIssue } from "../../clients/issue";
 import type { Host } from "../plan/hosts";
 import type { SiteConfig } from "../schema";
@@ -26,3 +27,13 @@ export interface CheckInput {
 }
 
 export type Check = (input: CheckInput, report: Report) => void;
+
+/** Makes one issue of those at one path that differ only in their numbers, as those about the hosts of a range do. */
+export function mergeRepeated(issues: readonly Issue[]): Issue[] {
+    const groups = groupBy(issues, ({ code, path, line, message, value = "" }) =>
+        JSON.stringify([code, path, line, `${message} ${value}`.replace(/\d+/g, "")]),
+    );
+    return [...groups.values()].map(([first, ...others]) =>
+        others.length === 0 ? first : { ...first, message: `${first.message} (and ${others.length} more like it)` },
+    );
+}

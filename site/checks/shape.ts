@@ -1,10 +1,11 @@
 /** Errors in the shape of the stack file: what zod reports, in plain words. */
 import type * as z from "zod";
-import { suggestName } from "../../clients/definitions/nearest";
+import { findNearest, suggestName } from "../../clients/definitions/nearest";
 import { type Issue, makeIssue } from "../../clients/issue";
 import { stringifyForMessage } from "../../clients/urlCredentials";
 import { formatPath } from "../fieldPath";
 import { describeBounds, type JsonSchema, listVariants, siteJsonSchema } from "../jsonSchema";
+import { suggestType } from "./typeFixes";
 
 export type FieldPath = readonly PropertyKey[];
 
@@ -50,8 +51,11 @@ const typeNames: Readonly<Record<string, string>> = {
     map: "a map",
 };
 
+/** The types of JSON Schema that a field allows. */
+export const typesAt = (path: FieldPath): string[] => schemasAt(path).flatMap(({ type = [] }) => type);
+
 function describeTypes(path: FieldPath): string {
-    const types = schemasAt(path).flatMap(({ type = [] }) => type);
+    const types = typesAt(path);
     return [...new Set(types.map((type) => typeNames[type] ?? type))].join(" or ");
 }
 
@@ -105,19 +109,47 @@ function explainError(error: z.core.$ZodIssue, value: unknown): Explanation {
     }
 }
 
-/** Translates an error of zod. Several unknown keys become an issue each. */
-export function translateError(error: z.core.$ZodIssue, config: unknown): Issue[] {
-    if (error.code === "unrecognized_keys") {
-        const known = [...new Set(schemasAt(error.path).flatMap(({ properties = {} }) => Object.keys(properties)))];
+const keysAt = (path: FieldPath): string[] => [
+    ...new Set(schemasAt(path).flatMap(({ properties = {} }) => Object.keys(properties))),
+];
+
+const withoutUnit = (key: string): string =>
+    key.replace(/(?<=[a-z])([KMGT]i?[Bb]|Ms|Sec(ond)?s?|Min(ute)?s?|Hours|Days|Percent)$/, "");
+
+function findMeantKey(key: string, known: readonly string[]): string | undefined {
+    return findNearest(key, known) ?? known.find((name) => withoutUnit(name) === withoutUnit(key));
+}
+
+/** Translates the errors of zod. Several unknown keys become an issue each; a misspelt key is not also reported as missing. */
+export function translateErrors(errors: readonly z.core.$ZodIssue[], config: unknown): Issue[] {
+    const meantPaths = new Set<string>();
+    const issues = errors.flatMap((error) => {
+        if (error.code !== "unrecognized_keys") return [translateValueError(error, config)];
+        const known = keysAt(error.path);
         return error.keys.map((key) => {
-            const fix = suggestName(key, known);
-            const allowed = fix === undefined ? known.sort().join(", ") : undefined;
-            const path = formatPath([...error.path, key]);
-            return makeIssue("KEY_UNKNOWN", path, `there is no such setting as "${key}"`, { allowed, fix });
+            const meant = findMeantKey(key, known);
+            if (meant !== undefined) meantPaths.add(formatPath([...error.path, meant]));
+            const details =
+                meant === undefined ? { allowed: known.toSorted().join(", ") } : { fix: `did you mean "${meant}"?` };
+            return makeIssue(
+                "KEY_UNKNOWN",
+                formatPath([...error.path, key]),
+                `there is no such setting as "${key}"`,
+                details,
+            );
         });
-    }
+    });
+    return issues.filter(({ code, path }) => code !== "MISSING" || !meantPaths.has(path));
+}
+
+function translateValueError(error: z.core.$ZodIssue, config: unknown): Issue {
     const value = valueAt(config, error.path);
     const { code, message, allowed, fix } = explainError(error, value);
-    const path = formatPath(error.path) || "pulumi-mesos:site";
-    return [makeIssue(code, path, message, { value: abbreviateValue(value, error.path), allowed, fix })];
+    const shown = abbreviateValue(value, error.path);
+    const hasTypeFix = code === "TYPE" && (typeof value !== "string" || shown === value);
+    return makeIssue(code, formatPath(error.path) || "pulumi-mesos:site", message, {
+        value: shown,
+        allowed,
+        fix: hasTypeFix ? suggestType(String(error.path.at(-1)), value, typesAt(error.path)) : fix,
+    });
 }

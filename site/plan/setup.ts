@@ -4,6 +4,7 @@ import { resolve } from "node:path";
 import { referenceFormats, replaceReferences } from "../../clients/definitions/references";
 import { applyEscapes } from "../../clients/formats/escapes";
 import { type Issue, makeIssue } from "../../clients/issue";
+import { decodeText } from "../../clients/source/text";
 import { formatPath } from "../fieldPath";
 import { expandRanges } from "../hostRanges";
 import type { StackValues } from "../load";
@@ -96,7 +97,15 @@ class StepReader {
             );
             return undefined;
         }
-        const text = readFileSync(absolute, "utf8");
+        const text = decodeText(readFileSync(absolute));
+        if (typeof text !== "string") {
+            this.issues.push({
+                ...makeIssue("SETUP_FILE", path, text.message, { fix: text.fix }),
+                file,
+                line: text.line,
+            });
+            return undefined;
+        }
         const fault = findScriptFault(text);
         if (fault !== undefined) this.issues.push(makeIssue("SETUP_SCRIPT", path, fault, { value: file }));
         return text;

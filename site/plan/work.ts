@@ -142,6 +142,20 @@ function checkServer(site: SiteConfig, kind: "marathon" | "metronome", what: str
     ];
 }
 
+/** An editor or a full disk can leave a file empty, which must not remove what it declared. */
+function checkEmptyFiles({ confirm, cluster }: SiteConfig, files: readonly string[], report: WorkReport): void {
+    const isConfirmed = confirm === cluster;
+    const message = `holds no definition: what it declared ${isConfirmed ? "is" : "would be"} removed`;
+    const fix = isConfirmed
+        ? "delete the file"
+        : `restore its content; if the removal is meant, delete the file or set \`confirm: ${cluster}\``;
+    for (const file of files)
+        (isConfirmed ? report.warnings : report.issues).push({
+            ...makeIssue("FILE_EMPTY", file, message, { fix }),
+            file,
+        });
+}
+
 function planItems(items: readonly CheckedItem[]): WorkItem[] {
     const ids = items.map(({ definition }) => definition.id);
     return items.map(({ kind, definition, given }) => ({
@@ -194,6 +208,7 @@ export function planWork(
         marathonFlags(site, mergeGroups(site, [])).facts,
     );
     for (const finding of files.findings) report.addFindings(finding.path, [{ ...finding, path: "/" }]);
+    checkEmptyFiles(site, files.emptyFiles, report);
     const groups = mergeGroups(site, files.groups);
     const builds = buildDefinitions(site, plan);
     const definitions = [...files.definitions, ...builds];
@@ -210,7 +225,7 @@ export function planWork(
         ...checkServer(site, "metronome", "job", jobs.length),
         ...windowIssues,
     );
-    if (report.issues.length > 0) return { issues: report.issues };
+    if (report.issues.length > 0) return { issues: files.sources.locate(report.issues) };
     const passwords = [site.marathon, site.metronome].flatMap((server) => server?.existing?.passwordSecret ?? []);
     const texts = JSON.stringify([items.map(({ given }) => given), jobs]);
     return {
@@ -232,7 +247,7 @@ export function planWork(
             maintenance: windows,
             reservations,
             secrets: [...new Set([...secretsIn(texts), ...passwords])].sort(),
-            warnings: report.warnings,
+            warnings: files.sources.locate(report.warnings),
         },
     };
 }

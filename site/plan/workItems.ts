@@ -2,6 +2,7 @@
 import { type Issue, makeIssue } from "../../clients/issue";
 import type { Definition } from "../../clients/definitions/files";
 import { type Finding, Findings, isRefused } from "../../clients/definitions/finding";
+import { groupBy } from "../../clients/groupBy";
 import { type JsonObject, objectsIn, omitKeys, formatValue } from "../../clients/json";
 import {
     type Capacity,
@@ -33,10 +34,10 @@ export class WorkReport {
 
     /** @param source file of the definition, or its path in the stack file */
     public addFindings(source: string, findings: readonly Finding[]): void {
-        for (const { severity, code, path, message, value, allowed, fix } of findings) {
+        for (const { severity, code, path, message, value, allowed, fix, file, line } of findings) {
             const isWhole = path === "/" || path === "";
             const fullPath = path.startsWith(source) ? path : `${source}${isWhole ? "" : path}`;
-            const found = { code, path: fullPath, message, value, allowed, fix };
+            const found = { code, path: fullPath, message, value, allowed, fix, file, line };
             (severity === "refused" ? this.issues : this.warnings).push(found);
         }
     }
@@ -86,8 +87,9 @@ export function checkItems(
     });
     const together = new Findings();
     checkConflicts(items, together, new Set(), agents.length);
+    const byId = groupBy(items, ({ definition }) => definition.id);
     for (const finding of together.all) {
-        const source = items.find(({ definition }) => definition.id === finding.path)?.source ?? finding.path;
+        const source = byId.get(finding.path)?.[0].source ?? finding.path;
         report.addFindings(source, [{ ...finding, path: "/" }]);
     }
     return items;

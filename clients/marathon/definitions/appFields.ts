@@ -4,6 +4,7 @@ import {
     enumField,
     integerField,
     listField,
+    imageName,
     literalText,
     mapField,
     numberField,
@@ -98,7 +99,7 @@ const portMappings: Field = {
 const container = objectField({
     type: enumField(["MESOS", "DOCKER"]),
     docker: objectField({
-        image: requiredLiteralText,
+        image: imageName("docker"),
         forcePullImage: booleanField(false),
         privileged: booleanField(false),
         parameters: shownListField(
@@ -109,7 +110,12 @@ const container = objectField({
         portMappings,
         credential: objectField({ principal: requiredText, secret: text }),
     }),
-    appc: objectField({ image: requiredText, id: text, labels: mapField(text), forcePullImage: booleanField(false) }),
+    appc: objectField({
+        image: imageName("any"),
+        id: text,
+        labels: mapField(text),
+        forcePullImage: booleanField(false),
+    }),
     linuxInfo: { type: "any" },
     volumes: shownListField(volume),
     portMappings,

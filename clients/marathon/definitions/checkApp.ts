@@ -19,12 +19,12 @@ export interface CheckedApp {
  * refused, or whose value is not known before `up`.
  */
 export function joinFindings(definition: unknown, shape: Findings, rules: Findings): Finding[] {
-    const refused = shape.all.filter(({ severity }) => severity === "refused").map(({ path }) => path);
-    const isWithin = (at: string): boolean => refused.some((path) => path === at || path.startsWith(`${at}/`));
+    const refused = new Set(shape.all.filter(({ severity }) => severity === "refused").map(({ path }) => path));
+    const isWithin = (at: string): boolean => [...refused].some((path) => path === at || path.startsWith(`${at}/`));
     const isConsequence = ({ code, path }: Finding): boolean => {
         if (code === "APP_COMMAND") return ["/cmd", "/args", "/container"].some(isWithin);
         if (code === "APP_VOLUME_KIND") return isWithin(path);
-        return path !== "/" && refused.includes(path);
+        return path !== "/" && refused.has(path);
     };
     const isKnown = ({ path }: Finding): boolean => asObject(definition)[path.split(/[/(]/)[1] ?? ""] !== UNKNOWN;
     return [...shape.all, ...rules.all.filter((finding) => isKnown(finding) && !isConsequence(finding))];

@@ -135,13 +135,14 @@ export function checkEnvironment(
     findings: Findings,
 ): void {
     const declared = Object.keys(asObject(secrets));
+    const allowed = declared.slice(0, 20).join(", ") + (declared.length > 20 ? ", …" : "");
     for (const [name, value] of Object.entries(asObject(env))) {
         if (!/^[A-Za-z_][A-Za-z0-9_.-]*$/.test(name))
             findings.warn("APP_ENV_NAME", `${at}/${name}`, "is not a name that a shell can read");
         const { secret } = asObject(value);
-        if (typeof secret === "string" && !declared.includes(secret))
+        if (typeof secret === "string" && !Object.hasOwn(asObject(secrets), secret))
             findings.refuse("APP_SECRET_UNDEFINED", `${at}/${name}/secret`, "is not declared under secrets", {
-                allowed: declared.join(", ") || "declare it: secrets: { NAME: { source: … } }",
+                allowed: allowed || "declare it: secrets: { NAME: { source: … } }",
                 server: { error: "references an undefined secret" },
             });
     }

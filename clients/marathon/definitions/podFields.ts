@@ -4,6 +4,7 @@ import {
     enumField,
     integerField,
     listField,
+    imageName,
     literalText,
     mapField,
     numberField,
@@ -77,7 +78,7 @@ const container = objectField({
     endpoints: listField(endpoint),
     image: objectField({
         kind: { type: "enum", values: ["DOCKER", "APPC"], required: true },
-        id: requiredLiteralText,
+        id: imageName("any"),
         forcePull: booleanField(),
         labels,
         pullConfig: objectField({ secret: requiredText }),

@@ -135,7 +135,7 @@ function checkExternal(
 
 function checkContainer({ app }: RuleInput, findings: Findings): void {
     const { type, docker, appc } = asObject(app["container"]);
-    const { image, parameters, privileged, pullConfig } = asObject(docker);
+    const { parameters, privileged, pullConfig } = asObject(docker);
     if (type === "DOCKER" && !isObject(docker))
         findings.refuse("APP_DOCKER_MISSING", "/container/docker", "container type DOCKER needs docker.image", {
             fix: 'add docker, or set type to "MESOS"',
@@ -159,8 +159,6 @@ function checkContainer({ app }: RuleInput, findings: Findings): void {
             "/container/docker",
             "parameters and privileged have no effect with container type MESOS",
         );
-    if (typeof image === "string" && /\s/.test(image))
-        findings.refuse("APP_IMAGE", "/container/docker/image", "must not contain spaces", { value: image });
 }
 
 export const checkVolumes: Rule = (input, findings) => {

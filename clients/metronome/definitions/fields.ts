@@ -4,6 +4,7 @@ import {
     enumField,
     integerField,
     listField,
+    imageName,
     literalText,
     mapField,
     objectField,
@@ -47,7 +48,7 @@ const ucr = objectField({
         type: "object",
         required: true,
         fields: {
-            id: requiredLiteralText,
+            id: imageName("any"),
             kind: enumField(["docker", "appc"], "docker"),
             forcePull: booleanField(false),
         },
@@ -82,7 +83,7 @@ const run: Fields = {
     artifacts: shownListField(artifact),
     maxLaunchDelay: { type: "integer", min: 1, default: 3600 },
     docker: objectField({
-        image: requiredLiteralText,
+        image: imageName("docker"),
         forcePullImage: booleanField(false),
         privileged: booleanField(false),
         parameters: shownListField(objectField({ key: requiredText, value: requiredText })),

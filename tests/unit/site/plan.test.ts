@@ -308,7 +308,7 @@ test("finds the line of an issue in the file", () => {
     );
     expect(stack.lineOf('hosts["bm[1-2]"].address')).toBe(6);
     expect(stack.lineOf("cluster")).toBe(3);
-    expect(stack.lineOf('hosts["bm[1-2]"].zone')).toBe(6);
+    expect(stack.lineOf('hosts["bm[1-2]"].zone')).toBe(5);
 });
 
 test("reports invalid YAML and a missing site", () => {

@@ -171,12 +171,12 @@ const apps: Row[] = [
     [
         "a value that the stack does not have",
         app({ env: { A: "${config:db}" } }),
-        'FILE_VALUE_MISSING apps/a.json: the stack has no value "db"',
+        'FILE_VALUE_MISSING apps/a.json/env/A: the stack has no value "db"',
     ],
     [
         "a secret that the stack does not have",
         app({ env: { A: "${secret:db}" } }),
-        'FILE_VALUE_MISSING apps/a.json: the stack has no secret "db"',
+        'FILE_VALUE_MISSING apps/a.json/env/A: the stack has no secret "db"',
     ],
 ];
 

@@ -29,7 +29,13 @@ test.each([
     [
         "a value of the wrong type",
         { "zookeeper heapMiB": "512m" },
-        { code: "TYPE", path: "zookeeper.heapMiB", message: "must be a number", value: '"512m"' },
+        {
+            code: "TYPE",
+            path: "zookeeper.heapMiB",
+            message: "must be a number",
+            value: '"512m"',
+            fix: "488 (MiB), or 512 if you mean 512MiB",
+        },
     ],
     [
         "a server id out of range",
@@ -101,8 +107,6 @@ test("errors of shape do not hide other errors", () => {
         }),
     );
     expect(faults.map(({ code }) => code).sort()).toEqual([
-        "ADDRESS_UNUSABLE",
-        "ADDRESS_UNUSABLE",
         "ADDRESS_UNUSABLE",
         "KEY_UNKNOWN",
         "NOT_ALLOWED",

@@ -88,7 +88,8 @@ test("reads the answer to a GET of all groups, without the settings that nobody 
     const root = answer("/", { versionInfo: null, apps: [], pods: [], groups: [answer("/old", { apps: [app] })] });
     const { definitions, groups, findings } = read("g.json", JSON.stringify(root));
     expect(definitions.map(({ definition }) => definition["id"])).toEqual(["/old/web"]);
-    expect([groups, findings]).toEqual([[], []]);
+    expect(groups).toEqual([]);
+    expect(findings).toMatchObject([{ code: "GROUP_READ_ONLY", severity: "warning" }]);
 });
 
 test.each([

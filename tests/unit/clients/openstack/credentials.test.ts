@@ -16,6 +16,11 @@ function around(files: Record<string, string>, env: Record<string, string> = {})
 }
 
 describe("credentials", () => {
+    test("can be shared between clouds with a merge key", () => {
+        const merged = `${clouds.replace("one:", "one: &one")}  two: { <<: *one }\n`;
+        expect(readCloudSettings({ cloud: "two" }, around({ "/site/clouds.yaml": merged })).region).toBe("R1");
+    });
+
     test("come from clouds.yaml, where OpenStack's own clients look for it", () => {
         for (const path of [
             "/site/clouds.yaml",

@@ -1,0 +1,35 @@
+/** Finds the file and the line of an issue in a definition. */
+import type { Issue } from "../issue";
+import type { Json } from "../json";
+import { locateIssues, type Place, type Positions } from "../source/positions";
+
+interface Source {
+    readonly file: string;
+    readonly positions: Positions;
+    /** As it was read, before the stack's values are filled in. */
+    readonly document: Json;
+}
+
+export class DefinitionSources {
+    private readonly sources = new Map<string, Source>();
+
+    /** @param name with which the paths of its issues begin, e.g. `apps/shop.yaml#2` */
+    public add(name: string, source: Source): void {
+        this.sources.set(name, source);
+    }
+
+    /** Issues that are not about a definition stay as they are. */
+    public locate(issues: readonly Issue[]): Issue[] {
+        return locateIssues(issues, (path) => this.findPlace(path));
+    }
+
+    private findPlace(path: string): Place | undefined {
+        for (let end = path.length; end > 0; end = path.lastIndexOf("/", end - 1)) {
+            const source = this.sources.get(path.slice(0, end));
+            if (source === undefined) continue;
+            const keys = path.slice(end).match(/[^/()]+/g) ?? [];
+            return { file: source.file, position: source.positions.find(source.document, keys), key: keys.at(-1) };
+        }
+        return undefined;
+    }
+}

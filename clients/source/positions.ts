@@ -1,0 +1,54 @@
+/** Where the entries of maps and lists were written. */
+import type { Issue } from "../issue";
+
+export type Key = string | number;
+
+/** An entry that aliases repeat has the same object everywhere. */
+export interface Position {
+    /** From 1. */
+    readonly line: number;
+}
+
+export class Positions {
+    private readonly collections = new Map<unknown, Position & { readonly entries: ReadonlyMap<string, Position> }>();
+
+    public record(collection: object, line: number, entries: ReadonlyMap<string, Position>): void {
+        this.collections.set(collection, { line, entries });
+    }
+
+    /** The position of the entry at a path below `root`; if it is missing, that of the nearest entry around it. */
+    public find(root: unknown, keys: readonly Key[]): Position | undefined {
+        let position: Position | undefined = this.collections.get(root);
+        let value = root;
+        for (const key of keys) {
+            const entry = this.collections.get(value)?.entries.get(String(key));
+            if (entry === undefined) break;
+            position = entry;
+            value = (value as Record<Key, unknown>)[key];
+        }
+        return position;
+    }
+}
+
+export interface Place {
+    readonly file?: string;
+    readonly position?: Position;
+    /** The last key of the path. It distinguishes missing entries, which share the position of their map. */
+    readonly key?: Key;
+}
+
+/** Adds file and line to the issues that have no file yet. A fault in a value that aliases repeat is reported once. */
+export function locateIssues(issues: readonly Issue[], findPlace: (path: string) => Place | undefined): Issue[] {
+    const reported = new Map<Position, Set<string>>();
+    return issues.flatMap((issue) => {
+        const place = issue.file === undefined ? findPlace(issue.path) : undefined;
+        if (place === undefined) return [issue];
+        const { file, position, key } = place;
+        if (position === undefined || issue.line !== undefined) return [{ ...issue, file }];
+        const identity = JSON.stringify([key, issue.code, issue.message, issue.value]);
+        const earlier = reported.get(position) ?? new Set<string>();
+        if (earlier.has(identity)) return [];
+        reported.set(position, earlier.add(identity));
+        return [{ ...issue, file, line: position.line }];
+    });
+}

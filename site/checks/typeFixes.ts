@@ -1,0 +1,30 @@
+/** What to write instead of a value of the wrong type. */
+import { convertAmount } from "../../clients/definitions/units";
+import { isObject } from "../../clients/json";
+import { hideUrlCredentials } from "../../clients/urlCredentials";
+
+/** The items of `a,b,c` or `a b c`. Commas within a range do not separate. */
+export const splitList = (text: string): string[] => text.match(/(?:\[[^\]]*\]|\{[^}]*\}|[^\s,;])+/g) ?? [];
+
+export const formatList = (items: readonly string[]): string =>
+    `[${items.map((item) => (/^[a-z][\w./-]*$/i.test(item) ? item : JSON.stringify(item))).join(", ")}]`;
+
+function suggestNumber(field: string, text: string): string {
+    const conversion = convertAmount(field, text);
+    if (conversion !== undefined) return "fix" in conversion ? conversion.fix : String(conversion.amount);
+    if (/^\d+(\.\d+)?$/.test(text)) return `${Number(text)}, without quotation marks`;
+    return "write it without a unit or separators of thousands, and with a point before decimals";
+}
+
+/** @param types of JSON Schema that the field allows */
+export function suggestType(field: string, value: unknown, types: readonly string[]): string | undefined {
+    if (isObject(value) && "secure" in value)
+        return "write it in plain text: only the engine can decrypt a value within the site";
+    if (typeof value === "object") return undefined;
+    if (typeof value !== "string")
+        return types.includes("string") && !types.includes("boolean") ? "put it in quotation marks" : undefined;
+    if (types.includes("boolean") && /^(y|yes|on|true)$/i.test(value)) return "true";
+    if (types.includes("boolean") && /^(n|no|off|false)$/i.test(value)) return "false";
+    if (types.includes("number") || types.includes("integer")) return suggestNumber(field, value);
+    return types.includes("array") ? formatList(splitList(hideUrlCredentials(value))) : undefined;
+}
