@@ -1,5 +1,6 @@
 /** The files of a new site's repository. */
 import { basename } from "node:path";
+import { stringify } from "yaml";
 
 /** What a new stack file declares; documentation's example addresses stand for what is not known yet. */
 export interface SiteAnswers {
@@ -31,7 +32,7 @@ export const projectNameFor = (folder: string): string => basename(folder).repla
  * The start of `bin/start.js` and the size of the young generation shorten the program's start; `Pulumi.yaml` of the package explains
  * them.
  */
-export const renderProject = (name: string): string => `name: ${name}
+export const renderProject = (name: string): string => `name: ${stringify(name, { version: "1.1" }).trim()}
 description: A Mesos site as code
 runtime:
   name: nodejs

@@ -39,9 +39,9 @@ const existingServers = (title: string, examplePort: number) =>
  */
 export const frameworkFields = (name: string, packageName = name) => ({
     package: hostPackage(packageName),
-    systemUser: nonEmptyText("System user that the service runs as. It is created on the service's hosts.").default(
-        name,
-    ),
+    systemUser: nonEmptyText("System user that the service runs as. It is created on the service's hosts.")
+        .refine((user) => /^[\w.@$-]*$/.test(user), { error: "must be a user name of letters, digits, dots, _ and -" })
+        .default(name),
     principal: nonEmptyText("Principal of the framework, declared under `frameworks`.").default(name),
     user: nonEmptyText(
         "User of tasks whose definition names none. It must be one of the principal's users. Default: the first of these users.",

@@ -25,6 +25,10 @@ const serverOf = (kind: string, host: string, tree = site()) => {
     return { scheduler, member };
 };
 
+test("a user name that would break the unit is refused", () => {
+    expect(faultsOf(site({ "marathon systemUser": "o'neil %h" }))).toMatchObject([{ path: "marathon.systemUser" }]);
+});
+
 test("a site without `marathon` and `metronome` has neither", () => {
     expect(planOf(changed({})).schedulers).toEqual([]);
 });
