@@ -20,6 +20,10 @@ export class HostSuggestions {
     /** @param hosts by name */
     public constructor(private readonly hosts: ReadonlyMap<string, { readonly address: string } | undefined>) {}
 
+    public static fromNames(names: Iterable<string>): HostSuggestions {
+        return new HostSuggestions(new Map(Array.from(names, (name) => [name, undefined])));
+    }
+
     /** @returns a `fix`, if another spelling of the name or range has only known hosts */
     public suggest(range: string): string | undefined {
         const [first] = expandRange(range).items;

@@ -127,8 +127,8 @@ function checkOverrides(
     distribution: Distribution,
     report: Report,
 ): void {
-    const known = new Map(members.map((name) => [name, undefined]));
-    const suggestions = new HostSuggestions(known);
+    const known = new Set(members);
+    const suggestions = HostSuggestions.fromNames(members);
     for (const [range, { attributes = {} }] of Object.entries(overrides)) {
         const path = formatPath(["pools", pool, "overrides", range]);
         checkAttributes(`${path}.attributes`, attributes, distribution, report);

@@ -1,4 +1,5 @@
 /** Plans the maintenance windows of the site's agents. */
+import { HostSuggestions } from "../checks/hostSuggestions";
 import type { SiteConfig } from "../schema";
 import type { SitePlan } from "./types";
 import { type Issue, makeIssue } from "../../clients/issue";
@@ -17,17 +18,21 @@ export function planWindows(
     expand: (names: readonly string[]) => readonly string[],
 ): { readonly windows: readonly WindowPlan[]; readonly issues: readonly Issue[] } {
     const agents = new Map(plan.pools.flatMap((pool) => pool.agents.map((agent) => [agent.host, agent])));
+    const suggestions = HostSuggestions.fromNames(agents.keys());
     const issues: Issue[] = [];
     const windows = Object.entries(site.maintenance).map(([name, { hosts, start, durationSec }]) => {
         const path = `maintenance.${name}.hosts`;
+        for (const range of hosts) {
+            const unknown = expand([range]).filter((host) => !agents.has(host));
+            const fix = unknown.length === 0 ? undefined : suggestions.suggest(range);
+            for (const host of unknown)
+                issues.push(
+                    makeIssue("MAINTENANCE_HOST", path, `${host} is not an agent of this site`, { value: host, fix }),
+                );
+        }
         const machines = expand(hosts).flatMap((host) => {
             const agent = agents.get(host);
-            if (agent?.service.kind !== "mesosAgent") {
-                issues.push(
-                    makeIssue("MAINTENANCE_HOST", path, `${host} is not an agent of this site`, { value: host }),
-                );
-                return [];
-            }
+            if (agent?.service.kind !== "mesosAgent") return [];
             const { address } = agent.connection;
             if (!/^[\d.]+$|:/.test(address))
                 issues.push(

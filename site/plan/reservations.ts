@@ -9,6 +9,7 @@ import {
     type NumberRange,
     parseRange,
 } from "../../clients/ranges";
+import { HostSuggestions } from "../checks/hostSuggestions";
 import { formatPath } from "../fieldPath";
 import type { SiteConfig } from "../schema";
 import type { SitePlan } from "./types";
@@ -104,8 +105,7 @@ class ReservationPlanner {
     private selectAgents(path: string, { pool, hosts }: ReservationConfig): Agent[] {
         const allowed = "exactly one of the two";
         if (pool !== undefined && hosts === undefined) return this.poolAgents(path, pool);
-        if (pool === undefined && hosts !== undefined)
-            return this.expand(hosts).flatMap((host) => this.hostAgent(path, host) ?? []);
+        if (pool === undefined && hosts !== undefined) return this.hostAgents(path, hosts);
         this.addIssue("RESERVATION_WHERE", path, "give either `pool` or `hosts`", { allowed });
         return [];
     }
@@ -120,15 +120,21 @@ class ReservationPlanner {
         return [...this.agents.values()].filter((agent) => agent.pool === pool);
     }
 
-    private hostAgent(path: string, host: string): Agent | undefined {
+    private hostAgents(path: string, ranges: readonly string[]): Agent[] {
         // Without pools, the agents of the existing masters are not known here.
-        const agent = this.agents.size === 0 ? { hostname: host } : this.agents.get(host);
-        if (agent === undefined)
-            this.addIssue("RESERVATION_HOST", `${path}.hosts`, `${host} is not an agent of this site`, {
-                value: host,
-                fix: suggestName(host, this.agents.keys()),
-            });
-        return agent;
+        if (this.agents.size === 0) return this.expand(ranges).map((hostname) => ({ hostname }));
+        const suggestions = HostSuggestions.fromNames(this.agents.keys());
+        return ranges.flatMap((range) => {
+            const hosts = this.expand([range]);
+            const unknown = hosts.filter((host) => !this.agents.has(host));
+            const fix = unknown.length === 0 ? undefined : suggestions.suggest(range);
+            for (const host of unknown)
+                this.addIssue("RESERVATION_HOST", `${path}.hosts`, `${host} is not an agent of this site`, {
+                    value: host,
+                    fix,
+                });
+            return hosts.flatMap((host) => this.agents.get(host) ?? []);
+        });
     }
 
     private checkRole(path: string, role: string): void {

@@ -152,8 +152,20 @@ test("reading variables does not search the earlier ones", () => {
     const env = Object.fromEntries(Array.from({ length: 2000 }, (_, index) => [`V${index}`, "x"]));
     const searches = jest.spyOn(Array.prototype, "some");
     const { ids } = plan({ "a.json": app("/a", { env }) });
-    const lists = [...searches.mock.contexts] as unknown[][];
+    const lists = [...(searches.mock.contexts as unknown[][])];
     searches.mockRestore();
     expect(ids).toEqual(["/a"]);
     expect(lists.filter(({ length }) => length > 1000).length).toBeLessThan(10);
+});
+
+test.each([
+    ["maintenance", { start: "2027-01-31T22:00:00Z" }],
+    ["reservations", { role: "r", resources: { cpus: 1 } }],
+])("a misspelt range under %s gives one message", (section, settings) => {
+    const { errors, text } = plan(
+        {},
+        { "frameworks f roles": ["r"], [section]: { a: { ...settings, hosts: ["bm[04-06]"] } } },
+    );
+    expect(errors).toHaveLength(1);
+    expect(text).toContain('did you mean "bm[4-6]"?');
 });
