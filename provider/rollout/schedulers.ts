@@ -77,10 +77,13 @@ export class SchedulerStrategy implements Strategy {
         );
     }
 
-    public planWaves(batch: readonly PreparedHost[]): Promise<PreparedHost[][]> {
+    public async planWaves(batch: readonly PreparedHost[]): Promise<PreparedHost[][]> {
+        // A server that joins during a renewal starts first, and has only the new password.
+        if (batch.some(({ config, before = config }) => before.stateOwner?.secret === config.stateOwner?.secret))
+            for (const host of batch) await shareZooKeeperState(this.zookeeper, host);
         const serving = batch.filter(({ role }) => role === "leader" || role === "follower").length;
         const state = { serving, quorum: 1, members: batch.length, newcomersFirst: true };
-        return Promise.resolve(planQuorumWaves(batch, state));
+        return planQuorumWaves(batch, state);
     }
 
     public async prepareChange(host: PreparedHost): Promise<readonly string[]> {

@@ -87,6 +87,10 @@ test("a service does not depend on services that wait for it", async () => {
     expect(await turns.withoutLaterHosts("m1", [first, second])).toEqual([first]);
     expect(await turns.withoutLaterHosts("m2", [first, second])).toEqual([first, second]);
     expect(await turns.withoutLaterHosts("a1", [first, second])).toEqual([first, second]);
+    const root = createResource().resource;
+    turns.addAfterQuorum(root);
+    expect(await turns.withoutLaterHosts("m1", [root])).toEqual([]);
+    expect(await turns.withoutLaterHosts("a1", [root])).toEqual([root]);
 });
 
 test("a machine without services must be up, and one with only an agent must have a healthy agent", async () => {

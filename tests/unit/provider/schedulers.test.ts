@@ -182,6 +182,9 @@ test("both passwords open the state in ZooKeeper from before the change until th
     expect(shared).toHaveLength(5);
     await strategy.prepareChange(prepared("m1", { config: owned("new"), before: owned("new") }).one);
     expect(shared).toHaveLength(5);
+    // A server that joins starts before the others change.
+    await strategy.planWaves([prepared("m2", { config: owned("new"), before: undefined, isNew: true }).one, one]);
+    expect(shared).toHaveLength(6);
 });
 
 describe("a framework id that was lost while its tasks run", () => {
