@@ -61,8 +61,9 @@ function patrolRuns(store: Store, { jobs, everySec, urls, ca }: PatrolConfig): P
 async function runStore(): Promise<void> {
     const config = readVariable("MESOS_BUILDS_STORE", storeSchema);
     const store = new Store({ config, version: VERSION, log: logLine });
-    await store.processRuns();
+    // Fails while another store has the port: only one may publish.
     await startPageServer(config.ports.page, store);
+    await store.processRuns();
     const stop = new AbortController();
     const servers = startFileServers(config, (message) => {
         if (!stop.signal.aborted) exitWith(1, message);

@@ -203,8 +203,9 @@ function storeDefinition(config: BuildsConfig, site: SiteConfig, plan: BuildsCon
                 maxConsecutiveFailures: 6,
             },
         ],
-        // Two instances would write to the same folder: the old one ends before the new one starts.
-        upgradeStrategy: { minimumHealthCapacity: 0, maximumOverCapacity: 0 },
+        // A healthy instance ends at once. One that has lost its folder to another user is not healthy, and Marathon ends it only
+        // when its successor runs, which needs room for a second instance. The store's port keeps two from working at a time.
+        upgradeStrategy: { minimumHealthCapacity: 0, maximumOverCapacity: store.user === undefined ? 0 : 1 },
     };
 }
 

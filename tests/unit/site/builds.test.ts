@@ -90,7 +90,7 @@ test("the store is a single instance on its host, which an update replaces", () 
     expect(definition).toMatchObject({
         constraints: [["hostname", "LIKE", "store1"]],
         instances: 1,
-        upgradeStrategy: { minimumHealthCapacity: 0, maximumOverCapacity: 0 },
+        upgradeStrategy: { minimumHealthCapacity: 0, maximumOverCapacity: 1 },
     });
     const { MESOS_BUILDS_STORE = "" } = definition["env"] as Record<string, string>;
     expect(storeSchema.parse(JSON.parse(MESOS_BUILDS_STORE))).toMatchObject({ dir: "/srv/builds", keepRuns: 50 });
