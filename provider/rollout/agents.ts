@@ -189,8 +189,9 @@ export class AgentStrategy implements Strategy {
         const client = this.connect(host.config);
         const agent = await this.findAgent(host.config);
         if (agent === undefined || agent.drain === "DRAINED") return;
-        // A lost machine that is created again has no tasks.
-        if (host.comesBack === true && !agent.active) return;
+        // A lost machine that is created again has no tasks. A deactivated agent is not active either, but may have some.
+        const isLost = !agent.active && (!agent.deactivated || host.isUnreachable === true);
+        if (host.comesBack === true && isLost) return;
         const { drainGraceSec, drained } = serviceOf(host.config);
         const oldVersion = await this.findOldVersion(host.config, agent);
         if (oldVersion !== undefined) {

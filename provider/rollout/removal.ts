@@ -25,6 +25,7 @@ const createDeparture = (request: PendingRequest, seen: Partial<Observation>, pr
         isNew: false,
         restarts: true,
         comesBack,
+        isUnreachable: problem !== undefined,
         info,
         warn,
     };

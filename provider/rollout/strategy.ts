@@ -17,6 +17,8 @@ export interface PreparedHost extends Candidate {
     readonly drift: readonly string[];
     /** For a host that is removed: it will be created again on another machine. @default false */
     readonly comesBack?: boolean;
+    /** It is being removed and does not answer. @default false */
+    readonly isUnreachable?: boolean;
     readonly info: (line: string) => void;
     readonly warn: (line: string) => void;
 }

@@ -42,22 +42,22 @@ async function waitForStatus<Status>(
     what: string,
     server: string,
     isReached: (status: Status) => boolean,
-): Promise<void> {
+): Promise<Status> {
     tell(`waits until ${what}`);
     let last: Status | undefined;
-    const probe = async (): Promise<true | undefined> => {
+    const probe = async (): Promise<Status | undefined> => {
         last = await fetch(`http://${server}/status.json`, { signal: AbortSignal.timeout(5000) })
             .then((answer) => answer.json() as Promise<Status>)
             .catch(() => undefined);
-        return (last !== undefined && isReached(last)) || undefined;
+        return last !== undefined && isReached(last) ? last : undefined;
     };
-    await eventually(what, probe, { timeoutSec: 900, everyMs: 1000 }, () => JSON.stringify(last));
+    return eventually(what, probe, { timeoutSec: 900, everyMs: 1000 }, () => JSON.stringify(last));
 }
 
-const waitForAutoscaler = (what: string, isReached: (status: AutoscalerStatus) => boolean): Promise<void> =>
+const waitForAutoscaler = (what: string, isReached: (status: AutoscalerStatus) => boolean): Promise<AutoscalerStatus> =>
     waitForStatus(what, `${addressOf(AUTOSCALER)}:9110`, isReached);
 
-const waitForHosts = (...hosts: string[]): Promise<void> =>
+const waitForHosts = (...hosts: string[]): Promise<AutoscalerStatus> =>
     waitForAutoscaler(
         `the pool has settled at [${hosts.join()}]`,
         ({ pools: [pool] }) => pool?.hosts.join() === hosts.join() && pool.activity === "no work waits",
@@ -136,12 +136,18 @@ test("when the work is done, the agent is drained and its machine deleted", asyn
         ({ tasks }) => tasks.done === 2,
     );
     await waitForHosts();
-    expect(await readLog()).toMatch(/removing vm1[^]*is marked gone[^]*vm1-instance deleting/);
+    expect(await readLog()).toMatch(/removing vm1[^]*vm1: drained[^]*is marked gone[^]*vm1-instance deleting/);
     expect(await expectNoOrphans(stack)).toMatchObject({ servers: [], ports: [] });
     await stack.preview("--expect-no-changes");
 });
 
-test("a job waits for a machine that Nova cannot place: the failure is reported, and nothing is left", async () => {
+test("an app in Marathon's queue brings a removed host back", async () => {
+    await callMarathon("POST", "/v2/apps", { id: "/web", cmd: "sleep 3600", cpus: 0.1, mem: 32 });
+    await waitForHosts("vm1");
+});
+
+test("a job waits for a machine that Nova cannot place: the failure is reported, and only that machine is removed", async () => {
+    const before = await serverIds();
     const metronome = new MetronomeClient((await stack.outputs()).workloads.metronome);
     const placement = { constraints: [{ attribute: "hostname", operator: "LIKE", value: "vm2" }] };
     await metronome.createJob({ id: "pinned", run: { cmd: "true", cpus: 0.1, mem: 32, disk: 0, placement } });
@@ -150,14 +156,9 @@ test("a job waits for a machine that Nova cannot place: the failure is reported,
         troubles.some((text) => text.includes("adding vm2 failed")),
     );
     await metronome.stopRun("pinned", run);
-    await waitForHosts();
-    expect(await readLog()).toContain("No valid host");
-    expect(await expectNoOrphans(stack)).toMatchObject({ servers: [], ports: [] });
-});
-
-test("an app in Marathon's queue brings a removed host back", async () => {
-    await callMarathon("POST", "/v2/apps", { id: "/web", cmd: "sleep 3600", cpus: 0.1, mem: 32 });
     await waitForHosts("vm1");
+    expect(await readLog()).toContain("No valid host");
+    expect(await serverIds(await expectNoOrphans(stack))).toEqual(before);
 });
 
 test("after the loss of the state, adopt finds the pool's size in the cloud", async () => {

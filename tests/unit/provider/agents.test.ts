@@ -451,3 +451,18 @@ test.each([
     });
     expect(strategy.previewChange(config, before)).toBe(text);
 });
+
+test.each([
+    { deactivated: true, isUnreachable: false, drains: 1 },
+    { deactivated: true, isUnreachable: true, drains: 0 },
+    { deactivated: false, isUnreachable: true, drains: 0 },
+])(
+    "an inactive agent whose machine is replaced is drained unless it is lost: %j",
+    async ({ deactivated, isUnreachable, drains }) => {
+        const { master, strategy } = setUp((polled) => polled.change({ drain: "DRAINED" }));
+        master.change({ active: false, deactivated });
+        const { host } = prepared(agentService, agentService, { comesBack: true, isUnreachable });
+        expect(await strategy.prepareRemoval([host], false)).toEqual(new Map());
+        expect(master.calls.filter((call) => call.startsWith("drain"))).toHaveLength(drains);
+    },
+);
