@@ -70,7 +70,7 @@ def package_argument(package):
 
 
 def run_package_manager(arguments):
-    """Installs, and keeps the files that the plan has written. Both package managers downgrade to an exact version."""
+    """Installs packages, also older versions, and disables the units of Mesos that this has enabled."""
     before = find_rivals(PACKAGED_UNITS)
     if package_manager() == "apt":
         apt_get("-o", "Dpkg::Options::=--force-confdef", "-o", "Dpkg::Options::=--force-confold",

@@ -647,5 +647,6 @@ def converge(request, phase):
     elif phase == "files":
         apply_files(request, changes)
     elif phase == "units":
-        replace_units(request, set(request.get("written", [])), changes)
+        # The files once more: rpm replaces those that a package has too.
+        replace_units(request, apply_files(request, changes).union(request.get("written", [])), changes)
     return changes

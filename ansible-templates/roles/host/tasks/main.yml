@@ -36,4 +36,4 @@
       when: nodejs is defined
 
     - name: Units
-      host_state: {call: converge, request: "{{ request }}", phase: units}
+      host_state: {call: converge, request: "{{ request | combine({'contents': contents}) }}", phase: units}
