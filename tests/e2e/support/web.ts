@@ -59,12 +59,12 @@ export const balancersServe = (): Promise<unknown> =>
     });
 
 /** Everything that Prometheus looks at answers it. */
-export async function expectWatched(): Promise<void> {
+export async function expectWatched(host = METRONOME_HOST): Promise<void> {
     let last = "";
     await eventually(
         "Prometheus reaches everything",
         async () => {
-            const url = `http://${addressOf(METRONOME_HOST)}:${PROMETHEUS_PORT}/api/v1/query?query=up or probe_success`;
+            const url = `http://${addressOf(host)}:${PROMETHEUS_PORT}/api/v1/query?query=up or probe_success`;
             last = await fetch(url, { signal: AbortSignal.timeout(5000) }).then((answer) => answer.text());
             const { data } = JSON.parse(last) as { data: { result: { value: [number, string] }[] } };
             const isAll = data.result.every(({ value: [, value] }) => value === "1");
