@@ -29,6 +29,10 @@ export class RunKilled extends Error {}
 /** An `up` has failed, and the state records how far it came. */
 export class UpdateFailed extends Error {}
 
+/** The OpenStack plugin's error comes first, but only Nova's says why a server has failed. */
+const findReason = (output: string): string | undefined =>
+    (/(\S+ Nova reports: .*)/.exec(output) ?? /error: +(.*)/.exec(output))?.[1];
+
 function isEngineRunning(pid: string): boolean {
     const file = `/proc/${pid}/cmdline`;
     return existsSync(file) && /^([^\0]*\/)?pulumi\0/.test(readFileSync(file, "utf8"));
@@ -81,7 +85,7 @@ export class ResizeEngine {
         if (code === 128) throw new RunKilled(`${title} was killed`);
         const output = `${args[0] === "stack" ? "" : stdout.toString()}\n${stderr}`.trim();
         if (/currently locked|Another update is currently in progress/.test(output)) throw new StackLocked(output);
-        const message = `${title}: ${/error: (.*)/.exec(output)?.[1] ?? `exit status ${code}`}`;
+        const message = `${title}: ${findReason(output) ?? `exit status ${code}`}`;
         throw args[0] === "up" ? new UpdateFailed(message) : new Error(`${message}\n${output}`);
     }
 

@@ -153,11 +153,10 @@ test("a job waits for a machine that Nova cannot place: the failure is reported,
     await metronome.createJob({ id: "pinned", run: { cmd: "true", cpus: 0.1, mem: 32, disk: 0, placement } });
     const run = await metronome.startRun("pinned");
     await waitForAutoscaler("the failure is reported", ({ troubles }) =>
-        troubles.some((text) => text.includes("adding vm2 failed")),
+        troubles.some((text) => /adding vm2 failed: .*No valid host/.test(text)),
     );
     await metronome.stopRun("pinned", run);
     await waitForHosts("vm1");
-    expect(await readLog()).toContain("No valid host");
     expect(await serverIds(await expectNoOrphans(stack))).toEqual(before);
 });
 
