@@ -258,7 +258,7 @@ test("all masters lost, and the backup is from before secrets were made anew: ta
     // From what the hosts themselves have kept: it is the newest.
     const told = await succeeds("restore", "-i", key());
     for (const part of ["zookeeper", "registry"]) expect(told).toMatch(new RegExp(`lab-\\d{8}T\\d{6}Z-${part}\\b`));
-    expect(told).toContain("given to the current passwords: /mesos, /marathon, /metronome");
+    expect(told).toContain("given to the current passwords: /, /mesos, /marathon, /metronome");
     tell(told.slice(told.lastIndexOf("Pulumi's state ")));
     expect(await running()).toEqual(before);
     expect(await lives()).toEqual(were);

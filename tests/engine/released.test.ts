@@ -32,7 +32,10 @@ describe.each(readdirSync(RELEASED))("the lab of %s", (commit) => {
         const { ok, text } = stack.pulumi("preview", "--stack", "lab", "--diff");
         expect(ok).toBe(true);
         expect(text).toContain("+ mesos:index:ZooKeeperRoot: (create)");
-        expect(text.slice(text.indexOf("Resources:"))).toBe(`Resources:\n    + 1 to create\n    ${count} unchanged\n`);
+        expect(text).toContain("warning USER_NOBODY");
+        expect(/^Resources:\n( {4}.*\n)+/m.exec(text)?.[0]).toBe(
+            `Resources:\n    + 1 to create\n    ${count} unchanged\n`,
+        );
     });
 
     test("its backup opens with its key", () => {
