@@ -7,9 +7,11 @@ from pathlib import Path
 from ansible.plugins.action import ActionBase
 
 LIBRARY = Path(__file__).resolve().parent.parent / "library"
+# Each after those that it imports. They arrive as one text, so they import from the program itself.
+MODULES = ["host_base", "host_packages", "host_units", "host_volume", "host_state", "host_install"]
 
 PROGRAM = """import sys
-sys.modules["host_state"] = sys.modules[__name__]
+sys.modules.update(dict.fromkeys(%r, sys.modules[__name__]))
 %s
 try:
     print(json.dumps({"changes": %s(**json.loads(%r))}))
@@ -34,8 +36,9 @@ class ActionModule(ActionBase):
             self._remove_tmp_path(folder)
 
     def _call(self, function: str, arguments: dict) -> dict:
-        library = "\n".join((LIBRARY / name).read_text() for name in ("host_state.py", "host_install.py"))
-        done = self._low_level_execute_command("/usr/bin/python3 -", in_data=(PROGRAM % (library, function, json.dumps(arguments))).encode())
+        library = "\n".join((LIBRARY / f"{name}.py").read_text() for name in MODULES)
+        program = PROGRAM % (MODULES, library, function, json.dumps(arguments))
+        done = self._low_level_execute_command("/usr/bin/python3 -", in_data=program.encode())
         if done["rc"] != 0:
             return {"failed": True, "msg": done["stderr"].strip() or "Python ended with status %d" % done["rc"]}
         result = json.loads(done["stdout_lines"][-1])

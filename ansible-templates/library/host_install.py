@@ -12,8 +12,9 @@ import tarfile
 import tempfile
 import time
 
-from host_state import (ROOT_FILE, artifact_stamp, find_rivals, has_node, is_artifact_installed, must,
-                        package_manager, package_names, read_bytes, run, write_file)
+from host_base import ROOT_FILE, must, read_bytes, run, write_file
+from host_packages import artifact_stamp, has_node, is_artifact_installed, package_manager, package_names
+from host_units import find_rivals
 
 CACHE = "/var/cache/pulumi-mesos"
 LOCK = "/run/pulumi-mesos-install.lock"

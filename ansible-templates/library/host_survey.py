@@ -8,7 +8,8 @@ import struct
 import threading
 import time
 
-from host_state import process_start, read_bytes, read_stamp, run, sha256
+from host_base import read_bytes, run, sha256
+from host_units import process_start, read_stamp
 
 PUBLIC_FLAGS = re.compile(
     r"(authenticate.*|cgroups_(root|enable_cfs)|cluster|containerizers|domain|hostname|image_providers|isolation|launcher"

@@ -7,11 +7,14 @@ import type { Connection } from "../../clients/ssh/connection";
 import type { RunOptions, Ssh } from "../../clients/ssh/ssh";
 
 export interface HostProgram extends Omit<RunOptions, "stdin"> {
-    /** Besides host_state.py. @default - none */
+    /** Besides host_state.py and what it imports. @default - none */
     readonly modules?: readonly ("host_install" | "host_survey")[];
     /** Prints one JSON value. */
     readonly code: string;
 }
+
+/** Each after those that it imports. */
+const CORE = ["host_base", "host_packages", "host_units", "host_volume", "host_state"];
 
 const texts = new Map<string, string>();
 
@@ -32,8 +35,8 @@ export async function runOnHost(
     { modules = [], code, step, timeoutSec }: HostProgram,
 ): Promise<unknown> {
     // The modules arrive as one text, so they import from the program itself.
-    const prelude = 'import sys\nsys.modules["host_state"] = sys.modules[__name__]';
-    const stdin = [prelude, ...["host_state", ...modules].map(readModule), `${code}\n`].join("\n");
+    const prelude = `import sys\nsys.modules.update(dict.fromkeys(${JSON.stringify(CORE)}, sys.modules[__name__]))`;
+    const stdin = [prelude, ...[...CORE, ...modules].map(readModule), `${code}\n`].join("\n");
     const output = await ssh
         .runCommand(host, connection, "python3 -", { step, stdin, timeoutSec })
         .catch((error: unknown) => {

@@ -5,7 +5,7 @@ import { dataDirOf, isAdoptable, type RunningServer } from "../../site/adopt/run
 import type { HostConfigInputs } from "./config";
 import type { Observation } from "./inspect";
 
-/** What `take_over` in host_state.py takes. */
+/** What `take_over` in host_units.py takes. */
 export interface TakeOver extends Pick<RunningServer, "pid" | "started" | "unit"> {
     /** The new owner of each directory and its content. */
     readonly owners: Readonly<Record<string, string>>;

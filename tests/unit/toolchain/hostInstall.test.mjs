@@ -17,10 +17,10 @@ mkdirSync(join(dir, "artifacts"));
 function evaluate(expression, setup = "") {
     const program = `import grp, json, os, pwd, sys
 sys.path.insert(0, sys.argv[1])
-import host_install as install, host_state as state, host_survey as survey
-state.STATE = install.CACHE = sys.argv[2]
+import host_install as install, host_packages as packages, host_survey as survey, host_units as units
+packages.STATE = install.CACHE = sys.argv[2]
 install.LOCK = sys.argv[2] + "/lock"
-state.ROOT_FILE.update(owner=pwd.getpwuid(os.getuid())[0], group=grp.getgrgid(os.getgid())[0])
+install.ROOT_FILE.update(owner=pwd.getpwuid(os.getuid())[0], group=grp.getgrgid(os.getgid())[0])
 ${setup}
 try:
     print(json.dumps(${expression}))
@@ -40,7 +40,7 @@ function makeRelease(version) {
 }
 
 const install = (artifact) => evaluate(`install.install_artifact(${JSON.stringify(artifact)}, ${JSON.stringify(artifact.source)})`);
-const isInstalled = ({ sha256 }) => evaluate(`state.is_artifact_installed("${sha256}")`);
+const isInstalled = ({ sha256 }) => evaluate(`packages.is_artifact_installed("${sha256}")`);
 
 test("a tarball replaces the one before it, and is installed while all its files exist", () => {
     const [first, second] = [makeRelease("v1"), makeRelease("v2")];
@@ -55,9 +55,9 @@ test("a tarball replaces the one before it, and is installed while all its files
 });
 
 test("EL asks rpm although it has dpkg, and reports a package under its planned name", () => {
-    const setup = `state.os_release = lambda: {"ID": "almalinux", "ID_LIKE": "rhel centos fedora"}
-state.run = lambda program, *rest: (1, "package a is not installed\\nb installed 1-2.el9\\n" if program == "rpm" else "", "")`;
-    assert.deepEqual(evaluate('state.package_versions([{"name": "a", "otherNames": {"dnf": ["b"]}}, {"name": "c"}])', setup), { a: "1-2.el9" });
+    const setup = `packages.os_release = lambda: {"ID": "almalinux", "ID_LIKE": "rhel centos fedora"}
+packages.run = lambda program, *rest: (1, "package a is not installed\\nb installed 1-2.el9\\n" if program == "rpm" else "", "")`;
+    assert.deepEqual(evaluate('packages.package_versions([{"name": "a", "otherNames": {"dnf": ["b"]}}, {"name": "c"}])', setup), { a: "1-2.el9" });
 });
 
 test("a key loses its armor, and an error page is no key", () => {
@@ -70,14 +70,14 @@ for (const [lifeSec, restarts, isLoop] of [[0, 0, true], [2, 1, true], [12, 5, t
     test(`a unit that lives ${lifeSec} s after ${restarts} restarts is ${isLoop ? "in a crash loop" : "running"}`, () => {
         // It has just ended, and systemd starts it five seconds after each end.
         const setup = `now = [0]
-state.time.monotonic = lambda: now[0]
-state.time.sleep = lambda sec: now.__setitem__(0, now[0] + sec)
+units.time.monotonic = lambda: now[0]
+units.time.sleep = lambda sec: now.__setitem__(0, now[0] + sec)
 def show(*argv):
     turn, age = divmod(now[0] + ${lifeSec}, ${lifeSec} + 5)
     states = ("active", "running") if age < ${lifeSec} else ("activating", "auto-restart")
     return 0, "Id=u\\nActiveState=%s\\nSubState=%s\\nNRestarts=%d\\nExecMainStartTimestampMonotonic=%d" % (*states, ${restarts} + turn, (now[0] - age) * 1e6), ""
-state.run = show`;
-        const { active, crashLoop = false } = evaluate('state.settled_state("u", state.unit_states(["u"])["u"])', setup);
+units.run = show`;
+        const { active, crashLoop = false } = evaluate('units.settled_state("u", units.unit_states(["u"])["u"])', setup);
         assert.deepEqual({ active, crashLoop }, { active: !isLoop, crashLoop: isLoop });
     });
 

@@ -19,8 +19,8 @@ const python = (code) =>
             `import sys, os
 sys.dont_write_bytecode = True
 sys.path.insert(0, ${JSON.stringify(library)})
-import host_state
-host_state.STATE = ${JSON.stringify(join(dir, "state"))}
+import host_state, host_units
+host_units.STATE = ${JSON.stringify(join(dir, "state"))}
 ${code}`,
         ],
         { encoding: "utf8" },
@@ -31,10 +31,9 @@ test("units that a service no longer has are stopped before the others start, an
     writeFileSync(key, "k");
     const output = python(`
 calls = []
-host_state.run = lambda *argv: (calls.append(" ".join(argv)), (0, "", ""))[1]
-host_state.must = lambda *argv: calls.append(" ".join(argv))
+host_units.run = lambda *argv: (calls.append(" ".join(argv)), (0, "", ""))[1]
+host_units.must = lambda *argv: calls.append(" ".join(argv))
 host_state.apply_units = lambda request, written, changes: calls.append("units")
-host_state.read_bytes = lambda path: None
 request = {"left": {"units": ["old.service"], "files": [${JSON.stringify(key)}, "/nowhere/at/all"]}}
 print(host_state.converge(request, "units"))
 print(calls, os.path.exists(${JSON.stringify(key)}))

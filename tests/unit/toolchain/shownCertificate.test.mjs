@@ -1,4 +1,4 @@
-// Compares the certificate that a server presents with its file: ansible-templates/library/host_state.py.
+// Compares the certificate that a server presents with its file: ansible-templates/library/host_units.py.
 import assert from "node:assert/strict";
 import { execFile, execFileSync } from "node:child_process";
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -22,7 +22,7 @@ function makeCertificate(name) {
 }
 
 const python = async (code) => {
-    const head = `import sys\nsys.dont_write_bytecode = True\nsys.path.insert(0, ${JSON.stringify(library)})\nimport host_state\n`;
+    const head = `import sys\nsys.dont_write_bytecode = True\nsys.path.insert(0, ${JSON.stringify(library)})\nimport host_units\n`;
     return (await promisify(execFile)("python3", ["-c", head + code])).stdout.trim();
 };
 
@@ -36,7 +36,7 @@ test("finds a server that presents another certificate than its file, but not on
     await new Promise((resolve) => server.listen(0, "127.0.0.1", resolve));
     const { port } = server.address();
     const shows = (path, at = port) =>
-        python(`print(host_state.shows_own_certificate({"address": "127.0.0.1", "port": ${at}, "file": ${JSON.stringify(path)}}))`);
+        python(`print(host_units.shows_own_certificate({"address": "127.0.0.1", "port": ${at}, "file": ${JSON.stringify(path)}}))`);
     assert.equal(await shows(file), "True");
     writeFileSync(file, other.key + other.cert);
     assert.equal(await shows(file), "False");
@@ -48,23 +48,23 @@ test("finds a server that presents another certificate than its file, but not on
 /** A host on which only the certificate has changed. */
 const running = `
 calls = []
-host_state.read_stamp = lambda name: "digest"
-host_state.config_digest = lambda request, unit, versions: "digest"
-host_state.package_versions = lambda names: {}
-host_state.unit_states = lambda names: {name: {"enabled": True, "active": True} for name in names}
-host_state.run = lambda *argv: (0, "", "")
-host_state.must = lambda *argv: calls.append(" ".join(argv))
-host_state.write_file = lambda path, data, want: None
-host_state.os.makedirs = lambda path, exist_ok=False: None
+host_units.read_stamp = lambda name: "digest"
+host_units.config_digest = lambda request, unit, versions: "digest"
+host_units.package_versions = lambda names: {}
+host_units.unit_states = lambda names: {name: {"enabled": True, "active": True} for name in names}
+host_units.run = lambda *argv: (0, "", "")
+host_units.must = lambda *argv: calls.append(" ".join(argv))
+host_units.write_file = lambda path, data, want: None
+host_units.os.makedirs = lambda path, exist_ok=False: None
 unit = {"enabled": True, "active": True, "restartOn": [], "shows": {"address": "h", "port": 1, "file": "/server.pem"}}
 `;
 
 test("a server that has not reloaded its certificate is restarted by the next run only", async () => {
     const output = await python(`${running}
-host_state.RELOAD_SEC = 0
-host_state.shows_own_certificate = lambda shows: False
+host_units.RELOAD_SEC = 0
+host_units.shows_own_certificate = lambda shows: False
 for written in [{"/server.pem"}, set()]:
-    host_state.apply_units({"units": {"zookeeper.service": unit}}, written, [])
+    host_units.apply_units({"units": {"zookeeper.service": unit}}, written, [])
     print(calls)`);
     assert.deepEqual(output.split("\n"), ["[]", "['systemctl restart zookeeper.service']"]);
 });
@@ -72,10 +72,10 @@ for written in [{"/server.pem"}, set()]:
 test("a server whose key and authorities changed at once is made to reload them again", async () => {
     const output = await python(`${running}
 touched = []
-host_state.shows_own_certificate = lambda shows: len(touched) == 2
-host_state.time.sleep = lambda seconds: None
-host_state.os.utime = touched.append
-host_state.apply_units({"units": {"zookeeper.service": unit}}, {"/server.pem"}, [])
+host_units.shows_own_certificate = lambda shows: len(touched) == 2
+host_units.time.sleep = lambda seconds: None
+host_units.os.utime = touched.append
+host_units.apply_units({"units": {"zookeeper.service": unit}}, {"/server.pem"}, [])
 print(calls, touched)`);
     assert.equal(output, "[] ['/server.pem', '/server.pem']");
 });

@@ -1,0 +1,57 @@
+"""Reads which packages, package files and tarballs are installed."""
+import json
+import os
+import re
+import shutil
+
+from host_base import STATE, os_release, read_bytes, run
+
+NODE_PATH = "/opt/pulumi-mesos/node/bin:/usr/bin"
+
+
+def package_manager():
+    """The system's own one, "apt" or "dnf", or None. That a program exists proves nothing: EL has a package of dpkg."""
+    release = os_release()
+    family = {release.get("ID"), *release.get("ID_LIKE", "").split()}
+    if family & {"debian", "ubuntu"}:
+        return "apt"
+    return "dnf" if family & {"rhel", "centos", "fedora"} else None
+
+
+def package_names(package):
+    """The planned name of a package, and those that it may have on this system, in order of preference."""
+    return [package["name"], *package.get("otherNames", {}).get(package_manager(), [])]
+
+
+def package_versions(packages):
+    """Installed version by planned name, without packages that are not installed."""
+    names = [name for package in packages for name in package_names(package)]
+    query = {"apt": ["dpkg-query", "-W", "-f", "${Package} ${db:Status-Status} ${Version}\n"],
+             "dnf": ["rpm", "-q", "--qf", "%{NAME} installed %{VERSION}-%{RELEASE}\n"]}.get(package_manager())
+    if not names or query is None:
+        return {}
+    installed = dict(re.findall(r"^(\S+) installed (\S+)$", run(*query, *names)[1], re.M))
+    return {package["name"]: installed[name]
+            for package in packages for name in reversed(package_names(package)) if name in installed}
+
+
+def has_node():
+    """Whether the host has a Node.js that is new enough for the site's programs."""
+    program = shutil.which("node", path=NODE_PATH)
+    version = program and re.match(r"v(\d+)\.", run(program, "--version")[1])
+    return bool(version) and int(version.group(1)) >= 18
+
+
+def artifact_stamp(sha256):
+    return "%s/artifacts/%s" % (STATE, sha256)
+
+
+def is_artifact_installed(sha256):
+    """Whether the package or the files are still there: the stamp also outlives a package that was removed by hand."""
+    try:
+        installed = json.loads(read_bytes(artifact_stamp(sha256)) or b"")
+    except ValueError:
+        return False
+    if "package" in installed:
+        return package_versions([{"name": installed["package"]}]).get(installed["package"]) == installed["version"]
+    return all(os.path.lexists(os.path.join(installed["prefix"], name)) for name in installed["files"])
