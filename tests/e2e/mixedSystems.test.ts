@@ -5,7 +5,16 @@ import { agentIds, agents, fourLetterWord } from "./support/endpoints";
 import { addressOf, fingerprint, HOSTS, lab, on, PREFIX, QUORUM, tryOn } from "./support/hosts";
 import { LAB } from "./support/places";
 import { must } from "./support/processes";
-import { PACKAGES_URL, publishNode, publishScheduler, publishZooKeeper, type Release } from "./support/releases";
+import {
+    describeFile,
+    KEY_URL,
+    PACKAGES_URL,
+    publishNode,
+    publishScheduler,
+    publishZooKeeper,
+    type Release,
+    serveKey,
+} from "./support/releases";
 import { forgetStack, initStack, lose, succeeds } from "./support/rescue";
 import { onTheLabThroughout } from "./support/site";
 import { declare, destroy, failingUp, preview, type Site, up } from "./support/stack";
@@ -46,16 +55,25 @@ function declareMixed(change: (site: Site) => unknown = () => undefined): void {
             ]),
         );
         Object.assign(site.hosts[EL8] ?? {}, { distribution: dnf });
+        const rpm = describeFile(join(LAB, "repository", "rpm", "mesos", "mesos-1.11.0-1.x86_64.rpm"));
+        Object.assign(site.hosts[EL10] ?? {}, { distribution: { kind: "package", ...rpm } });
         Object.assign(site, {
             nodejs: releases.node,
             zookeeper: { ...site.zookeeper, members: { [DEBIAN12]: 1, [DEBIAN13]: 2, [UBUNTU20]: 3 } },
             masters: { ...site.masters, members: [DEBIAN12] },
             pools: {
-                debian: { ...pool, hosts: [DEBIAN13] },
+                debian: {
+                    ...pool,
+                    hosts: [DEBIAN13],
+                    distribution: {
+                        kind: "package",
+                        ...describeFile(join(LAB, "repository", "mesos_1.11.0-1~lab1_amd64.deb")),
+                    },
+                },
                 ubuntu: {
                     ...pool,
                     hosts: [UBUNTU24],
-                    distribution: { kind: "apt", repository: `deb ${PACKAGES_URL} ./`, key },
+                    distribution: { kind: "apt", repository: `deb ${PACKAGES_URL} ./`, key: KEY_URL },
                 },
                 el: { ...pool, hosts: [EL9, EL10], distribution: dnf },
             },
@@ -110,6 +128,7 @@ beforeAll(async () => {
     for (const [host, os] of Object.entries(systems)) await lab("add", host, "--os", os);
     // This host knows no repository but the stack file's.
     await on(UBUNTU24, "rm /etc/apt/sources.list /etc/apt/keyrings/lab.asc");
+    await serveKey(UBUNTU24);
 }, 1_800_000);
 
 test("an up builds the site, and the next one has nothing to do", async () => {

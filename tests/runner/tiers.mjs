@@ -140,7 +140,7 @@ export const tiers = {
         around: onFreshLab,
     },
     long: {
-        what: "disasters, rare changes and frameworks of our own on real hosts, for two hours",
+        what: "disasters, rare changes and frameworks of our own on real hosts, for three hours",
         asked: true,
         skip: () => needsRoot("to make hosts"),
         parts: [onHosts("tests/e2e/long.config.js")],
@@ -162,7 +162,7 @@ export const tiers = {
         around: withoutLab,
     },
     "openstack-long": {
-        what: "disasters and rare changes of virtual machines, for half an hour",
+        what: "disasters and rare changes of virtual machines, for 45 minutes",
         asked: true,
         skip: () => needsRoot("to make the cloud"),
         parts: [onHosts("tests/openstack/long.config.js")],

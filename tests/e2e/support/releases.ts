@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { addressOf, QUORUM } from "./hosts";
+import { addressOf, on, QUORUM } from "./hosts";
 import { LAB, ROOT } from "./places";
 import { must } from "./processes";
 
@@ -14,6 +14,11 @@ export interface Release {
     readonly sha256: string;
 }
 
+export const describeFile = (file: string): Release => ({
+    source: file,
+    sha256: createHash("sha256").update(readFileSync(file)).digest("hex"),
+});
+
 async function publish(name: string, folder: string, fill: (dir: string) => unknown): Promise<Release> {
     const work = mkdtempSync(join(tmpdir(), "pulumi-mesos-release-"));
     const file = join(LAB, "repository", `${name}.tgz`);
@@ -21,11 +26,20 @@ async function publish(name: string, folder: string, fill: (dir: string) => unkn
     await fill(join(work, name, folder));
     await must("tar", ["-C", work, "-I", "gzip -1", "-cf", file, name]);
     rmSync(work, { recursive: true });
-    return {
-        source: `${PACKAGES_URL}/${name}.tgz`,
-        sha256: createHash("sha256").update(readFileSync(file)).digest("hex"),
-    };
+    return { ...describeFile(file), source: `${PACKAGES_URL}/${name}.tgz` };
 }
+
+export const KEY_URL = "https://localhost:8443/key.asc";
+
+/** Makes a host serve the repository's key to itself, with a certificate that it trusts. */
+export const serveKey = (host: string): Promise<string> =>
+    on(
+        host,
+        `set -e; cd /srv; curl -sO ${PACKAGES_URL}/key.asc
+        openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=localhost -addext subjectAltName=DNS:localhost -keyout tls.key -out tls.crt
+        cat tls.crt >>/etc/ssl/certs/ca-certificates.crt
+        systemd-run --same-dir openssl s_server -WWW -accept 127.0.0.1:8443 -cert tls.crt -key tls.key`,
+    );
 
 export const publishNode = (): Promise<Release> =>
     publish("node-lab", "bin", (dir) => copyFileSync(process.execPath, join(dir, "node")));
