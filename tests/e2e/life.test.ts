@@ -153,6 +153,9 @@ test("changed: followers first, the leader last, never two at once; agents in pl
     declareWork((site) => {
         site.zookeeper["maxClientConnections"] = 77;
         site.masters["maxCompletedFrameworks"] = 33;
+        // The power cut below lasts about as long as the default of five pings. Mesos keeps counting missed pings when an agent
+        // registers again, and would give it up just after its return.
+        site.masters["maxAgentPingTimeouts"] = 20;
         Object.assign(site.pools["relval"]?.attributes ?? {}, { os: "el9" });
     });
 
