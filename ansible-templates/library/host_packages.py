@@ -38,7 +38,11 @@ def package_versions(packages):
 def has_node():
     """Whether the host has a Node.js that is new enough for the site's programs."""
     program = shutil.which("node", path=NODE_PATH)
-    version = program and re.match(r"v(\d+)\.", run(program, "--version")[1])
+    try:
+        version = program and re.match(r"v(\d+)\.", run(program, "--version")[1])
+    except OSError:
+        # Another service of the host is still unpacking it, or it is for another processor.
+        return False
     return bool(version) and int(version.group(1)) >= 18
 
 

@@ -60,6 +60,11 @@ packages.run = lambda program, *rest: (1, "package a is not installed\\nb instal
     assert.deepEqual(evaluate('packages.package_versions([{"name": "a", "otherNames": {"dnf": ["b"]}}, {"name": "c"}])', setup), { a: "1-2.el9" });
 });
 
+test("a Node.js that cannot be started yet counts as missing", () => {
+    writeFileSync(join(dir, "node"), "half", { mode: 0o755 });
+    assert.equal(evaluate("packages.has_node()", "packages.NODE_PATH = sys.argv[2]"), false);
+});
+
 test("a key loses its armor, and an error page is no key", () => {
     const armored = "-----BEGIN PGP PUBLIC KEY BLOCK-----\\r\\nVersion: 1\\r\\n\\r\\nmQEC\\r\\n=abcd\\r\\n-----END PGP PUBLIC KEY BLOCK-----";
     assert.deepEqual(evaluate(`list(install.binary_key(b"${armored}"))`), [0x99, 1, 2]);
