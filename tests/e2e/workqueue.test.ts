@@ -3,7 +3,7 @@
  * framework and agents are killed; every result is there exactly once.
  */
 import { AGENTS, lab, on, powerOn, tryOn, addressOf } from "./support/hosts";
-import { onTheLabThroughout } from "./support/site";
+import { healthy, onTheLabThroughout } from "./support/site";
 import { declare, preview, up } from "./support/stack";
 import { eventually } from "./support/steps";
 import {
@@ -132,6 +132,8 @@ test("an agent is lost: its workers are replaced, and what they had is done by o
 });
 
 test("a host whose workers cannot reach the manager is avoided, and the others do its work", async () => {
+    // The host may have just come back from its power cut.
+    await healthy(AGENTS, { timeoutSec: 180 });
     await on(AGENTS[0], `ip route add blackhole ${addressOf(MANAGERS)}`);
     await add(40);
     const now = await eventually(
