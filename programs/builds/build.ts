@@ -105,6 +105,7 @@ class BuildRun {
             mkdirSync(this.pathTo(name), { recursive: true });
         // Without this file, aliBuild sends analytics.
         writeFileSync(this.pathTo("home/.config/alibuild/disable-analytics"), "");
+        writeFileSync(this.pathTo("out/details.json"), JSON.stringify({ requested: build.packages }));
         const store = new StoreClient(build, this.name, this.pathTo("out"), log, signal);
         log(`run ${this.name}`);
         void store.startReporting(() => this.progress());

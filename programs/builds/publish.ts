@@ -16,7 +16,7 @@ import {
 import { dirname, join, posix } from "node:path";
 import { sha256OfFile, writeText } from "../service/files";
 import { formatJson } from "../service/statusServer";
-import type { Package, RunResult } from "./runs";
+import { describeMissing, type Package, type RunResult } from "./runs";
 
 const tarballName = ({ name, version, revision }: Package, architecture: string): string =>
     `${name}-${version}-${revision}.${architecture}.tar.gz`;
@@ -67,13 +67,16 @@ export interface Refusal {
  */
 export async function findRefusal(result: RunResult, folder: string, store: string): Promise<Refusal | undefined> {
     const { architecture, packages, lists } = result;
+    const missing = describeMissing(result);
+    if (missing !== undefined) return { message: missing, again: false };
     const badLink = Object.entries(lists).find((link) => !isListLink(link, architecture));
     if (badLink !== undefined) return { message: `${badLink[0]} is not a list of aliBuild`, again: false };
     for (const pkg of packages) {
         const name = tarballName(pkg, architecture);
         const published = readLinkTarget(join(store, linkPath(pkg, architecture)));
-        if (published === linkTarget(pkg, architecture)) continue;
-        if (published !== undefined)
+        const isSame = published === linkTarget(pkg, architecture);
+        if (isSame && existsSync(join(store, linkPath(pkg, architecture)))) continue;
+        if (published !== undefined && !isSame)
             return { message: `another build has published a different ${name} meanwhile`, again: true };
         if (pkg.reused) return { message: `${name} was removed from the store during the build`, again: true };
         const tarball = join(folder, "tars", tarballPath(pkg, architecture));
@@ -100,7 +103,7 @@ function createLink(path: string, target: string): void {
 }
 
 /** Publishes a run without {@link Refusal}. */
-export function publishRun(result: RunResult, folder: string, store: string): void {
+export async function publishRun(result: RunResult, folder: string, store: string): Promise<void> {
     const { architecture, packages, lists } = result;
     for (const pkg of packages) {
         const source = join(folder, "tars", tarballPath(pkg, architecture));
@@ -113,17 +116,32 @@ export function publishRun(result: RunResult, folder: string, store: string): vo
     }
     for (const [path, target] of Object.entries(lists)) createLink(join(store, path), target);
     for (const pkg of packages) createLink(join(store, linkPath(pkg, architecture)), linkTarget(pkg, architecture));
-    writeRelease(result, join(store, "releases", result.build));
+    await writeRelease(result, store);
 }
 
-function writeRelease(result: RunResult, folder: string): void {
-    const { build, run, architecture, host, recipes, startedAt, endedAt } = result;
-    const packages = result.packages.map((pkg) => {
-        const { name, version, revision, hash, sha256 } = pkg;
+async function writeRelease(result: RunResult, store: string): Promise<void> {
+    const { build, run, architecture, host, recipes, requested, tags, environment, startedAt, endedAt } = result;
+    const folder = join(store, "releases", build);
+    const packages = [];
+    for (const pkg of result.packages) {
+        const { name, version, revision, hash } = pkg;
         const tarball = `TARS/${architecture}/store/${tarballPath(pkg, architecture)}`;
-        return { name, version, revision, hash, sha256, tarball };
+        // Not the builder's digest: another build may have published the same package first.
+        packages.push({ name, version, revision, hash, sha256: await sha256OfFile(join(store, tarball)), tarball });
+    }
+    const text = formatJson({
+        build,
+        run,
+        architecture,
+        host,
+        recipes,
+        requested,
+        tags,
+        environment,
+        startedAt,
+        endedAt,
+        packages,
     });
-    const text = formatJson({ build, run, architecture, host, recipes, startedAt, endedAt, packages });
     mkdirSync(folder, { recursive: true });
     writeText(join(folder, `${run}.json`), text);
     writeText(join(folder, "latest.json"), text);

@@ -44,16 +44,28 @@ export const resultSchema = progressSchema.extend({
     lists: z.record(z.string(), z.string()),
 });
 
+/** What a run was asked to build, and how. It is a file of its own, because older stores reject unknown fields in the others. */
+export const detailsSchema = z.object({
+    requested: z.array(nameSchema),
+    /** Tags that replace those of the recipes, by package. */
+    tags: z.record(z.string(), z.string()).default({}),
+    environment: z.record(z.string(), z.string()).default({}),
+    /** Packages that come from a public store. */
+    imported: z.array(nameSchema).default([]),
+});
+
+export type RunDetails = z.output<typeof detailsSchema>;
 export type Package = z.output<typeof packageSchema>;
 export type RunProgress = z.output<typeof progressSchema>;
-export type RunResult = z.output<typeof resultSchema>;
+/** Older builders send no details. */
+export type RunResult = z.output<typeof resultSchema> & Partial<RunDetails>;
 export type Stage = RunProgress["stage"];
 
 /** `refused`: the build has succeeded, but the store cannot accept it. `lost`: the builder no longer reports. */
 export type State = "running" | "published" | "failed" | "cancelled" | "refused" | "lost";
 
 /** What the store keeps of a run. */
-export interface RunRecord extends RunProgress {
+export interface RunRecord extends RunProgress, Partial<RunDetails> {
     readonly state: State;
     readonly message: string;
     readonly endedAt?: number | undefined;
@@ -61,6 +73,19 @@ export interface RunRecord extends RunProgress {
     readonly packages: readonly Package[];
     /** The same build may succeed if it is repeated at once. */
     readonly again?: boolean | undefined;
+}
+
+/** Says what a result lacks of the packages that were asked for; undefined if it is complete. */
+export function describeMissing({
+    packages,
+    requested = [],
+}: Pick<RunResult, "packages" | "requested">): string | undefined {
+    const missing = requested.filter((name) => packages.every((pkg) => pkg.name !== name));
+    if (missing.length === 0 && packages.length > 0) return undefined;
+    return (
+        `aliBuild succeeded, but did not produce ${missing.join(", ") || "any package"}: ` +
+        "check the release's `arguments`, and whether the defaults disable the package"
+    );
 }
 
 /**

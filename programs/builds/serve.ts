@@ -1,10 +1,11 @@
-/** The store's servers: rsync for packages, git for sources, and HTTP for its pages. */
+/** The store's servers: rsync for packages, git for sources, and HTTP for pages and packages. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { lstatSync, readdirSync, writeFileSync } from "node:fs";
 import type { Server } from "node:http";
 import { join } from "node:path";
 import { type Answer, type FileAnswer, startHttpServer } from "../service/httpServer";
 import { answerStatus, formatJson } from "../service/statusServer";
+import { answerStorePath, NOT_FOUND } from "./httpStore";
 import { servedDir } from "./mirror";
 import { formatRunPage, formatStoreMetrics, formatStorePage } from "./report";
 import type { StoreConfig } from "./settings";
@@ -50,8 +51,6 @@ function listFiles(dir: string, prefix = ""): string[] {
 
 type StoreAnswer = Answer | FileAnswer;
 
-const NOT_FOUND: Answer = [404, "text/plain", "not found\n"];
-
 export function answerPath(path: string, store: Store): StoreAnswer {
     if (path.startsWith("/results/")) return answerResult(path, store);
     return answerStatus(path, {
@@ -77,7 +76,11 @@ function answerResult(path: string, store: Store): StoreAnswer {
 }
 
 export const startPageServer = (port: number, store: Store): Promise<Server> =>
-    startHttpServer({ port }, ({ path }) => answerPath(path, store));
+    startHttpServer({ port }, ({ path }) =>
+        /^\/store(\/|$)/.test(path)
+            ? answerStorePath(store.pathTo("store"), path.slice("/store".length))
+            : answerPath(path, store),
+    );
 
 export function gitDaemonArguments(config: StoreConfig): string[] {
     const served = servedDir(config);

@@ -9,8 +9,10 @@ import { updateCopy } from "./git";
 import { isPublicSource, MirrorLinks } from "./mirror";
 import { findRefusal, publishRun, type Refusal } from "./publish";
 import {
+    detailsSchema,
     progressSchema,
     resultSchema,
+    type RunDetails,
     type RunProgress,
     type RunRecord,
     type RunResult,
@@ -55,6 +57,9 @@ function readJson(path: string): unknown {
         return undefined;
     }
 }
+
+const readDetails = (folder: string): Partial<RunDetails> =>
+    detailsSchema.safeParse(readJson(join(folder, "details.json"))).data ?? {};
 
 export class Store {
     private readonly runs = new Map<string, RunRecord>();
@@ -121,7 +126,7 @@ export class Store {
         try {
             this.links.refresh();
             // An earlier process may have been interrupted.
-            for (const name of readdirSync(this.pathTo("publishing"))) this.publishAccepted(name);
+            for (const name of readdirSync(this.pathTo("publishing"))) await this.publishAccepted(name);
             for (const name of readdirSync(this.pathTo("incoming"))) await this.checkIncoming(name);
             this.removeOldRuns();
         } finally {
@@ -133,7 +138,7 @@ export class Store {
         const folder = this.pathTo("incoming", name);
         const result = resultSchema.safeParse(readJson(join(folder, "result.json")));
         if (result.success && result.data.run === name) {
-            await this.handleResult(result.data, folder);
+            await this.handleResult({ ...result.data, ...readDetails(folder) }, folder);
             return;
         }
         const progress = progressSchema.safeParse(readJson(join(folder, "state.json")));
@@ -169,7 +174,7 @@ export class Store {
             return;
         }
         renameSync(folder, this.pathTo("publishing", result.run));
-        this.publishAccepted(result.run);
+        await this.publishAccepted(result.run);
     }
 
     private async findRefusal(result: RunResult, folder: string): Promise<Refusal | undefined> {
@@ -180,10 +185,10 @@ export class Store {
         return findRefusal(result, folder, this.pathTo("store"));
     }
 
-    private publishAccepted(name: string): void {
+    private async publishAccepted(name: string): Promise<void> {
         const folder = this.pathTo("publishing", name);
         const result = resultSchema.parse(readJson(join(folder, "result.json")));
-        publishRun(result, folder, this.pathTo("store"));
+        await publishRun({ ...result, ...readDetails(folder) }, folder, this.pathTo("store"));
         this.closeRun(result, folder, { state: "published", message: "" });
     }
 
@@ -206,6 +211,7 @@ export class Store {
             packages,
             recipes,
             endedAt,
+            ...readDetails(folder),
             ...verdict,
         };
         rmSync(join(folder, "tars"), { recursive: true, force: true });

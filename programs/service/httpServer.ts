@@ -11,6 +11,8 @@ export type Answer = readonly [status: number, type: string, body: string | Buff
 /** Sent as plain text, so that a browser does not execute it. */
 export interface FileAnswer {
     readonly file: string;
+    /** The file does not grow, and is sent as binary data with its length. */
+    readonly isDownload?: boolean;
 }
 
 export interface HttpRequest {
@@ -122,13 +124,15 @@ function sendAnswer(response: ServerResponse, [status, type, body]: Answer): voi
     response.end(body);
 }
 
-async function sendFile(response: ServerResponse, path: string): Promise<void> {
+async function sendFile(response: ServerResponse, { file: path, isDownload }: FileAnswer): Promise<void> {
     const file = await open(path).catch((error: unknown) => {
         throw (error as NodeJS.ErrnoException).code === "ENOENT" ? new RequestError(404, "not found") : error;
     });
     try {
-        response.writeHead(200, { "Content-Type": PLAIN_TEXT });
-        await pipeline(file.createReadStream(), response);
+        if (isDownload === true) response.setHeader("Content-Length", (await file.stat()).size);
+        response.writeHead(200, { "Content-Type": isDownload === true ? "application/octet-stream" : PLAIN_TEXT });
+        if (response.req.method === "HEAD") response.end();
+        else await pipeline(file.createReadStream(), response);
     } finally {
         await file.close();
     }
@@ -160,7 +164,7 @@ export function createHttpServer(handle: RequestHandler, options: HttpOptions = 
         if (response.socket === null) await once(response, "socket");
         for (const [name, value] of headers) response.setHeader(name, value);
         const answer = await withinTime(handle(parseRequest(incoming, limits.bodyBytes)), limits.answerMs);
-        if ("file" in answer) await sendFile(response, answer.file);
+        if ("file" in answer) await sendFile(response, answer);
         else sendAnswer(response, answer);
     };
     const server = createServer({
