@@ -4,7 +4,8 @@ import type { Route } from "./ssh/connection";
 import { dialPort, timeoutVia } from "./ssh/dial";
 
 interface HttpService {
-    readonly kind: "loadBalancer" | "workQueueCatalog" | "campaign" | "monitoring" | "nodeExporter" | "autoscaler";
+    readonly kind:
+        "loadBalancer" | "workQueueCatalog" | "campaign" | "delivery" | "monitoring" | "nodeExporter" | "autoscaler";
     readonly port: number;
 }
 
@@ -28,6 +29,7 @@ const HEALTH_PATHS: Readonly<Record<HttpService["kind"], string>> = {
     loadBalancer: "/healthy",
     workQueueCatalog: "/",
     campaign: "/health",
+    delivery: "/health",
     monitoring: "/-/ready",
     nodeExporter: "/",
     autoscaler: "/health",

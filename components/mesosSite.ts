@@ -29,6 +29,7 @@ import { readStackSecret } from "./shared/stackConfig";
 import { readSite, readWork, requireOwnKeys, requireSecrets, type SiteDeclaration } from "./shared/stackFile";
 import { endpointArgs } from "./shared/work";
 import { MonteCarlo, ReleaseValidation } from "./workloads/campaign";
+import { ReleaseDelivery } from "./workloads/delivery";
 import { DdsSession } from "./workloads/ddsSession";
 import { ReleaseBuilder } from "./workloads/releaseBuilder";
 import { WorkQueue } from "./workloads/workQueue";
@@ -54,6 +55,8 @@ export interface WorkloadOutputs {
     /** Of Work Queue's managers and workers. */
     readonly password?: pulumi.Output<string>;
     readonly builds?: SitePlan["workloads"]["builds"];
+    /** URLs of the deliveries' pages, by name. */
+    readonly deliveries?: Readonly<Record<string, string>>;
     /** URLs of the campaigns' pages, by `KIND/NAME`. */
     readonly campaigns: Readonly<Record<string, string>>;
 }
@@ -255,7 +258,7 @@ export class MesosSite {
 
     private createFrameworks(): WorkloadOutputs {
         const { zookeeper, masters, context: site, options } = this;
-        const { workQueue, dds, campaigns, builds } = this.plan.workloads;
+        const { workQueue, dds, campaigns, builds, deliveries } = this.plan.workloads;
         if (dds !== undefined) new DdsSession("dds", { ...dds, zookeeper, masters, site }, options);
         if (workQueue !== undefined) {
             const queue = new WorkQueue("work-queue", { ...workQueue, zookeeper, masters, site }, options);
@@ -264,6 +267,8 @@ export class MesosSite {
                 new Campaign(name, { member, queue, site }, options);
             }
         }
+        if (deliveries !== undefined)
+            new ReleaseDelivery("deliveries", { members: deliveries.members, site, after: this.quorum }, options);
         const password = workQueue?.password;
         const { work, readSecret } = this;
         return {
@@ -273,6 +278,7 @@ export class MesosSite {
             ...(workQueue && { catalogs: workQueue.catalogAddresses, workQueue: workQueue.urls }),
             ...(password !== undefined && { password: this.secrets.value(password) }),
             ...(builds && { builds }),
+            ...(deliveries && { deliveries: deliveries.urls }),
             campaigns: Object.fromEntries(campaigns.map(({ kind, name, url }) => [`${kind}/${name}`, url])),
         };
     }

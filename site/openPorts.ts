@@ -119,6 +119,12 @@ function workloadListeners({ workloads: { workQueue, dds, builds, validations, p
                 protection: submitters === undefined ? readOnly : `no login; submissions from ${submitters}`,
             },
         ],
+        delivery: [
+            {
+                ports: Object.values(builds?.deliveries ?? {}).map(({ statusPort }) => statusPort),
+                protection: readOnly,
+            },
+        ],
         buildStore: [
             {
                 ports: [builds?.store.port, builds?.store.statusPort, builds?.store.gitPort],

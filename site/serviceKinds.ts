@@ -125,6 +125,14 @@ export const serviceKinds: Readonly<Record<ServiceKindName, ServiceKind>> = {
         restartSec: 15,
         job: { name: "dds", from: "service" },
     },
+    delivery: {
+        title: "delivery",
+        servers: "independent",
+        resource: "delivery",
+        securityGroup: "workloads",
+        restartSec: 5,
+        job: { name: "delivery", from: "service" },
+    },
     autoscaler: {
         title: "autoscaler",
         servers: "independent",
@@ -157,6 +165,9 @@ export const hasLeader = (kind: ServiceKindName): boolean => ["quorum", "leader"
 /** Kinds that have a port. */
 export const listens = (kind: ServiceKindName): boolean => serviceKinds[kind].servers !== "timer";
 
-/** First part of the name of a service's resource; a campaign's is its own. */
+/** Kinds of which a host can run several, each in a tier like `production/NAME`. */
+export const hasNamedInstances = (kind: string): boolean => kind === "campaign" || kind === "delivery";
+
+/** First part of the name of a service's resource. */
 export const resourcePrefix = ({ service, rollout }: Pick<HostSpec, "service" | "rollout">): string =>
-    service.kind === "campaign" ? rollout.tier.replace("/", "-") : serviceKinds[service.kind].resource;
+    hasNamedInstances(service.kind) ? rollout.tier.replace("/", "-") : serviceKinds[service.kind].resource;

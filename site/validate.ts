@@ -3,6 +3,7 @@ import type { Issue } from "../clients/issue";
 import { checkAutoscale } from "./checks/autoscale";
 import { checkBackup } from "./checks/backup";
 import { checkBuilds } from "./checks/builds";
+import { checkDeliveries } from "./checks/delivery";
 import { checkDds } from "./checks/dds";
 import { checkDiscovery } from "./checks/discovery";
 import { checkDistributions } from "./checks/distributions";
@@ -70,6 +71,7 @@ const checks: readonly Check[] = [
     checkDds,
     checkBackup,
     checkBuilds,
+    checkDeliveries,
     checkTaskUsers,
     checkMesosTls,
     checkMesosVersion,

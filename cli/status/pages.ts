@@ -57,6 +57,10 @@ export function listPages(plan: SitePlan, site: SiteConfig): ServicePage[] {
         ),
         ...campaigns.map(({ name, url }) => ({ title: `${serviceKinds.campaign.title} ${name}`, url })),
         ...(builds === undefined ? [] : [{ title: "release builds", url: builds.url }]),
+        ...Object.entries(plan.workloads.deliveries?.urls ?? {}).map(([name, url]) => ({
+            title: `delivery ${name}`,
+            url,
+        })),
         ...memberPages(monitors, monitorUrls, paths.monitoring),
     ];
 }

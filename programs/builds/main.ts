@@ -4,18 +4,22 @@
  *
  *     MESOS_BUILD='{…}' mesos-builds build
  *     MESOS_BUILDS_STORE='{…}' mesos-builds store
+ *     mesos-builds deliver [--once] FILE
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { z } from "zod";
 import { MetronomeClient } from "../../clients/metronome/client";
 import { exitWith, logLine, messageOf, VERSION } from "../service/process";
 import { buildRelease } from "./build";
+import { runDelivery } from "./delivery/main";
+import { readDeliveryTroubles } from "./delivery/watch";
 import { Patrol } from "./patrol";
 import { startFileServers, startPageServer } from "./serve";
 import { buildSchema, type PatrolConfig, storeSchema } from "./settings";
 import { Store } from "./store";
 
 const PROCESS_INTERVAL_MS = 500;
+const DELIVERIES_INTERVAL_MS = 10_000;
 /** Errors are logged soon, and the next patrol tries again. */
 const METRONOME_PATIENCE = { answerMs: 10_000, failoverMs: 10_000, retryMs: 300 };
 
@@ -77,14 +81,17 @@ async function runStore(): Promise<void> {
     await Promise.all([
         repeatForever(config.mirror.everySec * 1000, () => store.fetchSources(stop.signal)),
         repeatForever(PROCESS_INTERVAL_MS, () => store.processRuns()),
+        repeatForever(DELIVERIES_INTERVAL_MS, async () => {
+            store.deliveryTroubles = await readDeliveryTroubles(config.deliveries);
+        }),
         config.patrol && patrolRuns(store, config.patrol),
     ]);
 }
 
-const VERBS: Readonly<Record<string, () => Promise<void>>> = { build: runBuild, store: runStore };
+const VERBS: Readonly<Record<string, () => Promise<void>>> = { build: runBuild, store: runStore, deliver: runDelivery };
 
 if (require.main === module) {
     const runVerb = VERBS[process.argv[2] ?? ""];
-    if (runVerb === undefined) exitWith(2, "usage: mesos-builds build | store");
+    if (runVerb === undefined) exitWith(2, "usage: mesos-builds build | store | deliver");
     runVerb().catch((error: unknown) => exitWith(1, messageOf(error)));
 }

@@ -133,6 +133,8 @@ export const storeSchema = z.strictObject({
         credentialFile: plainPathSchema.optional(),
     }),
     patrol: patrolSchema.optional(),
+    /** Addresses of the deliveries' pages, by name. */
+    deliveries: z.record(z.string(), z.string()).optional(),
 });
 
 export type PatrolConfig = z.output<typeof patrolSchema>;

@@ -62,6 +62,7 @@ const readDetails = (folder: string): Partial<RunDetails> =>
     detailsSchema.safeParse(readJson(join(folder, "details.json"))).data ?? {};
 
 export class Store {
+    public deliveryTroubles: readonly string[] = [];
     private readonly runs = new Map<string, RunRecord>();
     private readonly mirror = new Map<string, SourceState>();
     private readonly startMs: number;
@@ -100,6 +101,7 @@ export class Store {
         const troubles = mirror
             .filter(({ trouble }) => trouble !== undefined)
             .map(({ name, trouble }) => `cannot fetch ${name}: ${trouble}`);
+        troubles.push(...this.deliveryTroubles);
         if (freeMiB < config.freeMiB) troubles.unshift(`only ${freeMiB} MiB are free: nothing is published`);
         return {
             version,

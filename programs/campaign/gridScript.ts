@@ -1,7 +1,8 @@
-/** The script around `task.sh` for campaigns with credentials or XRootD. */
+/** The script around `task.sh` for campaigns with credentials, XRootD or `requires.onWorkers`. */
 import { quoteForShell } from "../../clients/formats/shell";
 import { credentialName } from "./credentials";
 import { isXrootdUrl, type Work } from "./settings";
+import { formatTaskWait } from "./workerPaths";
 
 export const GRID_SCRIPT = "_grid.sh";
 /** Suffix of the file that stands for a remote input, and contains its URL. */
@@ -12,13 +13,14 @@ export const RECEIPT_SUFFIX = "_uploaded";
 export const needsGridScript = (work: Work): boolean =>
     (work.credentials ?? []).length > 0 ||
     work.upload !== undefined ||
+    work.requires.onWorkers !== undefined ||
     (work.kind === "validation" && work.inputs.some(isXrootdUrl));
 
 /**
  * Usage: `_grid.sh keep|upload ARGUMENTS_OF_TASK_SH`. A failed transfer fails the task. With `--posc`, the server discards incomplete files.
  * @param run name of the run's folder
  */
-export function formatGridScript({ credentials = [], upload }: Work, run: string): string {
+export function formatGridScript({ credentials = [], upload, requires }: Work, run: string): string {
     const exports = credentials.map((credential) => {
         const name = credentialName(credential);
         return `chmod 600 ${name} && export ${credential.variable}="$PWD/${name}"\n`;
@@ -28,7 +30,7 @@ export function formatGridScript({ credentials = [], upload }: Work, run: string
 ${exports.join("")}action=$1; shift
 log=$2 output=$3 began=$(date +%s.%N)
 mkdir -p "\${log%/*}"
-copy() {
+${requires.onWorkers === undefined ? "" : formatTaskWait(requires.onWorkers)}copy() {
     errors=$(xrdcp --nopbar --force "$@" 2>&1) && return
     status=$?
     # The last line of task.sh reports success.

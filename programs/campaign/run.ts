@@ -13,6 +13,7 @@ import { isBlocked } from "./makeflow";
 import { type Chunk, identifyRun, type Plan, planCampaign } from "./plan";
 import { formatCampaignPage, plotProgress, type State, type Status } from "./report";
 import type { Campaign } from "./settings";
+import { prepareProbe, PROBE, readProbe } from "./workerPaths";
 
 /** Starts of makeflow in a row that finish no task, after which a chunk is given up. */
 const MAX_FRUITLESS_STARTS = 3;
@@ -98,13 +99,16 @@ export class CampaignRun {
         const { campaign, log } = this.options;
         mkdirSync(campaign.dir, { recursive: true });
         if (!(await this.waitForRequirements())) {
-            this.state = "failed";
-            this.troubles.forEach((text) => log(`not started: ${text}`));
+            this.refuseStart();
             return;
         }
         const folder = await this.openFolder();
         this.folder = folder;
         this.updateProgress(folder);
+        if (!(await this.waitOnWorker(folder))) {
+            this.refuseStart();
+            return;
+        }
         this.state = "running";
         log(`${campaign.work.kind} ${campaign.name}: ${this.progress.tasks.total} tasks in ${folder.path}`);
         const credentials = new CredentialCopies(campaign.work.credentials ?? [], folder.path);
@@ -124,6 +128,31 @@ export class CampaignRun {
             credentials.remove();
         }
         await this.finishCampaign(folder);
+    }
+
+    private refuseStart(): void {
+        this.state = "failed";
+        this.troubles.forEach((text) => this.options.log(`not started: ${text}`));
+    }
+
+    /** @returns whether a worker sees the paths of `requires.onWorkers`, or no task is left that needs them */
+    private async waitOnWorker(folder: RunFolder): Promise<boolean> {
+        const { campaign, log, pauseMs = 1000 } = this.options;
+        const { onWorkers } = campaign.work.requires;
+        const { done, total } = this.progress.tasks;
+        if (onWorkers === undefined || done === total) return true;
+        const waiting = `waiting up to ${onWorkers.waitSec} s for a worker to see ${onWorkers.paths.join(", ")}`;
+        log(waiting);
+        for (let starts = 0; starts < MAX_FRUITLESS_STARTS && !this.isStopped(); starts += 1) {
+            this.troubles = [waiting];
+            prepareProbe(onWorkers, folder.path);
+            const status = await this.runMakeflow(PROBE, folder);
+            const missing = readProbe(folder.path);
+            this.troubles = missing ?? [`makeflow has ended (${status}); see ${folder.pathTo(`${PROBE.name}.output`)}`];
+            if (missing !== undefined) return missing.length === 0;
+            await sleep(pauseMs * 2 ** starts);
+        }
+        return false;
     }
 
     /** Waits for missing files up to `waitSec`. @returns whether all requirements are met */
@@ -223,7 +252,7 @@ export class CampaignRun {
     }
 
     /** @returns exit status, name of a signal, or the reason why makeflow could not be started */
-    private runMakeflow(chunk: Chunk, folder: RunFolder): Promise<number | string> {
+    private runMakeflow(chunk: Pick<Chunk, "name">, folder: RunFolder): Promise<number | string> {
         const { campaign, makeflow = "makeflow" } = this.options;
         const output = createWriteStream(folder.pathTo(`${chunk.name}.output`), { flags: "a" });
         return new Promise((resolve) => {

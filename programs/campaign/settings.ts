@@ -18,12 +18,29 @@ const resources = z
     })
     .describe("Resources of one task. At least one size of workers must be large enough.");
 
+const onWorkers = z
+    .strictObject({
+        paths: z.array(plainPathSchema).min(1).describe("Files or folders that tasks must see."),
+        waitSec: z
+            .int()
+            .min(0)
+            .default(3600)
+            .describe("How long the campaign waits for them on a first worker; seconds."),
+        lagSec: z
+            .int()
+            .min(0)
+            .default(1800)
+            .describe("How long each task then waits for them on its own host; seconds."),
+    })
+    .describe("Paths that must be visible where the tasks run, such as a release in /cvmfs.");
+
 const requires = z
     .strictObject({
         paths: z
             .array(plainPathSchema)
             .default([])
-            .describe("Files or folders that must exist, such as a release in /cvmfs."),
+            .describe("Files or folders that must exist on the campaign's host."),
+        onWorkers: onWorkers.optional(),
         waitSec: z
             .int()
             .min(0)

@@ -12,6 +12,11 @@ export interface RequestedPackage extends ManagedPackage {
 const otherNames = new Map<string, RequestedPackage["otherNames"]>([
     [javaPackage, { apt: ["openjdk-21-jre-headless"], dnf: ["java-17-openjdk-headless", "java-21-openjdk-headless"] }],
     ["libsasl2-modules", { dnf: ["cyrus-sasl-md5"] }],
+    ["createrepo-c", { dnf: ["createrepo_c"] }],
+    ["gnupg", { dnf: ["gnupg2"] }],
+    // Not by Debian's name: EL always has a package `rpm`, without these tools.
+    ["rpm-build", { apt: ["rpm"] }],
+    ["rpm-sign", { apt: ["rpm"] }],
     ["prometheus", { dnf: ["golang-github-prometheus"] }],
     ["prometheus-node-exporter", { dnf: ["node-exporter", "golang-github-prometheus-node-exporter"] }],
 ]);

@@ -69,6 +69,10 @@ function singleUses({ zookeeper, workloads, autoscaler }: SiteConfig): HostUse[]
         }),
     );
     const uses = [...members, ...campaigns];
+    for (const [name, { host }] of Object.entries(workloads.builds?.deliveries ?? {})) {
+        const section = ["workloads", "builds", "deliveries", name];
+        uses.push({ host, role: "delivery", section, path: formatPath([...section, "host"]) });
+    }
     if (autoscaler !== undefined)
         uses.push({ host: autoscaler.host, role: "autoscaler", section: ["autoscaler"], path: "autoscaler.host" });
     if (workloads.builds !== undefined) {

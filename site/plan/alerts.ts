@@ -14,6 +14,8 @@ export interface MonitoredServices {
     readonly backups: boolean;
     /** @default false */
     readonly autoscaler?: boolean;
+    /** @default false */
+    readonly deliveries?: boolean;
     /** Some service uses TLS. */
     readonly certificates: boolean;
 }
@@ -265,6 +267,13 @@ const autoscalerAlert = warning(
     `the autoscaler on ${host} has a problem; see pulumi-mesos status`,
 );
 
+const deliveryAlert = warning(
+    "DeliveryTrouble",
+    "storage",
+    "delivery_troubles > 0",
+    `a delivery on ${host} cannot deliver releases; see its page`,
+);
+
 const agentAlert = (services: MonitoredServices): Alert =>
     warning(
         "AgentDown",
@@ -292,6 +301,7 @@ export function alertRules(services: MonitoredServices, thresholds: Thresholds):
         agents: [agentAlert(services), ...(services.autoscaler === true ? [autoscalerAlert] : [])],
         ...Object.fromEntries(schedulers.map((kind) => [kind, schedulerAlerts(kind)])),
         access: access.map(accessAlert),
+        delivery: services.deliveries === true ? [deliveryAlert] : [],
         backup: backups ? backupAlerts(thresholds.backupAgeHours) : [],
         certificates: certificates ? [certificateAlert(thresholds.certificateDays)] : [],
     };

@@ -16,7 +16,7 @@ export type BuildsConfig = NonNullable<SiteConfig["workloads"]["builds"]>;
 type ReleaseConfig = BuildsConfig["releases"][string];
 type BuilderConfig = BuildsConfig["builders"][string];
 /** What the definitions depend on of the plan. */
-type BuildsContext = Pick<SitePlan, "pools" | "schedulers">;
+type BuildsContext = Pick<SitePlan, "pools" | "schedulers"> & Partial<Pick<SitePlan, "workloads">>;
 
 const passwordSecret = "builds-password";
 /** The rsync user that may write to the store. */
@@ -180,6 +180,7 @@ function storeDefinition(config: BuildsConfig, site: SiteConfig, plan: BuildsCon
         secretsFile: paths.logins,
         mirror: { sources: mirror.sources, everySec: mirror.everySec, credentialFile: mirror.credentialFile },
         patrol: patrolSettings(config, site, plan),
+        deliveries: plan.workloads?.deliveries?.urls,
     };
     return {
         id: storeAppId,

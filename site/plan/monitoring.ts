@@ -98,6 +98,7 @@ function monitoredServices(site: SiteConfig, plan: ServicesPlan, jobs: ExporterJ
         schedulers: (["marathon", "metronome"] as const).filter((kind) => jobs[kind] !== undefined),
         access: independentJobs.filter((name) => jobs[name] !== undefined),
         autoscaler: plan.autoscaler !== undefined,
+        deliveries: plan.workloads.deliveries !== undefined,
         backups: plan.backups.length > 0,
         certificates: Object.values(jobs)
             .flat()

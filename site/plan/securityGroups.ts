@@ -191,6 +191,7 @@ function workloadOpenings({ workloads }: SiteConfig, { everybody, siteHosts, cli
     const { workQueue, dds, validations, productions } = workloads;
     const campaigns = workQueue ? [...Object.values(validations), ...Object.values(productions)] : [];
     const pages = new Set([workQueue?.port, workQueue?.catalog.port, ...campaigns.map(({ statusPort }) => statusPort)]);
+    for (const { statusPort } of Object.values(workloads.builds?.deliveries ?? {})) pages.add(statusPort);
     const managers = new Set(campaigns.map(({ port }) => port));
     // Workers run on agents, or wherever somebody starts them by hand.
     const workers = [...siteHosts, ...clients];

@@ -22,6 +22,7 @@ export function listServices(plan: ServicesPlan): HostSpec[] {
         ...(workQueue?.members ?? []),
         ...(dds?.members ?? []),
         ...campaigns.map(({ member }) => member),
+        ...(plan.workloads.deliveries?.members ?? []),
         ...(plan.autoscaler === undefined ? [] : [plan.autoscaler]),
         ...plan.backups,
         ...(plan.monitoring?.nodes ?? []),

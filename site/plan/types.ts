@@ -226,11 +226,18 @@ export interface BuildsPlan {
     readonly mirror: string;
 }
 
+export interface DeliveryPlan {
+    readonly members: readonly HostSpec[];
+    /** Pages by the name of their delivery. */
+    readonly urls: Readonly<Record<string, string>>;
+}
+
 export interface WorkloadsPlan {
     readonly workQueue?: WorkQueuePlan;
     readonly dds?: SchedulerPlan;
     readonly campaigns: readonly CampaignPlan[];
     readonly builds?: BuildsPlan;
+    readonly deliveries?: DeliveryPlan;
 }
 
 export interface PoolPlan {

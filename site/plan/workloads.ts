@@ -5,6 +5,7 @@ import { renderTemplate } from "../render/templates";
 import type { SiteConfig } from "../schema";
 import type { InstanceContext, PlanContext } from "./context";
 import { ddsSecret, planDds } from "./dds";
+import { planDeliveries } from "./delivery";
 import { enabledUnit, jsonFile, managedDirectory, managedFile } from "./files";
 import { frameworkPaths, frameworkSettings, planFramework, unitPath } from "./frameworkHosts";
 import { resolveHosts, resolveMembers } from "./hosts";
@@ -183,6 +184,7 @@ export function planWorkloads(context: PlanContext): WorkloadsPlan {
     const { workQueue } = workloads;
     return {
         dds: planDds(context),
+        deliveries: planDeliveries(context),
         workQueue: workQueue && planWorkQueue(workQueue, context),
         campaigns: campaignKinds.flatMap((kind) =>
             Object.entries<CampaignConfig>(workloads[kind]).flatMap(([name, config]) =>

@@ -3,6 +3,7 @@ import nunjucks from "nunjucks";
 import autoscalerUnit from "../../ansible-templates/templates/autoscaler.service.j2";
 import backupService from "../../ansible-templates/templates/backup.service.j2";
 import backupTimer from "../../ansible-templates/templates/backup.timer.j2";
+import deliveryUnit from "../../ansible-templates/templates/delivery.service.j2";
 import firewallRules from "../../ansible-templates/templates/firewall.nft.j2";
 import firewallUnit from "../../ansible-templates/templates/firewall.service.j2";
 import environmentFile from "../../ansible-templates/templates/flags.env.j2";
@@ -37,6 +38,7 @@ const templates = {
     "autoscaler.service": autoscalerUnit,
     "backup.service": backupService,
     "backup.timer": backupTimer,
+    "delivery.service": deliveryUnit,
     "firewall.nft": firewallRules,
     "firewall.service": firewallUnit,
     "flags.env": environmentFile,

@@ -1,6 +1,7 @@
 /** `workloads.builds`: releases, the agents that build them, and the store of published packages. */
 import * as z from "zod";
 import { ARCHITECTURES, storeFields, mirrorSourcesSchema, releaseFields } from "../../programs/builds/settings";
+import { deliveriesSchema } from "./delivery";
 import { absolutePath, durationSec, nonEmptyText, sizeMiB, tcpPort } from "./values";
 
 const storeSchema = z
@@ -83,6 +84,7 @@ export const buildsSchema = z
         mirror: mirrorSchema,
         builders: z.record(z.string(), builderSchema).describe("Builders by name."),
         releases: z.record(z.string(), releaseSchema).default({}).describe("Releases by name."),
+        deliveries: deliveriesSchema,
     })
     .describe(
         "Release builds with aliBuild, on a schedule or on demand. They are tested, and published only as a whole.",

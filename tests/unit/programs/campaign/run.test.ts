@@ -87,6 +87,41 @@ test("a production creates each event exactly once", async () => {
     expect(readFileSync(current("results.sha256"), "utf8").trim().split("\n")).toHaveLength(7);
 });
 
+describe("paths on the workers", () => {
+    const release = (): string => join(dir, "release");
+    const needing = (limits: object, command = `cat ${release()} >{output} # {seed}`): Campaign =>
+        production({ jobs: 2, retries: 0, command, requires: { onWorkers: { paths: [release()], ...limits } } });
+
+    test("no task starts without them, and a finished run does not need them", async () => {
+        expect((await runCampaign(needing({ waitSec: 0 }))).status()).toMatchObject({
+            state: "failed",
+            troubles: [expect.stringMatching(/release is not visible on \S+ after 0 s .*waitSec/)],
+            tasks: { waiting: 2, failed: 0 },
+        });
+        const running = runCampaign(needing({ waitSec: 20, lagSec: 0 }));
+        await until(() => readFileSync(current("chunk-probe.sh"), "utf8").includes("after 20 s"));
+        writeFileSync(release(), "here");
+        expect((await running).status()).toMatchObject({ state: "passed", troubles: [] });
+        rmSync(release());
+        expect((await runCampaign(needing({ waitSec: 0 }))).status().state).toBe("passed");
+    });
+
+    test("a task on a host that lags waits up to its own limit", async () => {
+        // The first job takes the release away from the second.
+        const command = `mv ${release()} {output} # {seed}`;
+        writeFileSync(release(), "here");
+        await runCampaign(needing({ lagSec: 0 }, command));
+        expect(readFileSync(current("logs/job-000002.log"), "utf8")).toMatch(/release is not visible on .*lagSec/);
+        rmSync(join(dir, "out"), { recursive: true });
+        writeFileSync(release(), "here");
+        const running = runCampaign(needing({ lagSec: 20 }, command));
+        const log = current("chunk-0001.makeflow.makeflowlog");
+        await until(() => existsSync(log) && /^\d+ 1 1 /m.test(readFileSync(log, "utf8")));
+        writeFileSync(release(), "here");
+        expect((await running).status()).toMatchObject({ state: "passed", tasks: { done: 2, retried: 0 } });
+    });
+});
+
 test("a campaign continues each time makeflow is killed", async () => {
     process.env["MAKEFLOW_DIES_AFTER"] = "1";
     const run = await runCampaign(production());

@@ -1,0 +1,129 @@
+/** Delivers to a CVMFS repository, one transaction for each release. The repository itself records what it has. */
+import { copyFileSync, existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { listNames, putLink, putText, removeTree, withParent } from "./files";
+import {
+    BASE_MODULE,
+    formatBaseModule,
+    installPackage,
+    latestPath,
+    modulePath,
+    packagePath,
+    releasePath,
+    writeReleaseFolder,
+} from "./layout";
+import { isLatest, type Package, platformOf, readReleaseFile, type Release, type Target } from "./release";
+import type { CvmfsConfig } from "./settings";
+import { CvmfsRepository } from "./transaction";
+import type { Workspace } from "./workspace";
+
+/** Marks the packages that a delivery has installed. No others are ever removed. */
+const OWN_MARK = ".delivered";
+/** Starts a nested catalog, so that clients only load the lists of files of packages that they use. */
+const CATALOG_MARK = ".cvmfscatalog";
+
+/** @throws {Error} if another package has this name, version and revision */
+function isInstalled(root: string, pkg: Package): boolean {
+    const folder = join(root, packagePath(pkg));
+    if (!existsSync(folder)) return false;
+    const script = join(folder, "etc/profile.d/init.sh");
+    if (existsSync(script) && readFileSync(script, "utf8").includes(pkg.hash)) return true;
+    throw new Error(`${folder} exists, but is not the build ${pkg.hash}; remove it, or build another version`);
+}
+
+export class CvmfsTarget implements Target {
+    public readonly format = "cvmfs";
+    private readonly repository: CvmfsRepository;
+
+    public constructor(
+        private readonly config: CvmfsConfig,
+        private readonly workspace: Workspace,
+    ) {
+        this.repository = new CvmfsRepository(config, workspace.pathTo("state", `${config.repository}.transaction`));
+    }
+
+    private rootOf(release: Release): string {
+        return join(this.repository.mountPoint(), platformOf(release));
+    }
+
+    public locate(release: Release): string {
+        return join("/cvmfs", this.config.repository, platformOf(release), releasePath(release));
+    }
+
+    /** Includes the releases of other deliveries. */
+    private readReleases(): Release[] {
+        const below = (dir: string): string[] => listNames(`${dir}/`).map((name) => join(dir, name));
+        return below(this.repository.mountPoint())
+            .flatMap((root) => below(join(root, "Releases")))
+            .flatMap(below)
+            .filter((folder) => !folder.endsWith("/latest") && existsSync(join(folder, OWN_MARK)))
+            .map((folder) => readReleaseFile(join(folder, "release.json")));
+    }
+
+    public async list(): Promise<Release[]> {
+        // The files of an interrupted transaction look as if they were published.
+        await this.repository.abortOwn();
+        return this.readReleases();
+    }
+
+    public async add(release: Release): Promise<void> {
+        this.repository.requireIdle();
+        const root = this.rootOf(release);
+        const findMissing = (): Package[] => release.packages.filter((pkg) => !isInstalled(root, pkg));
+        // Before the transaction, which blocks other publishers.
+        const tree = this.workspace.makeScratch();
+        for (const pkg of findMissing()) {
+            await this.workspace.unpack(release, pkg, tree);
+            await installPackage(release, pkg, tree, root);
+        }
+        await this.repository.transact(async () => {
+            for (const pkg of findMissing()) await this.copyPackage(pkg, tree, root);
+            if (!existsSync(join(root, BASE_MODULE))) putText(join(root, BASE_MODULE), formatBaseModule(root));
+            writeReleaseFolder(release, root, root);
+            putText(join(root, releasePath(release), OWN_MARK), "");
+            if (isLatest(release, this.readReleases())) putLink(join(root, latestPath(release)), release.run);
+        });
+    }
+
+    private async copyPackage(pkg: Package, tree: string, root: string): Promise<void> {
+        const source = join(tree, packagePath(pkg));
+        const target = withParent(join(root, packagePath(pkg)));
+        for (const mark of [OWN_MARK, CATALOG_MARK]) {
+            await removeTree(join(source, mark));
+            writeFileSync(join(source, mark), "");
+        }
+        // If somebody publishes this transaction by hand, half a package must not pass for a whole one.
+        const partial = join(root, "Packages", pkg.name, ".partial");
+        await removeTree(partial);
+        // Hard links become copies: CVMFS has none across folders.
+        await this.workspace.run("cp", ["-RP", "--preserve=mode,timestamps", source, partial]);
+        this.repository.requireOwn();
+        const modulefile = join(tree, modulePath(pkg));
+        if (existsSync(modulefile)) copyFileSync(modulefile, withParent(join(root, modulePath(pkg))));
+        renameSync(partial, target);
+    }
+
+    public async settle(_kept: readonly Release[], old: readonly Release[]): Promise<void> {
+        if (!this.config.prune || old.length === 0) return;
+        await this.repository.transact(async () => {
+            for (const release of old) await removeTree(join(this.rootOf(release), releasePath(release)));
+            const used = new Set(this.listPackages(this.readReleases()).map(({ folder }) => folder));
+            for (const { folder, modulefile } of this.listPackages(old)) {
+                if (used.has(folder) || !existsSync(join(folder, OWN_MARK))) continue;
+                this.repository.requireOwn();
+                await removeTree(modulefile);
+                await removeTree(folder);
+            }
+        });
+    }
+
+    private listPackages(releases: readonly Release[]): { folder: string; modulefile: string }[] {
+        return releases.flatMap((release) => {
+            const root = this.rootOf(release);
+            return release.packages.map((pkg) => ({
+                folder: join(root, packagePath(pkg)),
+                modulefile: join(root, modulePath(pkg)),
+            }));
+        });
+    }
+}
