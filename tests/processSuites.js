@@ -5,6 +5,7 @@
 module.exports = [
     "engine/s3",
     "unit/programs/builds/build",
+    "unit/programs/builds/delivery/delivery",
     "unit/programs/builds/gitOutput",
     "unit/programs/builds/mirror",
     "unit/programs/builds/retry",

@@ -77,6 +77,14 @@ async function withPrograms(run, work) {
     await ensurePackages([{ command: "chromium-headless-shell", package: "chromium-headless-shell" }]).catch(
         ({ message }) => say(`no browser is installed: ${message}`),
     );
+    await ensurePackages([
+        { command: "rpmbuild", package: "rpm" },
+        { command: "createrepo_c", package: "createrepo-c" },
+        { command: "dnf", package: "dnf" },
+        { command: "gpg-agent", package: "gnupg" },
+        { command: "modulecmd", package: "environment-modules" },
+        { command: "rsync", package: "rsync" },
+    ]).catch(({ message }) => say(`some tests of deliveries cannot run: ${message}`));
     if (!(await run(process.execPath, ["toolchain/s3.mjs", "--prepare"])))
         return outcome({ failed: ["toolchain/s3.mjs --prepare"] });
     return work();

@@ -17,7 +17,13 @@ const TIMEOUT_SEC = 4 * 3600;
 export async function runTool(program: string, args: readonly string[], options?: CommandOptions): Promise<string> {
     const output: Buffer[] = [];
     const onStdout = (data: Buffer): void => void output.push(data);
-    const { code, text } = await runCommand(program, args, { cwd: "/", timeoutSec: TIMEOUT_SEC, onStdout, ...options });
+    const { code, text } = await runCommand(program, args, {
+        cwd: "/",
+        env: process.env,
+        timeoutSec: TIMEOUT_SEC,
+        onStdout,
+        ...options,
+    });
     if (code === 0) return Buffer.concat(output).toString();
     if (text === `spawn ${program} ENOENT`) throw new Error(`${program} is not installed`);
     throw new Error(`${program} has failed (${code}): ${text.trim().split("\n").slice(-5).join("\n")}`);
