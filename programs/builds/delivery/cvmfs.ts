@@ -12,7 +12,15 @@ import {
     releasePath,
     writeReleaseFolder,
 } from "./layout";
-import { isLatest, type Package, platformOf, readReleaseFile, type Release, type Target } from "./release";
+import {
+    isLatest,
+    type Package,
+    platformOf,
+    readReleaseFile,
+    type Release,
+    type ReleaseName,
+    type Target,
+} from "./release";
 import type { CvmfsConfig } from "./settings";
 import { CvmfsRepository } from "./transaction";
 import type { Workspace } from "./workspace";
@@ -34,6 +42,8 @@ function isInstalled(root: string, pkg: Package): boolean {
 export class CvmfsTarget implements Target {
     public readonly format = "cvmfs";
     private readonly repository: CvmfsRepository;
+    /** By folder. A repository may have the releases of years, too many to read in each round. */
+    private readonly names = new Map<string, ReleaseName>();
 
     public constructor(
         private readonly config: CvmfsConfig,
@@ -42,25 +52,31 @@ export class CvmfsTarget implements Target {
         this.repository = new CvmfsRepository(config, workspace.pathTo("state", `${config.repository}.transaction`));
     }
 
-    private rootOf(release: Release): string {
+    private rootOf(release: ReleaseName): string {
         return join(this.repository.mountPoint(), platformOf(release));
     }
 
-    public locate(release: Release): string {
+    public locate(release: ReleaseName): string {
         return join("/cvmfs", this.config.repository, platformOf(release), releasePath(release));
     }
 
     /** Includes the releases of other deliveries. */
-    private readReleases(): Release[] {
-        const below = (dir: string): string[] => listNames(`${dir}/`).map((name) => join(dir, name));
+    private readReleases(): ReleaseName[] {
+        const below = (dir: string): string[] => listNames(dir).map((name) => join(dir, name));
         return below(this.repository.mountPoint())
             .flatMap((root) => below(join(root, "Releases")))
             .flatMap(below)
             .filter((folder) => !folder.endsWith("/latest") && existsSync(join(folder, OWN_MARK)))
-            .map((folder) => readReleaseFile(join(folder, "release.json")));
+            .map((folder) => {
+                const { build, run, architecture } =
+                    this.names.get(folder) ?? readReleaseFile(join(folder, "release.json"));
+                const name = { build, run, architecture };
+                this.names.set(folder, name);
+                return name;
+            });
     }
 
-    public async list(): Promise<Release[]> {
+    public async list(): Promise<ReleaseName[]> {
         // The files of an interrupted transaction look as if they were published.
         await this.repository.abortOwn();
         return this.readReleases();
@@ -103,12 +119,13 @@ export class CvmfsTarget implements Target {
         renameSync(partial, target);
     }
 
-    public async settle(_kept: readonly Release[], old: readonly Release[]): Promise<void> {
+    public async settle(_kept: readonly ReleaseName[], old: readonly ReleaseName[]): Promise<void> {
         if (!this.config.prune || old.length === 0) return;
         await this.repository.transact(async () => {
+            const oldPackages = this.listPackages(old);
             for (const release of old) await removeTree(join(this.rootOf(release), releasePath(release)));
             const used = new Set(this.listPackages(this.readReleases()).map(({ folder }) => folder));
-            for (const { folder, modulefile } of this.listPackages(old)) {
+            for (const { folder, modulefile } of oldPackages) {
                 if (used.has(folder) || !existsSync(join(folder, OWN_MARK))) continue;
                 this.repository.requireOwn();
                 await removeTree(modulefile);
@@ -117,10 +134,11 @@ export class CvmfsTarget implements Target {
         });
     }
 
-    private listPackages(releases: readonly Release[]): { folder: string; modulefile: string }[] {
+    private listPackages(releases: readonly ReleaseName[]): { folder: string; modulefile: string }[] {
         return releases.flatMap((release) => {
             const root = this.rootOf(release);
-            return release.packages.map((pkg) => ({
+            const { packages } = readReleaseFile(join(root, releasePath(release), "release.json"));
+            return packages.map((pkg) => ({
                 folder: join(root, packagePath(pkg)),
                 modulefile: join(root, modulePath(pkg)),
             }));

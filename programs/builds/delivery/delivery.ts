@@ -3,7 +3,7 @@ import { messageOf } from "../../service/process";
 import { CvmfsTarget } from "./cvmfs";
 import { DebFormat } from "./deb";
 import { PackageTarget } from "./packages";
-import { candidateBuildOf, countNewer, type Release, type Target, TargetBusy } from "./release";
+import { candidateBuildOf, countNewer, type ReleaseName, type Target, TargetBusy } from "./release";
 import { RpmFormat } from "./rpm";
 import type { DeliveryConfig } from "./settings";
 import { StoreReader } from "./storeReader";
@@ -80,7 +80,7 @@ export class Delivery {
     public async deliverAll(): Promise<void> {
         await this.clearScratch();
         // Before the store is read: this also ends an interrupted transaction.
-        const present = new Map<Target, Release[]>();
+        const present = new Map<Target, ReleaseName[]>();
         for (const target of this.targets) {
             const releases = await this.attempt(target.format, () => target.list());
             if (releases !== undefined) present.set(target, releases);
@@ -126,7 +126,7 @@ export class Delivery {
         return wanted.sort((a, b) => a.age - b.age);
     }
 
-    private async deliver({ build, run }: Run, target: Target, present: readonly Release[]): Promise<void> {
+    private async deliver({ build, run }: Run, target: Target, present: readonly ReleaseName[]): Promise<void> {
         const { config, log, signal, now = Date.now } = this.options;
         const { format } = target;
         const key = `${run} (${format})`;
@@ -141,8 +141,9 @@ export class Delivery {
                 if (signal.aborted || before?.state === "skipped" || now() < (before?.retryAt ?? 0)) return;
                 // A failure stays visible during further attempts.
                 if (before?.state !== "failed") record({ state: "delivering", detail: "" });
-                release = await this.store.readRelease(build, run);
-                if (release !== undefined) await target.add(release);
+                const stored = await this.store.readRelease(build, run);
+                if (stored !== undefined) await target.add(stored);
+                release = stored;
             }
             record(
                 release
@@ -159,7 +160,7 @@ export class Delivery {
     /** Only delivered releases displace older ones, so neither failures nor an emptied store remove anything. */
     private async settle(target: Target, wanted: ReadonlySet<string>): Promise<void> {
         const all = await target.list();
-        const isOld = (release: Release): boolean =>
+        const isOld = (release: ReleaseName): boolean =>
             this.builds.includes(release.build) &&
             !wanted.has(release.run) &&
             countNewer(release, all) >= this.options.config.keep;

@@ -4,7 +4,8 @@ import { open, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { writeText } from "../../service/files";
 
-export const listNames = (dir: string): string[] => (existsSync(dir) ? readdirSync(dir).sort() : []);
+/** Empty if the path is not a folder. */
+export const listNames = (dir: string): string[] => (existsSync(`${dir}/`) ? readdirSync(dir).sort() : []);
 
 export const removeTree = (path: string): Promise<void> => rm(path, { recursive: true, force: true });
 

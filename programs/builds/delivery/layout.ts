@@ -9,7 +9,7 @@ import { escapePattern } from "../../../clients/formats/pattern";
 import { quoteForShell } from "../../../clients/formats/shell";
 import { formatJson } from "../../service/statusServer";
 import { putText, withParent } from "./files";
-import type { Package, Release } from "./release";
+import type { Package, Release, ReleaseName } from "./release";
 
 const MODULES = "Modules/modulefiles";
 /** ALICE's modulefiles load this one to find their packages. */
@@ -18,7 +18,7 @@ export const BASE_MODULE = `${MODULES}/BASE/1.0`;
 export const versionPath = ({ name, version, revision }: Package): string => `${name}/${version}-${revision}`;
 export const packagePath = (pkg: Package): string => `Packages/${versionPath(pkg)}`;
 export const modulePath = (pkg: Package): string => `${MODULES}/${versionPath(pkg)}`;
-export const releasePath = ({ build, run }: Release): string => `Releases/${build}/${run}`;
+export const releasePath = ({ build, run }: ReleaseName): string => `Releases/${build}/${run}`;
 export const latestPath = ({ build }: Release): string => `Releases/${build}/latest`;
 
 export const formatBaseModule = (root: string): string => `#%Module1.0\nsetenv BASEDIR ${root}/Packages\n`;

@@ -6,7 +6,15 @@ import { formatJson } from "../../service/statusServer";
 import { listNames, moveDurably, putLink, putText, removeTree } from "./files";
 import { BASE_MODULE, findOwnFile, formatBaseModule, installPackage, latestPath, writeReleaseFolder } from "./layout";
 import type { PackageFormat, PackageHeader } from "./packageFormat";
-import { isCandidate, type Package, platformOf, readReleaseFile, type Release, type Target } from "./release";
+import {
+    isCandidate,
+    type Package,
+    platformOf,
+    readReleaseFile,
+    type Release,
+    type ReleaseName,
+    type Target,
+} from "./release";
 import type { PackagesConfig } from "./settings";
 import { withSigner } from "./signing";
 import type { Workspace } from "./workspace";
@@ -56,7 +64,7 @@ function planParts(prefix: string, release: Release): Part[] {
     return [base, ...software, whole, ...(isCandidate(release) ? [] : [latest])];
 }
 
-export class PackageTarget implements Target {
+export class PackageTarget implements Target<Release> {
     public readonly format: PackageFormat["extension"];
 
     public constructor(
@@ -67,7 +75,7 @@ export class PackageTarget implements Target {
         this.format = packer.extension;
     }
 
-    public locate({ run }: Release): string {
+    public locate({ run }: ReleaseName): string {
         return joinName(this.config.name, run);
     }
 

@@ -31,6 +31,8 @@ export const releaseSchema = z.object({
 export type Package = z.output<typeof packageSchema>;
 export type Release = z.output<typeof releaseSchema>;
 
+export type ReleaseName = Pick<Release, "build" | "run" | "architecture">;
+
 export function readReleaseFile(path: string): Release {
     try {
         return releaseSchema.parse(JSON.parse(readFileSync(path, "utf8")));
@@ -40,29 +42,30 @@ export function readReleaseFile(path: string): Release {
 }
 
 export const candidateBuildOf = (build: string): string => build.replace(".", ".now.");
-export const isCandidate = ({ build }: Release): boolean => build.includes(".now.");
+export const isCandidate = ({ build }: ReleaseName): boolean => build.includes(".now.");
 
-export const countNewer = (release: Release, all: readonly Release[]): number =>
+export const countNewer = (release: ReleaseName, all: readonly ReleaseName[]): number =>
     all.filter(({ build, run }) => build === release.build && run > release.run).length;
 
-export const isLatest = (release: Release, all: readonly Release[]): boolean =>
+export const isLatest = (release: ReleaseName, all: readonly ReleaseName[]): boolean =>
     !isCandidate(release) && countNewer(release, all) === 0;
 
 /** The name of an architecture in ALICE's CVMFS repository: `slc9_x86-64` is `el9-x86_64`. */
-export const platformOf = ({ architecture }: Pick<Release, "architecture">): string =>
+export const platformOf = ({ architecture }: ReleaseName): string =>
     architecture.replace(/^slc/, "el").replace("_", "-").replace("x86-64", "x86_64");
 
 /** Somebody else is using the target. It is tried again without a growing pause. */
 export class TargetBusy extends Error {}
 
-export interface Target {
+/** @typeParam Listed what `list` returns and `settle` gets back */
+export interface Target<Listed extends ReleaseName = ReleaseName> {
     readonly format: "cvmfs" | "tarball" | "rpm" | "deb";
     /** The releases that are complete here. */
-    list(): Promise<Release[]>;
+    list(): Promise<Listed[]>;
     /** Can be repeated after a failure at any point. */
     add(release: Release): Promise<void>;
     /** Removes the old releases, and brings indexes up to date. Changes nothing if there is nothing to do. */
-    settle(kept: readonly Release[], old: readonly Release[]): Promise<void>;
+    settle(kept: readonly Listed[], old: readonly Listed[]): Promise<void>;
     /** Where users find a release: a path, or the name of a package. */
-    locate(release: Release): string;
+    locate(release: ReleaseName): string;
 }

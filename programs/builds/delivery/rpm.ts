@@ -59,6 +59,7 @@ export class RpmFormat implements PackageFormat {
             // The files stay as they have passed QA.
             __spec_install_post: "%{nil}",
             debug_package: "%{nil}",
+            _invalid_encoding_terminates_build: "0",
         });
         const target = `--target=${machineOf(header)}-linux`;
         await this.workspace.run("rpmbuild", ["-bb", "--quiet", target, ...macros, spec]);

@@ -5,7 +5,7 @@ import { sha256OfFile } from "../../service/files";
 import { formatJson } from "../../service/statusServer";
 import { listNames, moveDurably, putLink, putText, removeTree } from "./files";
 import { BASE_MODULE, findOwnFile, formatBaseModule, formatEnvironment, modulePath, packagePath } from "./layout";
-import { isLatest, readReleaseFile, type Release, type Target } from "./release";
+import { isLatest, readReleaseFile, type Release, type ReleaseName, type Target } from "./release";
 import type { Workspace } from "./workspace";
 
 /** aliBuild's scripts start from `.unrelocated` copies, so the tree can be moved again. They do not quote paths. */
@@ -38,7 +38,7 @@ _release_root=$(CDPATH= cd -P "$(dirname "\${BASH_SOURCE:?source this file in ba
 sh "$_release_root/relocate.sh" || return
 ${formatEnvironment(release, '"$_release_root"')}`;
 
-export class TarballTarget implements Target {
+export class TarballTarget implements Target<Release> {
     public readonly format = "tarball";
 
     public constructor(private readonly workspace: Workspace) {}
@@ -47,7 +47,7 @@ export class TarballTarget implements Target {
         return this.workspace.pathTo("files", "tarballs", build, `${run}.${extension}`);
     }
 
-    public locate({ build, run }: Release): string {
+    public locate({ build, run }: ReleaseName): string {
         return `/files/tarballs/${build}/${run}.tar.gz`;
     }
 

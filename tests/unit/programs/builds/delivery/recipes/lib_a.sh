@@ -9,3 +9,4 @@ ln share/* bin/linked
 printf '#!/bin/sh\ncat %s/share/it*\n' "$INSTALLROOT" >bin/greet
 chmod 4700 bin/greet
 ln -s greet bin/alias
+touch "share/$(printf 'latin\351')"
