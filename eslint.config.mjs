@@ -22,7 +22,7 @@ const directionOfImports = layers.map((folder) => ({
                     ...(folder === "site"
                         ? [
                               {
-                                  regex: "/programs/(?!\\w+/settings$)",
+                                  regex: "/programs/(?![\\w/]+/settings$)",
                                   message: "site/ may import only the settings of programs.",
                               },
                           ]
