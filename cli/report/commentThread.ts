@@ -1,15 +1,13 @@
 /** Comments on pull requests on GitHub and on merge requests on GitLab, through their REST APIs. */
-import { setTimeout as sleep } from "node:timers/promises";
-
-export class RequestError extends Error {
-    public constructor(
-        message: string,
-        /** HTTP status; 0 without an answer. */
-        public readonly status: number,
-    ) {
-        super(message);
-    }
-}
+import {
+    type Connection,
+    connectToGithub,
+    connectToGitlab,
+    maxPages,
+    RequestError,
+    send,
+    type Server,
+} from "../../clients/forge/request";
 
 interface Comment {
     readonly id: number;
@@ -22,55 +20,6 @@ export interface CommentThread {
     list(page: number): Promise<readonly Comment[]>;
     create(body: string): Promise<void>;
     edit(id: number, body: string): Promise<void>;
-}
-
-const timeoutSec = 30;
-const maxAttempts = 3;
-/** With 100 comments each. */
-const maxPages = 50;
-
-interface Connection {
-    readonly url: string;
-    /** They contain the token, so no message may show them. */
-    readonly headers: Readonly<Record<string, string>>;
-    readonly pauseMs?: number;
-}
-
-async function sendOnce({ url, headers }: Connection, method: string, path: string, body?: object): Promise<unknown> {
-    const request = `${method} ${url}${path}`;
-    let response: Response;
-    try {
-        response = await fetch(`${url.replace(/\/$/, "")}${path}`, {
-            method,
-            headers: body === undefined ? headers : { ...headers, "Content-Type": "application/json" },
-            body: body && JSON.stringify(body),
-            signal: AbortSignal.timeout(timeoutSec * 1000),
-        });
-    } catch (error) {
-        const { cause, message } = error as Error & { cause?: { code?: string } };
-        throw new RequestError(`${request}: ${cause?.code ?? message}`, 0);
-    }
-    const text = await response.text();
-    if (!response.ok)
-        throw new RequestError(`${request}: HTTP ${response.status} ${text.slice(0, 300)}`, response.status);
-    return text === "" ? undefined : JSON.parse(text);
-}
-
-/** Repeats requests that may succeed later, but never one that may have created a comment. */
-function canRetry(method: string, status: number): boolean {
-    if (status === 429) return true;
-    return method !== "POST" && (status === 0 || status >= 500);
-}
-
-async function send(connection: Connection, method: string, path: string, body?: object): Promise<unknown> {
-    for (let attempt = 1; ; attempt++)
-        try {
-            return await sendOnce(connection, method, path, body);
-        } catch (error) {
-            const status = error instanceof RequestError ? error.status : 0;
-            if (attempt === maxAttempts || !canRetry(method, status)) throw error;
-            await sleep(attempt * (connection.pauseMs ?? 2000));
-        }
 }
 
 /**
@@ -98,30 +47,17 @@ const openThread = (
     },
 });
 
-interface Server {
-    readonly url: string;
-    readonly token: string;
-    /** Pause before the second attempt, milliseconds. @default 2000 */
-    readonly pauseMs?: number;
-}
-
 /** https://docs.github.com/rest/issues/comments */
-export function openGithubThread({ url, token, pauseMs }: Server, repository: string, pull: string): CommentThread {
-    const headers = {
-        Accept: "application/vnd.github+json",
-        Authorization: `Bearer ${token}`,
-        "X-GitHub-Api-Version": "2022-11-28",
-    };
+export function openGithubThread(server: Server, repository: string, pull: string): CommentThread {
     const issues = `/repos/${repository}/issues`;
     const comments = `${issues}/${pull}/comments`;
-    return openThread({ url, headers, pauseMs }, comments, "", "PATCH", `${issues}/comments`);
+    return openThread(connectToGithub(server), comments, "", "PATCH", `${issues}/comments`);
 }
 
 /** https://docs.gitlab.com/api/notes */
-export function openGitlabThread({ url, token, pauseMs }: Server, project: string, request: string): CommentThread {
+export function openGitlabThread(server: Server, project: string, request: string): CommentThread {
     const notes = `/projects/${encodeURIComponent(project)}/merge_requests/${request}/notes`;
-    const connection = { url, headers: { "PRIVATE-TOKEN": token }, pauseMs };
-    return openThread(connection, notes, "sort=asc&order_by=created_at&", "PUT", notes);
+    return openThread(connectToGitlab(server), notes, "sort=asc&order_by=created_at&", "PUT", notes);
 }
 
 /** Cuts a page between lines and notes that it is incomplete. */

@@ -1,0 +1,130 @@
+/**
+ * Pull requests and commit statuses of the repository `site/app`, as GitHub and as GitLab. Answers are recorded ones with other values.
+ * GitLab's rules for statuses are those of its create_commit_status_service.rb; GitHub's limit is from a recorded refusal.
+ */
+import type { Server } from "node:http";
+import type { AddressInfo } from "node:net";
+import { type HttpRequest, startHttpServer } from "../../programs/service/httpServer";
+import recorded from "./recordedForges.json";
+
+export interface FakePull {
+    number: number;
+    commit: string;
+    /** Only "member" is one. Every pull request comes from a fork. */
+    author: string;
+    target?: string;
+    draft?: boolean;
+    approvals?: { by: string; commit: string; state?: string }[];
+}
+
+const FORK = 25840586;
+const STATES = {
+    github: ["pending", "success", "failure", "error"],
+    gitlab: ["pending", "running", "success", "failed", "canceled"],
+};
+
+const associationOf = (login: string) => (login === "member" ? "MEMBER" : "CONTRIBUTOR");
+const updatedAt = ({ approvals = [] }: FakePull) => new Date(approvals.length * 1000).toISOString();
+
+function asGithub(pull: FakePull): object {
+    const { number, commit, author, target = "main", draft = false } = pull;
+    const [, model] = recorded.github.pulls;
+    const changes = {
+        number,
+        draft,
+        user: { login: author },
+        author_association: associationOf(author),
+        updated_at: updatedAt(pull),
+    };
+    return { ...model, ...changes, head: { ...model?.head, sha: commit }, base: { ...model?.base, ref: target } };
+}
+
+function asGitlab(pull: FakePull): object {
+    const { number, commit, author, target = "main", draft = false } = pull;
+    const changes = {
+        iid: number,
+        sha: commit,
+        draft,
+        author: { username: author },
+        target_branch: target,
+        updated_at: updatedAt(pull),
+    };
+    return { ...recorded.gitlab.pulls[0], state: "opened", ...changes };
+}
+
+export class PullForge {
+    /** "recorded": the lists exactly as they were recorded. */
+    public pulls: FakePull[] | "recorded" = [];
+    public statuses: Record<string, string>[] = [];
+    public requests: string[] = [];
+    public token = "forge-t0ken";
+    public mayWriteToFork = true;
+    private server: Server | undefined;
+
+    public async start(host = "127.0.0.1"): Promise<string> {
+        this.server = await startHttpServer({ host, port: 0 }, async (request) => {
+            const [status, body] = await this.answer(request);
+            return [status, "application/json", JSON.stringify(body)];
+        });
+        return `http://${host}:${(this.server.address() as AddressInfo).port}`;
+    }
+
+    public stop(): void {
+        this.server?.close().closeAllConnections();
+    }
+
+    public statusOf(commit: string): Record<string, string> | undefined {
+        return this.statuses.filter((status) => status["commit"] === commit).at(-1);
+    }
+
+    private async answer({ method, path, query, headers, readBody }: HttpRequest): Promise<[number, unknown]> {
+        this.requests.push(`${method} ${path}`);
+        const kind = path.startsWith("/repos/") ? "github" : "gitlab";
+        const token = kind === "github" ? headers.authorization?.replace("Bearer ", "") : headers["private-token"];
+        if (token !== this.token) return [401, { message: "Unauthorized" }];
+        const [, project = "", commit] = new RegExp(`^/\\w+/(site/app|${FORK})/statuses/(\\w{40})$`).exec(path) ?? [];
+        if (method === "POST" && commit !== undefined)
+            return this.addStatus(kind, { ...(JSON.parse(await readBody()) as object), project, commit });
+        const list = this.list(path);
+        const [page, size] = [Number(query.get("page") ?? 1), Number(query.get("per_page") ?? 20)];
+        return list === undefined ? [404, { message: "Not Found" }] : [200, list.slice((page - 1) * size, page * size)];
+    }
+
+    private list(path: string): object[] | undefined {
+        if (this.pulls === "recorded") return path.endsWith("/pulls") ? recorded.github.pulls : recorded.gitlab.pulls;
+        const { approvals = [] } = this.pulls.find(({ number }) => path.includes(`/${number}/`)) ?? {};
+        const { member, note } = recorded.gitlab;
+        const lists: Record<string, object[]> = {
+            "/repos/site/app/pulls": this.pulls.map(asGithub),
+            "/repos/site/app/pulls/N/reviews": approvals.map(({ by, commit, state = "APPROVED" }) => ({
+                ...recorded.github.review,
+                ...{ user: { login: by }, author_association: associationOf(by), commit_id: commit, state },
+            })),
+            "/projects/site/app/merge_requests": this.pulls.map(asGitlab),
+            "/projects/site/app/merge_requests/N/notes": approvals.map(({ by, commit }) => ({
+                ...note,
+                author: { username: by },
+                body: `check ${commit}`,
+            })),
+            "/projects/site/app/members/all": [
+                { ...member, username: "member" },
+                { ...member, username: "guest", access_level: 10 },
+            ],
+        };
+        return lists[path.replace(/\/\d+\//, "/N/")];
+    }
+
+    private addStatus(kind: keyof typeof STATES, status: Record<string, string>): [number, unknown] {
+        const { state = "", description = "", commit = "", project } = status;
+        if (!STATES[kind].includes(state) || description.length > 140) return [kind === "github" ? 422 : 400, {}];
+        if (project === String(FORK) && !this.mayWriteToFork) return [403, { message: "403 Forbidden" }];
+        const before = this.statusOf(commit)?.["state"];
+        if (
+            kind === "gitlab" &&
+            ["pending pending", "running pending", "running running"].includes(`${before} ${state}`)
+        )
+            return [400, { message: `Cannot transition status via :enqueue from :${before}` }];
+        this.statuses.push(status);
+        return [201, status];
+    }
+}
