@@ -59,7 +59,7 @@ config:
             defaults: o2
             schedule: {cron: "0 1 * * *", timezone: Europe/Zurich}
             qa: {command: 'sh "$RECIPES/qa/o2.sh"', timeoutSec: 7200}
-          o2-tag: # on demand: another tag, `pulumi up`, and it is run
+          o2-tag: # on demand: `pulumi-mesos build o2-tag --tag O2=v1.2`
             builders: [el9]
             size: large
             recipes: {source: alidist, ref: O2-daily-20261126-0100}

@@ -17,23 +17,24 @@ import { selectBuild } from "./selectBuild";
 
 const usage = `usage: pulumi-mesos build RELEASE[.BUILDER] [options]
 
-  -s, --stack NAME      the stack; default: the selected one
-      --ref REF         another branch, tag or commit of the recipes
-      --defaults NAME   other defaults of aliBuild
-      --package NAME    other packages than declared; may be given again
-      --env NAME=VALUE  more environment of build and QA; may be given again
-      --no-wait         returns when it is started
-  -C, --cwd DIR         a folder of the project
+  -s, --stack NAME        the stack; default: the selected one
+      --tag PACKAGE=TAG   builds a package at this tag, branch or commit; can be repeated
+      --ref REF           another branch, tag or commit of the recipes
+      --defaults NAME     other defaults of aliBuild
+      --package NAME      other packages than the declared ones; can be repeated
+      --env NAME=VALUE    a variable for build and QA, with which all packages are built anew; can be repeated
+      --no-wait           returns as soon as the build has started
+  -C, --cwd DIR           a folder of the project
 
-With other options than declared the build is called RELEASE.now.BUILDER: it publishes packages, and is not the release's latest.
+A build that differs from the declared one is called RELEASE.now.BUILDER. It publishes its packages, but is not the release's latest.
 Ctrl-C stops the run. METRONOME_PASSWORD is for a Metronome that asks for one.
 `;
 
-function parseEnvironment(assignments: readonly string[]): Record<string, string> {
+function parseAssignments(option: string, form: string, assignments: readonly string[]): Record<string, string> {
     return Object.fromEntries(
         assignments.map((assignment) => {
             const end = assignment.indexOf("=");
-            if (end < 1) throw new UsageError(`--env is "${assignment}": NAME=VALUE is required`);
+            if (end < 1) throw new UsageError(`${option} is "${assignment}": ${form} is required`);
             return [assignment.slice(0, end), assignment.slice(end + 1)];
         }),
     );
@@ -59,16 +60,18 @@ void runCommand({
         ref: { type: "string" },
         defaults: { type: "string" },
         package: { type: "string", multiple: true },
+        tag: { type: "string", multiple: true },
         env: { type: "string", multiple: true },
         "no-wait": { type: "boolean", default: false },
     },
     allowPositionals: true,
-    async run({ ref, defaults, package: packages, env, "no-wait": noWait, ...options }, [name, ...rest]) {
+    async run({ ref, defaults, package: packages, tag, env, "no-wait": noWait, ...options }, [name, ...rest]) {
         if (name === undefined || rest.length > 0) throw new UsageError("say which release, and one at a time");
         const { stack, folder } = locateStack(options);
         const { plan, site } = planTrustingSite(stack, folder);
-        const environment = env && parseEnvironment(env);
-        const build = selectBuild(site, plan, name, { ref, defaults, packages, environment });
+        const environment = env && parseAssignments("--env", "NAME=VALUE", env);
+        const tags = tag && parseAssignments("--tag", "PACKAGE=TAG", tag);
+        const build = selectBuild(site, plan, name, { ref, defaults, packages, tags, environment });
         const page = planBuilds(site, plan)?.url ?? "";
         const stop = new AbortController();
         process.on("SIGINT", () => stop.abort()).on("SIGTERM", () => stop.abort());

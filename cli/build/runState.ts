@@ -1,6 +1,6 @@
 /** The state of a run, from the answers of Metronome and the store. Pure. */
 import { isObject, type JsonObject, formatValue } from "../../clients/json";
-import type { RunRecord } from "../../programs/builds/runs";
+import { formatPackageCounts, type RunRecord } from "../../programs/builds/runs";
 
 export interface Observation {
     /** Metronome's id of the run. */
@@ -53,8 +53,7 @@ export function formatResult(record: RunRecord, page: string): string {
     const { state, message, packages, run, host, startedAt, endedAt } = record;
     const summary: string[] = [state];
     if (endedAt !== undefined) summary.push(`${Math.round((endedAt - startedAt) / 1000)} s on ${host}`);
-    const reused = packages.filter((one) => one.reused).length;
-    if (packages.length > 0) summary.push(`${packages.length - reused} packages built, ${reused} reused`);
+    if (packages.length > 0) summary.push(formatPackageCounts(record, "packages"));
     const lines = [summary.join(", "), message, new URL(`results/${run}/`, page).href];
     return lines.filter((line) => line !== "").join("\n");
 }

@@ -15,6 +15,8 @@ export interface BuildOptions {
     readonly ref?: string;
     readonly defaults?: string;
     readonly packages?: readonly string[];
+    /** By package; added to the declared ones. */
+    readonly tags?: Readonly<Record<string, string>>;
     /** Added to the declared environment. */
     readonly environment?: Readonly<Record<string, string>>;
 }
@@ -34,6 +36,7 @@ const optionsSchema = z
         ref: releaseFields.recipes.shape.ref.unwrap(),
         defaults: releaseFields.defaults.unwrap(),
         packages: releaseFields.packages,
+        tags: releaseFields.tags,
         environment: releaseFields.environment.unwrap().superRefine((environment, context) => {
             for (const name of Object.keys(environment).filter(isSecretName))
                 context.addIssue({
@@ -92,6 +95,7 @@ export function selectBuild(
         recipes: { ...declared.recipes, ref: data.ref ?? declared.recipes.ref },
         defaults: data.defaults ?? declared.defaults,
         packages: data.packages ?? declared.packages,
+        tags: data.tags === undefined ? declared.tags : { ...declared.tags, ...data.tags },
         environment: { ...declared.environment, ...data.environment },
         schedule: undefined,
     };

@@ -1,43 +1,19 @@
 /** Runs a build: fetches sources and recipes, builds with aliBuild, runs QA, and hands the packages to the store. */
-import {
-    existsSync,
-    lstatSync,
-    mkdirSync,
-    readdirSync,
-    readFileSync,
-    readlinkSync,
-    symlinkSync,
-    writeFileSync,
-} from "node:fs";
+import { appendFileSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { join, resolve } from "node:path";
 import { type CommandOptions, type CommandResult, runCommand } from "../service/command";
-import { sha256OfFile } from "../service/files";
-import { redirectGit } from "./git";
-import { fetchFromMirror } from "./mirror";
-import { tarballPath } from "./publish";
-import { isUnavailable, retryCommand } from "./retry";
-import { type Package, packageSchema, type RunProgress, type RunRecord, type RunResult, type Stage } from "./runs";
+import { type BuiltPackages, readLists, readPackages, runAliBuild } from "./aliBuild";
+import { checkOutTarget, mergePull, pullBranch } from "./checks/merge";
+import type { Assignment } from "./checks/queue";
+import { BuildFailure, lastLines } from "./failure";
+import { describeMissing, type RunDetails, type RunProgress, type RunRecord, type RunResult, type Stage } from "./runs";
 import type { Build } from "./settings";
-import stageProgram from "./stage.py";
+import { BuildSources } from "./sources";
+import { formatRedirects } from "./sourceUrls";
 import { StoreClient } from "./storeClient";
 
-/** A failure whose message becomes the result of the run. */
-class BuildFailure extends Error {}
-
 const CANCELLED = "the build was cancelled";
-
-const lastLines = (text: string, count = 20): string => text.trimEnd().split("\n").slice(-count).join("\n");
-
-/** Finds the cause in the output of aliBuild (1.17): `BUILD FAILED: PACKAGE@VERSION`, or its last error. */
-export function findFailure(output: string): { readonly message: string; readonly package?: string } {
-    // eslint-disable-next-line no-control-regex
-    const text = output.replace(/\x1b\[[0-9;]*m/g, "");
-    const [, name, version = ""] = /BUILD FAILED: ([^@\s]+)@(\S+)/.exec(text) ?? [];
-    if (name !== undefined) return { message: `${name} ${version} has failed`, package: name };
-    const errors = [...text.matchAll(/\bERROR(?::[^:\n]*:[^:\n]*:\d*)?: *(.+)$/gm)];
-    return { message: errors.at(-1)?.[1] ?? (lastLines(text, 3) || "aliBuild has failed without a message") };
-}
 
 /** Sorts by time, and is unique. */
 export function createRunName(build: string, now: Date, random: number): string {
@@ -46,24 +22,6 @@ export function createRunName(build: string, now: Date, random: number): string 
         .toString(36)
         .padStart(4, "0");
     return `${build}-${digits.slice(0, 8)}-${digits.slice(8, 14)}-${suffix}`;
-}
-
-/** All symbolic links below a folder: path → target. */
-function listLinks(dir: string, prefix: string): Record<string, string> {
-    const links: Record<string, string> = {};
-    for (const name of existsSync(dir) ? readdirSync(dir) : []) {
-        const path = join(dir, name);
-        const stat = lstatSync(path);
-        if (stat.isSymbolicLink()) links[`${prefix}/${name}`] = readlinkSync(path);
-        else if (stat.isDirectory()) Object.assign(links, listLinks(path, `${prefix}/${name}`));
-    }
-    return links;
-}
-
-/** The Python interpreter in aliBuild's first line, which has aliBuild's modules. */
-function findInterpreter(program: string): string {
-    const [firstLine = ""] = existsSync(program) ? readFileSync(program, "utf8").split("\n", 1) : [];
-    return /^#!\s*(\/\S*python\S*)\s*$/.exec(firstLine)?.[1] ?? "python3";
 }
 
 export interface RunOptions {
@@ -81,10 +39,26 @@ class BuildRun {
     private stage: Stage = "preparing";
     /** Commit of the recipes. */
     private recipes = "";
+    private built: BuiltPackages = { packages: [], imported: [] };
+    private readonly store: StoreClient;
+    private readonly sources: BuildSources;
 
     public constructor(private readonly options: RunOptions) {
         this.folder = resolve(options.folder);
         this.name = createRunName(options.build.name, new Date(this.startedAt), Math.random());
+        const { build, signal } = options;
+        this.store = new StoreClient(build, this.name, this.pathTo("out"), options.log, signal);
+        const log = (line: string): void => {
+            options.log(line);
+            appendFileSync(this.pathTo("out/log/sources.log"), `${line}\n`);
+        };
+        this.sources = new BuildSources({ build, store: this.store, environment: this.environment(), signal, log });
+    }
+
+    /** Asks the store for the next pull request to check. @returns undefined when the store could not be reached */
+    public async claimPull(): Promise<{ readonly pull?: Assignment } | undefined> {
+        return (await this.store.ask("/checks", { build: this.options.build.name })) as
+            { pull?: Assignment } | undefined;
     }
 
     private pathTo(...names: string[]): string {
@@ -98,41 +72,59 @@ class BuildRun {
         return { build, run, architecture, host: hostname(), task, stage, startedAt };
     }
 
-    /** @returns the store's record of the run; undefined when the store could not be reached */
-    public async runStages(): Promise<RunRecord | undefined> {
+    /**
+     * @param pull is merged and checked; nothing is published then
+     * @returns the store's record of the run; undefined when the store could not be reached
+     */
+    public async runStages(pull?: Assignment): Promise<RunRecord | undefined> {
         const { build, signal, log } = this.options;
-        for (const name of ["out/log", "home/.config/alibuild", "sources", "stage", "qa"])
-            mkdirSync(this.pathTo(name), { recursive: true });
-        // Without this file, aliBuild sends analytics.
-        writeFileSync(this.pathTo("home/.config/alibuild/disable-analytics"), "");
-        writeFileSync(this.pathTo("out/details.json"), JSON.stringify({ requested: build.packages }));
-        const store = new StoreClient(build, this.name, this.pathTo("out"), log, signal);
+        this.prepareFolder();
         log(`run ${this.name}`);
-        void store.startReporting(() => this.progress());
+        void this.store.startReporting(() => this.progress());
         let failure: string | undefined;
         try {
-            await this.prepareSources();
+            await this.prepareSources(pull);
             await this.buildPackages();
             await this.runQa();
-            this.startStage("publishing");
+            if (pull === undefined) this.startStage("publishing");
         } catch (error) {
             if (!(error instanceof BuildFailure) && !signal.aborted) log((error as Error).stack ?? "");
             failure = (error as Error).message;
         }
+        this.writeDetails();
         const tarballs = this.pathTo("stage", "TARS", build.architecture, "store");
-        const hasTarballs = failure === undefined && existsSync(tarballs);
-        return store.finishRun(await this.createResult(failure), hasTarballs ? tarballs : undefined);
+        const hasTarballs = failure === undefined && pull === undefined && existsSync(tarballs);
+        return this.store.finishRun(this.createResult(failure), hasTarballs ? tarballs : undefined);
     }
 
-    private async createResult(failure: string | undefined): Promise<RunResult> {
-        const result = {
-            ...this.progress(),
-            endedAt: Date.now(),
-            recipes: this.recipes,
-            packages: await this.listPackages(),
-            lists: {},
+    private prepareFolder(): void {
+        for (const name of ["home/.config/alibuild", "stage", "qa"]) mkdirSync(this.pathTo(name), { recursive: true });
+        // Without this file, aliBuild sends analytics.
+        writeFileSync(this.pathTo("home/.config/alibuild/disable-analytics"), "");
+        const { sources } = this.options.build.mirror;
+        const copies = Object.entries(sources).map(
+            ([name, url]) => [url, `file://${this.sources.pathOf(name)}`] as const,
+        );
+        writeFileSync(this.pathTo("home/.gitconfig"), formatRedirects(Object.fromEntries(copies)));
+        this.writeDetails();
+    }
+
+    private writeDetails(): void {
+        const { packages: requested, tags = {}, environment } = this.options.build;
+        const details: RunDetails = {
+            requested,
+            tags,
+            variables: Object.keys(environment),
+            imported: this.built.imported,
         };
-        if (failure === undefined) return { ...result, outcome: "built", message: "", lists: this.findLists() };
+        writeFileSync(this.pathTo("out/details.json"), JSON.stringify(details));
+    }
+
+    private createResult(failure: string | undefined): RunResult {
+        const { packages } = this.built;
+        const result = { ...this.progress(), endedAt: Date.now(), recipes: this.recipes, packages, lists: {} };
+        if (failure === undefined)
+            return { ...result, outcome: "built", message: "", lists: readLists(this.folder, result.architecture) };
         if (this.options.signal.aborted) return { ...result, outcome: "cancelled", message: CANCELLED };
         return { ...result, outcome: "failed", message: failure };
     }
@@ -159,74 +151,68 @@ class BuildRun {
         });
     }
 
-    private environment(): NodeJS.ProcessEnv {
-        const { mirror, environment } = this.options.build;
-        const copies = Object.fromEntries(
-            Object.entries(mirror.sources).map(([name, url]) => [url, `file://${mirror.dir}/${name}`]),
-        );
+    private environment(): Record<string, string> {
+        const { hostEnvironment, environment } = this.options.build;
         return {
             PATH: process.env["PATH"] ?? "/usr/local/bin:/usr/bin:/bin",
             HOME: this.pathTo("home"),
             LC_ALL: "C.UTF-8",
             GIT_TERMINAL_PROMPT: "0",
-            ...redirectGit(copies),
+            // The redirects also apply if the stack file sets HOME.
+            GIT_CONFIG_COUNT: "1",
+            GIT_CONFIG_KEY_0: "include.path",
+            GIT_CONFIG_VALUE_0: this.pathTo("home/.gitconfig"),
+            ...hostEnvironment,
             ...environment,
         };
     }
 
-    /** Updates this host's copies of the sources, and checks out the recipes. */
-    private async prepareSources(): Promise<void> {
-        const { build, signal, log } = this.options;
-        const { mirror, recipes, patienceSec } = build;
-        for (const name of Object.keys(mirror.sources)) {
-            const { code, text } = await retryCommand(
-                () => fetchFromMirror(mirror, name, build.store.passwordFile, signal),
-                () => isUnavailable(mirror.url),
-                { patienceSec, signal, log },
-            );
-            if (code !== 0)
-                throw new BuildFailure(`cannot fetch ${name} from the mirror (${code}): ${lastLines(text, 3)}`);
-            // aliBuild creates its own copies of all other sources in this folder.
-            symlinkSync(join(mirror.dir, name), this.pathTo("sources", name));
+    private readonly runGit = (...args: string[]): Promise<CommandResult> =>
+        this.runProgram("git", args, "recipes", { timeoutSec: 1800 });
+
+    /** Updates this host's copies of the declared sources, and checks out the recipes. */
+    private async prepareSources(pull: Assignment | undefined): Promise<void> {
+        const { recipes, checkedSource: source } = this.options.build;
+        await this.sources.fetchDeclared();
+        const isForRecipes = source === recipes.source;
+        if (!isForRecipes) await this.checkOutRecipes();
+        if (pull !== undefined && source !== undefined) {
+            const path = this.pathTo(isForRecipes ? "recipes" : "pull");
+            await checkOutTarget(this.runGit, pull, this.sources.pathOf(source), path);
+            this.startStage("merging");
+            await mergePull(this.runGit, pull, path);
+            if (!isForRecipes) this.sources.replace({ source, path, branch: pullBranch(pull) });
         }
-        const url = mirror.sources[recipes.source] ?? recipes.source;
+        this.recipes = (await this.runGit("-C", "recipes", "rev-parse", "HEAD")).text.trim();
+    }
+
+    private async checkOutRecipes(): Promise<void> {
+        const { mirror, recipes } = this.options.build;
+        const { source, ref } = recipes;
+        const url = Object.hasOwn(mirror.sources, source) ? `file://${this.sources.pathOf(source)}` : source;
         const steps = [
             ["clone", "-q", url, "recipes"],
-            ["-C", "recipes", "checkout", "-q", recipes.ref],
-            ["-C", "recipes", "rev-parse", "HEAD"],
+            ["-C", "recipes", "checkout", "-q", ref, "--"],
         ];
         for (const args of steps) {
-            const { code, text } = await this.runProgram("git", args, "recipes", { timeoutSec: 1800 });
+            const { code, text } = await this.runGit(...args);
             if (code !== 0)
-                throw new BuildFailure(
-                    `cannot fetch the recipes ${url} at ${recipes.ref} (${code}): ${lastLines(text, 3)}`,
-                );
-            this.recipes = text.trim();
+                throw new BuildFailure(`cannot fetch the recipes ${source} at ${ref} (${code}): ${lastLines(text, 3)}`);
         }
     }
 
     private async buildPackages(): Promise<void> {
         this.startStage("building");
         const { build } = this.options;
-        const { architecture, store, timeoutSec } = build;
-        writeFileSync(this.pathTo("stage.py"), stageProgram);
-        const args = [
-            ...["stage.py", "packages.jsonl", "out/log", String(build.patienceSec), build.program],
-            ...["build", "-a", architecture, "--defaults", build.defaults, "-j", String(build.jobs)],
-            ...["-c", "recipes", "-w", "sw", "--reference-sources", this.pathTo("sources")],
-            ...["--remote-store", `rsync://${store.rsync}/store`, "--write-store", this.pathTo("stage")],
-            ...build.arguments,
-            ...build.packages,
-        ];
-        const { code, text } = await this.runProgram(findInterpreter(build.program), args, "build", { timeoutSec });
-        if (code === 0) return;
-        if (code === "timeout") throw new BuildFailure(`the build took longer than ${timeoutSec} s`);
-        const failure = findFailure(text);
-        const log = this.pathTo("sw", "BUILD", `${failure.package ?? ""}-latest`, "log");
-        if (failure.package === undefined || !existsSync(log)) throw new BuildFailure(failure.message);
-        const logText = readFileSync(log, "utf8");
-        writeFileSync(this.pathTo("out", "log", `${failure.package}.log`), logText);
-        throw new BuildFailure(`${failure.message}\n${lastLines(logText)}`);
+        try {
+            await runAliBuild(build, this.folder, this.sources, (program, args) =>
+                this.runProgram(program, args, "build", { timeoutSec: build.timeoutSec }),
+            );
+        } finally {
+            this.built = await readPackages(this.folder, build.architecture);
+        }
+        const missing = describeMissing({ packages: this.built.packages, requested: build.packages });
+        if (missing !== undefined) throw new BuildFailure(missing);
     }
 
     private async runQa(): Promise<void> {
@@ -249,29 +235,14 @@ class BuildRun {
         if (code === "timeout") throw new BuildFailure(`QA took longer than ${qa.timeoutSec} s`);
         if (code !== 0) throw new BuildFailure(`QA has failed (${code})\n${lastLines(text)}`);
     }
+}
 
-    /** Reads what stage.py has recorded, and adds the digests of new tarballs. */
-    private async listPackages(): Promise<Package[]> {
-        const { architecture } = this.options.build;
-        const file = this.pathTo("packages.jsonl");
-        if (!existsSync(file)) return [];
-        const lines = readFileSync(file, "utf8").trim().split("\n");
-        return Promise.all(
-            lines.map(async (line) => {
-                const pkg = packageSchema.parse(JSON.parse(line));
-                const tarball = this.pathTo("stage", "TARS", architecture, "store", tarballPath(pkg, architecture));
-                return pkg.reused || !existsSync(tarball) ? pkg : { ...pkg, sha256: await sha256OfFile(tarball) };
-            }),
-        );
-    }
-
-    private findLists(): Record<string, string> {
-        const top = `TARS/${this.options.build.architecture}`;
-        const lists = ["dist", "dist-direct", "dist-runtime"].map((kind) =>
-            listLinks(this.pathTo("stage", top, kind), `${top}/${kind}`),
-        );
-        return Object.assign({}, ...lists) as Record<string, string>;
-    }
+/** Checks the pull request that is next in the store's queue. @returns undefined when the store could not be reached */
+export async function checkNextPull(options: RunOptions): Promise<RunRecord | "none" | undefined> {
+    const run = new BuildRun(options);
+    const claim = await run.claimPull();
+    if (claim === undefined) return undefined;
+    return claim.pull === undefined ? "none" : run.runStages(claim.pull);
 }
 
 /** Another build may publish a conflicting package first. */

@@ -6,19 +6,21 @@
  *     MESOS_BUILDS_STORE='{…}' mesos-builds store
  *     mesos-builds deliver [--once] FILE
  */
+import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { z } from "zod";
 import { MetronomeClient } from "../../clients/metronome/client";
 import { exitWith, logLine, messageOf, VERSION } from "../service/process";
-import { buildRelease } from "./build";
+import { buildRelease, checkNextPull } from "./build";
 import { runDelivery } from "./delivery/main";
 import { readDeliveryTroubles } from "./delivery/watch";
 import { Patrol } from "./patrol";
 import { startFileServers, startPageServer } from "./serve";
-import { buildSchema, type PatrolConfig, storeSchema } from "./settings";
+import { buildSchema, type ChecksConfig, type PatrolConfig, storeSchema } from "./settings";
 import { Store } from "./store";
 
 const PROCESS_INTERVAL_MS = 500;
+const CHECKS_INTERVAL_MS = 3000;
 const DELIVERIES_INTERVAL_MS = 10_000;
 /** Errors are logged soon, and the next patrol tries again. */
 const METRONOME_PATIENCE = { answerMs: 10_000, failoverMs: 10_000, retryMs: 300 };
@@ -36,11 +38,14 @@ async function runBuild(): Promise<void> {
     const { url } = build.store;
     const stop = new AbortController();
     process.on("SIGTERM", () => stop.abort()).on("SIGINT", () => stop.abort());
-    const record = await buildRelease({ build, folder: "builds", signal: stop.signal, log: logLine });
+    const options = { build, folder: "builds", signal: stop.signal, log: logLine };
+    const record = await (build.checkedSource === undefined ? buildRelease(options) : checkNextPull(options));
+    if (record === "none") exitWith(0, "no pull request is waiting");
     if (record === undefined) exitWith(1, `the store at ${url} cannot be reached: nothing is published`);
     logLine(`${record.state}${record.message === "" ? "" : `: ${record.message}`}`);
     logLine(`${url}/results/${record.run}/`);
-    process.exit(record.state === "published" ? 0 : 1);
+    // A pull request that fails its check is no failure of the job.
+    process.exit(record.state === "published" || build.checkedSource !== undefined ? 0 : 1);
 }
 
 async function repeatForever(intervalMs: number, action: () => Promise<void>): Promise<never> {
@@ -62,9 +67,18 @@ function patrolRuns(store: Store, { jobs, everySec, urls, ca }: PatrolConfig): P
     });
 }
 
+function checkPulls({ checkers }: Store, { metronome: { urls, ca, login } }: ChecksConfig): Promise<unknown> {
+    const connect = (): MetronomeClient => {
+        const password = login && readFileSync(login.passwordFile, "utf8");
+        return new MetronomeClient({ urls, ca, username: login?.user, password }, METRONOME_PATIENCE);
+    };
+    return Promise.all(checkers.map((checker) => repeatForever(CHECKS_INTERVAL_MS, () => checker.advance(connect))));
+}
+
 async function runStore(): Promise<void> {
     const config = readVariable("MESOS_BUILDS_STORE", storeSchema);
-    const store = new Store({ config, version: VERSION, log: logLine });
+    const memMiB = Number(process.env["MARATHON_APP_RESOURCE_MEM"]) || undefined;
+    const store = new Store({ config, version: VERSION, log: logLine, memMiB });
     // Fails while another store has the port: only one may publish.
     await startPageServer(config.ports.page, store);
     await store.processRuns();
@@ -79,12 +93,13 @@ async function runStore(): Promise<void> {
     };
     process.on("SIGTERM", stopStore).on("SIGINT", stopStore);
     await Promise.all([
-        repeatForever(config.mirror.everySec * 1000, () => store.fetchSources(stop.signal)),
+        repeatForever(config.mirror.everySec * 1000, () => store.mirror.fetchDeclared(stop.signal)),
         repeatForever(PROCESS_INTERVAL_MS, () => store.processRuns()),
         repeatForever(DELIVERIES_INTERVAL_MS, async () => {
             store.deliveryTroubles = await readDeliveryTroubles(config.deliveries);
         }),
         config.patrol && patrolRuns(store, config.patrol),
+        config.checks && checkPulls(store, config.checks),
     ]);
 }
 

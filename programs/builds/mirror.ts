@@ -2,16 +2,15 @@
  * Who can read the mirror. Git's daemon has no logins, and does not list its repositories. It serves a folder of links: one for
  * each public source, and one to all sources, whose name is a key that follows from the builders' password.
  */
-import { createHmac } from "node:crypto";
-import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { chmodSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import type { CommandResult } from "../service/command";
 import { isReadableWithoutLogin, redirectGit, updateCopy } from "./git";
+import { readLogins, sign } from "./logins";
 import type { Build, StoreConfig } from "./settings";
 
 /** The key is sent in plain text, so it must not reveal the password for uploads. No name of a source begins with `_`. */
-const mirrorKey = (password: string): string =>
-    `_${createHmac("sha256", password.trim()).update("mirror").digest("hex")}`;
+const mirrorKey = (password: string): string => `_${sign(password, "mirror")}`;
 
 /** The folder that git's daemon serves. */
 export const servedDir = ({ dir }: Pick<StoreConfig, "dir">): string => join(dir, "served");
@@ -51,11 +50,8 @@ export class MirrorLinks {
 
     /** Follows a new password, and withdraws sources that are no longer declared. */
     public refresh(): void {
-        const { secretsFile, user, mirror } = this.config;
-        const logins = existsSync(secretsFile) ? readFileSync(secretsFile, "utf8").split("\n") : [];
-        const keys = logins
-            .filter((line) => line.startsWith(`${user}:`))
-            .map((line) => mirrorKey(line.slice(user.length + 1)));
+        const { secretsFile, mirror } = this.config;
+        const keys = readLogins(secretsFile).map(({ password }) => mirrorKey(password));
         for (const key of keys) this.link(key, "../mirror");
         for (const name of readdirSync(this.dir))
             if (!keys.includes(name) && !Object.hasOwn(mirror.sources, name)) this.withdraw(name);
@@ -66,18 +62,20 @@ export class MirrorLinks {
     }
 }
 
-/** Updates a builder's copy of a source, with the key if the source is not public. */
+/** Updates a builder's copy of a source. The key fails with an older store, and while a new password is being handed out. */
 export async function fetchFromMirror(
     { url, dir }: Pick<Build["mirror"], "url" | "dir">,
     name: string,
     passwordFile: string,
     signal?: AbortSignal,
 ): Promise<CommandResult> {
-    const result = await updateCopy(`${url}/${name}`, dir, name, { signal });
-    if (result.code === 0 || signal?.aborted === true) return result;
     const key = mirrorKey(readFileSync(passwordFile, "utf8"));
     // Other users can read arguments, and everybody can read the messages of a run.
     const environment = redirectGit({ [`${url}/`]: `${url}/${key}/` });
     const withKey = await updateCopy(`${url}/${name}`, dir, name, { signal, environment });
+    if (withKey.code !== 0) {
+        const withoutKey = await updateCopy(`${url}/${name}`, dir, name, { signal });
+        if (withoutKey.code === 0) return withoutKey;
+    }
     return { ...withKey, text: withKey.text.replaceAll(`${key}/`, "") };
 }

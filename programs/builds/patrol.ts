@@ -10,13 +10,14 @@ import type { PatrolConfig } from "./settings";
 const PATIENCE_MS = 30_000;
 
 /** A run in Metronome's own form. */
-interface ActiveRun {
+export interface ActiveRun {
     readonly id: string;
     readonly createdAt: string;
     readonly tasks?: readonly { readonly status?: string }[];
 }
 
-const isUnreachable = ({ tasks = [] }: ActiveRun): boolean => tasks.some(({ status }) => status === "TASK_UNREACHABLE");
+export const isUnreachable = ({ tasks = [] }: ActiveRun): boolean =>
+    tasks.some(({ status }) => status === "TASK_UNREACHABLE");
 
 /** What to do with a run that has been unreachable for some time. */
 export type Decision = "leave" | "stop" | "replace";

@@ -120,7 +120,7 @@ export async function publishRun(result: RunResult, folder: string, store: strin
 }
 
 async function writeRelease(result: RunResult, store: string): Promise<void> {
-    const { build, run, architecture, host, recipes, requested, tags, environment, startedAt, endedAt } = result;
+    const { build, run, architecture, host, recipes, requested, tags, variables, startedAt, endedAt } = result;
     const folder = join(store, "releases", build);
     const packages = [];
     for (const pkg of result.packages) {
@@ -137,7 +137,7 @@ async function writeRelease(result: RunResult, store: string): Promise<void> {
         recipes,
         requested,
         tags,
-        environment,
+        variables,
         startedAt,
         endedAt,
         packages,

@@ -1,6 +1,6 @@
 /** What a builder reports about its run, and what the store keeps of it. */
 import { z } from "zod";
-import { ARCHITECTURES, nameSchema } from "./settings";
+import { architectureSchema, nameSchema } from "./settings";
 
 export const packageSchema = z.strictObject({
     name: nameSchema,
@@ -21,11 +21,11 @@ export const packageSchema = z.strictObject({
 export const progressSchema = z.strictObject({
     build: nameSchema,
     run: nameSchema,
-    architecture: z.enum(ARCHITECTURES),
+    architecture: architectureSchema,
     host: z.string(),
     /** Id of the Mesos task, which contains Metronome's id of the run. */
     task: z.string().optional(),
-    stage: z.enum(["preparing", "building", "qa", "publishing"]),
+    stage: z.enum(["preparing", "merging", "building", "qa", "publishing"]),
     /** Milliseconds since 1970. */
     startedAt: z.number(),
 });
@@ -49,7 +49,8 @@ export const detailsSchema = z.object({
     requested: z.array(nameSchema),
     /** Tags that replace those of the recipes, by package. */
     tags: z.record(z.string(), z.string()).default({}),
-    environment: z.record(z.string(), z.string()).default({}),
+    /** Names only: everybody can read the store. */
+    variables: z.array(z.string()).default([]),
     /** Packages that come from a public store. */
     imported: z.array(nameSchema).default([]),
 });
@@ -61,8 +62,12 @@ export type RunProgress = z.output<typeof progressSchema>;
 export type RunResult = z.output<typeof resultSchema> & Partial<RunDetails>;
 export type Stage = RunProgress["stage"];
 
-/** `refused`: the build has succeeded, but the store cannot accept it. `lost`: the builder no longer reports. */
-export type State = "running" | "published" | "failed" | "cancelled" | "refused" | "lost";
+/**
+ * `passed`: the check of a pull request has succeeded. `refused`: the build has succeeded, but the store cannot accept it. `lost`: the
+ * builder no longer reports.
+ */
+export const STATES = ["running", "published", "passed", "failed", "cancelled", "refused", "lost"] as const;
+export type State = (typeof STATES)[number];
 
 /** What the store keeps of a run. */
 export interface RunRecord extends RunProgress, Partial<RunDetails> {
@@ -73,6 +78,13 @@ export interface RunRecord extends RunProgress, Partial<RunDetails> {
     readonly packages: readonly Package[];
     /** The same build may succeed if it is repeated at once. */
     readonly again?: boolean | undefined;
+}
+
+/** E.g. `2 built, 40 reused`. @param noun follows the first number */
+export function formatPackageCounts({ packages, imported = [] }: RunRecord, noun = ""): string {
+    const reused = packages.filter((pkg) => pkg.reused).length;
+    const text = `${packages.length - reused - imported.length}${noun && ` ${noun}`} built, ${reused} reused`;
+    return imported.length === 0 ? text : `${text}, ${imported.length} from a public store`;
 }
 
 /** Says what a result lacks of the packages that were asked for; undefined if it is complete. */

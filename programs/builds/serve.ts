@@ -5,11 +5,23 @@ import type { Server } from "node:http";
 import { join } from "node:path";
 import { type Answer, type FileAnswer, startHttpServer } from "../service/httpServer";
 import { answerStatus, formatJson } from "../service/statusServer";
+import { answerBuilder, isBuilderRequest } from "./builderRequests";
 import { answerStorePath, NOT_FOUND } from "./httpStore";
 import { servedDir } from "./mirror";
 import { formatRunPage, formatStoreMetrics, formatStorePage } from "./report";
-import type { StoreConfig } from "./settings";
-import type { Store } from "./store";
+import { CHECK_LOGIN, type StoreConfig } from "./settings";
+import { CHECK_UPLOADS, type Store } from "./store";
+
+const formatUploadModule = (name: string, path: string, user: string, secretsFile: string): string => `[${name}]
+path = ${path}
+read only = no
+write only = yes
+auth users = ${user}
+secrets file = ${secretsFile}
+munge symlinks = yes
+incoming chmod = u+rwX
+refuse options = delete links hard-links devices specials
+`;
 
 /**
  * Everybody can read the store. With the password, builders can write to `incoming`, but not read from it.
@@ -29,15 +41,8 @@ path = ${dir}/store
 read only = yes
 munge symlinks = no
 
-[incoming]
-path = ${dir}/incoming
-read only = no
-write only = yes
-auth users = ${user}
-secrets file = ${secretsFile}
-munge symlinks = yes
-refuse options = delete links hard-links devices specials
-`;
+${formatUploadModule("incoming", `${dir}/incoming`, user, secretsFile)}
+${formatUploadModule(CHECK_LOGIN.module, `${dir}/${CHECK_UPLOADS}`, CHECK_LOGIN.user, secretsFile)}`;
 
 /** Paths of all files below a folder; links are ignored. */
 function listFiles(dir: string, prefix = ""): string[] {
@@ -66,7 +71,7 @@ function answerResult(path: string, store: Store): StoreAnswer {
     const [, , name = "", ...rest] = path.split("/");
     const run = store.findRun(name);
     if (run === undefined) return NOT_FOUND;
-    const folder = store.pathTo(run.state === "running" ? "incoming" : "results", name);
+    const folder = store.folderOf(run);
     const file = rest.join("/");
     if (file === "run.json") return [200, "application/json", formatJson(run)];
     const files = listFiles(folder).filter((entry) => entry.startsWith("log/"));
@@ -76,11 +81,12 @@ function answerResult(path: string, store: Store): StoreAnswer {
 }
 
 export const startPageServer = (port: number, store: Store): Promise<Server> =>
-    startHttpServer({ port }, ({ path }) =>
-        /^\/store(\/|$)/.test(path)
-            ? answerStorePath(store.pathTo("store"), path.slice("/store".length))
-            : answerPath(path, store),
-    );
+    startHttpServer({ port }, (request) => {
+        const { path } = request;
+        if (isBuilderRequest(request)) return answerBuilder(request, store);
+        if (/^\/store(\/|$)/.test(path)) return answerStorePath(store.pathTo("store"), path.slice("/store".length));
+        return answerPath(path, store);
+    });
 
 export function gitDaemonArguments(config: StoreConfig): string[] {
     const served = servedDir(config);

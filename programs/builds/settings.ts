@@ -2,11 +2,10 @@
 import { z } from "zod";
 import { plainPathSchema, variableSchema } from "../service/settings";
 
-/** All that aliBuild 1.17 accepts as `--architecture`. */
-export const ARCHITECTURES = [
-    ...["slc6_x86-64", "slc7_x86-64", "slc8_x86-64", "slc9_x86-64", "slc10_x86-64", "slc9_aarch64", "slc7_ppc64"],
-    ...["ubuntu2004_x86-64", "ubuntu2204_x86-64", "ubuntu2404_x86-64", "fedora33_x86-64", "fedora34_x86-64"],
-] as const;
+/** aliBuild's name of a system and a processor. It becomes part of paths and of aliBuild's regular expressions. */
+export const architectureSchema = z.string().regex(/^[a-z][a-z0-9]*_[a-z][a-z0-9-]*$/, {
+    error: "must be SYSTEM_PROCESSOR as `aliBuild architecture` prints it, such as slc9_x86-64 or slc10_aarch64",
+});
 
 /** Names of packages and sources, which become parts of paths. */
 export const nameSchema = z
@@ -14,15 +13,23 @@ export const nameSchema = z
     .regex(/^[A-Za-z0-9][A-Za-z0-9._+-]*$/, { error: "must be letters, digits, dots, dashes, + and _" });
 
 /** `https://…`, `git://…`, `ssh://…` or `file:///…`, without a password. */
-const urlSchema = z.string().regex(/^[a-z][a-z+]*:\/\/(?!\/?[^/]*:[^/]*@)[^\s'"]+$/, {
+export const urlSchema = z.string().regex(/^[a-z][a-z+]*:\/\/(?!\/?[^/]*:[^/]*@)[^\s'"]+$/, {
     error: "must be a URL without a password; credentials go into `mirror.credentialFile`",
 });
+
+export const httpUrlSchema = z.string().regex(/^https?:\/\/[^\s/@?#]+(\/[^\s?#]*)?$/, {
+    error: "must be an http or https URL without a login or a query",
+});
+
+export const refSchema = z
+    .string()
+    .regex(/^[A-Za-z0-9][A-Za-z0-9._/+-]*$/, { error: "must be a branch, a tag or a commit" });
 
 export const mirrorSourcesSchema = z
     .record(z.string().regex(/^[a-z0-9][a-z0-9._+-]*$/, { error: "must be lower-case" }), urlSchema)
     .default({})
     .describe(
-        "Git repositories, including the recipes', by the name of their package in lower case. Builders read them only from the mirror.",
+        "Git repositories, including the recipes', by the name of their package in lower case. Builders read them only from the mirror, whichever URL the recipe has.",
     );
 
 const recipesSchema = z
@@ -33,11 +40,7 @@ const recipesSchema = z
             .describe(
                 "Git repository of aliBuild's recipes: a name from `mirror.sources`, or a URL that builders can reach.",
             ),
-        ref: z
-            .string()
-            .regex(/^[A-Za-z0-9][A-Za-z0-9._/+-]*$/, { error: "must be a branch, a tag or a commit" })
-            .default("HEAD")
-            .describe("Branch, tag or commit."),
+        ref: refSchema.default("HEAD").describe("Branch, tag or commit."),
     })
     .describe("The recipes for the packages.");
 
@@ -58,11 +61,17 @@ export const releaseFields = {
     recipes: recipesSchema,
     packages: z.array(nameSchema).min(1).describe("Packages to build, together with their dependencies."),
     defaults: nameSchema.default("release").describe("aliBuild's defaults: `defaults-NAME.sh` in the recipes."),
+    tags: z
+        .record(nameSchema, refSchema)
+        .optional()
+        .describe("Tags, branches or commits to build instead of those in the recipes, by package. Default: none."),
     arguments: z.array(z.string().min(1)).default([]).describe("Additional arguments for `aliBuild build`."),
     environment: z
         .record(variableSchema, z.string())
         .default({})
-        .describe("Environment variables for the build and QA. Secrets are not allowed."),
+        .describe(
+            "Environment variables for the build and QA. They change the hashes of all packages, so only builds with the same variables share packages. Secrets are not allowed.",
+        ),
     qa: qaSchema.optional().describe("Default: packages are published without QA."),
     timeoutSec: z.int().min(1).default(28_800).describe("Time limit for the build; seconds."),
 };
@@ -82,11 +91,19 @@ export const storeFields = {
         .describe("A run is lost when its builder has not reported for this time; seconds."),
 };
 
-/** Settings that a build's job passes to the program. */
+/**
+ * Settings that a build's job passes to the program. Hosts may have an older program, which rejects unknown fields: a new field is
+ * written only if the stack file uses it.
+ */
 export const buildSchema = z.strictObject({
     name: nameSchema,
-    architecture: z.enum(ARCHITECTURES),
+    architecture: architectureSchema,
     ...releaseFields,
+    /** Variables that are not part of hashes. */
+    hostEnvironment: z.record(variableSchema, z.string()).default({}),
+    publicStores: z.array(httpUrlSchema).default([]),
+    /** Set for the check of a pull request: the name of its repository in `mirror.sources`. */
+    checkedSource: z.string().optional(),
     /** Number of parallel jobs in aliBuild. */
     jobs: z.int().min(1),
     program: plainPathSchema.default("/usr/bin/aliBuild"),
@@ -120,6 +137,53 @@ const patrolSchema = z.strictObject({
     everySec: z.number().min(0.1).default(10),
 });
 
+/** The rsync user and module with which checks upload their logs. They cannot publish. */
+export const CHECK_LOGIN = { user: "checker", module: "checks" } as const;
+/** The names of the builds and runs of checks begin with it. Those of releases are in lower case. */
+export const CHECK_PREFIX = "PR.";
+
+/** Settings of a check of pull requests that both stack files and the store program use. */
+export const checkFields = {
+    forge: z.enum(["github", "gitlab"]).describe("Kind of server that has the repository."),
+    branches: z
+        .array(refSchema)
+        .min(1)
+        .optional()
+        .describe("Only pull requests to these branches are checked. Default: all."),
+    trustedUsers: z
+        .array(z.string().min(1))
+        .default([])
+        .describe(
+            "Logins that are trusted like the repository's members: their pull requests need no approval, and they can approve those of others.",
+        ),
+    parallel: z.int().min(1).default(2).describe("Number of checks that run at a time on each builder's pool."),
+    everySec: z.int().min(1).default(60).describe("Interval at which the open pull requests are read; seconds."),
+    retrySec: z
+        .int()
+        .min(60)
+        .default(86_400)
+        .describe("A check that has failed is repeated after this time, when no other is waiting; seconds."),
+};
+
+const checkSchema = z.strictObject({
+    name: nameSchema,
+    ...checkFields,
+    api: httpUrlSchema,
+    repository: z.string(),
+    tokenFile: plainPathSchema,
+    /** `context` is the name of the status on the forge. */
+    builds: z.array(z.strictObject({ job: z.string(), build: nameSchema, context: z.string() })),
+});
+
+const checksSchema = z.strictObject({
+    metronome: patrolSchema.pick({ urls: true, ca: true }).extend({
+        login: z.strictObject({ user: z.string(), passwordFile: plainPathSchema }).optional(),
+    }),
+    /** The store's page, for links in statuses. */
+    url: z.string(),
+    repositories: z.array(checkSchema),
+});
+
 /** Settings that the store's app passes to the program. */
 export const storeSchema = z.strictObject({
     dir: plainPathSchema,
@@ -131,12 +195,16 @@ export const storeSchema = z.strictObject({
         everySec: z.number().min(0.1),
         sources: mirrorSourcesSchema,
         credentialFile: plainPathSchema.optional(),
+        automatic: z.boolean().default(true),
     }),
     patrol: patrolSchema.optional(),
+    checks: checksSchema.optional(),
     /** Addresses of the deliveries' pages, by name. */
     deliveries: z.record(z.string(), z.string()).optional(),
 });
 
+export type CheckConfig = z.output<typeof checkSchema>;
+export type ChecksConfig = z.output<typeof checksSchema>;
 export type PatrolConfig = z.output<typeof patrolSchema>;
 export type Build = z.output<typeof buildSchema>;
 /** Settings as they may be written: defaults may be omitted. */

@@ -2,11 +2,13 @@
  * The store keeps packages for aliBuild, copies of the sources' repositories, and the results of all runs. Builders upload to `incoming`.
  * Only this program moves packages to where others see them, one run after the other.
  */
-import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statfsSync, statSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, renameSync, rmSync, statfsSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { readJson } from "../service/files";
+import { messageOf } from "../service/process";
 import { formatJson } from "../service/statusServer";
-import { updateCopy } from "./git";
-import { isPublicSource, MirrorLinks } from "./mirror";
+import { Checker } from "./checks/checker";
+import type { Check } from "./checks/queue";
 import { findRefusal, publishRun, type Refusal } from "./publish";
 import {
     detailsSchema,
@@ -18,21 +20,16 @@ import {
     type RunResult,
     separateOldRuns,
 } from "./runs";
-import type { StoreConfig } from "./settings";
-
-export interface SourceState {
-    readonly name: string;
-    /** When the source was last fetched, milliseconds since 1970. */
-    readonly freshAt?: number;
-    /** Why the last attempt failed. */
-    readonly trouble?: string;
-}
+import { CHECK_PREFIX, type StoreConfig } from "./settings";
+import { SourceMirror, type SourceState } from "./sourceMirror";
 
 export interface StoreStatus {
     readonly version: string;
     /** Newest first. */
     readonly runs: readonly RunRecord[];
     readonly mirror: readonly SourceState[];
+    /** Of open pull requests. */
+    readonly checks: readonly Check[];
     readonly freeMiB: number;
     readonly troubles: readonly string[];
 }
@@ -45,39 +42,44 @@ export interface StoreOptions {
     readonly now?: () => number;
     /** @default asks the file system */
     readonly freeMiB?: () => number;
+    /** Memory of the store's task. @default no limit */
+    readonly memMiB?: number;
 }
 
-const FOLDERS = ["store", "incoming", "publishing", "results"] as const;
-
-/** The parsed file; undefined when it is missing or incomplete. */
-function readJson(path: string): unknown {
-    try {
-        return JSON.parse(readFileSync(path, "utf8")) as unknown;
-    } catch {
-        return undefined;
-    }
-}
+/** Checks of pull requests upload here. Nothing in it is ever published. */
+export const CHECK_UPLOADS = "checks/incoming";
+const FOLDERS = ["store", "incoming", "publishing", "results", CHECK_UPLOADS] as const;
 
 const readDetails = (folder: string): Partial<RunDetails> =>
     detailsSchema.safeParse(readJson(join(folder, "details.json"))).data ?? {};
 
 export class Store {
     public deliveryTroubles: readonly string[] = [];
+    public readonly mirror: SourceMirror;
+    public readonly checkers: readonly Checker[];
     private readonly runs = new Map<string, RunRecord>();
-    private readonly mirror = new Map<string, SourceState>();
     private readonly startMs: number;
-    private readonly links: MirrorLinks;
     private isBusy = false;
 
     public constructor(private readonly options: StoreOptions) {
         for (const folder of FOLDERS) mkdirSync(this.pathTo(folder), { recursive: true });
-        this.links = new MirrorLinks(options.config);
+        const { config, log, memMiB } = options;
+        const now = (): number => this.currentMs();
+        this.mirror = new SourceMirror({ config, log, now, memMiB, freeMiB: () => this.freeMiB() });
+        const { repositories = [], url = "" } = config.checks ?? {};
+        this.checkers = repositories.map((check) => {
+            const file = this.pathTo("checks", `${check.name}.json`);
+            return new Checker({ config: check, file, url, lostSec: config.lostSec, runs: this, now, log });
+        });
         this.startMs = this.currentMs();
         for (const name of readdirSync(this.pathTo("results"))) {
             const run = readJson(this.pathTo("results", name, "run.json"));
             if (run !== undefined) this.runs.set(name, run as RunRecord);
         }
-        Object.keys(options.config.mirror.sources).forEach((name) => this.mirror.set(name, { name }));
+    }
+
+    public get secretsFile(): string {
+        return this.options.config.secretsFile;
     }
 
     public pathTo(...names: string[]): string {
@@ -97,16 +99,18 @@ export class Store {
     public status(): StoreStatus {
         const { version, config } = this.options;
         const freeMiB = this.freeMiB();
-        const mirror = [...this.mirror.values()];
+        const mirror = this.mirror.status();
         const troubles = mirror
-            .filter(({ trouble }) => trouble !== undefined)
+            .filter(({ trouble, isAutomatic }) => trouble !== undefined && isAutomatic !== true)
             .map(({ name, trouble }) => `cannot fetch ${name}: ${trouble}`);
         troubles.push(...this.deliveryTroubles);
+        troubles.push(...this.checkers.flatMap((checker) => checker.troubles));
         if (freeMiB < config.freeMiB) troubles.unshift(`only ${freeMiB} MiB are free: nothing is published`);
         return {
             version,
             runs: separateOldRuns([...this.runs.values()], config.keepRuns).kept,
             mirror,
+            checks: this.checkers.flatMap(({ checks }) => checks),
             freeMiB,
             troubles,
         };
@@ -114,6 +118,12 @@ export class Store {
 
     public findRun(name: string): RunRecord | undefined {
         return this.runs.get(name);
+    }
+
+    /** Has the run's logs. */
+    public folderOf({ run, state }: RunRecord): string {
+        if (state !== "running") return this.pathTo("results", run);
+        return this.pathTo(run.startsWith(CHECK_PREFIX) ? CHECK_UPLOADS : "incoming", run);
     }
 
     /** @param id Metronome's id of the run, which is part of the Mesos task's id */
@@ -126,25 +136,39 @@ export class Store {
         if (this.isBusy) return;
         this.isBusy = true;
         try {
-            this.links.refresh();
+            this.mirror.links.refresh();
             // An earlier process may have been interrupted.
             for (const name of readdirSync(this.pathTo("publishing"))) await this.publishAccepted(name);
-            for (const name of readdirSync(this.pathTo("incoming"))) await this.checkIncoming(name);
+            for (const name of readdirSync(this.pathTo("incoming"))) await this.checkIncoming("incoming", name);
+            for (const name of readdirSync(this.pathTo(CHECK_UPLOADS)))
+                await this.checkIncoming(CHECK_UPLOADS, name).catch((error: unknown) =>
+                    this.discardCheckUpload(name, error),
+                );
             this.removeOldRuns();
         } finally {
             this.isBusy = false;
         }
     }
 
-    private async checkIncoming(name: string): Promise<void> {
-        const folder = this.pathTo("incoming", name);
+    /** The code of a pull request can upload anything, which must not end the store. */
+    private discardCheckUpload(name: string, error: unknown): void {
+        this.options.log(`${name} is discarded: ${messageOf(error)}`);
+        rmSync(this.pathTo(CHECK_UPLOADS, name), { recursive: true, force: true, maxRetries: 3 });
+        if (name.startsWith(CHECK_PREFIX)) this.runs.delete(name);
+    }
+
+    private async checkIncoming(uploads: "incoming" | typeof CHECK_UPLOADS, name: string): Promise<void> {
+        const folder = this.pathTo(uploads, name);
+        // A check cannot pass itself off as a release.
+        const belongsHere = ({ run, build }: RunProgress): boolean =>
+            run === name && [run, build].every((text) => text.startsWith(CHECK_PREFIX) === (uploads === CHECK_UPLOADS));
         const result = resultSchema.safeParse(readJson(join(folder, "result.json")));
-        if (result.success && result.data.run === name) {
+        if (result.success && belongsHere(result.data)) {
             await this.handleResult({ ...result.data, ...readDetails(folder) }, folder);
             return;
         }
         const progress = progressSchema.safeParse(readJson(join(folder, "state.json")));
-        const isKnown = progress.success && progress.data.run === name;
+        const isKnown = progress.success && belongsHere(progress.data);
         // Builders could not report while the store was down.
         const lastMs = Math.max(this.lastUploadMs(folder), this.startMs);
         const isLost = this.currentMs() - lastMs > this.options.config.lostSec * 1000;
@@ -168,6 +192,10 @@ export class Store {
     private async handleResult(result: RunResult, folder: string): Promise<void> {
         if (result.outcome !== "built") {
             this.closeRun(result, folder, { state: result.outcome, message: result.message });
+            return;
+        }
+        if (result.run.startsWith(CHECK_PREFIX)) {
+            this.closeRun(result, folder, { state: "passed", message: "" });
             return;
         }
         const refusal = await this.findRefusal(result, folder);
@@ -227,29 +255,12 @@ export class Store {
     }
 
     private removeOldRuns(): void {
+        // The statuses of open pull requests link to these.
+        const linked = new Set(this.checkers.flatMap(({ checks }) => checks.map(({ run }) => run)));
         for (const { run } of separateOldRuns([...this.runs.values()], this.options.config.keepRuns).old) {
+            if (linked.has(run)) continue;
             this.runs.delete(run);
             rmSync(this.pathTo("results", run), { recursive: true, force: true });
-        }
-    }
-
-    public async fetchSources(signal?: AbortSignal): Promise<void> {
-        const { sources, credentialFile } = this.options.config.mirror;
-        for (const [name, url] of Object.entries(sources)) {
-            const isPublic = await isPublicSource(url, credentialFile, signal);
-            if (!isPublic) this.links.withdraw(name);
-            const { code, text } = await updateCopy(url, this.pathTo("mirror"), name, { credentialFile, signal });
-            const before = this.mirror.get(name);
-            if (code === 0) {
-                // Not earlier: the copy may be from a time when the store had credentials.
-                if (isPublic) this.links.publish(name);
-                this.mirror.set(name, { name, freshAt: this.currentMs() });
-                if (before?.freshAt === undefined) this.options.log(`${name} fetched`);
-            } else {
-                const lastLine = text.trim().split("\n").at(-1) ?? "";
-                this.mirror.set(name, { ...before, name, trouble: `${lastLine} (${code})` });
-                this.options.log(`cannot fetch ${name}: ${text.trim()}`);
-            }
         }
     }
 }

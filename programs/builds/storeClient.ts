@@ -1,10 +1,11 @@
 /** Sends a run's files to the store, and reads the store's verdict. Waits while the store is unavailable. */
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { runCommand } from "../service/command";
+import { sign, SIGNATURE_HEADER } from "./logins";
 import type { RunProgress, RunRecord, RunResult } from "./runs";
-import type { Build } from "./settings";
+import { type Build, CHECK_LOGIN } from "./settings";
 
 const RETRY_MS = 2000;
 /** Metronome kills a stopped run soon after this time. */
@@ -28,10 +29,11 @@ export class StoreClient {
     /** Uploads run one after the other, because each of them replaces files. */
     private uploadFiles(source: string, target: string): Promise<boolean> {
         const { rsync, user, passwordFile } = this.build.store;
+        const module = user === CHECK_LOGIN.user ? CHECK_LOGIN.module : "incoming";
         this.lastUpload = this.lastUpload.then(async () => {
             const { code, text } = await runCommand("rsync", [
                 ...["-r", "--timeout=60", "--contimeout=20", `--password-file=${passwordFile}`],
-                ...[source, `rsync://${user}@${rsync}/incoming/${this.run}/${target}`],
+                ...[source, `rsync://${user}@${rsync}/${module}/${this.run}/${target}`],
             ]);
             if (code !== 0) this.log(`upload to the store failed (${code}): ${text.trim().split("\n")[0] ?? ""}`);
             return code === 0;
@@ -52,6 +54,34 @@ export class StoreClient {
             if (!isUploading) void report();
         }, this.build.heartbeatSec * 1000);
         await report();
+    }
+
+    /**
+     * Sends a signed request for this run. It is repeated while the store is unavailable, works on it, or has not got a new password yet.
+     * @returns undefined when there is no answer in time, or the store is too old to know the request
+     */
+    public async ask(path: string, request: object, patienceSec = this.build.patienceSec): Promise<unknown> {
+        const { url, passwordFile } = this.build.store;
+        const body = JSON.stringify({ run: this.run, ...request });
+        const deadline = Date.now() + Math.min(patienceSec, this.build.patienceSec) * 1000;
+        while (!this.signal.aborted && Date.now() < deadline) {
+            const headers = { [SIGNATURE_HEADER]: sign(readFileSync(passwordFile, "utf8"), body) };
+            try {
+                const answer = await fetch(`${url}${path}`, {
+                    method: "POST",
+                    headers,
+                    body,
+                    signal: AbortSignal.timeout(30_000),
+                });
+                const text = await answer.text();
+                if (answer.status === 200) return JSON.parse(text);
+                if (![202, 403, 503].includes(answer.status)) return undefined;
+            } catch {
+                // The uploads of the run's progress log that the store is unavailable.
+            }
+            await sleep(RETRY_MS);
+        }
+        return undefined;
     }
 
     private async retryUntilDefined<T>(attempt: () => Promise<T | undefined>): Promise<T | undefined> {

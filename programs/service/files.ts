@@ -12,6 +12,15 @@ export function writeText(path: string, text: string): void {
     renameSync(`${path}.new`, path);
 }
 
+/** The parsed file; undefined when it is missing or incomplete. */
+export function readJson(path: string): unknown {
+    try {
+        return JSON.parse(readFileSync(path, "utf8")) as unknown;
+    } catch {
+        return undefined;
+    }
+}
+
 /** In hexadecimal digits. */
 export const sha256Of = (data: string | Buffer): string => createHash("sha256").update(data).digest("hex");
 

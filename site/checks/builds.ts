@@ -6,7 +6,10 @@ import { storeUserOf } from "../plan/taskUsers";
 import type { SiteConfig } from "../schema";
 import { poolOf } from "./hostUses";
 import { reportUnknownName } from "./names";
+import { checkPullChecks } from "./pullChecks";
 import type { CheckInput, Report } from "./report";
+
+type ReleaseConfig = BuildsConfig["releases"][string];
 
 const pathOf = (...keys: string[]): string => formatPath(["workloads", "builds", ...keys]);
 
@@ -22,6 +25,23 @@ const ownArguments = [
     "--write-store",
     "--reference-sources",
 ];
+
+/** With these, aliBuild leaves no tarball of a package that was asked for. */
+const fruitlessArguments = ["--no-remote-store", "--only-deps", "--dry-run", "-n", "--aggressive-cleanup"];
+
+/** What aliBuild 1.17.48 accepts without being forced (`VALID_ARCHS_RE` in its args.py). */
+const knownArchitectures = [/^slc\d\d?_(x86-64|aarch64|ppc64)$/, /^(fedora|osx|ubt|ubuntu)\d*_(x86-64|arm64)$/];
+
+/** @param keys the path of the section that has the variables */
+function checkEnvironment(keys: readonly string[], environment: object, report: Report): void {
+    for (const variable of Object.keys(environment).filter(isSecretName))
+        report.addError(
+            "RELEASE_SECRET",
+            pathOf(...keys, "environment", variable),
+            "looks like a secret, and environment variables are not secret",
+            { fix: "put the secret into a file on the builders, and set a variable to the file's path" },
+        );
+}
 
 /** The name becomes part of the id of a Metronome job, which must not contain two dashes in a row. */
 function checkJobName(code: string, path: string, name: string, report: Report): void {
@@ -103,12 +123,23 @@ function checkStore({ store, mirror }: BuildsConfig, storePool: string, input: C
 
 function checkBuilder(
     name: string,
-    { pool: poolName, architecture, sizes }: BuildsConfig["builders"][string],
+    { pool: poolName, architecture, sizes, environment = {} }: BuildsConfig["builders"][string],
     { pools }: SiteConfig,
     report: Report,
 ): void {
     const path = pathOf("builders", name);
     checkJobName("BUILDER_NAME", path, name, report);
+    checkEnvironment(["builders", name], environment, report);
+    if (!knownArchitectures.some((pattern) => pattern.test(architecture)))
+        report.addWarning(
+            "BUILDER_UNKNOWN_ARCHITECTURE",
+            `${path}.architecture`,
+            "is unknown to aliBuild, so recipes may not handle it",
+            {
+                value: architecture,
+                fix: "compare it with what `aliBuild architecture` prints on a builder",
+            },
+        );
     const pool = pools[poolName];
     if (pool === undefined) {
         reportUnknownName("BUILDER_POOL", `${path}.pool`, "pool", poolName, Object.keys(pools), report);
@@ -144,10 +175,9 @@ function checkBuilder(
         }
 }
 
-function checkReleaseBuilders(path: string, name: string, { releases, builders }: BuildsConfig, report: Report): void {
-    const release = releases[name];
+function checkReleaseBuilders(path: string, release: ReleaseConfig, { builders }: BuildsConfig, report: Report): void {
     const known = new Map<string, string>();
-    release?.builders.forEach((builderName, index) => {
+    release.builders.forEach((builderName, index) => {
         const builderPath = `${path}.builders[${index}]`;
         const builder = builders[builderName];
         if (builder === undefined) {
@@ -172,13 +202,20 @@ function checkReleaseBuilders(path: string, name: string, { releases, builders }
     });
 }
 
-function checkRelease(name: string, builds: BuildsConfig, report: Report): void {
-    const path = pathOf("releases", name);
+/** Also for what a check of pull requests has in common with a release. */
+function checkRelease(
+    section: string,
+    name: string,
+    release: ReleaseConfig,
+    builds: BuildsConfig,
+    report: Report,
+): void {
+    const path = pathOf(section, name);
     checkJobName("RELEASE_NAME", path, name, report);
-    checkReleaseBuilders(path, name, builds, report);
-    const { recipes, environment = {}, arguments: given = [] } = builds.releases[name] ?? {};
+    checkReleaseBuilders(path, release, builds, report);
+    const { recipes, environment, arguments: given } = release;
     const { sources } = builds.mirror;
-    if (recipes !== undefined && !recipes.source.includes("://") && sources[recipes.source] === undefined)
+    if (!recipes.source.includes("://") && sources[recipes.source] === undefined)
         reportUnknownName(
             "RELEASE_RECIPES",
             `${path}.recipes.source`,
@@ -187,15 +224,18 @@ function checkRelease(name: string, builds: BuildsConfig, report: Report): void 
             Object.keys(sources),
             report,
         );
-    for (const variable of Object.keys(environment))
-        if (isSecretName(variable))
-            report.addError(
-                "RELEASE_SECRET",
-                pathOf("releases", name, "environment", variable),
-                "looks like a secret, and environment variables are not secret",
-                { fix: "put the secret into a file on the builders, and set a variable to the file's path" },
-            );
+    checkEnvironment([section, name], environment, report);
     given.forEach((argument, index) => {
+        if (fruitlessArguments.includes(argument))
+            report.addWarning(
+                "RELEASE_FRUITLESS",
+                `${path}.arguments[${index}]`,
+                "with this argument, aliBuild leaves nothing to publish",
+                {
+                    value: argument,
+                    fix: "remove it",
+                },
+            );
         if (ownArguments.includes(argument.split("=")[0] ?? ""))
             report.addError("RELEASE_ARGUMENT", `${path}.arguments[${index}]`, "the build sets this argument itself", {
                 value: argument,
@@ -214,5 +254,8 @@ export function checkBuilds(input: CheckInput, report: Report): void {
     checkUsers(builds, storePool, site, report);
     checkStore(builds, storePool, input, report);
     for (const [name, builder] of Object.entries(builds.builders)) checkBuilder(name, builder, site, report);
-    for (const name of Object.keys(builds.releases)) checkRelease(name, builds, report);
+    for (const section of ["releases", "checks"] as const)
+        for (const [name, release] of Object.entries<ReleaseConfig>(builds[section]))
+            checkRelease(section, name, release, builds, report);
+    checkPullChecks(site, builds, storePool, report);
 }

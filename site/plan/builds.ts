@@ -1,16 +1,16 @@
-/** Release builds: the store as an app, each build as a job, and what both need on their hosts. */
+/** Release builds: the store as an app, and each build and each check of pull requests as a job. */
 import type { Definition } from "../../clients/definitions/files";
 import { type JsonObject, omitUndefined } from "../../clients/json";
 import { readAttribute } from "../../clients/mesos/attributes";
-import type { BuildText, StoreText } from "../../programs/builds/settings";
+import { type BuildText, CHECK_LOGIN, type StoreText } from "../../programs/builds/settings";
 import { formatPath } from "../fieldPath";
 import type { PoolConfig, SiteConfig } from "../schema";
-import { managedDirectory, managedFile } from "./files";
+import { builderLogin, loginsFile } from "./buildHosts";
 import { expandNames } from "./hosts";
+import { checkBuildName, checkCopiesDir, checkJobId, checkPasswordFile, checksSettings } from "./pullChecks";
 import { schedulerServer } from "./schedulers";
-import { secretMark } from "./secrets";
-import { storeUserOf } from "./taskUsers";
-import type { BuildsPlan, HostSpec, SecretPlan, SitePlan } from "./types";
+import { checkUser, storeUserOf } from "./taskUsers";
+import type { BuildsPlan, SitePlan } from "./types";
 
 export type BuildsConfig = NonNullable<SiteConfig["workloads"]["builds"]>;
 type ReleaseConfig = BuildsConfig["releases"][string];
@@ -18,20 +18,10 @@ type BuilderConfig = BuildsConfig["builders"][string];
 /** What the definitions depend on of the plan. */
 type BuildsContext = Pick<SitePlan, "pools" | "schedulers"> & Partial<Pick<SitePlan, "workloads">>;
 
-const passwordSecret = "builds-password";
-/** The rsync user that may write to the store. */
-const storeUser = "builder";
-const etc = "/etc/mesos-builds";
-const paths = { password: `${etc}/password`, logins: `${etc}/logins` };
-
 export const storeAppId = "/builds/store";
 export const buildJobId = (release: string, builder: string): string => `builds.${release}.${builder}`;
 /** Name of a build's folder in the store. */
 export const buildName = (release: string, builder: string): string => `${release}.${builder}`;
-
-export function buildSecrets({ workloads: { builds } }: SiteConfig): SecretPlan[] {
-    return builds === undefined ? [] : [{ name: passwordSecret, length: 32 }];
-}
 
 /** Attributes that all agents of a pool have in common, as constraints see them. */
 function commonAttributes({ attributes, overrides, hosts }: PoolConfig): [name: string, value: string][] {
@@ -79,28 +69,69 @@ function storeAddress({ store }: BuildsConfig, plan: Pick<SitePlan, "pools">): s
     return agents.find(({ host }) => host === store.host)?.connection.address ?? store.host;
 }
 
+/** A release or a check on one builder. */
 interface Build {
-    readonly release: string;
+    readonly jobId: string;
+    /** In the store. */
+    readonly name: string;
+    /** In the stack file. */
+    readonly path: string;
     readonly builder: string;
-    /** Address of the store. */
-    readonly address: string;
+    readonly release: ReleaseConfig;
+    /** Set for a check. */
+    readonly checkedSource?: string;
 }
 
-/** The settings of a build. Their order is part of the job's definition. */
+/** Releases first. */
+export function listBuilds({ releases, checks }: BuildsConfig): Build[] {
+    const ofReleases = Object.entries(releases).flatMap(([name, release]) =>
+        release.builders.map((builder) => ({
+            jobId: buildJobId(name, builder),
+            name: buildName(name, builder),
+            path: formatPath(["workloads", "builds", "releases", name]),
+            builder,
+            release,
+        })),
+    );
+    const ofChecks = Object.entries(checks).flatMap(([name, check]) =>
+        check.builders.map((builder) => ({
+            jobId: checkJobId(name, builder),
+            name: checkBuildName(name, builder),
+            path: formatPath(["workloads", "builds", "checks", name]),
+            builder,
+            release: check,
+            checkedSource: check.source,
+        })),
+    );
+    return [...ofReleases, ...ofChecks];
+}
+
+/**
+ * The settings of a build. Their order is part of the job's definition.
+ * @param address of the store
+ */
 function buildText(
-    { store, mirror }: BuildsConfig,
-    { release, builder, address }: Build,
-    { recipes, packages, defaults, arguments: args, environment, timeoutSec, qa, size }: ReleaseConfig,
-    { architecture, program, sizes }: BuilderConfig,
+    config: BuildsConfig,
+    { name, release, checkedSource }: Build,
+    builder: BuilderConfig,
+    address: string,
 ): BuildText {
+    const { store, mirror, publicStores } = config;
+    const { recipes, packages, defaults, tags, arguments: args, environment, timeoutSec, qa, size } = release;
+    const { architecture, program, sizes } = builder;
+    const isCheck = checkedSource !== undefined;
     return {
-        name: buildName(release, builder),
+        name,
         architecture,
         recipes,
         packages,
         defaults,
+        tags,
         arguments: args,
         environment,
+        hostEnvironment: builder.environment,
+        publicStores,
+        checkedSource,
         timeoutSec,
         qa,
         jobs: Math.max(1, Math.floor(sizes[size]?.cpus ?? 1)),
@@ -108,33 +139,36 @@ function buildText(
         store: {
             rsync: `${address}:${store.port}`,
             url: `http://${address}:${store.statusPort}`,
-            user: storeUser,
-            passwordFile: paths.password,
+            ...(isCheck ? { user: CHECK_LOGIN.user, passwordFile: checkPasswordFile } : builderLogin),
         },
-        mirror: { url: `git://${address}:${store.gitPort}`, sources: mirror.sources, dir: mirror.dir },
+        mirror: {
+            url: `git://${address}:${store.gitPort}`,
+            sources: mirror.sources,
+            dir: isCheck ? checkCopiesDir(config) : mirror.dir,
+        },
         // Several heartbeats may be lost before the store gives a build up.
         heartbeatSec: Math.max(1, Math.min(10, Math.floor(store.lostSec / 5))),
     };
 }
 
-function jobDefinition(config: BuildsConfig, site: SiteConfig, build: Build): JsonObject | undefined {
+function jobDefinition(config: BuildsConfig, site: SiteConfig, build: Build, address: string): JsonObject | undefined {
     const builder = config.builders[build.builder];
-    const release = config.releases[build.release];
-    const size = release && builder?.sizes[release.size];
-    if (builder === undefined || release === undefined || size === undefined) return undefined;
+    const { release } = build;
+    const size = builder?.sizes[release.size];
+    if (builder === undefined || size === undefined) return undefined;
     const { schedule } = release;
     const mark = distinguishingAttribute(site.pools, builder.pool);
     const constraint = typeof mark === "object" && { attribute: mark.attribute, operator: "IS", value: mark.value };
     return omitUndefined({
-        id: buildJobId(build.release, build.builder),
+        id: build.jobId,
         description: `aliBuild of ${release.packages.join(", ")} for ${builder.architecture}`,
         run: {
             cmd: "exec /usr/bin/mesos-builds build",
             cpus: size.cpus,
             mem: size.memMiB,
             disk: size.diskMiB,
-            user: config.user,
-            env: { MESOS_BUILD: JSON.stringify(buildText(config, build, release, builder)) },
+            user: build.checkedSource === undefined ? config.user : checkUser,
+            env: { MESOS_BUILD: JSON.stringify(buildText(config, build, builder, address)) },
             placement: { constraints: constraint ? [constraint] : [] },
             maxLaunchDelay: schedule?.startWithinSec ?? 7200,
             // Time to report the reason and to upload logs.
@@ -176,10 +210,20 @@ function storeDefinition(config: BuildsConfig, site: SiteConfig, plan: BuildsCon
         freeMiB: store.freeMiB,
         lostSec: store.lostSec,
         ports: { rsync: store.port, git: store.gitPort, page: store.statusPort },
-        user: storeUser,
-        secretsFile: paths.logins,
-        mirror: { sources: mirror.sources, everySec: mirror.everySec, credentialFile: mirror.credentialFile },
+        user: builderLogin.user,
+        secretsFile: loginsFile,
+        mirror: {
+            sources: mirror.sources,
+            everySec: mirror.everySec,
+            credentialFile: mirror.credentialFile,
+            automatic: mirror.automatic ? undefined : false,
+        },
         patrol: patrolSettings(config, site, plan),
+        checks: checksSettings(
+            config,
+            schedulerServer("metronome", site, plan),
+            `http://${storeAddress(config, plan)}:${store.statusPort}`,
+        ),
         deliveries: plan.workloads?.deliveries?.urls,
     };
     return {
@@ -189,7 +233,7 @@ function storeDefinition(config: BuildsConfig, site: SiteConfig, plan: BuildsCon
         mem: store.memMiB,
         instances: 1,
         user: storeUserOf(config),
-        env: { MESOS_BUILDS_STORE: JSON.stringify(settings) },
+        env: omitUndefined({ MESOS_BUILDS_STORE: JSON.stringify(settings), NODE_EXTRA_CA_CERTS: store.caFile }),
         constraints: [["hostname", "LIKE", storeHostname(config, plan).replaceAll(".", "\\.")]],
         portDefinitions: [],
         healthChecks: [
@@ -214,17 +258,13 @@ function storeDefinition(config: BuildsConfig, site: SiteConfig, plan: BuildsCon
 export function buildDefinitions(site: SiteConfig, plan: BuildsContext): Definition[] {
     const { builds } = site.workloads;
     if (builds === undefined) return [];
-    const path = ["workloads", "builds"];
     const address = storeAddress(builds, plan);
-    const jobs = Object.entries(builds.releases).flatMap(([release, { builders }]) =>
-        builders.flatMap((builder): Definition[] => {
-            const definition = jobDefinition(builds, site, { release, builder, address });
-            const source = formatPath([...path, "releases", release]);
-            return definition === undefined ? [] : [{ kind: "job", definition, source }];
-        }),
-    );
+    const jobs = listBuilds(builds).flatMap((build): Definition[] => {
+        const definition = jobDefinition(builds, site, build, address);
+        return definition === undefined ? [] : [{ kind: "job", definition, source: build.path }];
+    });
     const store = storeDefinition(builds, site, plan);
-    return [{ kind: "app", definition: store, source: formatPath([...path, "store"]) }, ...jobs];
+    return [{ kind: "app", definition: store, source: "workloads.builds.store" }, ...jobs];
 }
 
 export function planBuilds(site: SiteConfig, plan: Pick<SitePlan, "pools">): BuildsPlan | undefined {
@@ -235,42 +275,7 @@ export function planBuilds(site: SiteConfig, plan: Pick<SitePlan, "pools">): Bui
     return {
         url: `http://${address}:${statusPort}/`,
         store: `rsync://${address}:${port}/store`,
+        remoteStore: `http://${address}:${statusPort}/store`,
         mirror: `git://${address}:${gitPort}`,
-    };
-}
-
-/** Adds what builds need on an agent of their pool, and what the store needs on its host. */
-export function withBuildFiles({ workloads: { builds } }: SiteConfig, pool: string, spec: HostSpec): HostSpec {
-    if (builds === undefined) return spec;
-    const { user, store, mirror, builders } = builds;
-    const isBuilder = Object.values(builders).some((builder) => builder.pool === pool);
-    const isStore = spec.host === store.host;
-    if (!isBuilder && !isStore) return spec;
-    // The group stays root: not every user has a group of the same name.
-    const directory = (owner: string, mode?: string) => ({ ...managedDirectory("root", mode), owner });
-    const secretFile = (owner: string, content: string) => ({ ...managedFile(content), owner });
-    const present = new Set(spec.packages.map(({ name }) => name));
-    const packages = ["mesos-builds", ...(isBuilder ? ["alibuild"] : [])].filter((name) => !present.has(name));
-    return {
-        ...spec,
-        packages: [...spec.packages, ...packages.map((name) => ({ name }))],
-        directories: {
-            ...spec.directories,
-            [etc]: managedDirectory(),
-            // Sources may be private.
-            ...(isBuilder && { [mirror.dir]: directory(user, "0700") }),
-            ...(isStore && { [store.dir]: directory(storeUserOf(builds)) }),
-        },
-        files: {
-            ...spec.files,
-            ...(isBuilder && { [paths.password]: secretFile(user, secretMark(passwordSecret)) }),
-            ...(isStore && {
-                [paths.logins]: secretFile(storeUserOf(builds), `${storeUser}:${secretMark(passwordSecret)}\n`),
-            }),
-        },
-        preflight: {
-            ...spec.preflight,
-            freeMiB: { ...spec.preflight.freeMiB, ...(isStore && { [store.dir]: store.freeMiB }) },
-        },
     };
 }

@@ -2,7 +2,7 @@
 import { omitUndefined } from "../../clients/json";
 import type { SiteConfig } from "../schema";
 import { backupSecrets } from "./backup";
-import { buildSecrets } from "./builds";
+import { buildSecrets } from "./buildHosts";
 import { discoverySecrets } from "./discovery";
 import { executorKeySecret, principalSecrets, workQueuePasswordSecret } from "./principals";
 import { schedulerSecrets } from "./schedulers";
@@ -22,7 +22,8 @@ export function siteSecrets(site: SiteConfig): SecretPlan[] {
         ...buildSecrets(site),
     ];
     const { generation, generations = {} } = site.secrets ?? {};
-    return secrets.map((secret) => {
+    // Several services may read the same given secret.
+    return [...new Map(secrets.map((secret) => [secret.name, secret])).values()].map((secret) => {
         if (secret.given === true) return secret;
         return omitUndefined({
             ...secret,

@@ -1,9 +1,12 @@
-/** `taskUsers: separate`: a system user for the tasks of each framework, one for builds, and one for their store. */
+/** `taskUsers: separate`: a system user for the tasks of each framework, and one each for builds, their store, and checks. */
 import { createHash } from "node:crypto";
 import type { SiteConfig, SiteDeclaration } from "../schema";
 import type { BuildsConfig } from "./builds";
+import { hasChecks } from "./pullChecks";
 
-const ownUsers = { builds: "mesos-build", store: "mesos-store" };
+/** Runs the code of pull requests. */
+export const checkUser = "mesos-check";
+const ownUsers = { builds: "mesos-build", store: "mesos-store", checks: checkUser };
 
 /** The system user of the build store. */
 export const storeUserOf = ({ user, store }: BuildsConfig): string => store.user ?? user;
@@ -32,6 +35,10 @@ export function withTaskUsers(parsed: SiteConfig, declared: SiteDeclaration): Si
         used.push(builds.user, builds.store.user);
         allowUser(site, "metronome", builds.user);
         allowUser(site, "marathon", builds.store.user);
+        if (hasChecks(builds)) {
+            used.push(checkUser);
+            allowUser(site, "metronome", checkUser);
+        }
     }
     const created = [...Object.keys(site.frameworks).map(taskUserOf), ...Object.values(ownUsers)].filter((name) =>
         used.includes(name),

@@ -220,8 +220,10 @@ export interface CampaignPlan {
 export interface BuildsPlan {
     /** Status page. */
     readonly url: string;
-    /** For `aliBuild --remote-store`. */
+    /** The store's files by rsync. */
     readonly store: string;
+    /** For `aliBuild --remote-store`. */
+    readonly remoteStore: string;
     /** Prefix of the URLs of mirrored sources. */
     readonly mirror: string;
 }

@@ -1,6 +1,15 @@
 /** `workloads.builds`: releases, the agents that build them, and the store of published packages. */
 import * as z from "zod";
-import { ARCHITECTURES, storeFields, mirrorSourcesSchema, releaseFields } from "../../programs/builds/settings";
+import {
+    architectureSchema,
+    checkFields,
+    httpUrlSchema,
+    storeFields,
+    mirrorSourcesSchema,
+    releaseFields,
+} from "../../programs/builds/settings";
+import { variableSchema } from "../../programs/service/settings";
+import { secretName } from "./certificates";
 import { deliveriesSchema } from "./delivery";
 import { absolutePath, durationSec, nonEmptyText, sizeMiB, tcpPort } from "./values";
 
@@ -13,9 +22,17 @@ const storeSchema = z
         ).optional(),
         port: tcpPort("of the store's rsync server, for downloads and for the builders' uploads", 8730),
         gitPort: tcpPort("of the mirror of the sources", 9418),
-        statusPort: tcpPort("of the store's page, results, metrics and health check", 8731),
+        statusPort: tcpPort("of the store's page, packages, results, metrics and health check", 8731),
         cpus: z.number().min(0.01).default(0.2).describe("CPUs of the store."),
         memMiB: sizeMiB("Memory of the store", 32).default(256),
+        publicUrl: httpUrlSchema
+            .optional()
+            .describe(
+                "Address of the store's page for the links on pull requests, if it is behind a proxy. Default: the host's address.",
+            ),
+        caFile: absolutePath(
+            "File on the store's host with further certificate authorities for the API of GitHub or GitLab.",
+        ).optional(),
         ...storeFields,
     })
     .describe(
@@ -25,6 +42,12 @@ const storeSchema = z
 const mirrorSchema = z
     .strictObject({
         sources: mirrorSourcesSchema,
+        automatic: z
+            .boolean()
+            .default(true)
+            .describe(
+                "Whether the store also keeps the sources that builders find in the recipes. Otherwise, each builder fetches its own copies.",
+            ),
         everySec: durationSec("Interval at which the repositories are fetched", 600),
         credentialFile: absolutePath(
             "File on the store's host with logins for the repositories, in the format of git's `credential-store`. This stack does not create it.",
@@ -47,9 +70,15 @@ const builderSchema = z
         pool: nonEmptyText(
             "Pool whose agents run the builds. If the site has other pools, this one needs an attribute that they do not have.",
         ),
-        architecture: z.enum(ARCHITECTURES).describe("Architecture of the agents, as aliBuild names it."),
+        architecture: architectureSchema.describe("Architecture of the agents, as aliBuild names it."),
         sizes: z.record(z.string(), sizeSchema).describe("Sizes of builds, by names such as `small` and `large`."),
         program: absolutePath("Path of aliBuild on the agents.").default("/usr/bin/aliBuild"),
+        environment: z
+            .record(variableSchema, z.string())
+            .optional()
+            .describe(
+                "Environment variables that do not affect the packages, such as `https_proxy`. They are not part of hashes. Secrets are not allowed.",
+            ),
     })
     .describe("Agents that build for one architecture.");
 
@@ -75,6 +104,27 @@ const releaseSchema = z
     })
     .describe("Packages that are built together, e.g. every night or for a tag.");
 
+const checkSchema = releaseSchema
+    .omit({ schedule: true })
+    .extend({
+        source: nonEmptyText(
+            "The repository whose pull requests are checked, from `mirror.sources`: that of a package, or of the recipes.",
+        ),
+        ...checkFields,
+        tokenSecret: secretName.describe(
+            "Name of the stack's secret with a token that can read pull requests and write commit statuses.",
+        ),
+        api: httpUrlSchema.optional().describe("Address of the server's API. Default: derived from the source's URL."),
+        repository: z
+            .string()
+            .regex(/^[\w.-]+(\/[\w.-]+)+$/, { error: "must be a path such as OWNER/NAME" })
+            .optional()
+            .describe("Path of the repository on the server. Default: derived from the source's URL."),
+    })
+    .describe(
+        "Builds and tests each open pull request of a repository, and posts the result as its status. Nothing is published.",
+    );
+
 export const buildsSchema = z
     .strictObject({
         user: nonEmptyText(
@@ -82,8 +132,13 @@ export const buildsSchema = z
         ).default("nobody"),
         store: storeSchema,
         mirror: mirrorSchema,
+        publicStores: z
+            .array(httpUrlSchema)
+            .optional()
+            .describe("Other stores of aliBuild, from which packages are copied instead of compiled. Default: none."),
         builders: z.record(z.string(), builderSchema).describe("Builders by name."),
         releases: z.record(z.string(), releaseSchema).default({}).describe("Releases by name."),
+        checks: z.record(z.string(), checkSchema).default({}).describe("Checks of pull requests, by name."),
         deliveries: deliveriesSchema,
     })
     .describe(

@@ -5,6 +5,7 @@ import { buildSchema, storeSchema } from "../../../programs/builds/settings";
 import { planSite, planSiteWork, type WorkPlan } from "../../../site";
 import { parseStack } from "../../../site/load";
 import { distinguishingAttribute } from "../../../site/plan/builds";
+import { locateRepository, type PullCheckConfig } from "../../../site/plan/pullChecks";
 import { changed, faultsOf, planOf, type Tree, warningsOf } from "./sites";
 
 const example = (): Tree =>
@@ -183,9 +184,9 @@ test.each<[string, Record<string, unknown>, string]>([
         "FORMAT workloads.builds.mirror.sources.o2",
     ],
     [
-        "an unknown architecture",
+        "an architecture without a processor",
         { [`${el9} architecture`]: "el9" },
-        "NOT_ALLOWED workloads.builds.builders.el9.architecture",
+        "FORMAT workloads.builds.builders.el9.architecture",
     ],
     ["an unknown key", { [`${builds} store folder`]: "/x" }, "KEY_UNKNOWN workloads.builds.store.folder"],
     ["no Marathon", { marathon: undefined }, "SERVER_MISSING marathon"],
@@ -198,6 +199,104 @@ test.each<[string, Record<string, unknown>, string]>([
     const site = changed(changes, example());
     const faults = faultsOf(structuredClone(site)).map(({ code, path }) => `${code} ${path}`);
     expect(faults.length > 0 ? faults : workOf(site)).toContain(expected);
+});
+
+test.each([
+    ["slc10_aarch64", false],
+    ["ubuntu2604_x86-64", false],
+    ["debian13_riscv64", true],
+])("the architecture %s is accepted; with a warning: %s", (architecture, warns) => {
+    const site = changed(
+        { [`${el9} architecture`]: architecture, "pools build attributes": { architecture } },
+        example(),
+    );
+    expect(buildSchema.parse(JSON.parse(jobOf(site, "builds.daily.el9").run.env.MESOS_BUILD))).toMatchObject({
+        architecture,
+    });
+    expect(warningsOf(site).some(({ code }) => code === "BUILDER_UNKNOWN_ARCHITECTURE")).toBe(warns);
+});
+
+test("warns of an argument that leaves nothing to publish", () => {
+    const site = changed({ [`${daily} arguments`]: ["--no-remote-store"] }, example());
+    expect(warningsOf(site).map(({ code }) => code)).toContain("RELEASE_FRUITLESS");
+});
+
+test("a job has only settings that older programs know, unless the stack file uses newer ones", () => {
+    const settingsOf = (site: Tree) => JSON.parse(jobOf(site, "builds.daily.el9").run.env.MESOS_BUILD) as object;
+    expect(Object.keys(settingsOf(example())).join(" ")).toBe(
+        "name architecture recipes packages defaults arguments environment timeoutSec qa jobs program store mirror heartbeatSec",
+    );
+    const [publicStores, hostEnvironment] = [["https://store.example.org/repo"], { CCACHE_DIR: "/cache" }];
+    const site = changed(
+        { [`${builds} publicStores`]: publicStores, [`${el9} environment`]: hostEnvironment },
+        example(),
+    );
+    expect(buildSchema.parse(settingsOf(site))).toMatchObject({ publicStores, hostEnvironment, environment: {} });
+});
+
+describe("checks of pull requests", () => {
+    const o2 = {
+        source: "o2",
+        forge: "gitlab",
+        tokenSecret: "forge-token",
+        builders: ["el9"],
+        size: "medium",
+        recipes: { source: "alidist" },
+        packages: ["O2"],
+    };
+    const withCheck = (changes = {}): Tree =>
+        changed({ [`${builds} checks`]: { o2: structuredClone(o2) }, ...changes }, example());
+
+    test("run as a user of their own, with neither the token nor the builders' password", () => {
+        const { run } = jobOf(withCheck(), "checks.o2.el9");
+        expect(run).toMatchObject({ cpus: 4, user: "mesos-check" });
+        expect(buildSchema.parse(JSON.parse(run.env.MESOS_BUILD))).toMatchObject({
+            checkedSource: "o2",
+            store: { user: "checker", passwordFile: "/etc/mesos-builds/checks-password" },
+            mirror: { dir: "/var/lib/mesos-builds-checks" },
+        });
+        const plan = planOf(withCheck());
+        const filesOn = (host: string) =>
+            Object.entries(plan.pools.flatMap(({ agents }) => agents).find((agent) => agent.host === host)?.files ?? {})
+                .filter(([path]) => path.startsWith("/etc/mesos-builds/"))
+                .map(([path, { owner, mode }]) => `${path.slice("/etc/mesos-builds/".length)} ${owner} ${mode}`);
+        expect(["build01", "arm01", "store1"].map(filesOn)).toEqual([
+            ["password mesos-build 0600", "checks-password mesos-check 0600"],
+            ["password mesos-build 0600"],
+            ["logins mesos-store 0600", "secret-forge-token mesos-store 0600"],
+        ]);
+        expect(plan.secrets).toContainEqual({ name: "forge-token", length: 0, given: true });
+    });
+
+    test("are known to the store", () => {
+        const { env } = planned(withCheck()).store.definition as { env: { MESOS_BUILDS_STORE: string } };
+        expect(storeSchema.parse(JSON.parse(env.MESOS_BUILDS_STORE)).checks).toMatchObject({
+            url: "http://10.0.0.21:8731",
+            repositories: [
+                { api: "https://git.example.org/api/v4", builds: [{ job: "checks.o2.el9", build: "PR.o2.el9" }] },
+            ],
+        });
+    });
+
+    test.each([
+        ["github", "https://github.com/org/O2.git", "https://api.github.com", "org/O2"],
+        ["github", "https://git.example.org:8443/org/O2/", "https://git.example.org:8443/api/v3", "org/O2"],
+        ["gitlab", "ssh://git@git.example.org:7999/a/b/O2.git", "https://git.example.org/api/v4", "a/b/O2"],
+    ])("find the API of %s from %s", (forge, url, api, repository) => {
+        expect(locateRepository({ forge } as PullCheckConfig, url)).toEqual({ api, repository });
+    });
+
+    test.each<[Record<string, unknown>, string]>([
+        [{ taskUsers: "shared" }, "CHECK_USER workloads.builds.checks"],
+        [{ [`${builds} user`]: "mesos-check" }, "CHECK_USER workloads.builds.user"],
+        [{ [`${builds} store user`]: "nobody" }, "CHECK_USER workloads.builds.store.user"],
+        [{ "pools build switchUser": false }, "CHECK_USER pools.build.switchUser"],
+        [{ [`${builds} checks o2 source`]: "o3" }, "CHECK_SOURCE workloads.builds.checks.o2.source"],
+        [{ [`${builds} mirror sources o2`]: "file:///srv/o2" }, "CHECK_REPOSITORY workloads.builds.checks.o2.source"],
+        [{ [`${builds} checks o2 size`]: "huge" }, "RELEASE_SIZE workloads.builds.checks.o2.size"],
+    ])("are refused with %j", (changes, expected) => {
+        expect(workOf(withCheck(changes))).toContain(expected);
+    });
 });
 
 test("suggests names for misspelt references", () => {

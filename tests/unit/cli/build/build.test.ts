@@ -11,6 +11,8 @@ import { UsageError } from "../../../../cli/commandLine";
 import { buildSchema, storeSchema } from "../../../../programs/builds/settings";
 import type { RunRecord, RunResult } from "../../../../programs/builds/runs";
 import { startPageServer } from "../../../../programs/builds/serve";
+import { tarballPath } from "../../../../programs/builds/publish";
+import { sha256Of } from "../../../../programs/service/files";
 import { Store } from "../../../../programs/builds/store";
 import type { Metronome, Run } from "../../../../lab/metronome/metronome";
 import { MetronomeClient } from "../../../../clients/metronome/client";
@@ -37,6 +39,7 @@ describe("selecting a build", () => {
         const { jobId, buildName, temporaryJob } = select("daily.el9-arm", {
             ref: "v2.1",
             packages: ["ROOT"],
+            tags: { O2Physics: "v1.2" },
             environment: { DEBUG: "1" },
         });
         expect([jobId, buildName, temporaryJob?.["id"]]).toEqual([
@@ -51,6 +54,7 @@ describe("selecting a build", () => {
             architecture: "slc9_aarch64",
             recipes: { source: "alidist", ref: "v2.1" },
             packages: ["ROOT"],
+            tags: { O2Physics: "v1.2" },
             environment: { DEBUG: "1" },
         });
     });
@@ -66,6 +70,7 @@ describe("selecting a build", () => {
         ["daily", {}, /^daily has several builds: name one of daily\.el9, daily\.el9-arm$/],
         ["daily.el8", {}, /^daily has no builder "el8": name one of/],
         ["daily.el9", { ref: "a b", packages: ["../x"] }, /^ref: must be a branch.*\npackages\.0: must be letters/],
+        ["daily.el9", { tags: { O2: "" } }, /^tags\.O2: must be a branch, a tag or a commit/],
         ["daily.el9", { environment: { MY_TOKEN: "x" } }, /^environment\.MY_TOKEN: looks like a secret/],
     ])("%s with %j is refused with every error", (name, options, message) => {
         expect(() => select(name, options)).toThrow(UsageError);
@@ -133,7 +138,7 @@ const stateOfRun = ({ job }: Run, task: string, name: string): object => ({
 });
 
 function upload(name: string, file: string, value: object): void {
-    mkdirSync(join(dir, "incoming", name, "log"), { recursive: true });
+    mkdirSync(join(dir, "incoming", name, file, ".."), { recursive: true });
     writeFileSync(join(dir, "incoming", name, file), JSON.stringify(value));
 }
 
@@ -143,9 +148,19 @@ const completes =
     (run, task) => {
         upload(name, "state.json", stateOfRun(run, task, name));
         setTimeout(() => {
+            const o2 = {
+                name: "O2",
+                version: "v1",
+                revision: "1",
+                hash: "a".repeat(40),
+                reused: false,
+                sha256: sha256Of("{}"),
+            };
+            upload(name, `tars/${tarballPath(o2, "slc9_x86-64")}`, {});
+            const packages = result.outcome === undefined ? [o2] : [];
             upload(name, "result.json", {
                 ...stateOfRun(run, task, name),
-                ...{ outcome: "built", message: "", endedAt: Date.now(), recipes: "abc", packages: [], lists: {} },
+                ...{ outcome: "built", message: "", endedAt: Date.now(), recipes: "abc", packages, lists: {} },
                 ...result,
             });
             metronome.onTaskEnd({ ...run, task, taskStatus: "TASK_FINISHED" }, result.outcome === undefined);

@@ -3,7 +3,8 @@ import { execFileSync } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createRunName, findFailure } from "../../../../programs/builds/build";
+import { findFailure } from "../../../../programs/builds/aliBuild";
+import { createRunName } from "../../../../programs/builds/build";
 import { redirectGit, updateCopy } from "../../../../programs/builds/git";
 import { runCommand } from "../../../../programs/service/command";
 

@@ -65,7 +65,7 @@ beforeAll(async () => {
     });
     store = new Store({ config, version: "test", log: () => undefined });
     await store.processRuns();
-    await store.fetchSources();
+    await store.mirror.fetchDeclared();
     daemon = spawn("git", ["daemon", "--listen=127.0.0.1", ...gitDaemonArguments(config)], { stdio: "ignore" });
     url = `git://127.0.0.1:${port}`;
     for (let attempt = 0; attempt < 200 && (await isUnavailable(url)); attempt++) await sleep(50);
@@ -92,7 +92,7 @@ test("a new password applies without a restart, and errors do not show a key", a
 
 test("a source that becomes private is withdrawn", async () => {
     needsLogin.add("open");
-    await store.fetchSources();
+    await store.mirror.fetchDeclared();
     expect(await isServed("open")).toBe(false);
 });
 

@@ -53,7 +53,7 @@ test("a store is unavailable when nothing listens at its port", async () => {
     expect(await isUnavailable(url)).toBe(true);
 });
 
-describe("stage.py", () => {
+describe("stores.py", () => {
     let dir: string;
     const pathTo = (...names: string[]): string => join(dir, ...names);
     beforeEach(() => {
@@ -62,6 +62,7 @@ describe("stage.py", () => {
         mkdirSync(pathTo("bin"));
         mkdirSync(pathTo("work", "TARS", "aa"), { recursive: true });
         writeFileSync(pathTo("alibuild_helpers", "__init__.py"), "");
+        writeFileSync(pathTo("requests.py"), "");
         // Like aliBuild's own class, it ignores a tarball that cannot be fetched, and exits if links cannot be fetched.
         writeFileSync(
             pathTo("alibuild_helpers", "sync.py"),
@@ -92,7 +93,9 @@ exit "$status"
         writeFileSync(
             pathTo("aliBuild"),
             `import sys
+import stores
 from alibuild_helpers import sync
+stores.install(record="", logs="", patience_sec=int(sys.argv[2]), public_stores=[])
 getattr(sync.RsyncRemoteSync("rsync://s/store", ${JSON.stringify(pathTo("work"))}), sys.argv[1])({"package": "one", "remote_hashes": ["aa"]})
 `,
         );
@@ -102,19 +105,15 @@ getattr(sync.RsyncRemoteSync("rsync://s/store", ${JSON.stringify(pathTo("work"))
     /** @param statuses exit statuses of rsync, one after the other */
     function runStage(method: string, statuses: string, patienceSec = "30") {
         writeFileSync(pathTo("statuses"), `${statuses}\n`);
-        const program = join(__dirname, "../../../../programs/builds/stage.py");
-        const { status, stderr } = spawnSync(
-            "python3",
-            [program, pathTo("record"), pathTo("logs"), patienceSec, pathTo("aliBuild"), method],
-            {
-                env: {
-                    PATH: `${pathTo("bin")}:${process.env["PATH"] ?? ""}`,
-                    PYTHONPATH: dir,
-                    STAGE_RETRY_SEC: "0",
-                },
-                encoding: "utf8",
+        const hooks = join(__dirname, "../../../../programs/builds/hooks");
+        const { status, stderr } = spawnSync("python3", ["-B", pathTo("aliBuild"), method, patienceSec], {
+            env: {
+                PATH: `${pathTo("bin")}:${process.env["PATH"] ?? ""}`,
+                PYTHONPATH: hooks,
+                STAGE_RETRY_SEC: "0",
             },
-        );
+            encoding: "utf8",
+        });
         const calls = readFileSync(pathTo("calls"), "utf8")
             .trim()
             .replaceAll("--list-only", "list")

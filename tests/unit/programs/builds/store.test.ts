@@ -94,6 +94,35 @@ test("a successful run is published in aliBuild's layout, with a record of the r
     expect(readFileSync(pathTo("results/r1/log/build.log"), "utf8")).toBe("log of r1");
 });
 
+test("a result without the packages that were asked for is refused, also from an older builder", async () => {
+    uploadRun("r1", {});
+    uploadRun("r2", { zlib: "z" });
+    write(pathTo("incoming/r2/details.json"), JSON.stringify({ requested: ["O2"] }));
+    const store = openStore();
+    await store.processRuns();
+    expect(store.findRun("r1")?.message).toContain("did not produce any package");
+    expect(store.findRun("r2")?.message).toContain("did not produce O2");
+    expect(readdirSync(pathTo("store"))).toEqual([]);
+});
+
+test("whatever a check uploads, nothing is published and the store goes on", async () => {
+    const store = openStore();
+    for (const [run, build] of Object.entries({
+        r1: "daily.el9",
+        "PR.r2": "daily.el9",
+        "PR.r3": "PR.o2",
+        "PR.r4": "PR.o2",
+    })) {
+        uploadRun(run, { zlib: "z" }, { build });
+        renameSync(pathTo("incoming", run), pathTo("checks/incoming", run));
+    }
+    mkdirSync(pathTo("checks/incoming/PR.r3/run.json"));
+    write(pathTo("checks/incoming/file"), "");
+    await store.processRuns();
+    expect(store.status().runs).toMatchObject([{ run: "PR.r4", state: "passed" }]);
+    expect(readdirSync(pathTo("store"))).toEqual([]);
+});
+
 test("an interrupted publication is completed", async () => {
     for (const stopped of ["before", "after one tarball", "after one link"]) {
         rmSync(dir, { recursive: true });

@@ -1,53 +1,61 @@
-"""Runs aliBuild so that its packages stay on this host until the whole build has passed.
+"""Keeps aliBuild's packages on this host until the whole build has passed.
 
 aliBuild's rsync store (1.17.48, sync.py, RsyncRemoteSync) uploads each package as soon as it is built, and to the
 store that it reads from, whatever --write-store says. It stops if the store has no version of a package yet, and
 rebuilds everything if the store is briefly unavailable. Here, new packages are copied to --write-store, which is a
-folder, packages may be new to the store, and an unavailable store is waited for. Each package is recorded in RECORD,
-and its log is copied to LOGS.
-
-    stage.py RECORD LOGS PATIENCE_SEC aliBuild build ...
+folder, packages may be new to the store, and an unavailable store is waited for.
 """
+
 import glob
 import json
 import os
-import runpy
 import shutil
 import subprocess
 import sys
 import time
+from functools import partial
+from typing import Any, List, Set
 
 from alibuild_helpers import sync
+from public import PublicStore, Spec
 
-RECORD, LOGS, PATIENCE_SEC, PROGRAM = sys.argv[1:5]
 # rsync's exit statuses. The store is unavailable if there is no server, no connection, a broken one, or a time-out.
 NO_SUCH_FILE, UNAVAILABLE = 23, (5, 10, 12, 30, 35)
 RETRY_SEC = float(os.environ.get("STAGE_RETRY_SEC", "2"))
 
 
 class StagedSync(sync.RsyncRemoteSync):
-    # Packages whose links have been fetched.
-    fetched_links = set()
+    """Records each package in the file `record`, and copies its log to the folder `logs`."""
 
-    def list_path(self, path):
+    def __init__(self, *args: str, record: str, logs: str, patience_sec: float, public_stores: List[str]) -> None:
+        super().__init__(*args)
+        self.record, self.logs, self.patience_sec = record, logs, patience_sec
+        self.public_stores = [PublicStore(url, self.architecture, self.workdir) for url in public_stores]
+        # Names of packages.
+        self.fetched_links: Set[str] = set()
+        self.imported: Set[str] = set()
+        # Names of tarballs.
+        self.installed: Set[str] = set()
+
+    def list_path(self, path: str) -> int:
         command = ["rsync", "--list-only", "--contimeout=20", "--timeout=60", f"{self.remoteStore}/{path}"]
-        return subprocess.run(command, capture_output=True, check=False).returncode
+        return subprocess.run(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, check=False).returncode
 
-    def is_unavailable(self):
+    def is_unavailable(self) -> bool:
         return self.list_path("") in UNAVAILABLE
 
-    def wait_for_store(self):
-        deadline = time.monotonic() + float(PATIENCE_SEC)
+    def wait_for_store(self) -> None:
+        deadline = time.monotonic() + self.patience_sec
         has_printed = False
         while self.is_unavailable():
             if time.monotonic() > deadline:
-                sys.exit(f"ERROR: the store has not answered for {PATIENCE_SEC} s")
+                sys.exit(f"ERROR: the store has not answered for {self.patience_sec} s")
             if not has_printed:
                 print("waiting for the store", flush=True)
             has_printed = True
             time.sleep(RETRY_SEC)
 
-    def fetch_tarball(self, spec):
+    def fetch_tarball(self, spec: Spec) -> None:
         folders = [sync.resolve_store_path(self.architecture, package_hash) for package_hash in spec["remote_hashes"]]
         while True:
             self.wait_for_store()
@@ -58,15 +66,26 @@ class StagedSync(sync.RsyncRemoteSync):
             if not self.is_unavailable():
                 return
 
-    def fetch_symlinks(self, spec):
+    def fetch_symlinks(self, spec: Spec) -> None:
         if spec["package"] in self.fetched_links:
             return
         self.fetched_links.add(spec["package"])
         links = sync.resolve_links_path(self.architecture, spec["package"])
+        self.fetch_own_links(spec, links)
+        targets = [os.readlink(entry) for entry in glob.glob(f"{self.workdir}/{links}/*") if os.path.islink(entry)]
+        if any(f"/{package_hash}/" in target for package_hash in spec["remote_hashes"] for target in targets):
+            return
+        if any(store.take(spec, self.installed) for store in self.public_stores):
+            self.imported.add(spec["package"])
+            return
+        for store in self.public_stores:
+            store.reserve_revisions(spec)
+
+    def fetch_own_links(self, spec: Spec, links: str) -> None:
+        os.makedirs(os.path.join(self.workdir, links), exist_ok=True)
         while True:
             self.wait_for_store()
             if self.list_path(f"{links}/") == NO_SUCH_FILE:
-                os.makedirs(os.path.join(self.workdir, links), exist_ok=True)
                 return
             try:
                 super().fetch_symlinks(spec)
@@ -75,8 +94,10 @@ class StagedSync(sync.RsyncRemoteSync):
                 if not self.is_unavailable():
                     raise
 
-    def upload_symlinks_and_tarball(self, spec):
-        reused = bool(spec.get("cachedTarball"))
+    def upload_symlinks_and_tarball(self, spec: Spec) -> None:
+        self.installed.add("{package}-{version}-{revision}.{}.tar.gz".format(self.architecture, **spec))
+        imported = spec["package"] in self.imported
+        reused = bool(spec.get("cachedTarball")) and not imported
         if not reused:
             remote_store, self.remoteStore = self.remoteStore, self.writeStore
             try:
@@ -85,12 +106,11 @@ class StagedSync(sync.RsyncRemoteSync):
                 self.remoteStore = remote_store
         log = os.path.join(self.workdir, "BUILD", spec["hash"], "log")
         if os.path.exists(log):
-            shutil.copyfile(log, os.path.join(LOGS, spec["package"] + ".log"))
+            shutil.copyfile(log, os.path.join(self.logs, spec["package"] + ".log"))
         package = {"name": spec["package"], **{key: str(spec[key]) for key in ("version", "revision", "hash")}}
-        with open(RECORD, "a", encoding="utf-8") as record:
-            record.write(json.dumps({**package, "reused": reused}) + "\n")
+        with open(self.record, "a", encoding="utf-8") as record:
+            record.write(json.dumps({**package, "reused": reused, "imported": imported}) + "\n")
 
 
-sync.RsyncRemoteSync = StagedSync
-sys.argv = sys.argv[4:]
-runpy.run_path(PROGRAM, run_name="__main__")
+def install(**settings: Any) -> None:
+    sync.RsyncRemoteSync = partial(StagedSync, **settings)

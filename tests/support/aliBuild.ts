@@ -1,0 +1,10 @@
+import { execFileSync } from "node:child_process";
+import { join } from "node:path";
+
+/** The path of the pinned aliBuild, which the first call installs. */
+export function findAliBuild(): string {
+    const script = 'import { ensureAliBuild } from "./toolchain/alibuild.mjs"; console.log(await ensureAliBuild());';
+    const options = { cwd: join(__dirname, "../.."), encoding: "utf8" } as const;
+    const output = execFileSync(process.execPath, ["--input-type=module", "-e", script], options);
+    return `${output.trim().split("\n").at(-1)}/bin/aliBuild`;
+}
