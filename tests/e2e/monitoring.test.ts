@@ -166,8 +166,9 @@ test("a healthy site is quiet; what fails is told, all of it; what is mended fal
 
     await systemctl("start", [M1, "zookeeper"], [M2, "zookeeper"], ...broken, ...marathon);
     await on(M2, "systemctl reset-failed mesos-e2e-fails");
-    await Promise.all(QUORUM.map((host) => on(host, "systemctl start mesos-backup.service")));
+    // Only leaders make backups.
     await healthy();
+    await Promise.all(QUORUM.map((host) => on(host, "systemctl start mesos-backup.service")));
     await quiet();
     await framework.teardown();
 });
