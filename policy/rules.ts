@@ -4,6 +4,7 @@
  */
 import { escapePattern } from "../clients/formats/pattern";
 import { asNumber, asString, asObject, objectsIn } from "../clients/json";
+import { readFlags } from "../site/change/plannedFlags";
 
 /** A resource as the engine has it. Unknown values are left out. */
 export interface DeclaredResource {
@@ -85,12 +86,11 @@ export function checkProtection(
     });
 }
 
-/** The `MESOS_*` variables of a master or agent, by the name of their flag. */
-function readFlags({ props }: DeclaredResource): ReadonlyMap<string, string> {
+/** The flags of a master or agent. */
+function flagsOf({ props }: DeclaredResource): ReadonlyMap<string, string> {
     const files = Object.entries(asObject(props["files"]));
-    const [, file] = files.find(([path]) => /\/(master|agent)\.env$/.test(path)) ?? [];
-    const variables = asString(asObject(file)["content"]).matchAll(/^MESOS_([A-Z_]+)=(.*)$/gm);
-    return new Map(Array.from(variables, ([, name = "", value = ""]) => [name.toLowerCase(), value]));
+    const [path = "", file] = files.find(([name]) => /\/(master|agent)\.env$/.test(name)) ?? [];
+    return new Map(Object.entries(readFlags({ [path]: { content: asString(asObject(file)["content"]) } }, path)));
 }
 
 const authenticationFlags: Readonly<Record<string, readonly string[]>> = {
@@ -106,7 +106,7 @@ const authenticationFlags: Readonly<Record<string, readonly string[]>> = {
 /** Masters and agents authenticate all of their clients. */
 export function checkAuthentication(all: readonly DeclaredResource[]): Violation[] {
     return findHostConfigs(all).flatMap((host) => {
-        const flags = readFlags(host);
+        const flags = flagsOf(host);
         const off = (authenticationFlags[kindOf(host)] ?? []).filter((flag) => flags.get(flag) !== "true");
         if (flags.size === 0 || off.length === 0) return [];
         const verb = off.length === 1 ? "is" : "are";
