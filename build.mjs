@@ -82,6 +82,7 @@ export const bundles = {
     "bin/lab/metronome-stand-in.js": { entry: "lab/metronome/main.ts", ...debian12 },
     "bin/programs/mesos-workqueue.js": { entry: "programs/workqueue/main.ts", ...debian12 },
     "bin/programs/mesos-campaign.js": { entry: "programs/campaign/main.ts", ...debian12 },
+    "bin/programs/mesos-analysis.js": { entry: "programs/analysis/main.ts", ...debian12 },
     "bin/programs/mesos-dds.js": { entry: "programs/dds/main.ts", ...debian12 },
     "bin/programs/mesos-builds.js": { entry: "programs/builds/main.ts", ...debian12 },
     "bin/host/discovery.js": { entry: "programs/discovery/main.ts", ...debian12 },

@@ -5,7 +5,7 @@ import { isObject } from "./json";
 import type { Route } from "./ssh/connection";
 import { timeoutVia } from "./ssh/dial";
 
-export type SchedulerKind = "marathon" | "metronome" | "workQueue" | "dds";
+export type SchedulerKind = "marathon" | "metronome" | "workQueue" | "dds" | "analysis";
 
 export interface SchedulerHealth {
     /** `host:port`; undefined when the server knows no leader. */
@@ -34,6 +34,7 @@ const LEADER_PATHS: Readonly<Record<SchedulerKind, string>> = {
     metronome: "/leader",
     workQueue: "/status.json",
     dds: "/status.json",
+    analysis: "/status.json",
 };
 
 /** @param text `{"leader": "10.0.0.1:8080"}`, `"10.0.0.1:8080"` or `10.0.0.1:8080` */

@@ -24,6 +24,7 @@ export type { IHost } from "./shared/host";
 export type { SiteContext } from "./shared/serviceHost";
 export type { IScheduler, SchedulerServiceArgs } from "./shared/schedulerService";
 export { type CampaignArgs, MonteCarlo, ReleaseValidation } from "./workloads/campaign";
+export { DaskClusters, Notebooks, type NotebooksArgs } from "./workloads/analysis";
 export { DdsSession } from "./workloads/ddsSession";
 export { ReleaseBuilder, type ReleaseBuilderArgs } from "./workloads/releaseBuilder";
 export { WorkQueue, type WorkQueueArgs } from "./workloads/workQueue";

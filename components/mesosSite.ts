@@ -28,6 +28,7 @@ import { countServicesByHost, type SiteContext } from "./shared/serviceHost";
 import { readStackSecret } from "./shared/stackConfig";
 import { readSite, readWork, requireOwnKeys, requireSecrets, type SiteDeclaration } from "./shared/stackFile";
 import { endpointArgs } from "./shared/work";
+import { DaskClusters, Notebooks } from "./workloads/analysis";
 import { MonteCarlo, ReleaseValidation } from "./workloads/campaign";
 import { ReleaseDelivery } from "./workloads/delivery";
 import { DdsSession } from "./workloads/ddsSession";
@@ -49,6 +50,9 @@ export interface WorkloadOutputs {
     readonly marathon?: ServerArgs;
     readonly metronome?: ServerArgs;
     readonly dds?: readonly string[];
+    readonly analysis?: readonly string[];
+    /** Each analyst's JupyterLab, and the token to log in with. */
+    readonly notebooks?: Readonly<Record<string, { readonly url: string; readonly token: pulumi.Output<string> }>>;
     /** `host:port` of the catalog servers. */
     readonly catalogs?: readonly string[];
     readonly workQueue?: readonly string[];
@@ -213,6 +217,12 @@ export class MesosSite {
             const pools = [...this.fixedPools.values()];
             new ReleaseBuilder("builds", { ...work.builds, marathon, metronome, pools }, options);
         }
+        if (work.notebooks !== undefined && marathon !== undefined)
+            new Notebooks(
+                "notebooks",
+                { apps: work.notebooks, marathon, pools: [...this.fixedPools.values()] },
+                options,
+            );
         return outputs;
     }
 
@@ -258,8 +268,9 @@ export class MesosSite {
 
     private createFrameworks(): WorkloadOutputs {
         const { zookeeper, masters, context: site, options } = this;
-        const { workQueue, dds, campaigns, builds, deliveries } = this.plan.workloads;
+        const { workQueue, dds, analysis, campaigns, builds, deliveries } = this.plan.workloads;
         if (dds !== undefined) new DdsSession("dds", { ...dds, zookeeper, masters, site }, options);
+        if (analysis !== undefined) new DaskClusters("analysis", { ...analysis, zookeeper, masters, site }, options);
         if (workQueue !== undefined) {
             const queue = new WorkQueue("work-queue", { ...workQueue, zookeeper, masters, site }, options);
             for (const { name, kind, member } of campaigns) {
@@ -275,6 +286,12 @@ export class MesosSite {
             ...(work.marathon && { marathon: endpointArgs(work.marathon, readSecret) }),
             ...(work.metronome && { metronome: endpointArgs(work.metronome, readSecret) }),
             ...(dds && { dds: dds.urls }),
+            ...(analysis && {
+                analysis: analysis.urls,
+                notebooks: Object.fromEntries(
+                    analysis.notebooks.map(({ name, url, secret }) => [name, { url, token: readSecret(secret) }]),
+                ),
+            }),
             ...(workQueue && { catalogs: workQueue.catalogAddresses, workQueue: workQueue.urls }),
             ...(password !== undefined && { password: this.secrets.value(password) }),
             ...(builds && { builds }),

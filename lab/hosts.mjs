@@ -71,8 +71,11 @@ export async function checkMachine(settings = readSettings()) {
     throw new Failure(`${settings.dir} is on ${type}, which cannot hold the disks of hosts: set PULUMI_MESOS_LAB to a directory on ext4, xfs or btrfs`);
 }
 
-/** Creates base tree, packages, network and package server. @returns the packages of this checkout's programs */
-export async function prepareMachine(settings = readSettings(), { log = say } = {}) {
+/**
+ * Creates base tree, packages, network and package server. The server also offers the package files in `further`.
+ * @returns the packages of this checkout's programs
+ */
+export async function prepareMachine(settings = readSettings(), { log = say, further = [] } = {}) {
   await checkMachine(settings);
   await ensurePackages(outerPackages, { log });
   mkdirSync(settings.hosts, { recursive: true });
@@ -81,7 +84,7 @@ export async function prepareMachine(settings = readSettings(), { log = say } = 
   // The previous release too, because hosts may return to it.
   const mesos = [await ensureMesosPackage("1.11.0", { log }), await ensureMesosPackage("1.10.0", { log })];
   const programs = [...(await ensureStandInPackages({ log })), ...(await ensureSitePackages({ dir: join(cacheDir(), "programs"), log }))];
-  await ensureRepository(settings, [...mesos, ...programs], { log });
+  await ensureRepository(settings, [...mesos, ...programs, ...further], { log });
   ensureWatches();
   await ensureNetwork(settings);
   await ensureServer(settings);

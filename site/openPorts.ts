@@ -25,7 +25,7 @@ interface Listener {
     readonly otherwise?: string;
 }
 
-type Role = Exclude<HostUse["role"], "bastion">;
+type Role = Exclude<HostUse["role"], "bastion" | "notebook">;
 
 const everybody = "everybody who can reach the hosts";
 const readOnly = "no login, read-only";
@@ -97,7 +97,7 @@ function metronomeListener(site: SiteConfig): Listener {
     };
 }
 
-function workloadListeners({ workloads: { workQueue, dds, builds, validations, productions } }: SiteConfig) {
+function workloadListeners({ workloads: { workQueue, dds, analysis, builds, validations, productions } }: SiteConfig) {
     const campaigns = [...Object.values(validations), ...Object.values(productions)];
     const submitters = dds?.submissions?.from.join(", ");
     return {
@@ -124,6 +124,9 @@ function workloadListeners({ workloads: { workQueue, dds, builds, validations, p
                 ports: Object.values(builds?.deliveries ?? {}).map(({ statusPort }) => statusPort),
                 protection: readOnly,
             },
+        ],
+        analysis: [
+            { ports: [analysis?.port], protection: "requests are signed with a user's token; the page is public" },
         ],
         buildStore: [
             {

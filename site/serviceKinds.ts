@@ -133,6 +133,15 @@ export const serviceKinds: Readonly<Record<ServiceKindName, ServiceKind>> = {
         restartSec: 5,
         job: { name: "delivery", from: "service" },
     },
+    analysis: {
+        title: "Dask",
+        isName: true,
+        servers: "leader",
+        resource: "analysis",
+        securityGroup: "workloads",
+        restartSec: 15,
+        job: { name: "analysis", from: "service" },
+    },
     autoscaler: {
         title: "autoscaler",
         servers: "independent",

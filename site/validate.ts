@@ -1,5 +1,6 @@
 /** Checks a whole stack file at once. */
 import type { Issue } from "../clients/issue";
+import { checkAnalysis } from "./checks/analysis";
 import { checkAutoscale } from "./checks/autoscale";
 import { checkBackup } from "./checks/backup";
 import { checkBuilds } from "./checks/builds";
@@ -34,6 +35,7 @@ import { checkWorkloads } from "./checks/workloads";
 import { checkDomains } from "./checks/zones";
 import { checkZooKeeper } from "./checks/zookeeper";
 import { formatPath } from "./fieldPath";
+import { withAnalystRights } from "./plan/analysts";
 import { expandHosts, type Host } from "./plan/hosts";
 import { withTaskUsers } from "./plan/taskUsers";
 import { siteSchema, type SiteConfig, type SiteDeclaration } from "./schema";
@@ -69,6 +71,7 @@ const checks: readonly Check[] = [
     checkWork,
     checkWorkloads,
     checkDds,
+    checkAnalysis,
     checkBackup,
     checkBuilds,
     checkDeliveries,
@@ -126,9 +129,10 @@ export function validateSite(value: unknown): ValidatedSite {
 }
 
 function validateConfig(config: unknown): ValidatedSite {
+    const completeSite = (site: SiteConfig) => withAnalystRights(withTaskUsers(site, config as SiteDeclaration));
     const parsed = siteSchema.safeParse(config);
     if (parsed.success) {
-        const site = withTaskUsers(parsed.data, config as SiteDeclaration);
+        const site = completeSite(parsed.data);
         const { hosts, report } = checkSite(site);
         return { site, hosts, issues: report.errors, warnings: report.warnings };
     }
@@ -146,7 +150,7 @@ function validateConfig(config: unknown): ValidatedSite {
         if (error.code === "invalid_union" && error.discriminator !== undefined)
             changedPaths.push(formatPath(error.path.slice(0, -1)));
     const isHostMissing = issues.some(({ path }) => isSameOrInside(path, "hosts"));
-    const others = checkSite(withTaskUsers(repaired, config as SiteDeclaration)).report.errors.filter(
+    const others = checkSite(completeSite(repaired)).report.errors.filter(
         ({ code, path }) =>
             !(isHostMissing && code === "HOST_UNKNOWN") &&
             !changedPaths.some((changed) => isSameOrInside(changed, path)),

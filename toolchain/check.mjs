@@ -1,7 +1,7 @@
 // `npm run check`: all checks that do not run the code, in parallel. Exit status 1 if one of them fails.
 import { run, say, seconds } from "./steps.mjs";
 
-const scripts = ["typecheck", "lint", "format:check", "generated:check"];
+const scripts = ["typecheck", "lint", "lint:python", "format:check", "generated:check"];
 
 const codes = await Promise.all(
   scripts.map(async (script) => {

@@ -7,6 +7,7 @@ import { runCommandLine } from "./commandLine.mjs";
 import { packTree } from "./debian.mjs";
 import { cacheDir, digest, isCheckout, packageVersion, projectDir } from "./places.mjs";
 import { ensureAliBuildPackage } from "./alibuild.mjs";
+import { ensureAnalysisEnvironment, readDaskModule } from "./analysis.mjs";
 import { ensureModules } from "./project.mjs";
 import { convertToRpm } from "./rpm.mjs";
 import { run, say, step } from "./steps.mjs";
@@ -32,6 +33,11 @@ export const sitePrograms = {
       "plugins/dds-submit-mesos/dds-submit-mesos":
         `#!/bin/sh\nunset LD_LIBRARY_PATH\n${findNode}\nexec "$node" /usr/lib/mesos-dds/mesos-dds.js plug-in "$@"\n`,
     },
+  },
+  "mesos-analysis": {
+    what: "Mesos framework that runs the workers of Dask clusters",
+    more: "It starts the workers that notebooks ask for, and shares the agents among users\nby weight. Includes the Python module pulumi_mesos_dask.",
+    scripts: readDaskModule(),
   },
   "mesos-builds": {
     what: "builds releases with aliBuild, and stores those that pass their tests",
@@ -106,19 +112,22 @@ export async function ensureSitePackages({ dir = isCheckout ? join(projectDir, "
   return [...programs, await ensureAliBuildPackage({ dir, log })];
 }
 
-const usage = `usage: pulumi-mesos packages [--rpm]
+const usage = `usage: pulumi-mesos packages [--rpm] [--analysis] [--requirements FILE]
 
 Builds Debian packages of the programs that workloads need, for your package repository, and prints their paths.
 
-      --rpm   also RPM packages, except for aliBuild`;
+      --rpm                 also RPM packages, except for aliBuild and mesos-analysis-env
+      --analysis            also mesos-analysis-env: JupyterLab, Dask, uproot and coffea for workloads.analysis
+      --requirements FILE   builds mesos-analysis-env from this file, which pins every wheel with its hashes`;
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  await runCommandLine(usage, { rpm: "boolean" }, async (_, { rpm }) => {
+  await runCommandLine(usage, { rpm: "boolean", analysis: "boolean", requirements: "string" }, async (_, { rpm, analysis, requirements }) => {
     const files = await ensureSitePackages();
-    // A repository must not offer packages of earlier builds.
     const dir = dirname(files[0]);
+    if (analysis || requirements !== undefined) files.push(await ensureAnalysisEnvironment({ requirements, dir }));
+    // A repository must not offer packages of earlier builds.
     for (const name of readdirSync(dir)) if (!files.includes(join(dir, name))) rmSync(join(dir, name), { force: true });
-    // aliBuild's package contains libraries for Debian's Python.
+    // The others contain libraries for Debian's Python.
     const portable = files.filter((file) => file.endsWith("_all.deb"));
     if (rpm) for (const file of portable) files.push(await convertToRpm(file, dir));
     files.forEach((file) => console.log(file));

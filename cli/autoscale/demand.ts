@@ -1,9 +1,11 @@
-/** Work that waits for agents, from the answers of Work Queue, Marathon and Metronome. */
+/** Work that waits for agents, from the answers of Work Queue, Dask, Marathon and Metronome. */
 import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../clients/json";
 import { type App, type Demand, demandOfApp, demandOfJob, demandOfPod } from "../../clients/marathon/definitions";
+import type { AnalysisStatus } from "../../programs/analysis/report";
 import { OVERHEAD_MIB } from "../../programs/workqueue/placing";
 import type { WorkQueueStatus } from "../../programs/workqueue/report";
 import { roleOfProject } from "../../programs/workqueue/settings";
+import { expandNames } from "../../site/plan/hosts";
 import { schedulerRole } from "../../site/plan/schedulers";
 import type { SiteConfig } from "../../site/schema";
 import { resourceKinds } from "../why/amounts";
@@ -18,6 +20,8 @@ export interface Waiting {
     readonly demand: Demand;
     /** Its framework leaves agents with GPUs to tasks that need them. @default false */
     readonly avoidsGpus?: boolean;
+    /** The hosts that its framework uses. @default all */
+    readonly hosts?: readonly string[];
 }
 
 /** Workers that the backlog needs, within the framework's ceiling. */
@@ -43,6 +47,20 @@ export function findWaitingWorkers({ missing = [] }: Pick<WorkQueueStatus, "miss
         };
         return [{ name: `Work Queue project ${project}`, count, demand, avoidsGpus: size.gpus === 0 }];
     });
+}
+
+export function findWaitingDaskWorkers(
+    { clusters = [] }: Pick<AnalysisStatus, "clusters">,
+    site: SiteConfig,
+): Waiting[] {
+    const ranges = site.workloads.analysis?.pools?.flatMap((pool) => site.pools[pool]?.hosts ?? []);
+    const hosts = ranges && expandNames(ranges, "").map(({ name }) => name);
+    return clusters
+        .filter(({ missing }) => missing > 0)
+        .map(({ user, role, size, missing: count }) => {
+            const demand: Demand = { ...size, instances: count, gpus: 0, role, constraints: [], hostPorts: [] };
+            return { name: `Dask cluster of ${user}`, count, demand, avoidsGpus: true, hosts };
+        });
 }
 
 /**

@@ -3,6 +3,7 @@ import { firstLine } from "../../clients/errors";
 import { asObject, objectsIn } from "../../clients/json";
 import { HttpMesosClient } from "../../clients/mesos/client";
 import { openSsh } from "../../clients/ssh/ssh";
+import type { AnalysisStatus } from "../../programs/analysis/report";
 import type { WorkQueueStatus } from "../../programs/workqueue/report";
 import type { PoolPlan, SitePlan } from "../../site";
 import { agentCapacities } from "../../site/plan/capacities";
@@ -15,7 +16,14 @@ import { planStack, type StackLocation } from "../stack";
 import type { AgentState, MesosState } from "../why/mesosState";
 import { SiteServers } from "../why/servers";
 import type { Slot } from "./decide";
-import { findWaitingInstances, findWaitingRuns, findWaitingWorkers, limitToRoleQuotas, type Waiting } from "./demand";
+import {
+    findWaitingDaskWorkers,
+    findWaitingInstances,
+    findWaitingRuns,
+    findWaitingWorkers,
+    limitToRoleQuotas,
+    type Waiting,
+} from "./demand";
 import type { RecordedState } from "./engine";
 import { agentResource } from "./guard";
 import { fetchStatus } from "./status";
@@ -80,16 +88,18 @@ export class SiteObserver {
         return mesos;
     }
 
-    private async readWorkers(): Promise<Waiting[]> {
+    private async readWorkers(kind: "workQueue" | "analysis"): Promise<Waiting[]> {
         const { plan, site } = this.servers.access;
-        const members = plan.workloads.workQueue?.members;
+        const members = plan.workloads[kind]?.members;
         if (members === undefined) return [];
         const answers = await Promise.all(
-            members.map((member) => fetchStatus<WorkQueueStatus>(member).catch(() => undefined)),
+            members.map((member) =>
+                fetchStatus<Omit<WorkQueueStatus & AnalysisStatus, "counters">>(member).catch(() => undefined),
+            ),
         );
         const leader = answers.find((status) => status?.leads === true);
         if (leader === undefined) throw new Error("no leader answers");
-        return findWaitingWorkers(leader, site);
+        return kind === "analysis" ? findWaitingDaskWorkers(leader, site) : findWaitingWorkers(leader, site);
     }
 
     /** @throws {Error} when the masters do not answer */
@@ -107,7 +117,8 @@ export class SiteObserver {
         };
         const [mesos, ...queues] = await Promise.all([
             this.readMesos(),
-            tryQueue("Work Queue", this.readWorkers()),
+            tryQueue("Work Queue", this.readWorkers("workQueue")),
+            tryQueue("Dask", this.readWorkers("analysis")),
             tryQueue("Marathon", marathon?.readPath("/v2/queue").then(findWaitingInstances)),
             tryQueue(
                 "Metronome",

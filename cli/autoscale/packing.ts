@@ -21,7 +21,9 @@ function canStart({ containers }: Capacity, { container }: Demand): boolean {
 
 function hasRoom(free: Capacity, demand: Demand, placed: readonly Capacity[]): boolean {
     return (
-        (demand.acceptedRoles ?? ["*", demand.role]).includes(free.role) &&
+        // A role may also use what is reserved for the roles above it.
+        (demand.acceptedRoles?.includes(free.role) ??
+            (free.role === "*" || `${demand.role}/`.startsWith(`${free.role}/`))) &&
         resourceKinds.every(({ key }) => demand[key] <= free[key]) &&
         hasPorts(free, demand.hostPorts) &&
         canStart(free, demand) &&
@@ -55,7 +57,8 @@ export function packTasks(
         (a, b) => b.demand.cpus - a.demand.cpus || b.demand.memMiB - a.demand.memMiB,
     )) {
         const placed: Capacity[] = [];
-        for (const bin of bins.filter(({ capacity }) => work.avoidsGpus !== true || capacity.gpus === 0))
+        const allowed = bins.filter(({ host }) => work.hosts?.includes(host) ?? true);
+        for (const bin of allowed.filter(({ capacity }) => work.avoidsGpus !== true || capacity.gpus === 0))
             while (placed.length < work.count && hasRoom(bin.free, work.demand, placed)) {
                 placed.push(bin.capacity);
                 bin.free = subtractTask(bin.free, work.demand);

@@ -41,7 +41,7 @@ function existingPages({ marathon, metronome }: SiteConfig): ServicePage[] {
 }
 
 export function listPages(plan: SitePlan, site: SiteConfig): ServicePage[] {
-    const { workQueue, dds, campaigns, builds } = plan.workloads;
+    const { workQueue, dds, analysis, campaigns, builds } = plan.workloads;
     const monitors = plan.monitoring?.monitors ?? [];
     const monitorUrls = monitors.map(({ connection, service }) =>
         "port" in service ? `http://${connection.address}:${service.port}` : "",
@@ -52,9 +52,10 @@ export function listPages(plan: SitePlan, site: SiteConfig): ServicePage[] {
             memberPages(members, urls, kind === "metronome" ? paths.metronome : undefined),
         ),
         ...existingPages(site),
-        ...[workQueue, dds].flatMap((framework) =>
+        ...[workQueue, dds, analysis].flatMap((framework) =>
             framework === undefined ? [] : memberPages(framework.members, framework.urls),
         ),
+        ...(analysis?.notebooks ?? []).map(({ name, url }) => ({ title: `JupyterLab of ${name}`, url })),
         ...campaigns.map(({ name, url }) => ({ title: `${serviceKinds.campaign.title} ${name}`, url })),
         ...(builds === undefined ? [] : [{ title: "release builds", url: builds.url }]),
         ...Object.entries(plan.workloads.deliveries?.urls ?? {}).map(([name, url]) => ({

@@ -24,9 +24,10 @@ export function planDeclaredWork(file: string, folder: string, site: SiteConfig,
     return "work" in result ? result.work : undefined;
 }
 
-/** The store and the jobs of release builds are planned apart from the others. */
-export const listItems = ({ items, builds }: WorkPlan): WorkPlan["items"] => [
+/** Notebooks, and the store and the jobs of release builds, are planned apart from the others. */
+export const listItems = ({ items, builds, notebooks = [] }: WorkPlan): WorkPlan["items"] => [
     ...items,
+    ...notebooks,
     ...(builds ? [builds.store] : []),
 ];
 export const listJobs = ({ jobs, builds }: WorkPlan): WorkPlan["jobs"] => [...jobs, ...(builds?.jobs ?? [])];

@@ -33,10 +33,10 @@ export interface Surroundings {
 const serverTitles = { app: "Marathon", pod: "Marathon", job: "Metronome" } as const;
 type WorkKind = keyof typeof serverTitles;
 
-/** Everything that the site itself runs of Marathon, Metronome, Work Queue or DDS. */
+/** Everything that the site itself runs of Marathon, Metronome, Work Queue, DDS or Dask. */
 export function listSchedulers({ access: { plan } }: SiteServers): { title: string; scheduler: SchedulerPlan }[] {
-    const { workQueue, dds } = plan.workloads;
-    return [...plan.schedulers, workQueue, dds].flatMap((scheduler) =>
+    const { workQueue, dds, analysis } = plan.workloads;
+    return [...plan.schedulers, workQueue, dds, analysis].flatMap((scheduler) =>
         scheduler === undefined ? [] : [{ title: serviceKinds[scheduler.kind].title, scheduler }],
     );
 }
@@ -190,7 +190,7 @@ export function explainAgent(hostname: string, { mesos, nowMs }: Surroundings): 
 
 /** The status page of the server that leads. */
 async function readLeaderStatus({ kind, urls, ca, members }: SchedulerPlan): Promise<JsonObject | undefined> {
-    if (kind !== "workQueue" && kind !== "dds") return undefined;
+    if (kind === "marathon" || kind === "metronome") return undefined;
     const route = members[0]?.connection;
     const pages = await Promise.all(
         urls.map((url) =>

@@ -1,6 +1,7 @@
 /** Tasks that the site's own frameworks want to start, from their `/status.json` and the stack file. */
 import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../clients/json";
 import type { Demand } from "../../clients/marathon/definitions";
+import type { AnalysisStatus } from "../../programs/analysis/report";
 import { OVERHEAD_MIB } from "../../programs/workqueue/placing";
 import { roleOfProject } from "../../programs/workqueue/settings";
 import { schedulerRole } from "../../site/plan/schedulers";
@@ -53,7 +54,14 @@ function listMissingAgents(site: SiteConfig, status: JsonObject): Waiting[] {
     });
 }
 
+const listMissingDaskWorkers = ({ clusters = [] }: Pick<AnalysisStatus, "clusters">): Waiting[] =>
+    clusters
+        .filter(({ missing }) => missing > 0)
+        .map(({ missing, role, size }) => makeWaiting("Dask worker", missing, { ...size, role, gpus: 0 }));
+
 /** @param status of the leader; undefined when none leads */
 export function listMissingTasks(site: SiteConfig, status: JsonObject | undefined): Waiting[] {
-    return status === undefined ? [] : [...listMissingWorkers(site, status), ...listMissingAgents(site, status)];
+    return status === undefined
+        ? []
+        : [...listMissingWorkers(site, status), ...listMissingAgents(site, status), ...listMissingDaskWorkers(status)];
 }

@@ -9,6 +9,7 @@ import {
     type LeaderDetector,
     type MesosTls,
     type Offer,
+    type Resource,
     Scheduler,
     type TaskInfo,
     type TaskStatus,
@@ -86,7 +87,7 @@ export abstract class TaskFramework<T extends KnownTask, M extends MissingTasks,
     protected abstract tasksToKill(nowMs: number): readonly KnownTask[];
     /** @param suffix letters and digits that make the id unique */
     protected abstract createTaskId(kind: M, suffix: string): string;
-    protected abstract describeTask(id: string, kind: M): TaskDescription;
+    protected abstract describeTask(id: string, kind: M, resources: readonly Resource[]): TaskDescription;
     /** One line for each subject. A line is logged when it has changed. */
     protected abstract summaryLines(): ReadonlyMap<string, string>;
     /** Called before the first subscription. */
@@ -192,7 +193,12 @@ export abstract class TaskFramework<T extends KnownTask, M extends MissingTasks,
         const id = this.createTaskId(task.kind, randomBytes(5).toString("hex"));
         this.tracker.addLaunching(id, offer, nowMs);
         const { resources } = task;
-        return { ...this.describeTask(id, task.kind), task_id: { value: id }, agent_id: offer.agent_id, resources };
+        return {
+            ...this.describeTask(id, task.kind, resources),
+            task_id: { value: id },
+            agent_id: offer.agent_id,
+            resources,
+        };
     }
 
     private async declineOffers(offerIds: readonly string[], refuseSec: number): Promise<void> {

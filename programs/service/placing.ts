@@ -39,6 +39,8 @@ export interface Placement<M> {
 export interface PlacementRules<M> {
     /** Resources of one task by name. */
     readonly resourcesOf: (kind: M) => Readonly<Record<string, number>>;
+    /** Ports of one task; 0 for any port. @default none */
+    readonly ports?: readonly number[];
     /** Whether the offer's agent may run one more task of this kind. */
     readonly isAllowed: (kind: M, offer: Offer) => boolean;
     readonly onPlaced?: (kind: M, offer: Offer) => void;
@@ -104,7 +106,7 @@ function fillOffer<M>(offer: Offer, kinds: readonly OpenKind<M>[], rules: Placem
             if (open.left === 0 || tooLarge.has(resourcesKey) || !rules.isAllowed(kind, offer)) {
                 continue;
             }
-            const result = takeResources(rest, { scalars: resources });
+            const result = takeResources(rest, { scalars: resources, ports: rules.ports });
             if ("lacking" in result) {
                 tooLarge.add(resourcesKey);
                 continue;

@@ -28,7 +28,7 @@ export const withOtherNames = (wanted: ManagedPackage): RequestedPackage => ({
 
 /** Whether the site's own programs come with this package, or run on it. */
 export const needsNode = ({ name }: ManagedPackage): boolean =>
-    /^(nodejs|mesos-(workqueue|campaign|dds|builds))$/.test(name);
+    /^(nodejs|mesos-(workqueue|campaign|dds|analysis|builds))$/.test(name);
 
 /** Its releases run with glibc 2.28, which EL 8 has. */
 const NODE_VERSION = "v22.22.0";

@@ -6,6 +6,7 @@
  * clients therefore cannot change one by one: the first leader with a new secret refuses the old one.
  */
 import { type Issue, makeIssue } from "../../clients/issue";
+import { isAnalysisToken } from "../plan/analysts";
 import { agentPaths, masterPaths } from "../plan/paths";
 import {
     agentPrincipal,
@@ -84,6 +85,8 @@ export function describeSecretRenewal(name: string): string {
         default:
             break;
     }
+    if (isAnalysisToken(name))
+        return "the user's JupyterLab restarts, which ends its logins, kernels and Dask clusters; the new token is in the stack's outputs";
     if (name.startsWith("principal-"))
         return "when the leading master changes, the framework is refused until it uses the new secret; its tasks keep running";
     if (name.endsWith("-zookeeper"))

@@ -1,5 +1,6 @@
 /** `frameworks` and `authentication`: principals, their roles and users. */
 import { formatPath } from "../fieldPath";
+import { listAnalysts } from "../plan/analysts";
 import { agentPrincipal, mesosDnsPrincipal, monitorPrincipal, operatorPrincipal } from "../plan/principals";
 import type { SiteConfig } from "../schema";
 import { checkName, checkRoleName } from "./names";
@@ -51,7 +52,7 @@ function checkAuthentication({ authentication }: SiteConfig, report: Report): vo
 /** Checks `frameworks` and `authentication`. */
 export function checkFrameworks({ site }: CheckInput, report: Report): void {
     const poolUsers = Object.values(site.pools).flatMap(({ users }) => users.map(({ name }) => name));
-    const createdUsers = new Set(["root", "nobody", ...poolUsers]);
+    const createdUsers = new Set(["root", "nobody", ...poolUsers, ...listAnalysts(site).map(({ user }) => user)]);
     for (const principal of Object.keys(site.frameworks)) checkFramework(site, principal, createdUsers, report);
     checkAuthentication(site, report);
 }

@@ -1,5 +1,6 @@
 /** Passwords from the stack's configuration that their readers cannot take, however they are written. */
 import { type Issue, makeIssue } from "../../clients/issue";
+import { isAnalysisToken } from "../plan/analysts";
 import { zookeeperSecret } from "../plan/principals";
 import type { SecretPlan } from "../plan/types";
 
@@ -17,6 +18,9 @@ const isOneLine = (name: string): boolean =>
 
 function findFault(name: string, value: string): string | undefined {
     if (isOneLine(name) && /[\r\n]/.test(value)) return "contains a line break";
+    // Keys are derived from it, so it can be guessed offline. Jupyter reads a token only up to the first space.
+    if (isAnalysisToken(name) && !/^([!-~]{24,})?$/.test(value))
+        return "has fewer than 24 characters, spaces, or characters outside ASCII";
     const [character, reason = ""] = separators[name] ?? [];
     return character !== undefined && value.includes(character)
         ? `contains "${character}", which ${reason}`

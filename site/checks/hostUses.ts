@@ -7,7 +7,7 @@ import type { ServiceKindName } from "../serviceKinds";
 export interface HostUse {
     readonly host: string;
     /** A kind of service, or a role without a service of its own. */
-    readonly role: ServiceKindName | "bastion" | "buildStore";
+    readonly role: ServiceKindName | "bastion" | "buildStore" | "notebook";
     /** Section of the stack file with the settings of the service, e.g. `["pools", "work"]`. */
     readonly section: readonly string[];
     /** Where the stack file names the host. */
@@ -22,7 +22,7 @@ export interface HostList extends Omit<HostUse, "host"> {
 
 /** Every list of hosts that run a service. */
 export function hostLists({ masters, marathon, metronome, workloads, pools, ...site }: SiteConfig): HostList[] {
-    const { dds, workQueue } = workloads;
+    const { analysis, dds, workQueue } = workloads;
     const lists: [ServiceKindName, string[], "hosts" | "members", readonly string[] | undefined][] = [
         ["mesosMaster", ["masters"], "members", masters.members],
         ["marathon", ["marathon"], "members", marathon?.members],
@@ -30,6 +30,7 @@ export function hostLists({ masters, marathon, metronome, workloads, pools, ...s
         ["loadBalancer", ["loadBalancer"], "hosts", site.loadBalancer?.hosts],
         ["nameServer", ["discovery"], "hosts", site.discovery?.hosts],
         ["monitoring", ["monitoring"], "hosts", site.monitoring?.hosts],
+        ["analysis", ["workloads", "analysis"], "members", analysis?.members],
         ["dds", ["workloads", "dds"], "members", dds?.members],
         ["workQueueCatalog", ["workloads", "workQueue", "catalog"], "hosts", workQueue?.catalog.hosts],
         ["workQueue", ["workloads", "workQueue"], "members", workQueue?.members],
@@ -72,6 +73,10 @@ function singleUses({ zookeeper, workloads, autoscaler }: SiteConfig): HostUse[]
     for (const [name, { host }] of Object.entries(workloads.builds?.deliveries ?? {})) {
         const section = ["workloads", "builds", "deliveries", name];
         uses.push({ host, role: "delivery", section, path: formatPath([...section, "host"]) });
+    }
+    for (const [name, { host }] of Object.entries(workloads.analysis?.users ?? {})) {
+        const section = ["workloads", "analysis", "users", name];
+        uses.push({ host, role: "notebook", section, path: formatPath([...section, "host"]) });
     }
     if (autoscaler !== undefined)
         uses.push({ host: autoscaler.host, role: "autoscaler", section: ["autoscaler"], path: "autoscaler.host" });

@@ -53,12 +53,12 @@ function checkKnown({ site, hosts, uses }: CheckInput, report: Report): void {
     }
 }
 
-/** A host can run several campaigns and deliveries, but only one instance of any other service. */
+/** A host can run several campaigns and notebooks and deliveries, but only one instance of any other service. */
 function checkRepeated(uses: readonly HostUse[], report: Report): void {
     const firstUses = new Map<string, HostUse>();
     for (const use of uses) {
         const { host, role, path } = use;
-        if (role === "campaign" || role === "delivery" || role === "bastion") continue;
+        if (role === "campaign" || role === "notebook" || role === "delivery" || role === "bastion") continue;
         const first = firstUses.get(`${role} ${host}`);
         if (first === undefined) firstUses.set(`${role} ${host}`, use);
         else report.addError("HOST_REUSED", path, `${host} is already in ${first.path}`, { value: host });

@@ -105,6 +105,7 @@ function checkZooKeeperPaths({ masters, marathon, metronome, workloads, zookeepe
         metronome: metronome?.members && metronome,
         "workloads.workQueue": workloads.workQueue,
         "workloads.dds": workloads.dds,
+        "workloads.analysis": workloads.analysis,
     };
     const owners = new Map<string, { readonly section: string; readonly zkPath: string }>();
     for (const [section, config] of Object.entries(services)) {

@@ -1,6 +1,6 @@
 /** `secrets`: which secrets can be replaced. */
 import { suggestName } from "../../clients/definitions/nearest";
-import { secretsHeldByTasks, siteSecrets } from "../plan/generations";
+import { isHeldByTasks, siteSecrets } from "../plan/generations";
 import type { CheckInput, Report } from "./report";
 
 /** Checks `secrets`. */
@@ -24,7 +24,7 @@ export function checkSecrets({ site }: CheckInput, report: Report): void {
                 fix: suggestName(name, generated),
             });
     }
-    const held = requested.map(([name]) => name).filter((name) => secretsHeldByTasks.has(name));
+    const held = requested.map(([name]) => name).filter(isHeldByTasks);
     if (held.length > 0)
         report.addWarning("SECRET_HELD", "secrets.generations", `running tasks use ${held.join(" and ")}`, {
             fix: "read in the preview what happens to these tasks when the secret is replaced",

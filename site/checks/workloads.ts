@@ -120,7 +120,7 @@ function checkSeeds({ workloads: { productions } }: SiteConfig, report: Report):
     });
 }
 
-/** Checks `workloads`, except `dds` and `builds`. */
+/** Checks `workloads`, except `analysis`, `dds` and `builds`. */
 export function checkWorkloads({ site }: CheckInput, report: Report): void {
     checkWorkQueue(site, report);
     for (const kind of ["validations", "productions"] as const)

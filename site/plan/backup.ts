@@ -68,9 +68,9 @@ export function registryBackupSettings(site: SiteConfig, host: Host): BackupPart
 /** ZooKeeper paths below which the site's frameworks keep their ids. */
 export function frameworkStatePaths(
     schedulers: readonly Pick<SchedulerPlan, "members">[],
-    { workQueue, dds }: Pick<WorkloadsPlan, "workQueue" | "dds">,
+    { workQueue, dds, analysis }: Pick<WorkloadsPlan, "workQueue" | "dds" | "analysis">,
 ): string[] {
-    return [...schedulers, workQueue, dds].flatMap((scheduler) => {
+    return [...schedulers, workQueue, dds, analysis].flatMap((scheduler) => {
         const service = scheduler?.members[0]?.service;
         return service !== undefined && "frameworkName" in service ? [service.zookeeper.path] : [];
     });

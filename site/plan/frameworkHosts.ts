@@ -1,4 +1,4 @@
-/** Plans the hosts of the site's own frameworks: Work Queue and DDS. */
+/** Plans the hosts of the site's own frameworks: Work Queue, DDS and analysis. */
 import { renderTemplate } from "../render/templates";
 import type { SiteConfig } from "../schema";
 import type { InstanceContext, PlanContext } from "./context";
@@ -14,7 +14,8 @@ import { zookeeperUrl } from "./zookeeper";
 
 export const unitPath = (name: string): string => `/etc/systemd/system/${name}.service`;
 
-type FrameworkConfig = NonNullable<SiteConfig["workloads"]["workQueue" | "dds"]>;
+type FrameworkKind = "workQueue" | "dds" | "analysis";
+type FrameworkConfig = NonNullable<SiteConfig["workloads"][FrameworkKind]>;
 
 /** Files that a framework reads on its hosts. */
 export const frameworkPaths = (program: string) => ({
@@ -56,7 +57,7 @@ export const frameworkSettings = <T extends object>(
 
 /** What distinguishes a framework from the others. */
 export interface Framework {
-    readonly kind: "workQueue" | "dds";
+    readonly kind: FrameworkKind;
     readonly program: string;
     readonly title: string;
     /** Owner of its nodes in ZooKeeper. */

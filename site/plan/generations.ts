@@ -1,6 +1,8 @@
 /** Every secret of a site, with its generation. */
 import { omitUndefined } from "../../clients/json";
 import type { SiteConfig } from "../schema";
+import { analysisSecrets } from "./analysis";
+import { isAnalysisToken } from "./analysts";
 import { backupSecrets } from "./backup";
 import { buildSecrets } from "./buildHosts";
 import { discoverySecrets } from "./discovery";
@@ -10,7 +12,8 @@ import type { SecretPlan } from "./types";
 import { workloadSecrets } from "./workloads";
 
 /** Renewing them moves or loses running tasks, so `secrets.generation` does not apply to them. */
-export const secretsHeldByTasks: ReadonlySet<string> = new Set([executorKeySecret, workQueuePasswordSecret]);
+export const isHeldByTasks = (name: string): boolean =>
+    name === executorKeySecret || name === workQueuePasswordSecret || isAnalysisToken(name);
 
 export function siteSecrets(site: SiteConfig): SecretPlan[] {
     const secrets = [
@@ -18,6 +21,7 @@ export function siteSecrets(site: SiteConfig): SecretPlan[] {
         ...schedulerSecrets(site),
         ...discoverySecrets(site),
         ...workloadSecrets(site),
+        ...analysisSecrets(site),
         ...backupSecrets(site),
         ...buildSecrets(site),
     ];
@@ -27,7 +31,7 @@ export function siteSecrets(site: SiteConfig): SecretPlan[] {
         if (secret.given === true) return secret;
         return omitUndefined({
             ...secret,
-            generation: secretsHeldByTasks.has(secret.name) ? undefined : generation,
+            generation: isHeldByTasks(secret.name) ? undefined : generation,
             ownGeneration: generations[secret.name],
         });
     });

@@ -219,7 +219,7 @@ export type Service =
 /** How the hosts of a tier are changed. */
 export interface Rollout {
     /**
-     * "zookeeper", "masters", "marathon", "metronome", "loadBalancer", "discovery", "workQueue", "workQueue/catalog", "dds",
+     * "zookeeper", "masters", "marathon", "metronome", "loadBalancer", "discovery", "workQueue", "workQueue/catalog", "dds", "analysis",
      * "backup", "firewall", "monitoring", "nodeExporter", `pool/NAME`, `validation/NAME` or `production/NAME`.
      */
     readonly tier: string;

@@ -188,7 +188,7 @@ function agentOpenings(pools: readonly PoolConfig[], { builds }: SiteConfig["wor
 }
 
 function workloadOpenings({ workloads }: SiteConfig, { everybody, siteHosts, clients }: Remotes): Opening[] {
-    const { workQueue, dds, validations, productions } = workloads;
+    const { workQueue, dds, analysis, validations, productions } = workloads;
     const campaigns = workQueue ? [...Object.values(validations), ...Object.values(productions)] : [];
     const pages = new Set([workQueue?.port, workQueue?.catalog.port, ...campaigns.map(({ statusPort }) => statusPort)]);
     for (const { statusPort } of Object.values(workloads.builds?.deliveries ?? {})) pages.add(statusPort);
@@ -198,6 +198,7 @@ function workloadOpenings({ workloads }: SiteConfig, { everybody, siteHosts, cli
     return [
         // Agents fetch their packages from the DDS framework.
         { tier: "workloads", ports: dds?.port, remotes: everybody },
+        { tier: "workloads", ports: analysis?.port, remotes: everybody },
         ...[...pages].map((ports): Opening => ({ tier: "workloads", ports, remotes: everybody })),
         { tier: "workloads", ports: workQueue?.catalog.port, remotes: everybody, protocol: "udp" },
         ...[...managers].map((ports): Opening => ({ tier: "workloads", ports, remotes: workers })),

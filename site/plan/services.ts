@@ -9,7 +9,7 @@ export type ServicesPlan = Pick<
 
 /** Every service of a site, in the order in which they are created. */
 export function listServices(plan: ServicesPlan): HostSpec[] {
-    const { workQueue, dds, campaigns } = plan.workloads;
+    const { workQueue, dds, analysis, campaigns } = plan.workloads;
     return [
         ...plan.zookeeper.members,
         ...plan.masters.members,
@@ -21,6 +21,7 @@ export function listServices(plan: ServicesPlan): HostSpec[] {
         ...(workQueue?.catalogs ?? []),
         ...(workQueue?.members ?? []),
         ...(dds?.members ?? []),
+        ...(analysis?.members ?? []),
         ...campaigns.map(({ member }) => member),
         ...(plan.workloads.deliveries?.members ?? []),
         ...(plan.autoscaler === undefined ? [] : [plan.autoscaler]),

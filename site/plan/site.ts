@@ -2,6 +2,7 @@
 import type { Issue } from "../../clients/issue";
 import type { SiteConfig } from "../schema";
 import { planAgents } from "./agents";
+import { withAnalysisFiles } from "./analysis";
 import { planAutoscaler } from "./autoscaler";
 import { planBackups } from "./backup";
 import { withBuildFiles } from "./buildHosts";
@@ -28,7 +29,9 @@ function planPools(context: PlanContext): PoolPlan[] {
     const { site } = context;
     return Object.entries(site.pools).map(([name, pool]) => ({
         name,
-        agents: planAgents(context, name, pool).map((agent) => withBuildFiles(site, name, agent)),
+        agents: planAgents(context, name, pool)
+            .map((agent) => withBuildFiles(site, name, agent))
+            .map((agent) => withAnalysisFiles(context, name, agent)),
         autoscale: pool.autoscale,
     }));
 }

@@ -216,6 +216,11 @@ export interface CampaignPlan {
     readonly url: string;
 }
 
+export interface AnalysisPlan extends SchedulerPlan {
+    /** Each user's JupyterLab, with the name of the secret that is its token. */
+    readonly notebooks: readonly { readonly name: string; readonly url: string; readonly secret: string }[];
+}
+
 /** Addresses of the store of release builds. */
 export interface BuildsPlan {
     /** Status page. */
@@ -237,6 +242,7 @@ export interface DeliveryPlan {
 export interface WorkloadsPlan {
     readonly workQueue?: WorkQueuePlan;
     readonly dds?: SchedulerPlan;
+    readonly analysis?: AnalysisPlan;
     readonly campaigns: readonly CampaignPlan[];
     readonly builds?: BuildsPlan;
     readonly deliveries?: DeliveryPlan;

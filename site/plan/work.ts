@@ -5,6 +5,7 @@ import type { JsonObject } from "../../clients/json";
 import { dependenciesOf, factsFromFlags } from "../../clients/marathon/definitions";
 import { checkDefinitions } from "../checks/definitions";
 import type { SiteConfig } from "../schema";
+import { notebookDefinitions } from "./analysis";
 import { buildDefinitions, storeAppId } from "./builds";
 import { agentCapacities } from "./capacities";
 import { planWindows, type WindowPlan } from "./maintenance";
@@ -58,6 +59,8 @@ export interface WorkPlan {
     readonly jobs: readonly JobItem[];
     /** The store of release builds, and the builds. */
     readonly builds?: { readonly store: WorkItem; readonly jobs: readonly JobItem[] };
+    /** The JupyterLabs of `workloads.analysis`. */
+    readonly notebooks?: readonly WorkItem[];
     readonly quotas: readonly {
         readonly role: string;
         readonly limits: Readonly<Record<string, number>>;
@@ -211,7 +214,8 @@ export function planWork(
     checkEmptyFiles(site, files.emptyFiles, report);
     const groups = mergeGroups(site, files.groups);
     const builds = buildDefinitions(site, plan);
-    const definitions = [...files.definitions, ...builds];
+    const notebooks = notebookDefinitions(site, plan);
+    const definitions = [...files.definitions, ...notebooks, ...builds];
     const { reservations, issues: reservationIssues } = planReservations(site, plan, expand);
     report.issues.push(...reservationIssues);
     const agents = agentCapacities(site, plan, reservations);
@@ -228,9 +232,16 @@ export function planWork(
     if (report.issues.length > 0) return { issues: files.sources.locate(report.issues) };
     const passwords = [site.marathon, site.metronome].flatMap((server) => server?.existing?.passwordSecret ?? []);
     const texts = JSON.stringify([items.map(({ given }) => given), jobs]);
+    const planned = planItems(items);
+    const isNotebook = ({ id }: WorkItem): boolean => notebooks.some(({ definition }) => definition["id"] === id);
     return {
         work: {
-            ...separateBuilds(planItems(items), jobs, builds),
+            ...separateBuilds(
+                planned.filter((item) => !isNotebook(item)),
+                jobs,
+                builds,
+            ),
+            notebooks: notebooks.length === 0 ? undefined : planned.filter(isNotebook),
             marathon: marathonServer(site, plan, groups),
             metronome: site.metronome && schedulerServer("metronome", site, plan),
             groups: [...groups.values()].map((group) => ({

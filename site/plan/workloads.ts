@@ -3,6 +3,7 @@ import type { CampaignText, Work } from "../../programs/campaign/settings";
 import type { ConfigText } from "../../programs/workqueue/settings";
 import { renderTemplate } from "../render/templates";
 import type { SiteConfig } from "../schema";
+import { planAnalysis } from "./analysis";
 import type { InstanceContext, PlanContext } from "./context";
 import { ddsSecret, planDds } from "./dds";
 import { planDeliveries } from "./delivery";
@@ -184,6 +185,7 @@ export function planWorkloads(context: PlanContext): WorkloadsPlan {
     const { workQueue } = workloads;
     return {
         dds: planDds(context),
+        analysis: planAnalysis(context),
         deliveries: planDeliveries(context),
         workQueue: workQueue && planWorkQueue(workQueue, context),
         campaigns: campaignKinds.flatMap((kind) =>

@@ -7,7 +7,7 @@ type Frameworks = Pick<SitePlan, "schedulers" | "workloads">;
 
 /** The paths at which the frameworks that the site runs keep their state. */
 export function frameworkStates({ schedulers, workloads }: Frameworks): Omit<StatePlan, "servers">[] {
-    return [...schedulers, workloads.workQueue, workloads.dds]
+    return [...schedulers, workloads.workQueue, workloads.dds, workloads.analysis]
         .filter((framework) => framework !== undefined)
         .flatMap(({ members, stateOwner }) => {
             const service = members[0]?.service;

@@ -4,6 +4,7 @@ import { productionFields, validationFields } from "../../programs/campaign/sett
 import { sessionSchema, submissionsSchema, toolsSchema } from "../../programs/dds/settings";
 import { avoidSchema, volumeSchema } from "../../programs/service/settings";
 import { ceilingSchema, containerSchema, projectWorkerSchema, sizeSchema } from "../../programs/workqueue/settings";
+import { analysisFields } from "./analysis";
 import { buildsSchema } from "./builds";
 import { frameworkFields } from "./services";
 import { absolutePath, booleanField, durationSec, hostList, nonEmptyText, rolloutFields, tcpPort } from "./values";
@@ -102,6 +103,11 @@ export const ddsSchema = z
     })
     .describe("A Mesos framework that keeps the agents of DDS sessions running.");
 
+const analysisSchema = z
+    .strictObject({ ...ownFrameworkFields("analysis", "workers", 9096), ...analysisFields })
+    .omit({ user: true })
+    .describe("Interactive analysis: a JupyterLab for each user, and Dask clusters whose workers are Mesos tasks.");
+
 const campaignHostFields = {
     host: nonEmptyText("Host that runs the campaign's manager, to which the workers connect, and keeps the results."),
     port: tcpPort("of the manager, unique on its host", 9123),
@@ -115,6 +121,7 @@ export const workloadsSchema = z
     .strictObject({
         workQueue: workQueueSchema.optional(),
         dds: ddsSchema.optional(),
+        analysis: analysisSchema.optional(),
         validations: z
             .record(z.string(), z.strictObject({ ...campaignHostFields, ...validationFields }))
             .default({})
@@ -125,4 +132,6 @@ export const workloadsSchema = z
             .describe("Monte Carlo productions by name. The jobs of each differ only in their seed."),
         builds: buildsSchema.optional(),
     })
-    .describe("The site's own work: Work Queue, DDS, validations, productions and release builds.");
+    .describe(
+        "The site's own work: Work Queue, DDS, interactive analysis, validations, productions and release builds.",
+    );

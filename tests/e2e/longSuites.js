@@ -5,6 +5,7 @@
 module.exports = {
     access: "a site moves to users of their own once",
     adopt: "happens once in a site's life",
+    analysis: "installs JupyterLab, Dask and coffea on every agent",
     brokenUp: "a disaster: the engine is killed in the middle of a change",
     builds: "builds real software",
     dds: "a framework of its own, with its sessions",

@@ -21,6 +21,9 @@ export const onlyChecked = [
     { path: "lab/run-task.py", why: "a tool for people; no suite runs it" },
     { path: "eslint.config.mjs", why: "rules of the linter" },
     { path: ".prettierrc.json", why: "rules of the formatter" },
+    { path: "pyproject.toml", why: "rules of the checks of Python" },
+    { path: "toolchain/lint/python.mjs", why: "the checks of Python" },
+    { path: "toolchain/lint/requirements.txt", why: "the tools that check Python" },
     { path: ".ci/", why: "calls the test runner; no suite calls it" },
 ];
 
@@ -73,6 +76,12 @@ const inPlans = /^tests\/(e2e|openstack|engine)\/|(^|\/)Pulumi\.[^/]+\.yaml$/;
 
 /** Programs that a host gets only if its site declares them. A file depends on them if it is in `places` and contains `word`. */
 export const declared = [
+    {
+        word: /\banalysis\b/,
+        places: onHosts,
+        needs: ["bin/programs/mesos-analysis.js", "programs/analysis/python/"],
+        why: "the framework for Dask clusters",
+    },
     { word: /\bdds\b/, places: onHosts, needs: ["bin/programs/mesos-dds.js"], why: "the framework for DDS sessions" },
     {
         word: /\b(workQueue|mesos-workqueue)\b/,

@@ -1,5 +1,6 @@
 /** Checks that apps, pods and jobs fit the rest of the stack file. */
 import type { Issue } from "../../../clients/issue";
+import { checkAnalystUsers } from "./analystUsers";
 import { checkBuildUsers } from "./buildUsers";
 import { checkQuotaFit } from "./quotas";
 import { checkReach } from "./reach";
@@ -14,6 +15,7 @@ export function checkDefinitions(
     const report = new DefinitionReport(issues, warnings);
     checkRights(work, report);
     checkBuildUsers(work, report);
+    checkAnalystUsers(work, report);
     checkQuotaFit(work, report);
     checkReach(work, report);
     checkRequiredPorts(work, report);

@@ -137,6 +137,7 @@ export async function refusedPreview(): Promise<string> {
 }
 
 export interface StackOutputs {
+    readonly workloads: { readonly notebooks?: Readonly<Record<string, { url: string; token: string }>> };
     readonly operator: { readonly principal: string; readonly secret: string };
     readonly frameworks: Readonly<Record<string, { readonly secret: string }>>;
     /** Certificates of the site's own authority, PEM. */

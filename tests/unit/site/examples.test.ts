@@ -22,6 +22,7 @@ function workOf(file: string): WorkPlan {
 test("every stack file in examples/ is tested here", () => {
     const files = readdirSync(join(root, "examples"), { recursive: true, encoding: "utf8" });
     expect(files.filter((name) => /Pulumi\..*\.yaml$/.test(name)).sort()).toEqual([
+        "Pulumi.analysis.yaml",
         "Pulumi.builds.yaml",
         "Pulumi.dds.yaml",
         "Pulumi.workloads.yaml",
