@@ -26,6 +26,7 @@ export type { IScheduler, SchedulerServiceArgs } from "./shared/schedulerService
 export { type CampaignArgs, MonteCarlo, ReleaseValidation } from "./workloads/campaign";
 export { DaskClusters, Notebooks, type NotebooksArgs } from "./workloads/analysis";
 export { DdsSession } from "./workloads/ddsSession";
+export { ReleaseDelivery } from "./workloads/delivery";
 export { ReleaseBuilder, type ReleaseBuilderArgs } from "./workloads/releaseBuilder";
 export { WorkQueue, type WorkQueueArgs } from "./workloads/workQueue";
 export { type IZooKeeperEnsemble, ZooKeeperEnsemble, type ZooKeeperEnsembleArgs } from "./zookeeper/zooKeeperEnsemble";
