@@ -22,6 +22,8 @@ const BACKUPS = "/srv/mesos-backups";
 /** Its private key is nobody's: what is sealed here is not opened again. */
 const RECIPIENT = "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p";
 
+let framework: Framework | undefined;
+
 // The second test goes on from the first.
 beforeAll(restore);
 beforeEach(() => tell(`▸ ${expect.getState().currentTestName ?? ""}`));
@@ -30,6 +32,8 @@ afterAll(async () => {
     // What a failed test has stopped must answer before its apps can be looked at.
     const stopped = "systemctl start --no-block zookeeper mesos-master mesos-agent marathon metronome";
     await Promise.all(HOSTS.map((host) => tryOn(host, stopped)));
+    // Its tasks would keep later suites from draining agents.
+    await framework?.teardown();
     await restore();
 });
 
@@ -115,7 +119,7 @@ test("a healthy site is quiet; what fails is told, all of it; what is mended fal
     await Promise.all(QUORUM.map((host) => on(host, "systemctl start mesos-backup.service")));
     await quiet();
 
-    const framework = await Framework.subscribe();
+    framework = await Framework.subscribe();
     await framework.launch("lost", A1, DIARY);
     // A new leader would not know yet whom it has lost.
     const leader = await leadingMaster();
@@ -170,7 +174,6 @@ test("a healthy site is quiet; what fails is told, all of it; what is mended fal
     await healthy();
     await Promise.all(QUORUM.map((host) => on(host, "systemctl start mesos-backup.service")));
     await quiet();
-    await framework.teardown();
 });
 
 test("thresholds are the site's: Prometheus alone begins anew, and every rule that there is has fired", async () => {
