@@ -23,6 +23,7 @@ module.exports = {
     mesosTls: "TLS is turned on step by step, once",
     mixedSystems: "makes hosts of other systems, each with a tree and packages of its own",
     monitoring: "waits for alerts to come and go",
+    pullChecks: "builds real software",
     refusals: "hosts that cannot be used are made for it; refusals by the plan alone are in the unit and engine tiers",
     renewal: "secrets are made anew: a few times a year",
     rescue: "disasters",

@@ -1,6 +1,6 @@
 """Runs aliBuild with the changes of stores.py and recipes.py.
 
-    main.py SETTINGS_FILE aliBuild build ...
+Usage: main.py SETTINGS_FILE aliBuild build ...
 """
 
 import json

@@ -27,6 +27,8 @@ RETRY_SEC = float(os.environ.get("STAGE_RETRY_SEC", "2"))
 class StagedSync(sync.RsyncRemoteSync):
     """Records each package in the file `record`, and copies its log to the folder `logs`."""
 
+    remoteStore: str
+
     def __init__(self, *args: str, record: str, logs: str, patience_sec: float, public_stores: List[str]) -> None:
         super().__init__(*args)
         self.record, self.logs, self.patience_sec = record, logs, patience_sec
