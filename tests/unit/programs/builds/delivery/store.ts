@@ -4,6 +4,7 @@ import { join, relative } from "node:path";
 import { putText } from "../../../../../programs/builds/delivery/files";
 import { runTool } from "../../../../../programs/builds/delivery/workspace";
 import { sha256Of } from "../../../../../programs/service/files";
+import { findAliBuild } from "../../../../support/aliBuild";
 
 const ARCHITECTURE = "slc9_x86-64";
 
@@ -13,15 +14,11 @@ export const shell = async (command: string, cwd = "/"): Promise<string> =>
 
 /** Fills `dir/sw`. */
 export async function buildPackages(dir: string): Promise<void> {
-    const program =
-        'import { ensureAliBuildPackage } from "./toolchain/alibuild.mjs"; await ensureAliBuildPackage({ dir: process.argv[1] });';
-    await runTool(process.execPath, ["--input-type=module", "-e", program, dir], { cwd: process.cwd() });
     cpSync(join(__dirname, "recipes"), join(dir, "recipes"), { recursive: true });
     putText(join(dir, ".config/alibuild/disable-analytics"), "");
-    const build = `$PWD/usr/lib/alibuild/bin/{python3,aliBuild} build App -a ${ARCHITECTURE} -c recipes -w sw --defaults release --no-remote-store`;
+    const build = `${findAliBuild()} build App -a ${ARCHITECTURE} -c recipes -w sw --defaults release --no-remote-store`;
     await shell(
         `export HOME=$PWD ALIBUILD_NO_ANALYTICS=1
-        dpkg-deb -x alibuild_*.deb .
         git init -q recipes
         git -C recipes -c user.name=t -c user.email=t@localhost commit -q --allow-empty -m first
         ${build}
