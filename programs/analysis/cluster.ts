@@ -35,7 +35,7 @@ export class Cluster {
         this.renew(lease, renewedMs);
     }
 
-    /** The size stays that of the first lease, since shares are calculated from it. */
+    /** The size stays that of the first lease, which was checked against agents and quota. */
     public renew({ sentMs, waiting, connected }: Lease, nowMs: number): void {
         this.lease = { ...this.lease, sentMs, waiting, connected };
         this.renewedMs = nowMs;

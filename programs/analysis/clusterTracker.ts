@@ -7,6 +7,7 @@ import { isStuck } from "../service/tasks";
 import { TaskTracker } from "../service/taskTracker";
 import { Cluster, clusterKey } from "./cluster";
 import { explainExit } from "./launch";
+import { QuotaUse } from "./quotas";
 import { type Failure, type Lease, type LeaseAnswer, Refusal } from "./requests";
 import { type Config, rolesOf } from "./settings";
 import { type Claim, planTransfers } from "./shares";
@@ -40,6 +41,7 @@ export class ClusterTracker extends TaskTracker<Worker, MissingWorkers> {
     private readonly leftovers = new Map<string, { readonly size: Size; readonly atMs: number }>();
     /** Workers that are retired for other users. Until that is over, their users get no new ones. */
     private handover = { ids: new Set<string>(), givers: new Set<string>(), untilMs: 0 };
+    private hasFreedRoom = false;
 
     public constructor(
         protected override readonly config: Config,
@@ -123,29 +125,29 @@ export class ClusterTracker extends TaskTracker<Worker, MissingWorkers> {
         return this.wantedWorkers(nowMs).filter(({ cluster }) => nowMs >= untilMs || !givers.has(cluster.user));
     }
 
-    private sizeOf({ cluster }: Worker): Size {
-        return this.clusters.get(cluster)?.lease.size ?? NOTHING;
-    }
-
     /** Workers leave room for an agent's notebooks, also while those restart. */
     protected placeTasks(offers: readonly Offer[], nowMs: number): Placement<MissingWorkers> {
         const byAgent = groupBy([...this.tasks.values()], ({ agentId = "" }) => agentId);
         const rooms = new Map<string, Size>();
         for (const { agent_id: id, hostname } of offers) {
-            const used = sumSizes(byAgent.get(id.value)?.map((worker) => this.sizeOf(worker)) ?? []);
+            const used = sumSizes(byAgent.get(id.value)?.map(({ size }) => size) ?? []);
             rooms.set(hostname, subtractSize(this.config.agents[hostname] ?? NOTHING, used));
         }
         const roomOn = (host: string): Size => rooms.get(host) ?? NOTHING;
+        const quotas = new QuotaUse(this.config.users, this.tasks.values());
         const placement = placeTasks(this.missingTasks(nowMs), offers, this.hosts, nowMs, {
             resourcesOf: ({ cluster }) => {
                 const { cpus, memMiB, diskMiB } = cluster.lease.size;
                 return { cpus, mem: memMiB, disk: diskMiB };
             },
             ports: [0],
-            isAllowed: ({ cluster: { lease, hosts } }, { hostname }) =>
-                fitsInto(lease.size, roomOn(hostname)) && remainingAvoidanceMs(hosts, hostname, nowMs) === 0,
+            isAllowed: ({ cluster: { user, lease, hosts } }, { hostname }) =>
+                quotas.allows({ user, size: lease.size }) &&
+                fitsInto(lease.size, roomOn(hostname)) &&
+                remainingAvoidanceMs(hosts, hostname, nowMs) === 0,
             onPlaced: ({ cluster }, { hostname }) => {
                 rooms.set(hostname, subtractSize(roomOn(hostname), cluster.lease.size));
+                quotas.add({ user: cluster.user, size: cluster.lease.size });
                 cluster.claims = { count: 0, nextMs: 0 };
             },
         });
@@ -160,6 +162,9 @@ export class ClusterTracker extends TaskTracker<Worker, MissingWorkers> {
 
     /** Drops clusters whose lease has expired, and retires workers for users who lack their share. */
     public review(nowMs: number): void {
+        // Offers that were refused because of a quota may be of use now.
+        if (this.hasFreedRoom) this.forgetOfferCalls();
+        this.hasFreedRoom = false;
         const wanted = this.wantedWorkers(nowMs);
         for (const cluster of this.clusters.values()) {
             if (nowMs - cluster.renewedMs > this.config.leaseSec * 1000) this.clusters.delete(cluster.key);
@@ -184,7 +189,7 @@ export class ClusterTracker extends TaskTracker<Worker, MissingWorkers> {
         const workers = [...this.tasks.values()]
             .filter(({ id, cluster }) => !this.killedMs.has(id) && this.clusters.has(cluster))
             .sort((a, b) => b.since - a.since)
-            .map((worker) => ({ ...worker, agentId: worker.agentId ?? "", size: this.sizeOf(worker) }));
+            .map((worker) => ({ ...worker, agentId: worker.agentId ?? "" }));
         const hostNames = new Map(workers.map((worker) => [worker.agentId, this.hostOf(worker)]));
         const claims = due.map(({ count, cluster: { user, key, lease, hosts } }): Claim => {
             const allowsAgent = (id: string): boolean =>
@@ -249,6 +254,7 @@ export class ClusterTracker extends TaskTracker<Worker, MissingWorkers> {
     /** @param fault undefined for a regular end */
     private endWorker(worker: Worker, fault: string | undefined, nowMs: number): void {
         this.tasks.delete(worker.id);
+        this.hasFreedRoom = true;
         this.killedMs.delete(worker.id);
         const cluster = this.clusters.get(worker.cluster);
         if (cluster === undefined) return;

@@ -30,7 +30,7 @@ export class AnalysisFramework extends TaskFramework<Worker, MissingWorkers, Clu
 
     protected describeTask(id: string, { cluster }: MissingWorkers, resources: readonly Resource[]): TaskDescription {
         const name = this.tracker.tasks.get(id)?.name ?? 0;
-        const port = resources.find((resource) => resource.name === "ports")?.ranges?.range?.[0]?.begin ?? 0;
+        const port = resources.find((resource) => resource.name === "ports")?.ranges?.range[0]?.begin ?? 0;
         return describeWorkerTask(cluster, { name, port }, this.parts.config.retireSec);
     }
 

@@ -1,5 +1,6 @@
 /** Mesos divides free resources by weight, but takes none back. This chooses the workers that make room for a user who comes later. */
 import { groupBy } from "../../clients/groupBy";
+import { QuotaUse } from "./quotas";
 import type { UserConfig } from "./settings";
 import { dominantShare, fitsInto, NOTHING, type Size, subtractSize, sumSizes } from "./sizes";
 
@@ -21,7 +22,7 @@ export interface Claim {
 }
 
 export interface Pool {
-    readonly users: Readonly<Record<string, Pick<UserConfig, "weight" | "limits">>>;
+    readonly users: Readonly<Record<string, Pick<UserConfig, "role" | "weight" | "limits">>>;
     readonly total: Size;
     /** Of two equal workers, the earlier in this list is retired. */
     readonly workers: readonly HeldWorker[];
@@ -44,12 +45,14 @@ class Ledger {
     private readonly clusterSizes = new Map<string, number>();
     private readonly byAgent: Map<string, readonly HeldWorker[]>;
     private readonly spare: Map<string, Size>;
+    private readonly quotas: QuotaUse;
     private readonly changedAgents = new Set<string>();
 
     public constructor(private readonly pool: Pool) {
         for (const [user, workers] of groupBy(pool.workers, (one) => one.user)) this.used.set(user, sizeOfAll(workers));
         for (const [key, { length }] of groupBy(pool.workers, (one) => one.cluster)) this.clusterSizes.set(key, length);
         this.byAgent = new Map(groupBy(pool.workers, ({ agentId }) => agentId));
+        this.quotas = new QuotaUse(pool.users, pool.workers);
         this.spare = new Map(pool.spare);
     }
 
@@ -64,8 +67,6 @@ class Ledger {
 
     /** Takes from the users with the largest shares. */
     public findTransfer(claim: Claim): Transfer | undefined {
-        const { limits = {} } = this.pool.users[claim.user] ?? {};
-        if (!fitsInto(sumSizes([this.usedBy(claim.user), claim.size]), limits)) return undefined;
         const options = [...this.byAgent.keys()].filter(claim.allowsAgent).flatMap((agentId) => {
             const retired = this.makeRoom(claim, agentId);
             if (retired === undefined) return [];
@@ -84,6 +85,7 @@ class Ledger {
     private makeRoom(claim: Claim, agentId: string): HeldWorker[] | undefined {
         const retired: HeldWorker[] = [];
         const hasRoom = (): boolean =>
+            this.quotas.allows(claim, retired) &&
             fitsInto(claim.size, sumSizes([this.spareFor(claim, agentId), sizeOfAll(retired)]));
         const candidates = [...groupBy(this.byAgent.get(agentId) ?? [], ({ user }) => user)]
             .sort(([a], [b]) => this.shareOf(b) - this.shareOf(a))
@@ -106,9 +108,11 @@ class Ledger {
 
     public apply({ claim, agentId, retired }: Transfer): void {
         for (const { user, cluster, size } of retired) {
+            this.quotas.remove({ user, size });
             this.used.set(user, subtractSize(this.usedBy(user), size));
             this.clusterSizes.set(cluster, (this.clusterSizes.get(cluster) ?? 0) - 1);
         }
+        this.quotas.add(claim);
         this.used.set(claim.user, sumSizes([this.usedBy(claim.user), claim.size]));
         this.spare.set(
             agentId,

@@ -5,6 +5,7 @@ import type { TaskDescription } from "../service/framework";
 import type { KnownTask } from "../service/tasks";
 import { type Cluster, clusterKey } from "./cluster";
 import { launchCommand, launchVariables, launchVolumes } from "./launch";
+import type { Size } from "./sizes";
 
 export interface Worker extends KnownTask {
     readonly user: string;
@@ -12,13 +13,19 @@ export interface Worker extends KnownTask {
     readonly cluster: string;
     /** The worker's name in Dask. */
     readonly name: number;
+    readonly size: Size;
 }
 
-export const createWorkerId = ({ key }: Cluster, name: number, suffix: string): string => `${key}.${name}.${suffix}`;
+/** The id includes the size, so that shares never depend on what a notebook says about workers that already run. */
+export function createWorkerId({ key, lease: { size } }: Cluster, name: number, suffix: string): string {
+    return `${key}.${name}.${Math.round(size.cpus * 1000)}-${size.memMiB}-${size.diskMiB}.${suffix}`;
+}
 
 export function parseWorkerId(id: string): Omit<Worker, keyof KnownTask> | undefined {
-    const [, user, cluster = "", name] = /^([a-z0-9-]+)\.([0-9a-f]+)\.(\d+)\.\w+$/.exec(id) ?? [];
-    return user === undefined ? undefined : { user, cluster: clusterKey(user, cluster), name: Number(name) };
+    const [, user, cluster = "", ...numbers] = /^([\w-]+)\.(\w+)\.(\d+)\.(\d+)-(\d+)-(\d+)\.\w+$/.exec(id) ?? [];
+    if (user === undefined) return undefined;
+    const [name = 0, milliCpus = 0, memMiB = 0, diskMiB = 0] = numbers.map(Number);
+    return { user, cluster: clusterKey(user, cluster), name, size: { cpus: milliCpus / 1000, memMiB, diskMiB } };
 }
 
 /** What Dask's nanny would set (`distributed.nanny.pre-spawn-environ`). */

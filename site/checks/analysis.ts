@@ -1,6 +1,7 @@
 /** `workloads.analysis` against the site's services and pools. */
 import { suggestName } from "../../clients/definitions/nearest";
 import { groupBy } from "../../clients/groupBy";
+import { countNumbers, parseRange } from "../../clients/ranges";
 import { describeSize, findMisfit, fitsInto, sumSizes } from "../../programs/analysis/settings";
 import { isSecretName } from "../../programs/service/settings";
 import { formatPath } from "../fieldPath";
@@ -30,7 +31,7 @@ function checkNeeds(site: SiteConfig, analysis: AnalysisConfig, report: Report):
     });
 }
 
-function checkNotebookHosts({ site, hosts }: CheckInput, report: Report): void {
+function checkNotebookHosts({ site, hosts }: CheckInput, { clustersPerUser }: AnalysisConfig, report: Report): void {
     const agents = new Map(
         Object.values(site.pools).flatMap((pool) => {
             const shapes = agentShapes(pool);
@@ -42,6 +43,7 @@ function checkNotebookHosts({ site, hosts }: CheckInput, report: Report): void {
         const path = `${analysts[0].path}.host`;
         const resources = agents.get(value)?.resources;
         const needed = sumSizes(analysts.map(({ notebook }) => notebook));
+        const ports = analysts.length * (1 + clustersPerUser);
         if (resources === undefined)
             report.addError("ANALYSIS_HOST", path, "is not an agent", { value, fix: "name a host of a pool" });
         else if (!fitsInto(needed, resources))
@@ -49,6 +51,12 @@ function checkNotebookHosts({ site, hosts }: CheckInput, report: Report): void {
                 value,
                 allowed: describeSize(resources),
                 fix: `move users to other agents, or reduce ${section}.notebook`,
+            });
+        else if (ports > countNumbers(resources.ports.map(parseRange)))
+            report.addError("ANALYSIS_HOST", path, `the JupyterLabs on this agent need ${ports} ports`, {
+                value,
+                allowed: resources.ports.join(", "),
+                fix: `let the pool offer more ports, or reduce ${section}.clustersPerUser`,
             });
     }
 }
@@ -95,6 +103,22 @@ function checkPool(
         refuse("defaultRole", `workers with the role ${excluded.role} cannot use these agents`, "remove this setting");
 }
 
+/** Mesos' allocator uses a guarantee only for the very role that has it. */
+function checkGuarantees(site: SiteConfig, report: Report): void {
+    const roles = listAnalysts(site).map(({ role }) => role);
+    for (const [parent, { guarantees }] of Object.entries(site.quotas))
+        if (Object.keys(guarantees).length > 0 && roles.some((role) => role.startsWith(`${parent}/`)))
+            report.addWarning(
+                "ANALYSIS_GUARANTEE",
+                formatPath(["quotas", parent, "guarantees"]),
+                "Mesos holds these resources back, but does not offer them to the analysts' roles below this one",
+                {
+                    value: guarantees,
+                    fix: `reserve a pool with \`defaultRole: ${parent}\`, or give users top-level roles`,
+                },
+            );
+}
+
 function checkVariables({ software, users }: AnalysisConfig, report: Report): void {
     const own = Object.entries(users).map(([name, user]) => [["users", name], user.software] as const);
     for (const [path, { environment = {} } = {}] of [[[], software] as const, ...own])
@@ -115,8 +139,9 @@ export function checkAnalysis(input: CheckInput, report: Report): void {
     checkPrincipal(section, analysis, site, report);
     checkNeeds(site, analysis, report);
     checkAnalysts(site, analysis, report);
-    checkNotebookHosts(input, report);
+    checkNotebookHosts(input, analysis, report);
     checkWorkerSize(input, analysis, report);
     for (const entry of Object.entries(site.pools)) checkPool(site, analysis, entry, report);
+    checkGuarantees(site, report);
     checkVariables(analysis, report);
 }

@@ -64,13 +64,13 @@ function checkLogins(
             value,
             allowed: "true, with workloads.analysis",
         });
-    if (metronome?.members !== undefined && [analysis.principal, marathon?.principal].includes(metronome.principal))
-        report.addWarning(
-            "ANALYSIS_LOGIN",
-            "metronome.principal",
-            "Metronome has no password, so all its clients can run jobs as any analyst",
-            { value: metronome.principal, fix: "give Metronome a principal of its own" },
-        );
+    if (metronome?.members === undefined) return;
+    if (![analysis.principal, marathon?.principal].includes(metronome.principal)) return;
+    const message = "Metronome has no password, so all its clients can run jobs as any analyst";
+    const details = { value: metronome.principal, fix: "give Metronome a principal of its own" };
+    // Without its firewall, the analysts themselves are among these clients.
+    if (metronome.access.restricted) report.addWarning("ANALYSIS_LOGIN", "metronome.principal", message, details);
+    else report.addError("ANALYSIS_LOGIN", "metronome.principal", message, details);
 }
 
 export function checkAnalysts(site: SiteConfig, analysis: AnalysisConfig, report: Report): void {

@@ -18,7 +18,7 @@ const isOneLine = (name: string): boolean =>
 
 function findFault(name: string, value: string): string | undefined {
     if (isOneLine(name) && /[\r\n]/.test(value)) return "contains a line break";
-    // Keys are derived from it, so it can be guessed offline. Jupyter reads a token only up to the first space.
+    // Keys are derived from it, so it can be guessed offline. It must also fit into an HTTP header.
     if (isAnalysisToken(name) && !/^([!-~]{24,})?$/.test(value))
         return "has fewer than 24 characters, spaces, or characters outside ASCII";
     const [character, reason = ""] = separators[name] ?? [];

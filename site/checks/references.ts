@@ -53,7 +53,7 @@ function checkKnown({ site, hosts, uses }: CheckInput, report: Report): void {
     }
 }
 
-/** A host can run several campaigns and notebooks and deliveries, but only one instance of any other service. */
+/** A host can run several campaigns, notebooks and deliveries, but only one instance of any other service. */
 function checkRepeated(uses: readonly HostUse[], report: Report): void {
     const firstUses = new Map<string, HostUse>();
     for (const use of uses) {

@@ -35,7 +35,7 @@ export const analysisFields = {
     role: roleSchema
         .optional()
         .describe(
-            "Parent of the users' roles. Its quota covers all their workers. Default: the principal's first role.",
+            "Parent of the users' roles. The limits of its quota cover all their workers. Default: the principal's first role.",
         ),
     domain: z
         .string()

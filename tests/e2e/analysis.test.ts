@@ -20,6 +20,8 @@ import {
 } from "./support/analysis";
 import { leadingMaster, operatorCall } from "./support/endpoints";
 import { AGENTS, lab, on, powerOn } from "./support/hosts";
+import { copyDir } from "./support/places";
+import { run } from "./support/processes";
 import { healthy, onTheLabThroughout } from "./support/site";
 import { declare, forgetOutputs, preview, up } from "./support/stack";
 import { pause, tell } from "./support/steps";
@@ -107,6 +109,10 @@ test("a second user at a full pool gets the share by weight, and the first keeps
     await alice.run("kept = client.scatter(list(range(60)))");
     await bob.run("cluster = MesosCluster(6); client = Client(cluster); client.wait_for_workers(4, 180)");
     const shares = [await hasWorkers("alice", 2), await hasWorkers("bob", 4)];
+    const { text } = await run(process.execPath, ["cli/pulumi-mesos.mjs", "why", "analysis", "-s", "lab"], {
+        cwd: copyDir(),
+    });
+    expect(text).toContain("Dask worker");
     await pause(30_000);
     expect([await workersOf("alice"), await workersOf("bob")]).toEqual(shares);
     expect(await alice.evaluate("sum(client.gather(kept))")).toBe(1770);
@@ -174,13 +180,37 @@ test("the notebook is told of a size that fits nowhere, and of a broken environm
     await hasWorkers("alice", 0);
 });
 
-test("a new token replaces the old one, a quota limits the workers, and home folders outlast restarts and users", async () => {
+test("a worker that exceeds its memory is reported and replaced", async () => {
+    const { stderr } = await alice.run(`with MesosCluster(1, memory="300MiB") as cluster, Client(cluster) as client:
+    greedy = client.submit(lambda: len(b"x" * 2**30))
+    for _ in range(90):
+        time.sleep(1)
+        if any("failed" in problem for problem in cluster.problems): break
+    greedy.cancel()
+    client.submit(pow, 2, 5).result(90)`);
+    expect(stderr).toMatch(/a worker on \S+ has failed: (Memory limit exceeded|.*signal Killed)/);
+    await hasWorkers("alice", 0);
+});
+
+test("a quota limits the workers of all users together, and is divided by weight", async () => {
+    declare((site) => {
+        addAnalysis(site);
+        Object.assign(site, { quotas: { analysis: { limits: { cpus: 3 } } } });
+    });
+    await up();
+    await alice.run("cluster = MesosCluster(6); cluster.wait_for_workers(3, 120); time.sleep(5)");
+    expect(await workersOf("alice")).toHaveLength(3);
+    bob = await Kernel.start("bob");
+    await bob.run("cluster = MesosCluster(6); cluster.wait_for_workers(2, 120); time.sleep(15)");
+    expect([(await workersOf("alice")).length, (await workersOf("bob")).length]).toEqual([1, 2]);
+});
+
+test("a new token replaces the old one, a removed user loses all workers, and home folders outlast restarts and users", async () => {
     const { token } = await loginOf("alice");
     declare((site) => {
         addAnalysis(site, ["alice"]);
         Object.assign(site, {
             secrets: { generations: { "analysis-alice-token": 2 } },
-            quotas: { analysis: { limits: { cpus: 2 } } },
         });
     });
     await up();
@@ -190,6 +220,7 @@ test("a new token replaces the old one, a quota limits the workers, and home fol
     expect((await askJupyter("alice", "/api/contents")).text).toContain("dask.pem");
     expect(await on(NOTEBOOK_HOST, `ls ${DATA}/homes/bob`)).toBe("dask.pem\n");
     alice = await Kernel.start("alice");
-    await alice.run("cluster = MesosCluster(6); cluster.wait_for_workers(2, 120); time.sleep(5)");
-    expect(await workersOf("alice")).toHaveLength(2);
+    await alice.run("cluster = MesosCluster(1); cluster.wait_for_workers(1, 120)");
+    await hasWorkers("alice", 1);
+    await hasWorkers("bob", 0);
 });

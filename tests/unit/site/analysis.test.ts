@@ -7,7 +7,7 @@ import { readConfig } from "../../../programs/analysis/settings";
 import { checkGivenSecrets } from "../../../site/checks/givenSecrets";
 import { parseStack } from "../../../site/load";
 import { agentCapacities } from "../../../site/plan/capacities";
-import { planWork } from "../../../site/plan/work";
+import { planWork, type WorkSources } from "../../../site/plan/work";
 import type { SiteConfig } from "../../../site/schema";
 import { validateSite } from "../../../site/validate";
 import { changed, faultsOf, planOf, textOf, type Tree } from "./sites";
@@ -22,8 +22,8 @@ const plan = planOf(example());
 const [root, at] = ["workloads analysis", "workloads.analysis"];
 const alice = `${root} users alice`;
 
-function workOf(tree: Tree) {
-    const sources = { apps: [], jobs: [], config: () => undefined, hasSecret: () => false };
+function workOf(tree: Tree, apps: WorkSources["apps"] = []) {
+    const sources = { apps, jobs: [], config: () => undefined, hasSecret: () => false };
     const result = planWork(siteOf(tree), planOf(tree), sources, (names) => names);
     if ("issues" in result) throw new Error(JSON.stringify(result.issues));
     return result.work;
@@ -60,6 +60,17 @@ test("the notebooks' apps contain no secret, and another user changes none of th
     expect(workOf(example({ [`${root} users zoe`]: { host: "login1" } })).notebooks?.slice(0, 2)).toEqual(notebooks);
 });
 
+test("another app that runs as an analyst gets a warning", () => {
+    const app = { id: "/plots", cmd: "serve", cpus: 1, mem: 128, user: "analyst-alice" };
+    const { warnings } = workOf(example(), [{ path: "apps/plots.json", text: JSON.stringify(app) }]);
+    expect(warnings).toMatchObject([{ code: "ANALYSIS_SHARED", file: "apps/plots.json" }]);
+});
+
+test("a guarantee for the parent role gets a warning", () => {
+    const { warnings } = planOf(example({ "quotas analysis guarantees": { cpus: 10 } }));
+    expect(warnings).toMatchObject([{ code: "ANALYSIS_GUARANTEE" }]);
+});
+
 test("an image gets the token, the module and the home folder", () => {
     const pools = ["login", "compute"].flatMap((pool): [string, string[]][] => [
         [`pools ${pool} imageProviders`, ["docker"]],
@@ -85,7 +96,7 @@ test("the autoscaler places missing workers only in their pools, also if those a
     const tree = example({ [`${root} pools`]: ["login"], "pools login defaultRole": "analysis" });
     const [site, { pools }] = [siteOf(tree), planOf(tree)];
     const hosts = pools.flatMap(({ agents }) => agents.map(({ host }) => host));
-    const agents = (agentCapacities(site, planOf(tree), []) ?? []).map((capacity, index) => ({
+    const agents = agentCapacities(site, planOf(tree), []).map((capacity, index) => ({
         host: hosts[index] ?? "",
         capacity,
     }));
@@ -117,6 +128,12 @@ test.each<[string, unknown, string]>([
     [`${root} software`, { environment: { API_TOKEN: "x" } }, `ANALYSIS_SECRET ${at}.software.environment.API_TOKEN`],
     ["pools compute switchUser", false, "ANALYSIS_POOL pools.compute.switchUser"],
     ["pools compute defaultRole", "services", "ANALYSIS_POOL pools.compute.defaultRole"],
+    ["pools login resources ports", ["31000-31008"], `ANALYSIS_HOST ${at}.users.alice.host`],
+    [
+        "metronome",
+        { members: ["mesos3"], principal: "marathon", access: { restricted: false } },
+        "ANALYSIS_LOGIN metronome.principal",
+    ],
     ["marathon authentication", false, "ANALYSIS_LOGIN marathon.authentication"],
 ])("%s: %j is refused", (field, value, fault) => {
     expect(faultsOf(example({ [field]: value })).map(({ code, path }) => `${code} ${path}`)).toEqual([fault]);

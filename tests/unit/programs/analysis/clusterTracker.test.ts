@@ -49,6 +49,13 @@ test("workers keep to their role, their agents, the room beside notebooks, and t
     expect(renew("alice", { waiting: names(20) }).problems).toEqual(["alice has reached the limit of 8 workers"]);
 });
 
+test("the users' workers together keep the quota of the parent role, whatever Mesos offers", () => {
+    for (const user of ["alice", "bob"]) renew(user, { waiting: names(8) });
+    expect([offer("alice", "a"), offer("bob", "c"), offer("alice", "b")].map(({ length }) => length)).toEqual([
+        6, 4, 0,
+    ]);
+});
+
 test("sizes that can never start are refused, and a long wait is explained", () => {
     expect(() => renew("alice", { size: sizeOf(7) })).toThrow(
         /fits on no agent; the largest have room for 6 CPUs, [^,]+, [^,]+$/,
@@ -90,11 +97,12 @@ test("only clusters that may still run count towards the limit", () => {
 });
 
 test("after a restart, workers are kept for clusters that report again, and none is started twice", () => {
-    for (const user of ["alice", "bob"]) update(`${user}.0123456789abcdef.0.x`, "TASK_RUNNING");
+    for (const user of ["alice", "bob"]) update(`${user}.0123456789abcdef.0.2500-1000-10.x`, "TASK_RUNNING");
+    expect([...tracker.tasks.values()][0]?.size).toEqual({ cpus: 2.5, memMiB: 1000, diskMiB: 10 });
     expect(killedAfter(50)).toEqual([]);
     renew("alice", { connected: [0, 1] });
     expect(offer("alice", "a")).toEqual([]);
-    expect(killedAfter(11)).toEqual(["bob.0123456789abcdef.0.x"]);
+    expect(killedAfter(11)).toEqual(["bob.0123456789abcdef.0.2500-1000-10.x"]);
 });
 
 test("an unreachable worker has ended, and is killed if it returns", () => {

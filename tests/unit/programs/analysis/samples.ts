@@ -21,7 +21,7 @@ export const config: Config = readConfig(
         zookeeper: "zk://zk:2181/analysis",
         user: "nobody",
         users: { alice: userOf("alice", 1), bob: userOf("bob", 2) },
-        agents: { a: sizeOf(6), b: sizeOf(4) },
+        agents: { a: sizeOf(6), b: sizeOf(4), c: sizeOf(6) },
         clustersPerUser: 2,
         leaseSec: 60,
         shareSec: 5,

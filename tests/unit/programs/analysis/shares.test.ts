@@ -8,9 +8,9 @@ const held = (user: string, count: number, agentId = "a", cluster = user): HeldW
 /** @returns the agent of each retired worker */
 function retire(
     workers: HeldWorker[],
-    { weight = 1, cpus = 1, count = 99, limits = {}, spare = new Map() as Pool["spare"] } = {},
+    { role = "bob", weight = 1, cpus = 1, count = 99, limits = {}, spare = new Map() as Pool["spare"] } = {},
 ): string {
-    const users = { alice: { weight: 1, limits: {} }, bob: { weight, limits } };
+    const users = { alice: { role: "analysis/alice", weight: 1, limits: {} }, bob: { role, weight, limits } };
     const claim = {
         user: "bob",
         cluster: "bob",
@@ -36,6 +36,12 @@ test.each([
 test("no more is taken than is wanted, or than the quota allows", () => {
     expect(retire(held("alice", 12), { count: 2 })).toBe("aa");
     expect(retire(held("alice", 12), { limits: { cpus: 3 } })).toBe("aaa");
+});
+
+test("a common quota is divided like a full pool", () => {
+    const common = { role: "analysis/bob", limits: { cpus: 8 } };
+    expect(retire(held("alice", 8), { ...common, spare: new Map([["a", sizeOf(9)]]) })).toBe("aaaa");
+    expect(retire(held("alice", 8), { ...common, cpus: 3, count: 1, spare: new Map([["a", sizeOf(2)]]) })).toBe("aaa");
 });
 
 test("a large worker gets its room on one agent, or nothing is retired", () => {
