@@ -27,6 +27,8 @@ import {
 const CACHE_MS = 5000;
 /** The master learns of the last task's end some time after the grace period. */
 const DRAIN_MARGIN_SEC = 60;
+/** How often a drain is checked for being stuck. */
+const STUCK_DRAIN_MS = 10_000;
 const MAX_NAMED_TASKS = 5;
 
 const serviceOf = (config: HostConfigInputs): AgentService => config.service as AgentService;
@@ -82,6 +84,14 @@ function drainError(host: string, agentId: string, timeoutSec: number, tasks: re
         `agent ${agentId} still has ${tasks.length} task${tasks.length === 1 ? "" : "s"} after ${timeoutSec} s: ${named.join(", ")}${more}`,
         `see that ${first.framework} ends them, or acknowledges their end, then run again; if the framework is gone for good: TEARDOWN of its id`,
     );
+}
+
+/**
+ * The master does not notice that a drain is over when the last tasks leave with their framework's teardown. Another DRAIN_AGENT makes
+ * it look (the callers of `checkAndTransitionDrainingAgent` in Mesos' src/master).
+ */
+async function endStuckDrain(client: MesosClient, agentId: string, graceSec: number): Promise<void> {
+    if ((await client.listTasks(agentId)).length === 0) await client.drainAgent(agentId, graceSec);
 }
 
 export class AgentStrategy implements Strategy {
@@ -220,10 +230,15 @@ export class AgentStrategy implements Strategy {
 
     private async waitUntilDrained(host: PreparedHost, agentId: string, graceSec: number): Promise<void> {
         const client = this.connect(host.config);
+        let checkedMs = this.clock.now();
         const isDrained = async (): Promise<true | undefined> => {
             // A change of leader or a lost answer does not end a drain.
             const agents = await client.listAgents().catch(() => undefined);
             const now = agents?.find(({ id }) => id === agentId);
+            if (now?.drain === "DRAINING" && this.clock.now() - checkedMs >= STUCK_DRAIN_MS) {
+                checkedMs = this.clock.now();
+                await endStuckDrain(client, agentId, graceSec).catch(() => undefined);
+            }
             return agents !== undefined && (now === undefined || now.drain === "DRAINED") ? true : undefined;
         };
         const timeoutSec = graceSec + DRAIN_MARGIN_SEC;

@@ -1,5 +1,6 @@
 /** An agent that takes no tasks any more without a word in the stack file is seen and mended. */
 import { agentIds, operatorCall } from "./support/endpoints";
+import { Framework } from "./support/framework";
 import { invocations } from "./support/hosts";
 import { healthy, onTheLab } from "./support/site";
 import { markChanged, preview, up } from "./support/stack";
@@ -21,4 +22,16 @@ test("an agent that a run which was killed, or a hand, has left drained is shown
     expect((await agentIds())["bm4"]).toBe(id);
     expect(await invocations()).toEqual(lives);
     await up("--refresh", "--expect-no-changes");
+});
+
+test("a drain ends although its last task has left with a teardown", async () => {
+    const id = (await agentIds())["bm4"] ?? "";
+    const framework = await Framework.subscribe();
+    await framework.launch("stubborn", "bm4", "trap '' TERM; sleep 300");
+    markChanged();
+    await operatorCall("DRAIN_AGENT", { drain_agent: { agent_id: { value: id }, mark_gone: false } });
+    await framework.teardown();
+
+    expect(await up("--refresh")).toContain("bm4: is still being drained");
+    await healthy();
 });

@@ -322,6 +322,15 @@ test("an agent whose drain was taken back takes tasks again when the drain has e
     ]);
 });
 
+test("a drain whose last task has left with its framework is repeated, so that the master ends it", async () => {
+    const { master, strategy } = setUp((m) => {
+        if (m.calls.length === 1) m.change({ drain: "DRAINED" });
+    });
+    master.change({ drain: "DRAINING", deactivated: true, active: false });
+    await strategy.waitUntilHealthy(prepared(agentService, agentService, { restarts: false, drift: [] }).host);
+    expect(master.calls).toEqual([`drain S0 ${agentService.drainGraceSec}`, "reactivate S0"]);
+});
+
 describe("Mesos 1.8, which cannot drain agents", () => {
     const setUpOld = () => {
         const { master, strategy } = setUp();
