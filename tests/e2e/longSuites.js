@@ -9,6 +9,7 @@ module.exports = {
     brokenUp: "a disaster: the engine is killed in the middle of a change",
     builds: "builds real software",
     dds: "a framework of its own, with its sessions",
+    delivery: "builds real software, and follows it to its users",
     destroy: "a site that was destroyed comes back on the same hosts: rare",
     distributions: "makes small sites from nothing, with each way to install Mesos",
     drains: "every agent is emptied under load",
