@@ -14,7 +14,7 @@ const separators: Readonly<Record<string, readonly [character: string, reason: s
 
 /** Secrets that hosts keep in files with one entry in each line. */
 const isOneLine = (name: string): boolean =>
-    name in separators || name.endsWith("-keystore") || name === "builds-password";
+    name in separators || name.endsWith("-keystore") || ["builds-password", "checks-password"].includes(name);
 
 function findFault(name: string, value: string): string | undefined {
     if (isOneLine(name) && /[\r\n]/.test(value)) return "contains a line break";
