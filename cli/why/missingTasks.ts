@@ -7,6 +7,7 @@ import { roleOfProject } from "../../programs/workqueue/settings";
 import { schedulerRole } from "../../site/plan/schedulers";
 import type { SiteConfig } from "../../site/schema";
 import type { Waiting } from "./reasons/obstacles";
+import { quotaRoleOf } from "./reasons/quota";
 
 type TaskSize = Pick<Demand, "role" | "cpus" | "memMiB" | "diskMiB" | "gpus">;
 
@@ -57,7 +58,10 @@ function listMissingAgents(site: SiteConfig, status: JsonObject): Waiting[] {
 const listMissingDaskWorkers = ({ clusters = [] }: Pick<AnalysisStatus, "clusters">): Waiting[] =>
     clusters
         .filter(({ missing }) => missing > 0)
-        .map(({ missing, role, size }) => makeWaiting("Dask worker", missing, { ...size, role, gpus: 0 }));
+        .map(({ missing, role, size }) => ({
+            ...makeWaiting("Dask worker", missing, { ...size, role, gpus: 0 }),
+            quotaRole: quotaRoleOf(role),
+        }));
 
 /** @param status of the leader; undefined when none leads */
 export function listMissingTasks(site: SiteConfig, status: JsonObject | undefined): Waiting[] {

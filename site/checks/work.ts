@@ -36,6 +36,24 @@ function checkGuarantees({ quotas, pools, masters }: SiteConfig, report: Report)
     }
 }
 
+/** The analysis framework keeps to the quota of its parent role by itself. */
+function checkNestedRoles({ frameworks, quotas, workloads }: CheckInput["site"], report: Report): void {
+    for (const [principal, { roles }] of Object.entries(frameworks))
+        for (const role of principal === workloads.analysis?.principal ? [] : roles) {
+            const [parent = ""] = role.split("/");
+            if (role !== parent && quotas[parent] !== undefined)
+                report.addWarning(
+                    "QUOTA_NOT_INHERITED",
+                    formatPath(["frameworks", principal, "roles"]),
+                    `Mesos does not apply the quota of ${parent} to the roles below it`,
+                    {
+                        value: role,
+                        fix: `use ${parent} itself, or a top-level role with a quota of its own`,
+                    },
+                );
+        }
+}
+
 /** Checks `quotas`, `weights` and `marathon.groups`. */
 export function checkWork({ site }: CheckInput, report: Report): void {
     for (const [role, { limits, guarantees }] of Object.entries(site.quotas)) {
@@ -45,7 +63,7 @@ export function checkWork({ site }: CheckInput, report: Report): void {
         if (role.includes("/"))
             report.addError("QUOTA_NESTED", path, "Mesos has no quotas for nested roles", {
                 value: role,
-                fix: `set it for ${role.split("/")[0] ?? ""}, which includes all roles below it`,
+                fix: `use a top-level role, such as ${role.replaceAll("/", "-")}`,
             });
         for (const [resource, amount] of Object.entries(guarantees)) {
             const limit = limits[resource as keyof typeof limits];
@@ -57,6 +75,7 @@ export function checkWork({ site }: CheckInput, report: Report): void {
         }
     }
     checkGuarantees(site, report);
+    checkNestedRoles(site, report);
     for (const role of Object.keys(site.weights)) checkRole(formatPath(["weights", role]), role, report);
     for (const [group, { enforceRole }] of Object.entries(site.marathon?.groups ?? {})) {
         const [, topLevel = "", ...inner] = group.split("/");

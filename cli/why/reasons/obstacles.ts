@@ -13,6 +13,8 @@ import type { AgentState, MaintenanceState, MesosState } from "../mesosState";
 
 export interface Waiting {
     readonly demand: Demand;
+    /** The role whose quota the scheduler keeps to. @default - that of the demand */
+    readonly quotaRole?: string;
     /** How many of them wait. */
     readonly count: number;
     /** What they are called. @default "instance" */

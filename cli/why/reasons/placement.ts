@@ -84,7 +84,8 @@ export function explainWaiting(waiting: Waiting, mesos: MesosState | undefined, 
                 fix: "ask `why Marathon`",
             },
         ];
-    const quota = mesos === undefined ? [] : findQuotaReason(demand, mesos);
+    const quota =
+        mesos === undefined ? [] : findQuotaReason({ ...demand, role: waiting.quotaRole ?? demand.role }, mesos);
     const agents = judgeAgents(waiting, mesos, nowMs);
     if (agents.length === 0) return [...quota, explainWithoutAgents(waiting, subject, mesos)];
     const allowed = agents.filter(({ exclusion }) => exclusion === undefined);

@@ -4,8 +4,8 @@ import { joinWords, resourceKinds, roundAmount } from "../amounts";
 import type { Reason } from "../answer";
 import type { MesosState, RoleState } from "../mesosState";
 
-/** Quotas belong to the first part of a role such as `physics/reco`. */
-const quotaRoleOf = (role: string): string => role.split("/")[0] ?? role;
+/** The tasks of `physics/reco` count towards the quota of `physics`, but Mesos does not hold them to it. */
+export const quotaRoleOf = (role: string): string => role.split("/")[0] ?? role;
 
 /** What the role's other frameworks are, for the question which of them uses the quota. */
 function listFrameworks({ frameworks }: MesosState, role: string): string {
@@ -20,7 +20,7 @@ export function findQuotaReason(
     demand: Pick<Demand, "role" | "cpus" | "memMiB" | "diskMiB" | "gpus">,
     mesos: MesosState,
 ): Reason[] {
-    const name = quotaRoleOf(demand.role);
+    const name = demand.role;
     const role = mesos.roles.find((one) => one.name === name);
     if (role === undefined) return [];
     const exceeded = resourceKinds.flatMap(({ key, field, format, formatShare }) => {
@@ -50,6 +50,6 @@ export function findHeldBack({ roles }: MesosState, ownRole: string): readonly {
     const missing = ({ guarantees, consumed }: RoleState): number =>
         roundAmount((guarantees["cpus"] ?? 0) - (consumed["cpus"] ?? 0));
     return roles
-        .filter((role) => role.name !== quotaRoleOf(ownRole) && missing(role) > 0)
+        .filter((role) => role.name !== ownRole && missing(role) > 0)
         .map((role) => ({ role: role.name, cpus: missing(role) }));
 }

@@ -68,14 +68,14 @@ function checkRole(
     }
 }
 
-/** Quotas are for top-level roles, and limit the roles below them, too. */
+/** A quota does not limit the roles below its own (`getQuota` in Mesos' hierarchical.cpp). */
 export function checkQuotaFit(work: DeclaredWork, report: DefinitionReport): void {
     const uses = listUses(work);
     for (const [role, quota] of Object.entries(work.site.quotas))
         checkRole(
             role,
             quota,
-            uses.filter(({ demand }) => demand.role === role || demand.role.startsWith(`${role}/`)),
+            uses.filter(({ demand }) => demand.role === role),
             report,
         );
 }

@@ -161,6 +161,14 @@ test("guarantees that the agents do not have, and quotas of nested roles, are re
     expect(quotas({ "a/b": { limits: { cpus: 1 } } })).toEqual(['QUOTA_NESTED quotas["a/b"]']);
 });
 
+test("a role below one with a quota gets a warning, as Mesos does not limit it", () => {
+    const site = changed({
+        frameworks: { batch: { roles: ["a", "a/b", "c/d"] } },
+        quotas: { a: { limits: { cpus: 1 } } },
+    });
+    expect(warningsOf(site).filter(({ code }) => code === "QUOTA_NOT_INHERITED")).toMatchObject([{ value: '"a/b"' }]);
+});
+
 test("agents that wait longer for a task than Marathon and Metronome do are reported", () => {
     const site = (settings: object): object => ({
         "pools work executorRegistrationTimeoutSec": 1800,

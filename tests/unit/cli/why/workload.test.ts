@@ -105,10 +105,11 @@ test.each<[string, readonly string[], string]>([
     expect(answer.reasons.map((reason) => reason.text)).toEqual([text]);
 });
 
-test("a used-up quota comes first, with the roles below its own", () => {
+test("a used-up quota comes first, but does not hold up the roles below its own", () => {
     const roles = [role("services", { cpus: 40 }, { cpus: 40, mem: 4096 })];
     const mesos = cluster({ slaves: [slave("bm4")], roles });
-    const answer = ask(app({ role: "services/shop" }), { queue: queue(3, []), mesos });
+    expect(codesOf(ask(app({ role: "services/shop" }), { queue: queue(3, []), mesos }))).not.toContain("quota");
+    const answer = ask(app(), { queue: queue(3, []), mesos });
     expect(codesOf(answer)).toEqual(["quota"]);
     expect(answer.reasons[0]).toMatchObject({
         text: "The quota of role services is used up: 40 of 40 CPUs.",
