@@ -5,6 +5,7 @@ import { type AnalysisConfig, listAnalysts } from "../plan/analysts";
 import { schedulerRole, schedulerUser } from "../plan/schedulers";
 import type { SiteConfig } from "../schema";
 import type { Report } from "./report";
+import { listMissingLogins } from "./taskUsers";
 import { reservedUsers } from "./taskUsers";
 
 function checkNames(site: SiteConfig, analysis: AnalysisConfig, report: Report): void {
@@ -49,17 +50,9 @@ function checkSystemUsers(site: SiteConfig, analysis: AnalysisConfig, report: Re
         });
 }
 
-function checkLogins(
-    { authentication, marathon, metronome }: SiteConfig,
-    analysis: AnalysisConfig,
-    report: Report,
-): void {
-    const logins = {
-        "authentication.frameworks": authentication.frameworks,
-        "authentication.http": authentication.http,
-        "marathon.authentication": marathon?.members === undefined || marathon.authentication,
-    };
-    for (const [path, value] of Object.entries(logins).filter(([, isRequired]) => isRequired !== true))
+function checkLogins(site: SiteConfig, analysis: AnalysisConfig, report: Report): void {
+    const { marathon, metronome } = site;
+    for (const [path, value] of listMissingLogins(site))
         report.addError("ANALYSIS_LOGIN", path, "every analyst could run code as another user", {
             value,
             allowed: "true, with workloads.analysis",

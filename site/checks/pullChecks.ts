@@ -6,6 +6,18 @@ import { checkUser, storeUserOf } from "../plan/taskUsers";
 import type { SiteConfig } from "../schema";
 import { reportUnknownName } from "./names";
 import type { Report } from "./report";
+import { listMissingLogins } from "./taskUsers";
+
+function checkLogins(site: SiteConfig, report: Report): void {
+    const missing = listMissingLogins(site);
+    if (site.metronome?.members !== undefined && !site.metronome.access.restricted)
+        missing.push(["metronome.access.restricted", false]);
+    for (const [path, value] of missing)
+        report.addError("CHECK_LOGIN", path, "a pull request could run code as the user of releases or of the store", {
+            value,
+            allowed: "true, with workloads.builds.checks",
+        });
+}
 
 function checkIsolation(site: SiteConfig, builds: BuildsConfig, storePool: string, report: Report): void {
     if (site.taskUsers !== "separate") {
@@ -41,7 +53,9 @@ function checkIsolation(site: SiteConfig, builds: BuildsConfig, storePool: strin
 }
 
 export function checkPullChecks(site: SiteConfig, builds: BuildsConfig, storePool: string, report: Report): void {
-    if (hasChecks(builds)) checkIsolation(site, builds, storePool, report);
+    if (!hasChecks(builds)) return;
+    checkIsolation(site, builds, storePool, report);
+    checkLogins(site, report);
     const { sources } = builds.mirror;
     for (const [name, check] of Object.entries(builds.checks)) {
         const path = formatPath(["workloads", "builds", "checks", name]);

@@ -12,6 +12,16 @@ export function reservedUsers({ workloads: { builds } }: SiteConfig): string[] {
     return builds === undefined ? [] : [builds.user, storeUserOf(builds)].filter((user) => user !== "nobody");
 }
 
+/** Settings that let a task start another one as a different user, each with its path and value. */
+export function listMissingLogins({ authentication, marathon }: SiteConfig): [path: string, value: boolean | string][] {
+    const logins = {
+        "authentication.frameworks": authentication.frameworks,
+        "authentication.http": authentication.http,
+        "marathon.authentication": marathon?.members === undefined || marathon.authentication,
+    };
+    return Object.entries(logins).filter(([, isRequired]) => isRequired !== true);
+}
+
 function checkNobody({ frameworks, workloads: { builds }, taskUsers }: SiteConfig, report: Report): void {
     const change =
         taskUsers === "separate" ? "remove nobody" : "set taskUsers: separate, and remove nobody where it is named";

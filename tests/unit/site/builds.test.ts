@@ -290,6 +290,8 @@ describe("checks of pull requests", () => {
         [{ taskUsers: "shared" }, "CHECK_USER workloads.builds.checks"],
         [{ [`${builds} user`]: "mesos-check" }, "CHECK_USER workloads.builds.user"],
         [{ [`${builds} store user`]: "nobody" }, "CHECK_USER workloads.builds.store.user"],
+        [{ "marathon authentication": false }, "CHECK_LOGIN marathon.authentication"],
+        [{ "metronome access": { restricted: false } }, "CHECK_LOGIN metronome.access.restricted"],
         [{ "pools build switchUser": false }, "CHECK_USER pools.build.switchUser"],
         [{ [`${builds} checks o2 source`]: "o3" }, "CHECK_SOURCE workloads.builds.checks.o2.source"],
         [{ [`${builds} mirror sources o2`]: "file:///srv/o2" }, "CHECK_REPOSITORY workloads.builds.checks.o2.source"],
