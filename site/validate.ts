@@ -128,6 +128,18 @@ export function validateSite(value: unknown): ValidatedSite {
     return { site, hosts, issues: mergeRepeated([...spelling.issues, ...issues]), warnings: mergeRepeated(warnings) };
 }
 
+/** The section in which each error has looked for a name. The repair may have dropped an entry that has errors of its own. */
+const referencedSections: Readonly<Record<string, string>> = {
+    HOST_UNKNOWN: "hosts",
+    BUILDER_POOL: "pools",
+    ANALYSIS_POOL: "pools",
+    RELEASE_BUILDER: "workloads.builds.builders",
+    RELEASE_SIZE: "workloads.builds.builders",
+    RELEASE_RECIPES: "workloads.builds.mirror",
+    CHECK_SOURCE: "workloads.builds.mirror",
+    DELIVERY_RELEASE: "workloads.builds.releases",
+};
+
 function validateConfig(config: unknown): ValidatedSite {
     const completeSite = (site: SiteConfig) => withAnalystRights(withTaskUsers(site, config as SiteDeclaration));
     const parsed = siteSchema.safeParse(config);
@@ -149,11 +161,11 @@ function validateConfig(config: unknown): ValidatedSite {
         // With another kind, all fields beside it have another meaning.
         if (error.code === "invalid_union" && error.discriminator !== undefined)
             changedPaths.push(formatPath(error.path.slice(0, -1)));
-    const isHostMissing = issues.some(({ path }) => isSameOrInside(path, "hosts"));
+    const hasErrors = (section: string | undefined): boolean =>
+        section !== undefined && issues.some(({ path }) => isSameOrInside(path, section));
     const others = checkSite(completeSite(repaired)).report.errors.filter(
         ({ code, path }) =>
-            !(isHostMissing && code === "HOST_UNKNOWN") &&
-            !changedPaths.some((changed) => isSameOrInside(changed, path)),
+            !hasErrors(referencedSections[code]) && !changedPaths.some((changed) => isSameOrInside(changed, path)),
     );
     return { hosts: new Map(), issues: [...issues, ...others], warnings: [] };
 }

@@ -5,8 +5,7 @@ import { type AnalysisConfig, listAnalysts } from "../plan/analysts";
 import { schedulerRole, schedulerUser } from "../plan/schedulers";
 import type { SiteConfig } from "../schema";
 import type { Report } from "./report";
-import { listMissingLogins } from "./taskUsers";
-import { reservedUsers } from "./taskUsers";
+import { listMissingLogins, reservedUsers } from "./taskUsers";
 
 function checkNames(site: SiteConfig, analysis: AnalysisConfig, report: Report): void {
     const analysts = listAnalysts(site);

@@ -301,6 +301,15 @@ describe("checks of pull requests", () => {
     });
 });
 
+test.each([`${el9} architecture`, `${el9} sizes large cpus`, `${builds} mirror sources alidist`])(
+    "a wrong value of %s gets one error, and none where its entry is used",
+    (path) => {
+        expect(faultsOf(changed({ [path]: "not valid" }, example())).map((issue) => issue.path)).toEqual([
+            path.replaceAll(" ", "."),
+        ]);
+    },
+);
+
 test("suggests names for misspelt references", () => {
     const said = faultsOf(changed({ [`${daily} builders`]: ["el9-amr"], [`${el9} pool`]: "buld" }, example()));
     expect(said.map(({ fix }) => fix)).toEqual(
