@@ -199,7 +199,7 @@ test("without the session in the stack file no task is left, and no message queu
     const before = await since();
     for (const refused of [await startPulumi(["preview", "--non-interactive"]).ended, await startUp().ended]) {
         expect(refused.text).toMatch(
-            /error PRINCIPAL_IN_USE at frameworks\.dds: 2 tasks of the framework "dds" \(\S+\) still run/,
+            /error PRINCIPAL_IN_USE at frameworks\.dds: the framework "dds" \(\S+\) still has 2 tasks/,
         );
         expect(refused.code).not.toBe(0);
     }

@@ -25,7 +25,12 @@ const RECIPIENT = "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8
 let framework: Framework | undefined;
 
 // The second test goes on from the first.
-beforeAll(restore);
+beforeAll(async () => {
+    await restore();
+    // No backup must be known from an earlier suite, and the timer must not make up for one.
+    const traces = "/var/lib/prometheus/node-exporter/mesos_backup_* /var/lib/systemd/timers/stamp-mesos-backup.timer";
+    await Promise.all(QUORUM.map((host) => on(host, `rm -f ${traces}`)));
+});
 beforeEach(() => tell(`▸ ${expect.getState().currentTestName ?? ""}`));
 afterAll(async () => {
     removeDefinitions();
