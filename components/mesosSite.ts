@@ -196,7 +196,7 @@ export class MesosSite {
     /** Settings of the masters, schedulers with their apps and jobs, discovery, and the site's own frameworks. */
     private createWork(): WorkloadOutputs {
         const { plan, work, options } = this;
-        this.createOperatorSettings();
+        const settings = this.createOperatorSettings();
         const secret = this.readSecret;
         const marathon = work.marathon && { server: work.marathon, secret, service: this.createScheduler("marathon") };
         const metronome = work.metronome && {
@@ -211,7 +211,7 @@ export class MesosSite {
             const confirmation = { cluster: plan.cluster, confirmed: plan.confirm === plan.cluster };
             new MarathonWork("marathon", { ...work, ...marathon, ...agents, ...confirmation }, options);
         }
-        const outputs = this.createFrameworks();
+        const outputs = this.createFrameworks(settings);
         if (metronome !== undefined) new MetronomeWork("metronome", { ...work, ...metronome }, options);
         if (work.builds !== undefined && marathon !== undefined && metronome !== undefined) {
             const pools = [...this.fixedPools.values()];
@@ -226,9 +226,10 @@ export class MesosSite {
         return outputs;
     }
 
-    private createOperatorSettings(): void {
+    private createOperatorSettings(): pulumi.Resource[] {
         const { plan, work, fixedPools: pools } = this;
-        if (work.quotas.length + work.weights.length + work.maintenance.length + work.reservations.length === 0) return;
+        if (work.quotas.length + work.weights.length + work.maintenance.length + work.reservations.length === 0)
+            return [];
         const args = {
             ...work,
             masters: this.mastersArgs(),
@@ -237,7 +238,7 @@ export class MesosSite {
             after: this.masters.ready,
             pools,
         };
-        new OperatorSettings("settings", args, this.options);
+        return [new OperatorSettings("settings", args, this.options)];
     }
 
     private createScheduler(kind: SchedulerPlan["kind"]): IScheduler {
@@ -266,16 +267,17 @@ export class MesosSite {
         if (nameServers.length > 0) new Discovery("discovery", { members: nameServers, ...args }, this.options);
     }
 
-    private createFrameworks(): WorkloadOutputs {
+    private createFrameworks(settings: readonly pulumi.Resource[]): WorkloadOutputs {
         const { zookeeper, masters, context: site, options } = this;
         const { workQueue, dds, analysis, campaigns, builds, deliveries } = this.plan.workloads;
         if (dds !== undefined) new DdsSession("dds", { ...dds, zookeeper, masters, site }, options);
         if (analysis !== undefined) new DaskClusters("analysis", { ...analysis, zookeeper, masters, site }, options);
         if (workQueue !== undefined) {
             const queue = new WorkQueue("work-queue", { ...workQueue, zookeeper, masters, site }, options);
+            const after = [...this.fixedPools.values(), ...settings];
             for (const { name, kind, member } of campaigns) {
                 const Campaign = kind === "validation" ? ReleaseValidation : MonteCarlo;
-                new Campaign(name, { member, queue, site }, options);
+                new Campaign(name, { member, queue, after, site }, options);
             }
         }
         if (deliveries !== undefined)

@@ -7,13 +7,15 @@ import type { WorkQueue } from "./workQueue";
 export interface CampaignArgs extends Pick<CampaignPlan, "member"> {
     /** Starts the workers for the campaign's tasks. */
     readonly queue: WorkQueue;
+    /** Pools and quotas. Workers that start earlier fail for lack of their package, or keep resources that are guaranteed to others. */
+    readonly after?: readonly pulumi.Resource[];
     readonly site: SiteContext;
 }
 
-const groupArgs = ({ member, queue, site }: CampaignArgs): ServiceGroupArgs => ({
+const groupArgs = ({ member, queue, after = [], site }: CampaignArgs): ServiceGroupArgs => ({
     members: [member],
     site,
-    after: [...queue.ready, ...hostDependencies([member], site)],
+    after: [...queue.ready, ...after, ...hostDependencies([member], site)],
 });
 
 /** Validates a software release: pre-checks, stages over a list of inputs (reconstruction, merge, QA), and a summary. */

@@ -81,6 +81,12 @@ describe("the site's own work", () => {
         ]);
     });
 
+    test("campaigns start when the agents have their packages and the quotas are set", () => {
+        const quotas = all.filter(({ type }) => type === "mesos:index:MesosQuota").map(({ name }) => name);
+        expect(quotas).not.toEqual([]);
+        expect(after("production-pilot-store1")).toEqual(expect.arrayContaining([...quotas, "agent-worker01"]));
+    });
+
     test("Work Queue depends on the masters and the catalog, and campaigns depend on Work Queue", () => {
         expect(after("workQueue-mesos1")).toEqual(
             expect.arrayContaining(["catalog-mesos3", "master-mesos1", "zookeeper-mesos1"]),
