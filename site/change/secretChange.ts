@@ -6,7 +6,7 @@
  * clients therefore cannot change one by one: the first leader with a new secret refuses the old one.
  */
 import { type Issue, makeIssue } from "../../clients/issue";
-import { isAnalysisToken } from "../plan/analysts";
+import { isAnalysisToken } from "../plan/analysisTokens";
 import { agentPaths, masterPaths } from "../plan/paths";
 import {
     agentPrincipal,

@@ -1,6 +1,6 @@
 /** Passwords from the stack's configuration that their readers cannot take, however they are written. */
 import { type Issue, makeIssue } from "../../clients/issue";
-import { isAnalysisToken } from "../plan/analysts";
+import { isAnalysisToken } from "../plan/analysisTokens";
 import { zookeeperSecret } from "../plan/principals";
 import type { SecretPlan } from "../plan/types";
 

@@ -16,7 +16,8 @@ import {
 } from "../../programs/analysis/settings";
 import type { SiteConfig } from "../schema";
 import { agentShapes } from "./agents";
-import { type AnalysisConfig, type Analyst, listAnalysts, notebookAppId, runsWorkers, tokenSecret } from "./analysts";
+import { tokenSecret } from "./analysisTokens";
+import { type AnalysisConfig, type Analyst, listAnalysts, notebookAppId, runsWorkers } from "./analysts";
 import type { PlanContext } from "./context";
 import { jsonFile, managedDirectory, managedFile } from "./files";
 import { frameworkPaths, frameworkSettings, planFramework } from "./frameworkHosts";

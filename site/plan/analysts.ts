@@ -17,8 +17,6 @@ export interface Analyst extends Omit<UserConfig, "tokenFile"> {
     readonly notebook: Size;
 }
 
-export const tokenSecret = (name: string): string => `analysis-${name}-token`;
-export const isAnalysisToken = (secret: string): boolean => /^analysis-.+-token$/.test(secret);
 export const notebookAppId = (name: string): string => `/notebooks/${name}`;
 
 export function listAnalysts(site: SiteConfig): Analyst[] {

@@ -83,7 +83,7 @@ interface Build {
 }
 
 /** Releases first. */
-export function listBuilds({ releases, checks }: BuildsConfig): Build[] {
+function listBuilds({ releases, checks }: BuildsConfig): Build[] {
     const ofReleases = Object.entries(releases).flatMap(([name, release]) =>
         release.builders.map((builder) => ({
             jobId: buildJobId(name, builder),

@@ -2,7 +2,7 @@
 import { omitUndefined } from "../../clients/json";
 import type { SiteConfig } from "../schema";
 import { analysisSecrets } from "./analysis";
-import { isAnalysisToken } from "./analysts";
+import { isAnalysisToken } from "./analysisTokens";
 import { backupSecrets } from "./backup";
 import { buildSecrets } from "./buildHosts";
 import { discoverySecrets } from "./discovery";
