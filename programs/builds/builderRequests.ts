@@ -21,7 +21,7 @@ export async function answerBuilder({ path, headers, readBody }: HttpRequest, st
         const { run, build } = claimSchema.parse(JSON.parse(body));
         return toAnswer({ pull: store.checkers.find((checker) => checker.hasBuild(build))?.claim(build, run) });
     }
-    // A pull request must not have the store fetch whatever its credentials allow.
+    // Otherwise a pull request could read any repository with the store's credentials.
     const answer = await store.mirror.answer(mirrorRequestSchema.parse(JSON.parse(body)), user !== CHECK_LOGIN.user);
     return answer === undefined ? [202, "text/plain", "not finished; ask again\n"] : toAnswer(answer);
 }

@@ -15,7 +15,7 @@ const NAME_CHARACTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ012
 const quoteForGit = (text: string): string => `"${text.replace(/["\\]/g, "\\$&")}"`;
 
 /**
- * A configuration of git that redirects whole URLs, for recipes that run git themselves. Git replaces the longest beginning for which
+ * A git configuration that redirects whole URLs, for recipes that run git themselves. Git replaces the longest prefix for which
  * it has a rule, so every longer name gets a rule that leaves it as it is: `Readout` must not catch `ReadoutCard`.
  * @param copies URLs of the copies by original URL
  */

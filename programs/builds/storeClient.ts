@@ -57,7 +57,7 @@ export class StoreClient {
     }
 
     /**
-     * Sends a signed request for this run. It is repeated while the store is unavailable, works on it, or has not got a new password yet.
+     * Sends a signed request for this run. It is repeated while the store is unavailable, is still working on it, or has another password.
      * @returns undefined when there is no answer in time, or the store is too old to know the request
      */
     public async ask(path: string, request: object, patienceSec = this.build.patienceSec): Promise<unknown> {
@@ -77,7 +77,7 @@ export class StoreClient {
                 if (answer.status === 200) return JSON.parse(text);
                 if (![202, 403, 503].includes(answer.status)) return undefined;
             } catch {
-                // The uploads of the run's progress log that the store is unavailable.
+                // The store is unavailable: try again.
             }
             await sleep(RETRY_MS);
         }

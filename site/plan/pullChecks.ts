@@ -2,7 +2,7 @@
 import { CHECK_PREFIX, type StoreText } from "../../programs/builds/settings";
 import type { SiteConfig } from "../schema";
 import type { BuildsConfig } from "./builds";
-import type { SecretPlan } from "./types";
+import type { SecretPlan, ServerPlan } from "./types";
 
 export type PullCheckConfig = BuildsConfig["checks"][string];
 
@@ -49,17 +49,10 @@ export function locateRepository(
     return api === undefined || repository === undefined ? undefined : { api, repository };
 }
 
-interface Metronome {
-    readonly urls: readonly string[];
-    readonly ca?: string;
-    readonly user?: string;
-    readonly passwordSecret?: string;
-}
-
 /** @param storeUrl the store's page, as builders reach it */
 export function checksSettings(
     config: BuildsConfig,
-    { urls, ca, user, passwordSecret }: Metronome,
+    { urls, ca, user, passwordSecret }: ServerPlan,
     storeUrl: string,
 ): StoreText["checks"] {
     if (!hasChecks(config)) return undefined;

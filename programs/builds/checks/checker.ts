@@ -1,6 +1,6 @@
 /**
  * Checks the pull requests of one repository: reads them from the forge, has Metronome run the builds, and posts their statuses. It
- * is part of the store, so that the forge's token never gets near the code of a pull request.
+ * is part of the store, so that the code of a pull request cannot read the forge's token.
  */
 import { readFileSync } from "node:fs";
 import { openGithubRepository } from "../../../clients/forge/github";
@@ -73,7 +73,7 @@ export class Checker {
         return assignment;
     }
 
-    /** Does what is due. A step that fails becomes a trouble, and does not hold up the others. */
+    /** Does what is due. A step that fails is reported in `troubles`, and does not hold up the others. */
     public async advance(connectToMetronome: () => RunsClient): Promise<void> {
         const { config, runs, now } = this.options;
         this.queue.followRuns((name) => runs.findRun(name), now());
