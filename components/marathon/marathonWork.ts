@@ -55,7 +55,7 @@ export function createMarathonItem(
         item.name,
         { ...deploymentArgs(args), definition, agents: args.agents, confirmed, ...volumeArgs },
         // Marathon deletes the volumes with the app.
-        hasVolumes ? { ...opts, protect: confirmed !== true } : opts,
+        hasVolumes && confirmed !== true ? { ...opts, protect: true } : opts,
     );
 }
 

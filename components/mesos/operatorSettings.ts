@@ -2,6 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { formatRanges } from "../../clients/ranges";
 import { type MastersArgs, MesosMaintenance, MesosQuota, MesosReservation, MesosWeight } from "../../provider/sdk";
 import type { WorkPlan } from "../../site/plan/work";
+import { protectIf } from "../shared/protection";
 
 export interface OperatorSettingsArgs extends Pick<WorkPlan, "quotas" | "weights" | "maintenance" | "reservations"> {
     readonly masters: MastersArgs;
@@ -57,7 +58,7 @@ export class OperatorSettings extends pulumi.ComponentResource {
                 parent: this,
                 dependsOn: agents === undefined ? [...after] : [...after, agents],
                 // Deleting a volume deletes its data.
-                protect: hasVolumes && !confirmed,
+                protect: protectIf(hasVolumes && !confirmed),
             },
         );
     }

@@ -7,6 +7,7 @@ import { connectionThrough, type IHost } from "../shared/host";
 import { type CloudHooks, siteMark } from "./hooks";
 import type { Project } from "./project";
 import type { SiteNetwork } from "./siteNetwork";
+import { protectIf } from "../shared/protection";
 
 type DataVolume = NonNullable<NonNullable<IHost["machine"]>["volume"]>;
 
@@ -134,7 +135,7 @@ export class VirtualMachine implements IHost {
             },
             {
                 ...project.childOptions(),
-                protect: plan.protect,
+                protect: protectIf(plan.protect),
                 // The new instance uses the port of the old one.
                 deleteBeforeReplace: true,
                 // Otherwise the OpenStack plugin would rebuild or resize the instance while services run.
@@ -209,7 +210,7 @@ export class VirtualMachine implements IHost {
             },
             {
                 ...project.childOptions(),
-                protect: plan.protect,
+                protect: protectIf(plan.protect),
                 retainOnDelete: true,
                 ignoreChanges: confirmed ? [] : ["availabilityZone", "volumeType"],
             },

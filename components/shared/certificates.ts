@@ -10,6 +10,7 @@ import {
 } from "../../site/plan/certificates";
 import type { CertificatesPlan } from "../../site/plan/types";
 import { readStackValue } from "./stackConfig";
+import { protectIf } from "./protection";
 
 /** The certificates that `adopt` has read from the hosts, by server. They decide which resources the program registers. */
 function readAdoptedCertificates(): AdoptedCertificates {
@@ -26,7 +27,10 @@ export class SiteCertificates extends pulumi.ComponentResource {
     public constructor(name: string, plan: CertificatesPlan, opts?: pulumi.ComponentResourceOptions) {
         super("pulumi-mesos:shared:SiteCertificates", name, {}, opts);
         const { protect, ...authorityArgs } = plan.authority;
-        const authority = new CertificateAuthority("authority", authorityArgs, { parent: this, protect });
+        const authority = new CertificateAuthority("authority", authorityArgs, {
+            parent: this,
+            protect: protectIf(protect),
+        });
         // Of an authority that was lost with the state.
         const former = readStackValue(formerAuthoritiesKey);
         this.trusted = former === undefined ? authority.trusted : pulumi.interpolate`${authority.trusted}${former}`;

@@ -8,6 +8,7 @@ import { connectionThrough, type IHost } from "./host";
 import { programText } from "./programs";
 import type { SiteSecrets } from "./secrets";
 import type { Turns } from "./turns";
+import { protectIf } from "./protection";
 
 /** What all services of a site share. */
 export interface SiteContext {
@@ -62,7 +63,11 @@ export function createHostConfig(
             confirmed: confirm === cluster,
             cluster,
         },
-        { parent: opts.parent, dependsOn: orderDependencies(spec.host, dependencies, site), protect },
+        {
+            parent: opts.parent,
+            dependsOn: orderDependencies(spec.host, dependencies, site),
+            protect: protectIf(protect),
+        },
     );
     if (spec.service.kind === "firewall") site.turns?.addSetupStep(spec.host, service);
     else site.turns?.addService(spec.host, service, spec.service.kind === "mesosAgent");

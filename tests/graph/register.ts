@@ -66,16 +66,22 @@ const program = new Function(
     }).code,
 ) as (require: NodeJS.Require, exports: object) => void;
 
-/** Runs the program on a site and returns what it registers, in that order. */
+/** Runs a program, by default the project's, on a site and returns what it registers, in that order. */
 export function register(
     site: unknown,
     config: Record<string, string> = {},
     answers: Answers = unreached,
+    run: () => unknown = () => program(createRequire(entry), {}),
 ): Promise<Registered[]> {
-    return withLocalStorage(() => registerHere(site, config, answers));
+    return withLocalStorage(() => registerHere(site, config, answers, run));
 }
 
-async function registerHere(site: unknown, config: Record<string, string>, answers: Answers): Promise<Registered[]> {
+async function registerHere(
+    site: unknown,
+    config: Record<string, string>,
+    answers: Answers,
+    run: () => unknown,
+): Promise<Registered[]> {
     const registered: Registered[] = [];
     const options = new Map<string, Registered["options"]>();
     await sdk.runtime.setMocks(
@@ -129,7 +135,7 @@ async function registerHere(site: unknown, config: Record<string, string>, answe
     sdk.runtime.setAllConfig({ ...config, "pulumi-mesos:site": JSON.stringify(site) });
     const report = console.error;
     try {
-        program(createRequire(entry), {});
+        run();
         await sdk.runtime.disconnect();
     } finally {
         // The program filters it.
