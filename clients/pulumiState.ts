@@ -1,0 +1,28 @@
+/** The output of `pulumi stack export`. */
+import { isObject, type JsonObject } from "./json";
+
+export interface RecordedResource {
+    readonly urn: string;
+    readonly type: string;
+    readonly parent?: string;
+    readonly protect?: boolean;
+    readonly inputs?: JsonObject;
+    readonly outputs?: JsonObject;
+}
+
+/** The key that marks a special value, such as a secret. */
+const SIGNATURE = "4dabf18193072939515e22adb298388d";
+
+const revealSecret = (_key: string, value: unknown): unknown =>
+    isObject(value) && SIGNATURE in value && typeof value["plaintext"] === "string"
+        ? JSON.parse(value["plaintext"], revealSecret)
+        : value;
+
+/** Secrets of an export with `--show-secrets` become their values. Encrypted ones stay objects. */
+export function parseExport(text: string): readonly RecordedResource[] {
+    // A reviver makes parsing several times slower.
+    const { deployment } = JSON.parse(text, text.includes('"plaintext"') ? revealSecret : undefined) as {
+        deployment?: { resources?: RecordedResource[] };
+    };
+    return deployment?.resources ?? [];
+}
