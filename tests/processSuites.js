@@ -4,6 +4,7 @@
  */
 module.exports = [
     "engine/s3",
+    "unit/lab/executor",
     "unit/programs/builds/build",
     "unit/programs/builds/delivery/delivery",
     "unit/programs/builds/gitOutput",
