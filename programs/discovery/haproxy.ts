@@ -173,7 +173,10 @@ const renderBackend = ({ name, mode, balance, check, servers, spares }: Backend)
     ...(check === undefined ? [] : [`    option httpchk GET ${check}`]),
     ...servers.map((server) => `    server ${server.name} ${server.address}:${server.port} check`),
     ...(spares.length === 0 ? [] : ["    option allbackups"]),
-    ...spares.map((server) => `    server ${server.name} ${server.address}:${server.port} check backup`),
+    // A spare must be up before Marathon has found it healthy and has ended the task that it replaces.
+    ...spares.map(
+        (server) => `    server ${server.name} ${server.address}:${server.port} check backup downinter 100ms`,
+    ),
     ...(mode === "http" ? ["    retry-on conn-failure empty-response"] : []),
 ];
 

@@ -1,5 +1,6 @@
 /** The ports and running tasks of Marathon's apps. A balancer saves them to a file, so fields keep their names. */
 import { asNumber, asObject, asString, isObject, type JsonObject, objectsIn } from "../../clients/json";
+import { healthResultsOf } from "../../clients/marathon/taskHealth";
 import { type Endpoints, portMappingsOf, readEndpoints } from "./endpoints";
 
 export interface Task extends Endpoints {
@@ -17,7 +18,7 @@ export interface Service {
     /** Tasks that can serve requests: running, and healthy if the app has health checks. */
     readonly tasks: readonly Task[];
     /**
-     * Running tasks whose first health check is still due. Marathon ends an old task as soon as a new one is healthy, before a load balancer
+     * Running tasks that have neither passed nor failed a check yet. Marathon ends an old task as soon as a new one is healthy, before a load balancer
      * could learn of either. @default - none
      */
     readonly starting?: readonly Task[];
@@ -44,7 +45,7 @@ function readCheckPaths(app: JsonObject, portCount: number): (string | undefined
 /** Whether a task runs and has not failed a health check. */
 function isAlive(task: JsonObject): boolean {
     if (task["state"] !== undefined && task["state"] !== "TASK_RUNNING") return false;
-    return objectsIn(task["healthCheckResults"]).every(({ alive }) => alive === true);
+    return healthResultsOf(task).every(({ alive }) => alive === true);
 }
 
 /**
@@ -52,7 +53,7 @@ function isAlive(task: JsonObject): boolean {
  * new leader of Marathon does not know those of its predecessor.
  */
 const isChecked = (task: JsonObject, checkCount: number, readyBefore: ReadonlySet<string>): boolean =>
-    objectsIn(task["healthCheckResults"]).length >= checkCount || readyBefore.has(asString(task["id"]));
+    healthResultsOf(task).length >= checkCount || readyBefore.has(asString(task["id"]));
 
 function readTasks(
     app: JsonObject,

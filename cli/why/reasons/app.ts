@@ -1,5 +1,6 @@
 /** Reads an app from Marathon's answers. */
 import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../../clients/json";
+import { healthResultsOf } from "../../../clients/marathon/taskHealth";
 import { type App, demandOfApp } from "../../../clients/marathon/definitions";
 import type { QueueEntry } from "../launchQueue";
 import type { Instance } from "./instances";
@@ -55,7 +56,7 @@ function explainReadiness(app: JsonObject, taskId: unknown): string | undefined 
 }
 
 function parseTask(task: JsonObject, app: JsonObject): Instance {
-    const results = objectsIn(task["healthCheckResults"]);
+    const results = healthResultsOf(task);
     const failed = results.find(({ alive }) => alive === false);
     const changedAt = asString(asObject(app["versionInfo"])["lastConfigChangeAt"]);
     return {

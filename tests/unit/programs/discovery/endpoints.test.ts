@@ -116,3 +116,14 @@ test("HAProxy 2.2 shows a failed reload only by having no current worker", () =>
     expect(parseReloads(`${master}1769  worker  1  0\n`)).toEqual({ count: 2, failed: 0 });
     expect(parseReloads(`${master}# old workers\n1769  worker  [was: 1]  1\n`)).toEqual({ count: 2, failed: 1 });
 });
+
+test.each([
+    ["before its first check is starting", [], 0, 1],
+    ["in its grace period is starting", [{ alive: false, consecutiveFailures: 0 }], 0, 1],
+    ["that has failed its check is left out", [{ alive: false, consecutiveFailures: 1 }], 0, 0],
+    ["that has passed its check serves", [{ alive: true, consecutiveFailures: 0 }], 1, 0],
+])("a task %s", (_, healthCheckResults, ready, starting) => {
+    const service = parseTask({ healthChecks: [{ protocol: "HTTP" }] }, { healthCheckResults });
+    expect(service?.tasks).toHaveLength(ready);
+    expect(service?.starting ?? []).toHaveLength(starting);
+});
