@@ -32,6 +32,18 @@ export const listItems = ({ items, builds, notebooks = [] }: WorkPlan): WorkPlan
 ];
 export const listJobs = ({ jobs, builds }: WorkPlan): WorkPlan["jobs"] => [...jobs, ...(builds?.jobs ?? [])];
 
+/** Ids as the servers report them: `/shop/web` in Marathon, `nightly` in Metronome. */
+export type WorkIds = Readonly<Record<"apps" | "pods" | "jobs", readonly string[]>>;
+
+/** Everything that the site declares, including members of groups and the apps and jobs of its workloads. */
+export function listDeclaredIds(work: WorkPlan): WorkIds {
+    const idsOf = (kind: "app" | "pod"): string[] =>
+        listItems(work)
+            .filter((item) => item.kind === kind)
+            .map(({ id }) => id);
+    return { apps: idsOf("app"), pods: idsOf("pod"), jobs: listJobs(work).map(({ name }) => name) };
+}
+
 /** The declared value with the live one in place of secrets, which are not known here. */
 function keepSecrets(declared: Json, live: Json | undefined): Json {
     if (typeof declared === "string") return secretsIn(declared).length > 0 ? (live ?? declared) : declared;

@@ -1,6 +1,6 @@
 /** Everything that can be asked about: what the stack file declares, and what the servers have besides. */
 import { listServices } from "../../site/plan/services";
-import { listItems, listJobs } from "./declaredWork";
+import { listDeclaredIds } from "./declaredWork";
 import { listSchedulers } from "./explain";
 import type { Target } from "./findTarget";
 import type { MesosState } from "./mesosState";
@@ -13,14 +13,11 @@ const makeTargets = (kind: Target["kind"], names: readonly string[]): Target[] =
 export async function readWorkNames(servers: SiteServers): Promise<Target[]> {
     const { work } = servers.access;
     const [apps, pods, jobs] = await Promise.all([servers.listIds("app"), servers.listIds("pod"), servers.listJobs()]);
-    const items = work === undefined ? [] : listItems(work);
-    const declaredIds = (kind: "app" | "pod"): string[] =>
-        items.filter((item) => item.kind === kind).map(({ id }) => id);
-    const declaredJobs = work === undefined ? [] : listJobs(work).map(({ name }) => name);
+    const declared = work === undefined ? { apps: [], pods: [], jobs: [] } : listDeclaredIds(work);
     return [
-        ...makeTargets("app", [...declaredIds("app"), ...apps]),
-        ...makeTargets("pod", [...declaredIds("pod"), ...pods]),
-        ...makeTargets("job", [...declaredJobs, ...jobs]),
+        ...makeTargets("app", [...declared.apps, ...apps]),
+        ...makeTargets("pod", [...declared.pods, ...pods]),
+        ...makeTargets("job", [...declared.jobs, ...jobs]),
     ];
 }
 
