@@ -49,6 +49,19 @@ export function hasColors(): boolean {
     return Boolean(always) || process.stdout.isTTY;
 }
 
+/**
+ * Names the options that were given, but have no effect. They are not refused, because scripts may pass the same ones to several verbs.
+ *
+ * @param values of these options, by name
+ * @param where for example "on backup list"
+ */
+export function warnOfUnusedOptions(values: Readonly<Record<string, unknown>>, where: string): void {
+    for (const [name, value] of Object.entries(values)) {
+        const isGiven = Array.isArray(value) ? value.length > 0 : value !== undefined && value !== false;
+        if (isGiven) process.stderr.write(`warning: --${name} has no effect ${where}\n`);
+    }
+}
+
 /** Runs the command with the arguments of this process, and sets the exit status. */
 export async function runCommand<Options extends OptionTypes>(command: Command<Options>): Promise<void> {
     const { usage, options, allowPositionals = false, run, errorStatus = 3, formatError = formatMessage } = command;

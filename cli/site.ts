@@ -13,7 +13,7 @@ import type { LoadedStack } from "../site/load";
 import { formatOpenPorts, listOpenPorts, type OpenPorts } from "../site/openPorts";
 import { drawSite, insertPicture } from "../site/picture";
 import { describePlan } from "../site/summary";
-import { runCommand, UsageError } from "./commandLine";
+import { runCommand, UsageError, warnOfUnusedOptions } from "./commandLine";
 import { locateStack, planStackFile, stackOptions } from "./stack";
 
 const usage = `usage: pulumi-mesos check   [-s STACK] [--json]   list every error in a stack file, and the open ports
@@ -132,12 +132,17 @@ void runCommand({
     errorStatus: 1,
     run({ json, check, ...options }, [verb, ...rest]) {
         if (verb === undefined || rest.length > 0) throw new UsageError("give one of check, plan, picture, generate");
-        if (verb === "generate") return generateFiles(check);
+        if (verb === "generate") {
+            warnOfUnusedOptions({ json, stack: options.stack, cwd: options.cwd }, "on generate");
+            return generateFiles(check);
+        }
         if (!["check", "plan", "picture"].includes(verb))
             throw new UsageError(`"${verb}" is none of check, plan, picture, generate`);
+        warnOfUnusedOptions({ check }, `on ${verb}, which never writes`);
         const file = findStackFile(options);
         const plan = planOrPrintIssues(file, json);
         if (plan === undefined) return 1;
+        if (verb === "picture") warnOfUnusedOptions({ json }, "on a picture");
         if (verb === "picture") printText(drawSite(plan));
         else if (verb === "check") printCheck(file, plan, json);
         else if (json) printJson(plan);

@@ -30,6 +30,7 @@ module.exports = [
     "unit/programs/backup/hostBackup",
     "unit/cli/rescue/pieces",
     "unit/cli/rescue/pulumiStack",
+    "unit/cli/rescue/siteStore",
     "unit/cli/site",
     "unit/cli/status/browser",
     "unit/cli/status/servedPage",

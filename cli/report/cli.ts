@@ -3,7 +3,7 @@
  * 2: wrong usage; 3: the preview did not start.
  */
 import { appendFileSync, writeFileSync } from "node:fs";
-import { type OptionValues, runCommand, UsageError } from "../commandLine";
+import { type OptionValues, runCommand, UsageError, warnOfUnusedOptions } from "../commandLine";
 import { shortStackName } from "../../clients/pulumiProject";
 import { openSsh } from "../../clients/ssh/ssh";
 import { locateStack, stackOptions } from "../stack";
@@ -80,7 +80,11 @@ function readSettings({ look, "max-bytes": size, "fail-on": words }: Values): Se
 }
 
 function preview(values: Values, { look }: Settings): Promise<Preview> | Preview {
-    if (values.events !== undefined) return readRecordedPreview(values.events);
+    if (values.events !== undefined) {
+        const unused = ["policy-pack", "save-plan", "save-events"] as const;
+        warnOfUnusedOptions(Object.fromEntries(unused.map((name) => [name, values[name]])), "with --events");
+        return readRecordedPreview(values.events);
+    }
     return runPreview({
         ...locateStack(values, false),
         look,

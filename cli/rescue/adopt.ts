@@ -6,6 +6,7 @@ import { UserError } from "../../clients/errors";
 import { HttpOpenStack } from "../../clients/openstack/client";
 import { adoptedCertificatesKey, formerAuthoritiesKey } from "../../site/plan/certificates";
 import { listServices } from "../../site/plan/services";
+import { UsageError } from "../commandLine";
 import { adoptMachines } from "./cloud/adoptMachines";
 import { collectCertificates, type FoundSecrets, readHostSecrets, selectSecrets } from "./hostSecrets";
 import { sharePaths } from "./owners";
@@ -17,11 +18,7 @@ import type { RescueContext, RescueSite } from "./site";
  */
 export async function adoptSite(context: RescueContext, preferredHosts: readonly string[]): Promise<void> {
     const { site, stack, progress } = context;
-    requireSecretsOn(preferredHosts, site);
-    if ((await stack.exportState()) !== undefined)
-        throw new UserError(
-            `the stack ${site.stack} has a state: there is nothing to adopt, pulumi up continues from it\n  fix: if the state was only created after the loss, remove it and run this again; that changes neither hosts nor clouds: pulumi-mesos stack rm -s ${site.stack} --force --preserve-config`,
-        );
+    await requireAdoptable(context, preferredHosts);
     try {
         const connectedSite = await adoptMachines(context, (cloud) => new HttpOpenStack(cloud));
         await adoptSecrets({ ...context, site: connectedSite }, preferredHosts);
@@ -33,6 +30,33 @@ export async function adoptSite(context: RescueContext, preferredHosts: readonly
     progress.log(
         `next: pulumi-mesos preview -s ${site.stack} --diff, then up: services that run as planned are not changed`,
     );
+}
+
+/** Reports what {@link adoptSite} would do, or fails as it would. */
+export async function checkAdoption(context: RescueContext, preferredHosts: readonly string[]): Promise<void> {
+    const { site, progress } = context;
+    if (site.plan.openstack !== undefined)
+        throw new UsageError(
+            "nothing was changed: adopt --check cannot inspect virtual machines, whose host keys are known only once a stack records them",
+        );
+    await requireAdoptable(context, preferredHosts);
+    const { found, secrets, outdatedHosts } = await findSecrets(context, preferredHosts);
+    progress.log(`would create the stack ${site.stack}, and save ${secrets.size} secrets in ${site.file}, encrypted`);
+    if (outdatedHosts.length > 0)
+        progress.log(
+            `would give the selected passwords access in ZooKeeper; these hosts have other secrets: ${outdatedHosts.join(", ")}`,
+        );
+    const { servers, authorities } = collectCertificates(site.plan, found);
+    if (authorities !== "") progress.log(`would save the certificates of ${Object.keys(servers).length} servers`);
+    progress.log("nothing was changed: --check");
+}
+
+async function requireAdoptable({ site, stack }: RescueContext, preferredHosts: readonly string[]): Promise<void> {
+    requireSecretsOn(preferredHosts, site);
+    if ((await stack.exportState()) !== undefined)
+        throw new UserError(
+            `the stack ${site.stack} has a state: there is nothing to adopt, pulumi up continues from it\n  fix: if the state was only created after the loss, remove it and run this again; that changes neither hosts nor clouds: pulumi-mesos stack rm -s ${site.stack} --force --preserve-config`,
+        );
 }
 
 function requireSecretsOn(preferredHosts: readonly string[], { plan }: RescueSite): void {
@@ -47,8 +71,8 @@ function requireSecretsOn(preferredHosts: readonly string[], { plan }: RescueSit
             );
 }
 
-async function adoptSecrets(context: RescueContext, preferredHosts: readonly string[]): Promise<void> {
-    const { site, stack, progress } = context;
+/** Reads every secret from the hosts, or else from the stack file. */
+async function findSecrets({ site, stack, progress }: RescueContext, preferredHosts: readonly string[]) {
     const { found, errors } = await progress.runStep("secrets read from the hosts", () => readHostSecrets(site.plan));
     const names = site.plan.secrets.map(({ name }) => name);
     const { values, missing, conflicts, outdatedHosts } = selectSecrets(names, found, preferredHosts);
@@ -60,6 +84,12 @@ async function adoptSecrets(context: RescueContext, preferredHosts: readonly str
     const unknown = missing.filter((name) => !secrets.has(name));
     if (unknown.length + conflicts.length > 0)
         throw new UserError(explainMissingSecrets(site.stack, unknown, conflicts, errors));
+    return { names, found, values, secrets, outdatedHosts };
+}
+
+async function adoptSecrets(context: RescueContext, preferredHosts: readonly string[]): Promise<void> {
+    const { site, stack, progress } = context;
+    const { names, found, values, secrets, outdatedHosts } = await findSecrets(context, preferredHosts);
     await progress.runStep(
         "permissions in ZooKeeper",
         () => sharePaths(site, found, values),

@@ -93,24 +93,55 @@ async function storeParts(
             );
 }
 
+const listHostParts = ({ members }: RescueSite): HostPart[] => hostParts.filter((part) => members[part].length > 0);
+
+async function checkStore({ progress }: RescueContext, store: BackupStore, isDryRun: boolean): Promise<void> {
+    try {
+        await progress.runStep(
+            "store checked",
+            () => store.checkWritable(isDryRun),
+            () => store.location,
+        );
+    } catch (error) {
+        throw error instanceof UserError ? new UserError(`nothing was copied: ${error.message}`) : error;
+    }
+}
+
+/** Reports what {@link createBackup} would do. Fails if the store, the state, the recipients or a leader would make it fail. */
+export async function checkBackup(context: RescueContext, store: BackupStore): Promise<void> {
+    const { site, progress } = context;
+    const { recipients, keep } = requireBackup(site);
+    const { cluster } = site.plan;
+    await checkStore(context, store, true);
+    progress.log(`pulumi: would export ${describePart(await backUpState(context, recipients))}`);
+    for (const part of listHostParts(site))
+        progress.log(`${part}: would copy from ${(await findLeader(part, site.members[part])).host}`);
+    const folder = backupName(cluster, new Date());
+    progress.log(`would store ${store.location}/${folder}`);
+    for (const expired of findExpired([...(await store.listFolders()), folder], cluster, keep))
+        progress.log(`would remove ${expired}: backup.keep is ${keep}`);
+    progress.log("nothing was changed: --check");
+}
+
 /** @returns the name of the new backup */
 export async function createBackup(context: RescueContext, store: BackupStore): Promise<string> {
     const { site, progress } = context;
     const { recipients, keep } = requireBackup(site);
     const { cluster } = site.plan;
+    await checkStore(context, store, false);
     const time = new Date();
-    const parts = await Promise.all([
-        ...hostParts
-            .filter((part) => site.members[part].length > 0)
-            .map((part) =>
-                progress.runStep(
-                    `${part}: copied and verified`,
-                    () => backUpHostPart(part, site, recipients),
-                    describePart,
-                ),
+    // First, because it is quick and fails without a state or without age.
+    const state = await progress.runStep("pulumi: exported", () => backUpState(context, recipients), describePart);
+    const copies = await Promise.all(
+        listHostParts(site).map((part) =>
+            progress.runStep(
+                `${part}: copied and verified`,
+                () => backUpHostPart(part, site, recipients),
+                describePart,
             ),
-        progress.runStep("pulumi: exported", () => backUpState(context, recipients), describePart),
-    ]);
+        ),
+    );
+    const parts = [...copies, state];
     const manifest: Manifest = {
         format: 1,
         cluster,

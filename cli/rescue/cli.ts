@@ -1,26 +1,25 @@
 /** `pulumi-mesos backup`, `restore` and `rescue`. Exit status 0: success; 1: refused, or problems remain; 2: wrong usage. */
 import { resolve } from "node:path";
-import { storeKindOf } from "../../clients/backups/location";
-import { type BackupStore, openStore } from "../../clients/backups/store";
+import type { BackupStore } from "../../clients/backups/store";
 import { UserError } from "../../clients/errors";
-import { type OptionValues, runCommand, UsageError } from "../commandLine";
+import { type OptionValues, runCommand, UsageError, warnOfUnusedOptions } from "../commandLine";
 import { keepMembers } from "../../site/plan/elastic";
 import { recoverMembers } from "../autoscale/members";
 import { locateStack, stackOptions } from "../stack";
-import { adoptSite } from "./adopt";
-import { createBackup } from "./backup";
-import { addMachineConnections } from "./cloud/connections";
+import { adoptSite, checkAdoption } from "./adopt";
+import { checkBackup, createBackup } from "./backup";
 import { describeFacts, findFaults, findLatest, formatAge, hostParts, parseBackupName, type Part } from "./manifest";
 import { findSources, openBackups, type OpenedBackup, readEncrypted } from "./openBackup";
 import { Progress } from "./progress";
 import { PulumiStack } from "./pulumiStack";
 import { restoreSite } from "./restore";
-import { readS3Access, readSite, requireBackup, requirementsFor, type RescueContext, type RescueSite } from "./site";
+import { readSite, requireBackup, requirementsFor, type RescueContext, type RescueSite } from "./site";
+import { connectMachines, openSiteStore } from "./siteStore";
 
-const usage = `usage: pulumi-mesos backup                            create a backup and verify it
+const usage = `usage: pulumi-mesos backup [--to LOCATION]            create a backup and verify it
        pulumi-mesos backup list                       list the backups
        pulumi-mesos backup inspect [-i KEY]           check the latest backup of each part, and decrypt it if KEY is given
-       pulumi-mesos restore -i KEY [--check]          restore what is lost; --check only reports what would be done
+       pulumi-mesos restore -i KEY                    restore what is lost
        pulumi-mesos restore --survivor HOST           restore from the data of the only host that still has it
        pulumi-mesos restore state -i KEY              restore Pulumi's state and nothing else
        pulumi-mesos adopt [--as-on HOST …]            create a new stack for a running site whose Pulumi state is lost
@@ -28,7 +27,9 @@ const usage = `usage: pulumi-mesos backup                            create a ba
   -s, --stack NAME       the stack; default: the selected one
   -C, --cwd DIR          a folder of the project
   -i, --identity KEY     file with a private key of age or SSH
+  --check                only reports what would be done, and changes nothing
   --from LOCATION        folder, ssh://user@host/folder or s3://bucket/folder; default: backup.to in the stack file
+  --to LOCATION          the same, for a new backup
   --backup NAME          the backup to use; default: the latest
   --accept-old           accepts a backup that is older than backup.maxAgeHours
   --as-on HOST           where hosts have different secrets, uses those of HOST; may be repeated for secrets that it lacks
@@ -41,6 +42,7 @@ const options = {
     ...stackOptions,
     identity: { type: "string", short: "i" },
     from: { type: "string" },
+    to: { type: "string" },
     backup: { type: "string" },
     survivor: { type: "string" },
     replace: { type: "string" },
@@ -54,11 +56,8 @@ interface Call extends RescueContext {
     readonly options: OptionValues<typeof options>;
 }
 
-async function openDeclaredStore(call: Call): Promise<BackupStore> {
-    const location = call.options.from ?? requireBackup(call.site).to;
-    const s3 = storeKindOf(location) === "s3" ? await readS3Access(call) : undefined;
-    return openStore(location, call.site.folder, s3);
-}
+const openDeclaredStore = (call: Call): Promise<BackupStore> =>
+    openSiteStore(call, call.options.to ?? call.options.from ?? requireBackup(call.site).to);
 
 async function openParts(call: Call, parts: readonly Part[]): Promise<OpenedBackup> {
     const { site, options } = call;
@@ -141,26 +140,55 @@ async function restoreState(call: Call): Promise<void> {
         throw new UserError(`the stack ${site.stack} has a state: nothing was changed`);
     const { pulumi, sources } = await openParts(call, ["pulumi"]);
     if (pulumi === undefined) throw new UserError("the backup has no pulumi part");
-    await stack.importState(pulumi.state);
+    if (!call.options.check) await stack.importState(pulumi.state);
     printLine(`${sources.get("pulumi") ?? ""}: ${describeFacts(pulumi.facts)}`);
+    if (call.options.check) call.progress.log("nothing was changed: --check. A restore imports this state");
 }
 
 async function runBackup(call: Call): Promise<void> {
-    const { stack } = call;
-    const resources = call.site.plan.openstack === undefined ? [] : (await stack.exportState())?.resources;
-    const site = addMachineConnections(call.site, resources ?? []);
-    printLine(await createBackup({ ...call, site }, await openDeclaredStore(call)));
+    const store = await openDeclaredStore(call);
+    const context = { ...call, site: await connectMachines(call) };
+    if (call.options.check) await checkBackup(context, store);
+    else printLine(await createBackup(context, store));
 }
 
-/** The result is false when problems remain. */
-const commands = new Map<string, (call: Call) => Promise<unknown>>([
-    ["backup", runBackup],
-    ["list", printBackups],
-    ["inspect", inspectBackups],
-    ["restore", runRestore],
-    ["state", restoreState],
-    ["adopt", (call) => adoptSite(call, call.options["as-on"])],
+const runAdopt = (call: Call): Promise<void> =>
+    call.options.check ? checkAdoption(call, call.options["as-on"]) : adoptSite(call, call.options["as-on"]);
+
+type OptionName = keyof typeof options;
+
+interface Command {
+    /** As the user types it. */
+    readonly title: string;
+    /** The result is false when problems remain. */
+    readonly run: (call: Call) => Promise<unknown>;
+    /** Its options, besides the common ones. */
+    readonly uses: readonly OptionName[];
+    readonly changesStack?: true;
+}
+
+const commonOptions: readonly OptionName[] = ["stack", "cwd", "check"];
+const readOptions: readonly OptionName[] = ["identity", "from", "backup", "accept-old"];
+
+const commands = new Map<string, Command>([
+    ["backup", { title: "backup", run: runBackup, uses: ["to", "from"] }],
+    ["list", { title: "backup list", run: printBackups, uses: ["from"] }],
+    ["inspect", { title: "backup inspect", run: inspectBackups, uses: readOptions }],
+    [
+        "restore",
+        { title: "restore", run: runRestore, uses: [...readOptions, "survivor", "replace"], changesStack: true },
+    ],
+    ["state", { title: "restore state", run: restoreState, uses: readOptions, changesStack: true }],
+    ["adopt", { title: "adopt", run: runAdopt, uses: ["as-on"], changesStack: true }],
 ]);
+
+function checkOptions({ title, uses }: Command, values: Call["options"]): void {
+    if (values.to !== undefined && !uses.includes("to"))
+        throw new UsageError(`--to is the destination of a new backup, which ${title} does not make`);
+    if (values.to !== undefined && values.from !== undefined) throw new UsageError("--to excludes --from");
+    const unused = (Object.keys(options) as OptionName[]).filter((name) => ![...commonOptions, ...uses].includes(name));
+    warnOfUnusedOptions(Object.fromEntries(unused.map((name) => [name, values[name]])), `on ${title}`);
+}
 
 /** Errors that are not the user's come with their stack trace. */
 const formatError = (error: unknown): string =>
@@ -176,14 +204,16 @@ void runCommand({
         const command = commands.get(verb);
         if (command === undefined || rest.length > 0)
             throw new UsageError(`give one of these commands: ${[...commands.keys()].join(", ")}`);
+        checkOptions(command, values);
         const declared = readSite(locateStack(values));
-        const stack = new PulumiStack(declared.folder, declared.stack);
+        const writable = new PulumiStack(declared.folder, declared.stack);
+        const stack = command.changesStack && !values.check ? writable : writable.readOnly();
         const needsHosts = ["backup", "restore", "adopt"].includes(verb);
         const plan = needsHosts
             ? keepMembers(declared.plan, await recoverMembers(declared.plan, stack))
             : declared.plan;
         const site = { ...declared, plan };
-        const isHealthy = (await command({ site, stack, options: values, progress: new Progress() })) !== false;
+        const isHealthy = (await command.run({ site, stack, options: values, progress: new Progress() })) !== false;
         return isHealthy ? 0 : 1;
     },
 });

@@ -1,13 +1,15 @@
 /** Pulumi's commands for one stack, run with the project's own engine. */
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { copyFileSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { UserError } from "../../clients/errors";
 import { PROJECT_DIR } from "../../clients/project";
 import { type ProcessOptions, type ProcessResult, runProcess } from "../../clients/process";
+import { findPulumiProject, stackFileOf } from "../../clients/pulumiProject";
 import { ADOPTING } from "../../provider/functions/clearLeftovers";
 import { nameOf } from "../../provider/urn";
 import { type EngineEvent, parseEvents } from "../report/events";
+import { inScratchProject } from "./scratchProject";
 
 export interface StateResource {
     readonly urn: string;
@@ -32,6 +34,7 @@ export interface StackOutputs {
 /** The resources of the OpenStack projects, and their providers. */
 const MACHINE_TARGETS = ["--target", "**:openstack:Project**"];
 const UNATTENDED = ["--yes", "--non-interactive", "--skip-preview", "--suppress-outputs"];
+const READING_COMMANDS = ["pulumi stack export", "pulumi stack output", "pulumi config get"];
 const COMMAND_SEC = 120;
 const DEPLOYMENT_SEC = 4 * 3600;
 
@@ -70,6 +73,8 @@ const titleOf = (args: readonly string[]): string =>
 type CommandOptions = Partial<Pick<ProcessOptions, "input" | "env" | "timeoutSec" | "showOutput">>;
 
 export class PulumiStack {
+    private isReadOnly = false;
+
     /**
      * @param folder of Pulumi.yaml
      * @param name as Pulumi accepts it
@@ -81,7 +86,16 @@ export class PulumiStack {
         private readonly toolchain = join(PROJECT_DIR, "toolchain"),
     ) {}
 
+    /** The same stack for dry runs and queries: it is never created, and commands that write are refused. */
+    public readOnly(): PulumiStack {
+        const stack = new PulumiStack(this.folder, this.name, this.toolchain);
+        stack.isReadOnly = true;
+        return stack;
+    }
+
     private tryCommand(args: readonly string[], options: CommandOptions = {}): Promise<ProcessResult> {
+        if (this.isReadOnly && !READING_COMMANDS.includes(titleOf(args)))
+            throw new Error(`${titleOf(args)} was not run: this command must not change the stack`);
         const all = [join(this.toolchain, "pulumi.mjs"), ...args, "--stack", this.name, "--color", "never"];
         return runProcess(process.execPath, all, {
             title: titleOf(args),
@@ -204,20 +218,35 @@ export class PulumiStack {
 
     /**
      * A secret from the stack's configuration. The engine reads the stack file only of an existing stack, so a lost stack is created
-     * again, empty.
+     * again, empty; a read-only one only in a temporary backend.
      */
-    public async readConfigSecret(name: string): Promise<string | undefined> {
+    public async readConfigSecret(name: string, env = process.env): Promise<string | undefined> {
         // Without a namespace, Pulumi takes the project's.
         for (const key of [name, `pulumi-mesos:${name}`]) {
             const args = ["config", "get", key];
-            let result = await this.tryCommand(args);
+            let result = await this.tryCommand(args, { env });
             if (isUnknownStack(result)) {
+                if (this.isReadOnly) return this.readSecretOfLostStack(name);
                 await this.selectOrCreate();
-                result = await this.tryCommand(args);
+                result = await this.tryCommand(args, { env });
             }
             if (result.code === 0) return result.stdout.toString().trim();
         }
         return undefined;
+    }
+
+    private async readSecretOfLostStack(name: string): Promise<string | undefined> {
+        const project = findPulumiProject(this.folder);
+        if (project === undefined) return undefined;
+        return inScratchProject(project, async ({ folder, env }) => {
+            const copy = new PulumiStack(folder, "copy", this.toolchain);
+            // This passphrase encrypts nothing: the engine decrypts as the copied file says.
+            await copy.runCommand(["stack", "init", "--no-select", "--non-interactive"], {
+                env: { ...env, PULUMI_CONFIG_PASSPHRASE: "unused" },
+            });
+            copyFileSync(stackFileOf(project, this.name), join(folder, "Pulumi.copy.yaml"));
+            return copy.readConfigSecret(name, env);
+        });
     }
 
     /** @returns a message for each secret that the stack's configuration lacks */

@@ -1,12 +1,10 @@
 /** The site of a stack file, and the hosts that hold the data of each part. */
-import type { S3Access } from "../../clients/backups/s3Store";
 import { UserError } from "../../clients/errors";
 import type { Connection } from "../../clients/ssh/connection";
 import { formatIssues, type SitePlan } from "../../site";
 import {
     type BackupPartSettings,
     registryBackupSettings,
-    s3Secrets,
     frameworkStatePaths,
     zookeeperBackupSettings,
 } from "../../site/plan/backup";
@@ -77,22 +75,4 @@ export function requirementsFor({ site, plan }: RescueSite, acceptOld: boolean):
         now: new Date(),
         statePaths: frameworkStatePaths(plan.schedulers, plan.workloads),
     };
-}
-
-/**
- * The address of the S3-compatible store, and its key from the stack's configuration. That is in the stack file, which is still there
- * after a disaster.
- *
- * @throws {UserError} with everything that is missing
- */
-export async function readS3Access({ site, stack }: RescueContext): Promise<S3Access> {
-    const { s3 } = requireBackup(site);
-    const accessKey = await stack.readConfigSecret(s3Secrets.accessKey);
-    const secretKey = await stack.readConfigSecret(s3Secrets.secretKey);
-    if (s3 !== undefined && accessKey !== undefined && secretKey !== undefined) return { ...s3, accessKey, secretKey };
-    const faults = [
-        ...(s3 === undefined ? [`${site.file} has no backup.s3: { endpoint: https://HOST }`] : []),
-        ...(await stack.findMissingSecrets(Object.values(s3Secrets))),
-    ];
-    throw new UserError(`the access to the S3 store is not configured\n  ${faults.join("\n  ")}`);
 }

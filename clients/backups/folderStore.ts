@@ -2,34 +2,36 @@
 import { UserError } from "../errors";
 import { quoteForShell } from "../formats/shell";
 import { failureReason, runProcess } from "../process";
+import type { Connection } from "../ssh/connection";
 import { storeKindOf } from "./location";
+import { findSshLogin, parseSshLocation } from "./sshLogin";
 import type { BackupStore } from "./store";
-
-const TIMEOUT_SEC = 1800;
 
 export class FolderStore implements BackupStore {
     private readonly folder: string;
-    /** Runs its last argument as a shell command. */
-    private readonly shell: readonly string[];
+    private readonly isRemote: boolean;
+    /** Arguments of ssh that have worked. */
+    private login: readonly string[] | undefined;
 
-    /** @param location a path or `ssh://[user@]host[:port]/folder`; ssh uses the administrator's keys, and asks no questions */
-    public constructor(public readonly location: string) {
-        if (storeKindOf(location) === "folder") {
-            this.folder = location;
-            this.shell = ["sh", "-c"];
-        } else {
-            const { username, hostname, port, pathname } = new URL(location);
-            const target = username === "" ? hostname : `${username}@${hostname}`;
-            const options = ["-o", "BatchMode=yes", "-o", "ConnectTimeout=10", ...(port === "" ? [] : ["-p", port])];
-            this.folder = pathname.replace(/\/$/, "");
-            this.shell = ["ssh", ...options, target];
-        }
+    /**
+     * @param location an absolute path or `ssh://[user@]host[:port]/folder`
+     * @param connections to the other machine, by the site's settings
+     */
+    public constructor(
+        public readonly location: string,
+        private readonly connections: readonly Connection[],
+        private readonly timeoutSec: number,
+    ) {
+        this.isRemote = storeKindOf(location) === "ssh";
+        this.folder = this.isRemote ? parseSshLocation(location).folder : location;
     }
 
     private async runCommand(command: string, input?: Buffer): Promise<Buffer> {
-        const [program, ...args] = [...this.shell, command];
-        const options = { title: this.location, timeoutSec: TIMEOUT_SEC, input };
-        const result = await runProcess(program, args, options);
+        if (this.isRemote) this.login ??= await findSshLogin(this.location, this.connections);
+        const options = { title: this.location, timeoutSec: this.timeoutSec, input };
+        const result = await (this.login === undefined
+            ? runProcess("sh", ["-c", command], options)
+            : runProcess("ssh", [...this.login, command], options));
         if (result.code === 0) return result.stdout;
         throw new UserError(`${this.location}: ${failureReason(result)}`);
     }
@@ -39,12 +41,24 @@ export class FolderStore implements BackupStore {
     }
 
     public async listFolders(): Promise<string[]> {
-        const text = await this.runCommand(`test -d ${this.quotePath()} && ls -1 ${this.quotePath()} || true`);
+        const text = await this.runCommand(`test ! -d ${this.quotePath()} || ls -1 ${this.quotePath()}`);
         return text.toString().split("\n").filter(Boolean);
     }
 
     public readFile(folder: string, file: string): Promise<Buffer> {
         return this.runCommand(`cat ${this.quotePath(folder, file)}`);
+    }
+
+    public async checkWritable(isDryRun: boolean): Promise<void> {
+        const folder = this.quotePath();
+        const probe = `${this.quotePath(".write-test-")}$$`;
+        const findExisting = `d=${folder}; until test -e "$d"; do d=$(dirname "$d"); done`;
+        const script = isDryRun
+            ? `${findExisting}; test -d "$d" && test -w "$d" || { echo "$d is not a writable folder" >&2; exit 1; }`
+            : `umask 077 && mkdir -p ${folder} || exit; echo >${probe}; code=$?; rm -f ${probe}; exit $code`;
+        // The login shell of the other machine may have another syntax.
+        await this.runCommand(`sh -c ${quoteForShell(script)}`);
+        await this.listFolders();
     }
 
     public async publishFolder(folder: string, files: Readonly<Record<string, Buffer>>): Promise<void> {

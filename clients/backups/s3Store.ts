@@ -13,6 +13,9 @@ import { UserError } from "../errors";
 import { manifestName } from "./location";
 import type { BackupStore } from "./store";
 
+const CONNECT_MS = 10_000;
+const PROBE_KEY = ".write-test";
+
 export interface S3Access {
     /** Base URL of the store, e.g. "https://s3.example.org". */
     readonly endpoint: string;
@@ -31,6 +34,7 @@ export class S3Store implements BackupStore {
     public constructor(
         public readonly location: string,
         { endpoint, region, accessKey, secretKey }: S3Access,
+        timeoutSec: number,
     ) {
         // The user does not choose the version of Node.js that runs this: the warning would not help.
         process.env["AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED"] = "true";
@@ -41,6 +45,7 @@ export class S3Store implements BackupStore {
             endpoint,
             region,
             credentials: { accessKeyId: accessKey, secretAccessKey: secretKey },
+            requestHandler: { connectionTimeout: CONNECT_MS, socketTimeout: timeoutSec * 1000 },
             // Only Amazon's store has a host name for each bucket, and checksums in trailers.
             forcePathStyle: true,
             requestChecksumCalculation: "WHEN_REQUIRED",
@@ -88,6 +93,14 @@ export class S3Store implements BackupStore {
     private async putObject(key: string, content: Buffer): Promise<void> {
         const command = new PutObjectCommand({ Bucket: this.bucket, Key: this.prefix + key, Body: content });
         await this.explainErrors(`write ${key}`, this.client.send(command));
+    }
+
+    public async checkWritable(isDryRun: boolean): Promise<void> {
+        await this.listFolders();
+        if (isDryRun) return;
+        await this.putObject(PROBE_KEY, Buffer.from("\n"));
+        // A bucket that forbids deletions can still take the backup.
+        await this.deleteObjects([PROBE_KEY]).catch(() => undefined);
     }
 
     public async publishFolder(folder: string, files: Readonly<Record<string, Buffer>>): Promise<void> {

@@ -1,6 +1,7 @@
 /** Stores of backups. A backup is a folder of files, which appears in the store complete or not at all. */
 import { homedir } from "node:os";
 import { resolve } from "node:path";
+import type { Connection } from "../ssh/connection";
 import { FolderStore } from "./folderStore";
 import { storeKindOf } from "./location";
 import { type S3Access, S3Store } from "./s3Store";
@@ -12,16 +13,30 @@ export interface BackupStore {
     listFolders(): Promise<string[]>;
     /** @throws {UserError} when there is no such file */
     readFile(folder: string, file: string): Promise<Buffer>;
+    /**
+     * @param isDryRun writes nothing, and checks only what is possible without
+     * @throws {UserError} when no backup could be stored
+     */
+    checkWritable(isDryRun: boolean): Promise<void>;
     publishFolder(folder: string, files: Readonly<Record<string, Buffer>>): Promise<void>;
     removeFolder(folder: string): Promise<void>;
+}
+
+export interface StoreOptions {
+    /** Ways to the machine of `ssh://…`, besides the administrator's own SSH configuration. @default - none */
+    readonly connections?: readonly Connection[];
+    /** For each operation. @default 1800 */
+    readonly timeoutSec?: number;
 }
 
 /**
  * @param root start of relative paths
  * @param s3 required for `s3://…`
  */
-export function openStore(location: string, root: string, s3?: S3Access): BackupStore {
+export function openStore(location: string, root: string, s3?: S3Access, options: StoreOptions = {}): BackupStore {
+    const { connections = [], timeoutSec = 1800 } = options;
     const kind = storeKindOf(location);
-    if (kind === "s3" && s3 !== undefined) return new S3Store(location, s3);
-    return new FolderStore(kind === "ssh" ? location : resolve(root, location.replace(/^~(?=\/)/, homedir())));
+    if (kind === "s3" && s3 !== undefined) return new S3Store(location, s3, timeoutSec);
+    const place = kind === "ssh" ? location : resolve(root, location.replace(/^~(?=\/)/, homedir()));
+    return new FolderStore(place, connections, timeoutSec);
 }

@@ -108,3 +108,10 @@ test("errors contain the message of the store", async () => {
     expect(runOnHost("store.list()", "wrong")).toMatch(/backups: .*signature/i);
     expect(runOnHost(`store.read("alpha-one", "x")`)).toMatch(/NoSuchKey/);
 });
+
+test("the test of a store leaves nothing, and finds a wrong bucket or key", async () => {
+    await openAsAdministrator().checkWritable(false);
+    expect(existsSync(join(s3.folder, "alpha", ".write-test"))).toBe(false);
+    await expect(openAsAdministrator("s3://nowhere").checkWritable(true)).rejects.toThrow(/bucket does not exist/);
+    await expect(openAsAdministrator(TO, "wrong").checkWritable(false)).rejects.toThrow(/signature/i);
+});

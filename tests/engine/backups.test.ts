@@ -1,0 +1,72 @@
+/** The commands for backups with the real engine. With `--check`, none of them changes a file. */
+import { execFileSync } from "node:child_process";
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { PulumiStack } from "../../cli/rescue/pulumiStack";
+import { Stack } from "./stack";
+
+let stack: Stack;
+let key: string;
+
+beforeAll(() => {
+    stack = new Stack({}, { hasPassphrase: true });
+    key = join(stack.dir, "age.key");
+    execFileSync("age-keygen", ["-o", key], { stdio: "ignore" });
+    stack.declare({
+        cluster: "alpha",
+        distribution: { kind: "installed" },
+        zookeeper: { existing: { servers: ["127.0.0.1:1"] } },
+        masters: { existing: { addresses: { m1: "127.0.0.1" } } },
+        backup: { recipients: [/age1\w+/.exec(readFileSync(key, "utf8"))?.[0]], keep: 1 },
+    });
+    expect(stack.pulumi("config", "set", "-s", "test", "--secret", "token", "s3cret")).toMatchObject({ ok: true });
+    expect(stack.up()).toMatchObject({ ok: true });
+});
+afterAll(() => stack.remove());
+
+/** Of the project, its backend and its backups, with their times. */
+const listFiles = (): string => execFileSync("find", [stack.dir, "-type", "f", "-printf", "%p %T@\n"]).toString();
+
+/** @returns the messages */
+function runCheck(...args: string[]): string {
+    const before = listFiles();
+    const result = stack.tool("rescue", ...args, "--check");
+    expect(result).toMatchObject({ status: 0, stderr: expect.stringContaining("nothing was changed") as unknown });
+    expect(listFiles()).toBe(before);
+    return result.stdout + result.stderr;
+}
+
+test("backup --check names the backup that would be removed", () => {
+    const name = stack.tool("rescue", "backup").stdout.trim();
+    expect(runCheck("backup")).toContain(`would remove ${name}: backup.keep is 1`);
+    expect(readdirSync(join(stack.dir, "backups"))).toEqual([name]);
+});
+
+test("--to chooses the store; options without an effect are named", () => {
+    const { stdout, stderr } = stack.tool("rescue", "backup", "--to", "other", "--accept-old");
+    expect(readdirSync(join(stack.dir, "other"))).toEqual([stdout.trim()]);
+    expect(stderr).toContain("warning: --accept-old has no effect on backup");
+    expect(stack.tool("rescue", "restore", "--to", "other").status).toBe(2);
+});
+
+describe("when the stack is lost", () => {
+    beforeAll(() => {
+        const removed = stack.pulumi("stack", "rm", "test", "--force", "--yes", "--preserve-config");
+        expect(removed).toMatchObject({ ok: true });
+    });
+
+    test("restore state --check and adopt --check do not create it", () => {
+        expect(runCheck("state", "-i", key)).toMatch(/stack test, \d+ resources/);
+        expect(runCheck("adopt")).toContain("would create the stack test");
+    });
+
+    test("a read-only stack has the secrets of its file, and refuses to write", async () => {
+        const environment = jest.replaceProperty(process, "env", stack.env());
+        const before = listFiles();
+        const lost = new PulumiStack(stack.dir, "test").readOnly();
+        expect(await lost.readConfigSecret("token")).toBe("s3cret");
+        await expect(lost.importState("{}")).rejects.toThrow("must not change the stack");
+        expect(listFiles()).toBe(before);
+        environment.restore();
+    });
+});

@@ -1,0 +1,50 @@
+/** A real OpenSSH server on the loopback address. Its only user, `keeper`, is the one who runs the tests. */
+import { execFileSync, spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
+import { join } from "node:path";
+
+const program = process.env["PULUMI_MESOS_SSHD"] ?? "/usr/sbin/sshd";
+
+/** With its own list of users and not as root, sshd needs no account and no folder of this machine. */
+const START = 'mount --bind passwd /etc/passwd && exec unshare --map-user=1000 --map-group=1000 "$0" -i -e -f config';
+
+export const hasSshd = existsSync(program) && spawnSync("unshare", ["-rm", "true"]).status === 0;
+
+export interface Sshd {
+    readonly port: number;
+    /** `type key` */
+    readonly hostKey: string;
+    readonly privateKeyFile: string;
+    readonly knownHostsFile: string;
+    countConnections(): number;
+    stop(): void;
+}
+
+export async function startSshd(dir: string): Promise<Sshd> {
+    mkdirSync(dir);
+    for (const name of ["host", "id"])
+        execFileSync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-C", "", "-f", join(dir, name)]);
+    writeFileSync(join(dir, "passwd"), `keeper:*:1000:1000::${dir}:/bin/sh\n`);
+    writeFileSync(join(dir, "config"), `HostKey ${dir}/host\nAuthorizedKeysFile id.pub\nStrictModes no\n`);
+    let connections = 0;
+    const server = createServer({ pauseOnConnect: true, noDelay: true }, (socket) => {
+        connections += 1;
+        spawn("unshare", ["-rm", "sh", "-c", START, program], { cwd: dir, stdio: [socket, socket, "ignore"] });
+        socket.destroy();
+    });
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const { port } = server.address() as AddressInfo;
+    const hostKey = readFileSync(join(dir, "host.pub"), "utf8").trim();
+    const knownHostsFile = join(dir, "known_hosts");
+    writeFileSync(knownHostsFile, `[127.0.0.1]:${port} ${hostKey}\n`);
+    return {
+        port,
+        hostKey,
+        knownHostsFile,
+        privateKeyFile: join(dir, "id"),
+        countConnections: () => connections,
+        stop: () => void server.close(),
+    };
+}
