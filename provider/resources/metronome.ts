@@ -11,9 +11,10 @@ import {
     checkJobs,
     checkSchedule,
     type Finding,
-    isSameCron,
     normalizeJob,
+    scheduleToSend,
     normalizeSchedule,
+    runsAsDeclared,
 } from "../../clients/metronome/definitions";
 import type { Properties } from "../wire";
 import { SERVER_PROPERTIES } from "./marathonServer";
@@ -172,7 +173,7 @@ export function metronomeScheduleType(dependencies: MetronomeDependencies): Reso
     return {
         check(properties, _previous, context) {
             const schedule = definitionOf(properties);
-            const normal = normalizeSchedule(schedule);
+            const normal = scheduleToSend(schedule);
             const { jobId } = properties;
             if (typeof jobId !== "string" || jobId === "")
                 return { failures: checkThat(false, "jobId", "must be the id of a job") };
@@ -185,7 +186,7 @@ export function metronomeScheduleType(dependencies: MetronomeDependencies): Reso
                 formatValue(definitionOf(properties)["cron"]),
             );
             const changes = diffProperties(before, after, SERVER_PROPERTIES).changes.filter(
-                ({ path }) => path.join(".") !== "definition.cron" || !isSameCron(oldCron ?? "", newCron ?? ""),
+                ({ path }) => path.join(".") !== "definition.cron" || !runsAsDeclared(oldCron ?? "", newCron ?? ""),
             );
             const isReplaced = changes.some(({ path }) => path[0] === "jobId" || path.join(".") === "definition.id");
             if (!isReplaced) return { changes };
@@ -206,12 +207,14 @@ export function metronomeScheduleType(dependencies: MetronomeDependencies): Reso
                 warnOfWrongStarts(await client.createSchedule(jobId, schedule), context);
             } else if (
                 present["id"] !== schedule["id"] ||
-                changedFields(normalizeSchedule(present), schedule).length > 0
+                changedFields(scheduleToSend(present), schedule).length > 0
             ) {
                 const presentId = formatValue(present["id"]);
                 throw new UserError(
                     `job ${jobId} has the schedule ${presentId} already, and a job has only one; nothing was changed\n  fix: import it first: pulumi import mesos:index:MetronomeSchedule NAME ${jobId}/${presentId}, or delete it`,
                 );
+            } else if (!runsAsDeclared(formatValue(present["cron"]), formatValue(schedule["cron"]))) {
+                warnOfWrongStarts(await client.updateSchedule(jobId, schedule), context);
             }
             return state;
         },

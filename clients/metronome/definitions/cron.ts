@@ -36,11 +36,16 @@ interface ParsedField {
     readonly special: readonly SpecialDay[];
     /** Whether it is `*`. */
     readonly isAny: boolean;
+    /** See {@link Cron}. */
+    readonly text: string;
+    readonly literal: string;
 }
 
 export interface Cron {
-    /** As the server stores it. */
+    /** The normal form: a spelling that the server runs at the times of `fields`. */
     readonly text: string;
+    /** The expression itself, with numbers for names. It differs from `text` if the server would misread or refuse it. */
+    readonly literal: string;
     /** Minute, hour, day of month, month, day of week and, if given, year. */
     readonly fields: readonly ParsedField[];
 }
@@ -76,42 +81,93 @@ function parseSpecialDay(part: string, range: FieldRange): SpecialDay | undefine
     return last === undefined ? undefined : { kind: "lastOf", weekday: parseValue(last, range) };
 }
 
-/** Expands a part of a field, e.g. `5`, `1-5` or `0-30/10`. */
-function expandPart(part: string, range: FieldRange): number[] {
+/** A part of a field without a special day, e.g. `5`, `1-5` or `0-30/10`. */
+interface Span {
+    /** `*`, one value, or two. */
+    readonly form: "any" | "value" | "range";
+    readonly from: number;
+    /** Less than `from` if the span wraps around; 7 for Sunday at the end of the week. */
+    readonly to: number;
+    readonly step?: number;
+}
+
+const isWeek = ({ name }: FieldRange): boolean => name === "day of week";
+const sizeOf = ({ min, max }: FieldRange): number => max - min + 1;
+
+function parseSpan(part: string, range: FieldRange): Span {
     const { name, min, max } = range;
-    const [, base = "", step] = /^([^/]+)(?:\/(\d+))?$/.exec(part) ?? [];
-    const [first = "", last, ...rest] = base.split("-");
-    if (base === "" || rest.length > 0) throw new CronError(`"${part}" is not a ${name}`);
-    if (step === "0") throw new CronError(`the step of the ${name} must not be 0`);
-    const from = base === "*" ? min : parseValue(first, range);
-    const isOpen = base === "*" || (last === undefined && step !== undefined);
-    const to = isOpen ? max : parseValue(last ?? first, range);
-    // A range may wrap around: 22-2 is 22, 23, 0, 1, 2.
-    const size = max - min + 1;
-    const length = to >= from ? to - from : to - from + size;
-    const values: number[] = [];
-    for (let offset = 0; offset <= length; offset += Number(step ?? 1))
-        values.push(from + offset > max ? from + offset - size : from + offset);
-    return values;
+    const [, first, last, stepText] = /^([^/-]+)(?:-([^/-]+))?(?:\/(\d+))?$/.exec(part) ?? [];
+    if (first === undefined) throw new CronError(`"${part}" is not a ${name}`);
+    const step = stepText === undefined ? undefined : Number(stepText);
+    if (step !== undefined && (step < 1 || step > sizeOf(range)))
+        throw new CronError(`the step of the ${name} is not in 1..${sizeOf(range)}`);
+    if (first === "*" && last === undefined) return { form: "any", from: min, to: max, step };
+    const from = parseValue(first, range);
+    if (last === undefined) return { form: "value", from, to: step === undefined ? from : max, step };
+    // 0-7 is the whole week, and 7-7 only Sunday.
+    const endsWeek = isWeek(range) && Number(last) === 7 && Number(first) !== 7;
+    const to = parseValue(last, range);
+    return { form: "range", from, to: endsWeek ? 7 : to, step };
+}
+
+/** A span may wrap around: 22-2 is 22, 23, 0, 1, 2. */
+function expandSpan({ from, to, step = 1 }: Span, range: FieldRange): number[] {
+    const size = sizeOf(range);
+    const values = new Set<number>();
+    for (let value = from; value <= (to < from ? to + size : to); value += step)
+        values.add(value > range.max ? value - size : value);
+    return [...values];
+}
+
+function formatSpan({ form, from, to, step }: Span): string {
+    const base = { any: "*", value: `${from}`, range: `${from}-${to}` }[form];
+    return step === undefined ? base : `${base}/${step}`;
+}
+
+/**
+ * Whether cron-utils 9.0.0, which Metronome uses, gets a span wrong. It runs `22-2` only at 22, `20/6` also at 8 and 14, and the
+ * weekdays `1/2` from Sunday on. In a list, it leaves out the first value of `5/10`. It refuses a step of the field's whole size.
+ */
+function isMisread({ form, from, to, step }: Span, range: FieldRange, isInList: boolean): boolean {
+    if (step === undefined) return to < from && !isWeek(range);
+    if (to < from || step === sizeOf(range)) return true;
+    if (isInList && from > range.min) return true;
+    return form === "value" && from - range.min >= (isWeek(range) ? 1 : step);
+}
+
+function normalizeSpan(span: Span, range: FieldRange, isInList: boolean): string {
+    if (!isMisread(span, range, isInList)) return formatSpan(span);
+    if (span.step === undefined) return `${span.from}-${range.max},${range.min}-${span.to}`;
+    return expandSpan(span, range).join(",");
+}
+
+function formatSpecialDay(special: SpecialDay): string {
+    switch (special.kind) {
+        case "last":
+            return "L";
+        case "lastWeekday":
+            return "LW";
+        case "nearestWeekday":
+            return `${special.day}W`;
+        case "nth":
+            return `${special.weekday}#${special.n}`;
+        case "lastOf":
+            return `${special.weekday}L`;
+    }
 }
 
 function parseField(text: string, range: FieldRange): ParsedField {
-    const values = new Set<number>();
-    const special: SpecialDay[] = [];
-    for (const part of text.split(",")) {
-        const day = parseSpecialDay(part, range);
-        if (day === undefined) for (const value of expandPart(part, range)) values.add(value);
-        else special.push(day);
-    }
-    return { values, special, isAny: text === "*" };
-}
-
-/** Replaces words by numbers, and 7 for Sunday by 0, as the server does. */
-function normalizeField(text: string, { name, min, words = [] }: FieldRange): string {
-    const numeric = text
-        .toUpperCase()
-        .replace(/[A-Z]{3}/g, (word) => (words.includes(word) ? String(min + words.indexOf(word)) : word));
-    return name === "day of week" ? numeric.replace(/(?<![\d/#])7(?!\d)/g, "0") : numeric;
+    const parts = text.split(",").map((part) => parseSpecialDay(part, range) ?? parseSpan(part, range));
+    const format = (spell: (span: Span) => string): string =>
+        parts.map((part) => ("kind" in part ? formatSpecialDay(part) : spell(part))).join(",");
+    return {
+        values: new Set(parts.flatMap((part) => ("kind" in part ? [] : expandSpan(part, range)))),
+        special: parts.filter((part) => "kind" in part),
+        isAny: text === "*",
+        // The server refuses a field that ends with 5L. A fifth Friday is always the last one, so 5#5 adds no day.
+        text: format((span) => normalizeSpan(span, range, parts.length > 1)).replace(/(\d)L$/, "$1L,$1#5"),
+        literal: format(formatSpan),
+    };
 }
 
 /** @throws {CronError} */
@@ -120,10 +176,11 @@ export function parseCron(text: string): Cron {
     if (parts.length < 5)
         throw new CronError(`has ${parts.length} of five fields: minute hour day-of-month month day-of-week`);
     if (parts.length > 6) throw new CronError(`has ${parts.length} fields, but only five and a year are allowed`);
-    const fields = ranges.slice(0, parts.length).map((range, index) => ({ range, part: parts[index] ?? "" }));
+    const fields = ranges.slice(0, parts.length).map((range, index) => parseField(parts[index] ?? "", range));
     return {
-        text: fields.map(({ range, part }) => normalizeField(part, range)).join(" "),
-        fields: fields.map(({ range, part }) => parseField(part, range)),
+        text: fields.map((field) => field.text).join(" "),
+        literal: fields.map(({ literal }) => literal).join(" "),
+        fields,
     };
 }
 
@@ -193,7 +250,8 @@ export function listRunDays(cron: Cron, from: number): number[] {
 
 /** Text that is equal for expressions that run at the same times. */
 function formatTimes(text: string): string {
-    const { fields } = parseCron(text.trim().split(/\s+/).length === 5 ? `${text} *` : text);
+    const cron = parseCron(text);
+    const { fields } = parseCron(cron.fields.length === 5 ? `${cron.text} *` : cron.text);
     return JSON.stringify(
         fields.map(({ values, special }) => [[...values].sort(), special.map((day) => JSON.stringify(day)).sort()]),
     );

@@ -3,7 +3,7 @@ import { readFields } from "../../definitions/fields";
 import { type Finding, Findings } from "../../definitions/finding";
 import { suggestName } from "../../definitions/nearest";
 import { asString, type JsonObject } from "../../json";
-import { type Cron, CronError, DAY_MS, listRunDays, parseCron } from "./cron";
+import { type Cron, CronError, DAY_MS, isSameCron, listRunDays, parseCron } from "./cron";
 import { scheduleDialect, scheduleFields } from "./fields";
 
 /** A schedule in its normal form. */
@@ -29,19 +29,29 @@ export function isTimeZone(name: string): boolean {
     }
 }
 
-/** The normal form of a declared or a live schedule. */
-export function normalizeSchedule(schedule: unknown): Schedule {
-    const read = readFields(scheduleFields, schedule, scheduleDialect, new Findings());
-    return { ...read, id: asString(read["id"]), cron: normalizeCron(asString(read["cron"])) };
-}
-
-function normalizeCron(cron: string): string {
+function spellCron(cron: string, spelling: "text" | "literal"): string {
     try {
-        return parseCron(cron).text;
+        return parseCron(cron)[spelling];
     } catch {
         return cron;
     }
 }
+
+/** A schedule as the server keeps it. An expression that the server misreads is not corrected, so that a diff finds it. */
+export function normalizeSchedule(schedule: unknown): Schedule {
+    const read = readFields(scheduleFields, schedule, scheduleDialect, new Findings());
+    return { ...read, id: asString(read["id"]), cron: spellCron(asString(read["cron"]), "literal") };
+}
+
+/** A declared schedule, in a spelling that the server runs at the declared times. */
+export function scheduleToSend(schedule: unknown): Schedule {
+    const stored = normalizeSchedule(schedule);
+    return { ...stored, cron: spellCron(stored.cron, "text") };
+}
+
+/** Whether a server that has the expression `stored` runs at the times of `declared`. */
+export const runsAsDeclared = (stored: string, declared: string): boolean =>
+    spellCron(stored, "text") === spellCron(stored, "literal") && isSameCron(stored, declared);
 
 const formatDay = (day = 0): string => new Date(day * DAY_MS).toISOString().slice(0, 10);
 
@@ -87,9 +97,32 @@ function checkRunDays(cron: Cron, value: string, now: number, findings: Findings
         findings.warn("SCHEDULE_CRON_ENDS", "/cron", `runs for the last time on ${formatDay(days.at(-1))}`, { value });
 }
 
+/** Reports days of the month that cron-utils 9.0.0 gets wrong in every spelling. */
+function checkSpecialDays({ fields: [, , dayOfMonth] }: Cron, value: string, findings: Findings): void {
+    const { special = [], text = "" } = dayOfMonth ?? {};
+    if (special.some(({ kind }) => kind === "lastWeekday"))
+        findings.refuse("SCHEDULE_CRON", "/cron", "Metronome does not support LW", {
+            value,
+            fix: "use the days 26-31 with MON-FRI, and let the command check the date",
+            server: { error: `Can not read cron expression "${value}"` },
+        });
+    else if (special.length > 0 && text.includes(","))
+        findings.warn("SCHEDULE_CRON_DAY", "/cron", "Metronome ignores L and W in a list of days", {
+            value,
+            fix: "declare another job for each day with L or W",
+        });
+    else if (special.some((day) => day.kind === "nearestWeekday" && day.day > 28))
+        findings.warn("SCHEDULE_CRON_DAY", "/cron", "Metronome stops the schedule at a month without this day", {
+            value,
+            fix: "use a day up to 28W, or L",
+        });
+}
+
 function checkCron(value: string, now: number, findings: Findings): void {
     try {
-        checkRunDays(parseCron(value), value, now, findings);
+        const cron = parseCron(value);
+        checkSpecialDays(cron, value, findings);
+        checkRunDays(cron, value, now, findings);
     } catch (error) {
         if (!(error instanceof CronError)) throw error;
         const isMacro = /^@\w+$/.test(value.trim());

@@ -2,7 +2,7 @@ import { Connections } from "../../../provider/resources/connections";
 import { metronomeJobType, metronomeScheduleType } from "../../../provider/resources/metronome";
 import type { CheckResult, Context, ResourceType, State } from "../../../provider/resources/resource";
 import type { Properties } from "../../../provider/wire";
-import { normalizeJob } from "../../../clients/metronome/definitions";
+import { normalizeJob, normalizeSchedule } from "../../../clients/metronome/definitions";
 import { FakeMetronome } from "../../fakes/metronome";
 
 let fake: FakeMetronome;
@@ -84,6 +84,26 @@ test("a cron expression with the same times is no change", async () => {
         context,
     )) as CheckResult;
     expect(schedule.diff(before, after.inputs ?? {}, context).changes).toEqual([]);
+});
+
+test.each([
+    ["0 3 * * 0-7", "0 3 * * 0-0", "0 3 * * 0-7"],
+    ["0 22-2 * * *", "0 22-2 * * *", "0 22-23,0-2 * * *"],
+])("%j, which was deployed as %j, is corrected once, also after a refresh", async (cron, deployed, corrected) => {
+    const stored = normalizeSchedule({ id: "nightly", cron: deployed });
+    fake.metronome.createJob(normalizeJob(backup), [stored]);
+    const before = scheduleInputs(stored);
+    const { inputs = {} } = (await schedule.check(
+        scheduleInputs({ id: "nightly", cron }),
+        before,
+        context,
+    )) as CheckResult;
+    const refresh = async () => (await schedule.read("backup/nightly", before, {}, context))?.inputs ?? {};
+    for (const recorded of [before, await refresh()])
+        expect(schedule.diff(recorded, inputs, context).changes).toMatchObject([{ path: ["definition", "cron"] }]);
+    await schedule.update("backup/nightly", before, inputs, false, context);
+    expect(fake.metronome.jobs.get("backup")?.schedules[0]?.cron).toBe(corrected);
+    expect(schedule.diff(await refresh(), inputs, context).changes).toEqual([]);
 });
 
 test("schedules that do not exist are never changed, because the server would not answer", async () => {
