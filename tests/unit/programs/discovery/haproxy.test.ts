@@ -70,7 +70,7 @@ test.each([
 test("a task without a result of its health check yet is a spare one", () => {
     const text = render(app({ tasks: [task("web.1"), task("web.2", { healthCheckResults: [] })] }));
     expect(text).toMatch(/^ {4}server web\.1 \S+ check$/m);
-    expect(text).toMatch(/^ {4}option allbackups\n {4}server web\.2 \S+ check backup$/m);
+    expect(text).toMatch(/^ {4}option allbackups\n {4}server web\.2 \S+ check backup downinter 100ms$/m);
 });
 
 test("a ready task stays ready while a new leader has no results yet, until a check fails", () => {
