@@ -48,6 +48,9 @@ const optionsSchema = z
     })
     .partial();
 
+/** Under its own name, a changed build does not become the latest of its release. */
+export const temporaryRelease = (release: string): string => `${release}.now`;
+
 function findRelease(name: string, releases: readonly string[]): string {
     // Names of releases may contain dots: the longest match counts.
     const [release] = releases
@@ -99,8 +102,7 @@ export function selectBuild(
         environment: { ...declared.environment, ...data.environment },
         schedule: undefined,
     };
-    // Under its own name, the build does not become the latest of its release.
-    const changedRelease = `${release}.now`;
+    const changedRelease = temporaryRelease(release);
     const workloads = { ...site.workloads, builds: { ...builds, releases: { [changedRelease]: changed } } };
     const job = buildDefinitions({ ...site, workloads }, plan).find(({ kind }) => kind === "job");
     return {

@@ -1,12 +1,19 @@
-/** The latest backup of each part of a site. Hosts with `backup.timer` record the backups that they make. */
+/** The latest backup of each part of a site, whether the hosts' timer or `pulumi-mesos backup` has made it. */
+import type { BackupStore } from "../../clients/backups/store";
 import { firstLine } from "../../clients/errors";
 import type { Ssh } from "../../clients/ssh/ssh";
 import { planSite } from "../../site";
-import { lastBackupFile } from "../../site/plan/backup";
-import type { HostSpec, SitePlan } from "../../site/plan/types";
+import type { SitePlan } from "../../site/plan/types";
+import { type BackupRecord, readHostRecords, readStoreRecords } from "../rescue/backupRecords";
+import { hostParts, type Part } from "../rescue/manifest";
+import { PulumiStack } from "../rescue/pulumiStack";
+import { findMembers, type RescueSite } from "../rescue/site";
+import { connectMachines, openSiteStore } from "../rescue/siteStore";
+import type { StackLocation } from "../stack";
 
 export interface BackupStatus {
-    readonly part: "zookeeper" | "registry";
+    /** "pulumi" only for a site that runs neither ZooKeeper nor masters. */
+    readonly part: Part;
     /** ISO 8601; undefined when there is no backup, or none could be read. */
     readonly at?: string;
     readonly ageHours?: number;
@@ -22,58 +29,62 @@ export interface Backups {
     readonly trouble?: string;
 }
 
-/** A line in the file that a host keeps for each part. */
-interface BackupRecord {
-    readonly part: string;
-    /** Seconds since 1970. */
-    readonly time: number;
-}
-
-const sshTimeoutSec = 10;
+const storeTimeoutSec = 10;
 const hourMs = 3_600_000;
-const allParts = ["zookeeper", "registry"] as const;
-const printRecords = `cat ${allParts.map(lastBackupFile).join(" ")} 2>/dev/null || true`;
 
-const isRecord = (value: unknown): value is BackupRecord =>
-    typeof value === "object" && value !== null && "part" in value && typeof (value as BackupRecord).time === "number";
-
-async function readRecords({ host, connection }: HostSpec, ssh: Ssh): Promise<BackupRecord[]> {
-    const options = { step: "backups", stdin: "", timeoutSec: sshTimeoutSec };
-    const text = await ssh.runCommand(host, connection, printRecords, options);
-    return text
-        .split("\n")
-        .filter(Boolean)
-        .map((line) => JSON.parse(line) as unknown)
-        .filter(isRecord);
-}
-
-/** Each part is backed up by its current leader, so the latest record of all hosts counts. */
+/**
+ * Each part is copied from its current leader, so the latest record of all hosts counts. The store also has the backups of hosts that
+ * are down or were replaced.
+ */
 export async function readBackups(
-    { backups: hosts, zookeeper, masters }: Pick<SitePlan, "backups" | "zookeeper" | "masters">,
+    { zookeeper, masters }: Pick<SitePlan, "zookeeper" | "masters">,
     ssh: Ssh,
     now: Date,
+    stored: Promise<readonly BackupRecord[]> = Promise.resolve([]),
 ): Promise<BackupStatus[]> {
-    if (hosts.length === 0) return [];
-    const results = await Promise.allSettled(hosts.map((spec) => readRecords(spec, ssh)));
+    const members = { zookeeper: zookeeper.members, registry: masters.members };
+    const hosts = new Map([...zookeeper.members, ...masters.members].map((spec) => [spec.host, spec]));
+    const [ofStore, ...ofHosts] = await Promise.allSettled([
+        stored,
+        ...Array.from(hosts.values(), (spec) => readHostRecords(spec, ssh)),
+    ]);
+    const results = [...ofHosts, ofStore];
     const records = results.flatMap((result) => (result.status === "fulfilled" ? result.value : []));
     const errors = results.flatMap((result) => (result.status === "rejected" ? [firstLine(result.reason)] : []));
-    const members = { zookeeper: zookeeper.members, registry: masters.members };
-    return allParts
-        .filter((part) => members[part].length > 0)
-        .map((part) => {
-            const times = records.filter((record) => record.part === part).map(({ time }) => time * 1000);
-            if (times.length === 0)
-                return {
-                    part,
-                    trouble:
-                        errors.length === hosts.length
-                            ? `not checked: ${errors[0] ?? ""}`
-                            : ["no backup yet", ...errors].join("; "),
-                };
-            const latest = Math.max(...times);
-            const ageHours = Math.round(((now.getTime() - latest) / hourMs) * 10) / 10;
-            return { part, at: new Date(latest).toISOString(), ageHours };
-        });
+    const isUnknown = errors.length > 0 && ofHosts.every(({ status }) => status === "rejected");
+    const trouble = isUnknown ? `not checked: ${errors[0] ?? ""}` : ["no backup yet", ...errors].join("; ");
+    const parts: Part[] = hosts.size === 0 ? ["pulumi"] : hostParts.filter((part) => members[part].length > 0);
+    return parts.map((part) => {
+        const times = records.filter((record) => record.part === part).map(({ time }) => Math.round(time * 1000));
+        if (times.length === 0) return { part, trouble };
+        const latest = Math.max(...times);
+        const ageHours = Math.round(((now.getTime() - latest) / hourMs) * 10) / 10;
+        return { part, at: new Date(latest).toISOString(), ageHours };
+    });
+}
+
+export type BackupReader = (now: Date) => Promise<BackupStatus[]>;
+
+/** Asks the hosts and `backup.to`. State and secrets are read only once, however often it is called. */
+export function createBackupReader(declared: Omit<RescueSite, "members">, ssh: Ssh): BackupReader {
+    const { site, plan, folder, stack } = declared;
+    const { backup } = site;
+    if (backup === undefined) return () => Promise.resolve([]);
+    const context = {
+        site: { ...declared, members: findMembers(site, plan) },
+        stack: new PulumiStack(folder, stack).readOnly(),
+    };
+    let connected: RescueSite | undefined;
+    let store: BackupStore | undefined;
+    const readStore = async (): Promise<BackupRecord[]> => {
+        store ??= await openSiteStore(context, backup.to, storeTimeoutSec);
+        return readStoreRecords(store, plan.cluster);
+    };
+    return async (now) => {
+        // Without the state, the failures of single hosts are reported.
+        connected ??= await connectMachines(context).catch(() => undefined);
+        return readBackups(connected?.plan ?? plan, ssh, now, readStore());
+    };
 }
 
 /** @param maxHours the highest age allowed */
@@ -98,6 +109,7 @@ export function backupProblems({ parts, maxHours, trouble }: Backups): string[] 
  */
 export async function readDeclaredBackups(
     config: unknown,
+    location: StackLocation,
     canConnect: boolean,
     ssh: Ssh,
     now = new Date(),
@@ -107,10 +119,6 @@ export async function readDeclaredBackups(
     const { plan, site } = result;
     if (site.backup === undefined) return { parts: [], trouble: "none is declared (`backup`)" };
     const maxHours = site.backup.maxAgeHours;
-    if (plan.backups.length === 0) {
-        const trouble = "not checked: the hosts make none (`backup.timer`); see pulumi-mesos backup list";
-        return { parts: [], maxHours, trouble };
-    }
     if (!canConnect) return { parts: [], maxHours, trouble: "not checked (--look no)" };
-    return { parts: await readBackups(plan, ssh, now), maxHours };
+    return { parts: await createBackupReader({ ...location, site, plan }, ssh)(now), maxHours };
 }

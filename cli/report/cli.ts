@@ -118,7 +118,7 @@ async function runReport(values: Values): Promise<number> {
     // A recorded preview is reported as it was then.
     const backups =
         values.events === undefined
-            ? await readDeclaredBackups(result.site, settings.look !== "no", openSsh)
+            ? await readDeclaredBackups(result.site, locateStack(values, false), settings.look !== "no", openSsh)
             : undefined;
     const elasticPools = await readElasticPools(result, values.events === undefined && settings.look !== "no");
     const report = { ...createReport(result, backups), elasticPools };

@@ -4,8 +4,10 @@ import { gzipSync } from "node:zlib";
 import { encryptFor } from "../../clients/age";
 import { manifestName } from "../../clients/backups/location";
 import type { BackupStore } from "../../clients/backups/store";
-import { UserError } from "../../clients/errors";
+import { firstLine, UserError } from "../../clients/errors";
+import { openSsh } from "../../clients/ssh/ssh";
 import { readFacts } from "./archive";
+import { writeHostRecord } from "./backupRecords";
 import { inspectMembers, packPart } from "./hosts";
 import {
     backupName,
@@ -107,6 +109,19 @@ async function checkStore({ progress }: RescueContext, store: BackupStore, isDry
     }
 }
 
+/** Records each part on the host that it came from. The backup is good even if this fails. */
+async function recordBackup({ site, progress }: RescueContext, folder: string, manifest: Manifest): Promise<void> {
+    const time = Math.floor(Date.parse(manifest.time) / 1000);
+    for (const part of hostParts) {
+        const copy = manifest.parts[part];
+        const source = site.members[part].find(({ host }) => host === copy?.host);
+        if (copy === undefined || source === undefined) continue;
+        await writeHostRecord(source, { part, time, folder, bytes: copy.bytes }, openSsh).catch((error: unknown) =>
+            progress.log(`warning: alerts will not count this backup of ${part}: ${firstLine(error)}`),
+        );
+    }
+}
+
 /** Reports what {@link createBackup} would do. Fails if the store, the state, the recipients or a leader would make it fail. */
 export async function checkBackup(context: RescueContext, store: BackupStore): Promise<void> {
     const { site, progress } = context;
@@ -160,6 +175,7 @@ export async function createBackup(context: RescueContext, store: BackupStore): 
         () => storeParts(store, folder, manifest, parts),
         () => `${store.location}/${folder}`,
     );
+    await recordBackup(context, folder, manifest);
     for (const expired of findExpired(await store.listFolders(), cluster, keep)) {
         await store.removeFolder(expired);
         progress.log(`removed ${expired}: backup.keep is ${keep}`);

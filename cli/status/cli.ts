@@ -2,15 +2,22 @@
 import { renameSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { firstLine } from "../../clients/errors";
+import { openSsh } from "../../clients/ssh/ssh";
 import { keepMembers } from "../../site/plan/elastic";
+import { schedulerServer } from "../../site/plan/schedulers";
+import type { SiteConfig } from "../../site/schema";
 import { readMembers } from "../autoscale/members";
 import { readAutoscalerStatus } from "../autoscale/status";
 import { hasColors, runCommand, UsageError } from "../commandLine";
+import { createBackupReader } from "../report/backups";
 import { createReport, type Report } from "../report/report";
 import { runPreview } from "../report/runPreview";
 import { PulumiStack } from "../rescue/pulumiStack";
-import { locateStack, planStack, stackOptions } from "../stack";
-import { readStackSecrets } from "../stackSecrets";
+import { locateStack, planStack, type StackLocation, stackOptions } from "../stack";
+import { readStackSecrets, type StackSecrets } from "../stackSecrets";
+import { readPasswords } from "../why/command";
+import { planDeclaredWork } from "../why/declaredWork";
+import { SiteServers } from "../why/servers";
 import { secureUrls } from "./expiries";
 import { servicesOnHosts, type SiteStatus } from "./model";
 import { renderPage } from "./page";
@@ -18,6 +25,7 @@ import { listPages } from "./pages";
 import { readStatus } from "./readStatus";
 import { parsePort, serveStatus } from "./serve";
 import { formatTable } from "./table";
+import { readUndeclared } from "./undeclared";
 
 const usage = `usage: pulumi-mesos status [options]
 
@@ -42,6 +50,28 @@ async function findDrift(stack: string, folder: string): Promise<string[]> {
         lines.map((line) => `${names.join(", ")}: ${line}`),
     );
     return [...drift, ...report.unseen.map((line) => `not checked: ${line}`)];
+}
+
+/** A dead scheduler must not hold up the status. */
+const schedulerTimeouts = { answerMs: 5000, failoverMs: 1000, retryMs: 300 };
+
+/** @returns a function that connects to Marathon and Metronome with the definitions as they are then */
+async function prepareServers(
+    location: StackLocation,
+    site: SiteConfig,
+    { plan, operator }: StackSecrets,
+): Promise<() => SiteServers> {
+    const marathon = site.marathon && schedulerServer("marathon", site, plan);
+    const metronome = site.metronome && schedulerServer("metronome", site, plan);
+    const passwords = await readPasswords(location, [marathon, metronome]);
+    return () => {
+        const work = planDeclaredWork(location.file, location.folder, site, plan);
+        return new SiteServers(
+            { plan, site, work, operator, passwords, ssh: openSsh },
+            { marathon, metronome },
+            schedulerTimeouts,
+        );
+    };
 }
 
 /** Replaces the file in one step, because a browser may be reading it. */
@@ -91,13 +121,20 @@ void runCommand({
         if (serve && (json || html !== undefined)) throw new UsageError("--serve excludes --json and --html");
         if (!serve && portOption !== undefined) throw new UsageError("--port needs --serve");
         const port = parsePort(portOption);
-        const { stack, folder } = locateStack(options);
+        const location = locateStack(options);
+        const { stack, folder } = location;
         const { plan, site } = planStack(stack, folder);
         let secrets = readStackSecrets(stack, folder, plan);
+        let connect = await prepareServers(location, site, secrets);
+        const readBackups = createBackupReader({ ...location, site, plan }, openSsh);
         let isRefused = false;
         const read = async (): Promise<SiteStatus> => {
             // An `up` in the meantime may have replaced the credential.
-            if (isRefused) secrets = readStackSecrets(stack, folder, plan);
+            if (isRefused) {
+                secrets = readStackSecrets(stack, folder, plan);
+                connect = await prepareServers(location, site, secrets);
+            }
+            const servers = connect();
             const autoscaler = await readAutoscalerStatus(plan, () =>
                 readMembers(plan, new PulumiStack(folder, stack)),
             );
@@ -107,6 +144,8 @@ void runCommand({
                 plan: keepMembers(secrets.plan, new Set(autoscaler?.pools.flatMap(({ hosts }) => hosts))),
                 autoscaler,
                 urls: secureUrls(secrets.plan, site),
+                readBackups,
+                readUndeclared: () => readUndeclared(servers),
                 maxBackupHours: site.backup?.maxAgeHours,
                 pages: listPages(plan, site),
                 drift: drift ? await findDrift(stack, folder) : undefined,

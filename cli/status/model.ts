@@ -3,6 +3,7 @@ import type { CertificateValidity } from "../../clients/x509/validity";
 import { serviceKinds } from "../../site/serviceKinds";
 import type { AutoscalerStatus } from "../autoscale/status";
 import type { BackupStatus } from "../report/backups";
+import type { WorkIds } from "../why/declaredWork";
 import type { ServicePage } from "./pages";
 
 export type State = "leader" | "follower" | "serving" | "active" | "drained" | "inactive" | "down" | "unknown";
@@ -60,6 +61,14 @@ export const expiryAt = ({ from, until }: CertificateValidity, now: number) => (
     lifeDays: Math.round((until.getTime() - from.getTime()) / dayMs),
 });
 
+/** What Marathon and Metronome have besides the site's own work. It is not a problem: people may start work by hand. */
+export interface UndeclaredWork extends WorkIds {
+    /** The `existing` servers, which others may use too. */
+    readonly shared: readonly ("marathon" | "metronome")[];
+    /** Why the lists may be incomplete. */
+    readonly unchecked: readonly string[];
+}
+
 export interface SiteStatus {
     readonly version: 1;
     readonly stack: string;
@@ -72,7 +81,7 @@ export interface SiteStatus {
     readonly tasks: { readonly running: number; readonly staging: number } | undefined;
     readonly frameworks: number | undefined;
     readonly expiries: readonly Expiry[];
-    /** Empty when the hosts make no backups. */
+    /** Without `backup.timer`, only the parts that have a backup. */
     readonly backups: readonly BackupStatus[];
     /** An older backup is a problem, hours. @default - no limit */
     readonly maxBackupHours?: number;
@@ -80,6 +89,8 @@ export interface SiteStatus {
     readonly autoscaler?: AutoscalerStatus;
     /** Web pages of the site's services. */
     readonly pages: readonly ServicePage[];
+    /** @default - the site has neither Marathon nor Metronome */
+    readonly undeclared?: UndeclaredWork;
     /** Undefined when drift was not checked. */
     readonly drift: readonly string[] | undefined;
     /** Sentences, worst first; empty when the site is healthy. */

@@ -5,7 +5,7 @@ import { toGiB } from "../text";
 import { type HostStatus, servicesOnHosts, type ServiceStatus, type SiteStatus } from "./model";
 import { anchorOf, renderBar, renderPicture } from "./picture";
 import { style } from "./style";
-import { type Fact, factsOf, formatTime, verdictOf } from "./summary";
+import { type Fact, factsOf, formatTime, listUndeclared, verdictOf } from "./summary";
 
 function renderFact({ name, text, state, load }: Fact): string {
     const attribute = state === "well" ? "" : ` class="${state}"`;
@@ -52,7 +52,7 @@ function renderExpiries({ expiries }: SiteStatus): string {
 }
 
 function renderBackups({ backups, maxBackupHours }: SiteStatus): string {
-    if (backups.length === 0) return "<p>The hosts make no backups (<code>backup.timer</code>).</p>";
+    if (backups.length === 0) return "<p>No backup was found, and the hosts make none (<code>backup.timer</code>).</p>";
     const rows = backups.map((backup) => renderRow(backup.part, formatBackup(backup, maxBackupHours)));
     return renderTable(["part", "latest"], rows);
 }
@@ -74,6 +74,11 @@ function renderLines(lines: readonly string[], hosts: ReadonlySet<string>): stri
 function renderDrift({ drift }: SiteStatus, hosts: ReadonlySet<string>): string {
     if (drift === undefined) return "<p>Not checked: use <code>--drift</code>.</p>";
     return drift.length === 0 ? "<p>None.</p>" : renderLines(drift, hosts);
+}
+
+function renderUndeclared(status: SiteStatus): string {
+    const lines = listUndeclared(status);
+    return lines.length === 0 ? "" : `<h2>Not declared</h2>\n${renderLines(lines, new Set())}\n`;
 }
 
 function renderPages({ pages }: SiteStatus): string {
@@ -102,7 +107,7 @@ ${renderPages(status)}<h2>Zones</h2>
 ${renderPicture(status)}
 <h2>Hosts</h2>
 ${renderTable(["host", "address", "zone", "services", "CPUs", "memory"], hostRows)}
-<h2>Backups</h2>
+${renderUndeclared(status)}<h2>Backups</h2>
 ${renderBackups(status)}
 <h2>Drift</h2>
 ${renderDrift(status, hosts)}

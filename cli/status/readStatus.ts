@@ -6,7 +6,7 @@ import { openSsh, type Ssh } from "../../clients/ssh/ssh";
 import { listServices } from "../../site/plan/services";
 import type { HostSpec, SitePlan } from "../../site/plan/types";
 import { listens } from "../../site/serviceKinds";
-import { readBackups } from "../report/backups";
+import type { BackupReader } from "../report/backups";
 import { compareNames } from "../text";
 import { authorityExpiries, readMemberExpiries, readMesosExpiries, readServerExpiry } from "./expiries";
 import { type HostStatus, type ServiceStatus, type SiteStatus, sumLoads, type Zone } from "./model";
@@ -26,6 +26,10 @@ export interface StatusOptions {
     readonly authorities?: string;
     readonly autoscaler?: SiteStatus["autoscaler"];
     readonly drift?: readonly string[];
+    /** @default - the site has no backups */
+    readonly readBackups?: BackupReader;
+    /** @default - the site has no apps or jobs */
+    readonly readUndeclared?: () => Promise<SiteStatus["undeclared"]>;
     /** An older backup is a problem, hours. @default - no limit */
     readonly maxBackupHours?: number;
     readonly now?: Date;
@@ -74,9 +78,10 @@ export async function readStatus(options: StatusOptions): Promise<SiteStatus> {
     // Nothing listens on a backup timer; `backups` shows its results.
     const specs = listServices(plan).filter(({ service }) => listens(service.kind));
     const routes = new Map(specs.map(({ connection }) => [connection.address, connection]));
-    const [services, backups, ...expiries] = await Promise.all([
+    const [services, backups, undeclared, ...expiries] = await Promise.all([
         Promise.all(specs.map(readOne)),
-        readBackups(plan, ssh, now),
+        options.readBackups?.(now) ?? [],
+        options.readUndeclared?.(),
         Promise.all(urls.map((url) => readServerExpiry(url, nowMs, routes))),
         readMemberExpiries(plan.zookeeper.members, ssh, nowMs),
         readMesosExpiries(plan, nowMs, routes),
@@ -95,10 +100,12 @@ export async function readStatus(options: StatusOptions): Promise<SiteStatus> {
         },
         frameworks: metrics && asNumber(metrics["master/frameworks_active"]),
         expiries: [...expiries.flat(), ...authorityExpiries(authorities, nowMs)],
-        backups,
+        // Only a timer promises that a backup exists.
+        backups: backups.filter(({ at }) => at !== undefined || plan.backups.length > 0),
         maxBackupHours,
         pages,
         autoscaler: options.autoscaler,
+        undeclared,
         drift,
     };
     return { ...status, problems: problemsOf(status) };

@@ -111,6 +111,30 @@ function expiryFacts({ expiries }: SiteStatus): Fact[] {
     return [{ name: nextExpiry, text: `in ${next.daysLeft} days: ${next.what}`, state: next.isSoon ? "bad" : "well" }];
 }
 
+const workKinds = [
+    { key: "apps", noun: "app", server: "marathon" },
+    { key: "pods", noun: "pod", server: "marathon" },
+    { key: "jobs", noun: "job", server: "metronome" },
+] as const;
+
+/** One line for each undeclared app, pod and job. */
+export function listUndeclared({ undeclared }: SiteStatus): string[] {
+    if (undeclared === undefined) return [];
+    return workKinds.flatMap(({ key, noun, server }) => {
+        const note = undeclared.shared.includes(server) ? ` (on an existing ${serviceKinds[server].title})` : "";
+        return undeclared[key].map((id) => `${noun} ${id}${note}`);
+    });
+}
+
+function undeclaredFacts({ undeclared }: SiteStatus): Fact[] {
+    if (undeclared === undefined) return [];
+    const counts = workKinds
+        .filter(({ key }) => undeclared[key].length > 0)
+        .map(({ key, noun }) => formatCount(undeclared[key].length, noun));
+    const text = [...counts, ...undeclared.unchecked.map((reason) => `not checked (${reason})`)].join(", ");
+    return text === "" ? [] : [{ name: "undeclared work", text, state: "notice" }];
+}
+
 function driftFact({ drift }: SiteStatus): Fact {
     if (drift === undefined) return { name: "drift", text: "not checked (--drift)", state: "well" };
     return drift.length === 0
@@ -129,6 +153,7 @@ export function factsOf(status: SiteStatus): Fact[] {
         ...backupFacts(status),
         ...expiryFacts(status),
         driftFact(status),
+        ...undeclaredFacts(status),
     ];
 }
 

@@ -1,7 +1,7 @@
 /** The state of a site for a terminal: a line for each host, then the facts of the whole site, then its problems. */
 import { formatCount, toGiB } from "../text";
 import type { Expiry, HostStatus, ServiceStatus, SiteStatus, Usage, Zone } from "./model";
-import { factsOf, formatTime, nextExpiry, verdictOf } from "./summary";
+import { factsOf, formatTime, listUndeclared, nextExpiry, verdictOf } from "./summary";
 
 export interface Terminal {
     /** Longer lines are cut. @default - no limit */
@@ -92,6 +92,9 @@ export function formatTable(status: SiteStatus, { columns, rows = Infinity, colo
         ? hosts
         : hosts.filter(({ host }) => !isHealthy(host)).slice(0, Math.max(freeRows, 0));
     const hidden = hosts.length - shownHosts.length;
+    // These only get the rows that are left; a fact has their number.
+    const spareRows = freeRows - shownHosts.length - (isComplete ? expiries.length : 0);
+    const undeclared = listUndeclared(status).slice(0, Math.max(spareRows, 0));
     const lines = [
         `${cluster} (stack ${stack}) at ${formatTime(at)}: ${verdictOf(status)}`,
         "",
@@ -105,6 +108,7 @@ export function formatTable(status: SiteStatus, { columns, rows = Infinity, colo
         ...facts
             .filter(({ name }) => !isComplete || name !== nextExpiry)
             .map(({ name, text, load }) => `${name}: ${load === undefined ? "" : `${formatBar(load)} `}${text}`),
+        ...undeclared.map((line) => `not declared: ${line}`),
         ...(isComplete ? expiries.map(formatExpiry) : []),
         ...verdict,
     ];

@@ -85,7 +85,7 @@ export async function answerQuestion(
 }
 
 /** Passwords of Marathon's and Metronome's APIs, by the names of their secrets. Without them, these servers refuse to answer. */
-async function readPasswords(
+export async function readPasswords(
     { stack, folder }: StackLocation,
     servers: readonly (ServerPlan | undefined)[],
 ): Promise<ReadonlyMap<string, string>> {

@@ -25,7 +25,7 @@ export interface SiteAccess {
 }
 
 /** A person waits for the answer, so that a dead server is given up soon. */
-const timeouts = { answerMs: 15_000, failoverMs: 4000, retryMs: 300 };
+const defaultTimeouts = { answerMs: 15_000, failoverMs: 4000, retryMs: 300 };
 
 type ServerName = "Mesos" | "Marathon" | "Metronome";
 
@@ -49,6 +49,7 @@ export class SiteServers {
     public constructor(
         public readonly access: SiteAccess,
         servers: { readonly marathon: ServerPlan | undefined; readonly metronome: ServerPlan | undefined },
+        timeouts = defaultTimeouts,
     ) {
         const { plan, operator } = access;
         const { endpoints, members, tls } = plan.masters;

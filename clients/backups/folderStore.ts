@@ -27,7 +27,7 @@ export class FolderStore implements BackupStore {
     }
 
     private async runCommand(command: string, input?: Buffer): Promise<Buffer> {
-        if (this.isRemote) this.login ??= await findSshLogin(this.location, this.connections);
+        if (this.isRemote) this.login ??= await findSshLogin(this.location, this.connections, this.timeoutSec);
         const options = { title: this.location, timeoutSec: this.timeoutSec, input };
         const result = await (this.login === undefined
             ? runProcess("sh", ["-c", command], options)

@@ -1,5 +1,5 @@
 /** Finds the settings with which ssh can log in to the machine of a store: the site's, or the administrator's own. */
-import { UserError } from "../errors";
+import { firstLine, UserError } from "../errors";
 import { failureReason, runProcess } from "../process";
 import { CONNECT_TIMEOUT_SEC, sshOptions } from "../ssh/arguments";
 import type { Connection } from "../ssh/connection";
@@ -7,7 +7,6 @@ import { explainFailure } from "../ssh/failure";
 
 /** The exit status of ssh when it has failed itself. */
 const SSH_FAILED = 255;
-const LOGIN_SEC = 60;
 
 interface Login {
     readonly args: readonly string[];
@@ -49,14 +48,23 @@ function listLogins(location: string, connections: readonly Connection[]): Login
 
 /**
  * @param connections by the site's settings, the preferred one first
+ * @param timeoutSec for each attempt
  * @returns the arguments of ssh, up to the command
  * @throws {UserError} when no login succeeds
  */
-export async function findSshLogin(location: string, connections: readonly Connection[]): Promise<readonly string[]> {
+export async function findSshLogin(
+    location: string,
+    connections: readonly Connection[],
+    timeoutSec: number,
+): Promise<readonly string[]> {
     const reasons: string[] = [];
     let advice = "";
     for (const { args, connection } of listLogins(location, connections)) {
-        const result = await runProcess("ssh", [...args, "true"], { title: location, timeoutSec: LOGIN_SEC });
+        const result = await runProcess("ssh", [...args, "true"], { timeoutSec }).catch((error: unknown) => ({
+            code: SSH_FAILED,
+            stdout: Buffer.alloc(0),
+            stderr: firstLine(error),
+        }));
         if (result.code !== SSH_FAILED) return args;
         if (connection === undefined) reasons.push(`with your own SSH configuration: ${failureReason(result)}`);
         else if (connection === connections[0]) {

@@ -42,6 +42,12 @@ test("backup --check names the backup that would be removed", () => {
     expect(readdirSync(join(stack.dir, "backups"))).toEqual([name]);
 });
 
+test("status counts the manual backup", () => {
+    const { status, stdout } = stack.tool("status", "--json");
+    expect(JSON.parse(stdout)).toMatchObject({ backups: [{ part: "pulumi", at: expect.any(String) as unknown }] });
+    expect(status).toBe(0);
+});
+
 test("--to chooses the store; options without an effect are named", () => {
     const { stdout, stderr } = stack.tool("rescue", "backup", "--to", "other", "--accept-old");
     expect(readdirSync(join(stack.dir, "other"))).toEqual([stdout.trim()]);

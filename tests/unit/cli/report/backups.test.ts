@@ -1,5 +1,7 @@
 /** Backups in the report, with recorded previews of the real engine. */
-import { readFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { type Backups, readDeclaredBackups } from "../../../../cli/report/backups";
@@ -7,6 +9,8 @@ import { parseEvents } from "../../../../cli/report/events";
 import { renderMarkdown } from "../../../../cli/report/renderMarkdown";
 import { createReport, type Report } from "../../../../cli/report/report";
 import { readPreview } from "../../../../cli/report/steps";
+import { writeHostRecord } from "../../../../cli/rescue/backupRecords";
+import type { Ssh } from "../../../../clients/ssh/ssh";
 import { changed } from "../../site/sites";
 
 const golden = join(__dirname, "..", "..", "..", "golden", "report");
@@ -58,29 +62,60 @@ describe("the backups of a site", () => {
         runCommand: () => Promise.reject(new Error("bm1: cannot be reached\nfix: plug it in")),
         fetchHostKeys: () => Promise.reject(new Error("not expected")),
     };
-    const backup = { recipients: [`age1${"q".repeat(58)}`], maxAgeHours: 26, to: "/srv/backups" };
+    const backup = { recipients: [`age1${"q".repeat(58)}`], maxAgeHours: 26 };
+    const folder = mkdtempSync(join(tmpdir(), "pulumi-mesos-backups-"));
+    const location = { stack: "test", folder, file: join(folder, "Pulumi.test.yaml") };
+    afterAll(() => rmSync(folder, { recursive: true }));
     const timer = { at: ["02:30"], to: "/srv/backups" };
 
-    test("are not read when none is declared, hosts make none, or the site must not be contacted", async () => {
-        expect(await readDeclaredBackups(changed({}), true, silent)).toEqual({
+    test("are not read when none is declared, or the site must not be contacted", async () => {
+        expect(await readDeclaredBackups(changed({}), location, true, silent)).toEqual({
             parts: [],
             trouble: "none is declared (`backup`)",
         });
-        expect(await readDeclaredBackups(changed({ backup }), true, silent)).toMatchObject({
-            maxHours: 26,
-            trouble: expect.stringContaining("the hosts make none") as unknown,
-        });
-        expect(await readDeclaredBackups(changed({ backup: { ...backup, timer } }), false, silent)).toMatchObject({
+        expect(
+            await readDeclaredBackups(changed({ backup: { ...backup, timer } }), location, false, silent),
+        ).toMatchObject({
             trouble: "not checked (--look no)",
         });
-        expect(await readDeclaredBackups({ cluster: 3 }, true, silent)).toEqual({
+        expect(await readDeclaredBackups({ cluster: 3 }, location, true, silent)).toEqual({
             parts: [],
             trouble: "not checked: the site has errors",
         });
     });
 
+    test.each([{}, { timer }])("include a manual one that only the store has, with %j", async (more) => {
+        const to = join(__dirname, "../../../released/09ab702/lab/backups");
+        const now = new Date("2026-12-18T18:12:46Z");
+        const read = (cluster: string) =>
+            readDeclaredBackups(changed({ cluster, backup: { ...backup, ...more, to } }), location, true, silent, now);
+        expect((await read("lab")).parts).toMatchObject([
+            { part: "zookeeper", ageHours: 2 },
+            { part: "registry", ageHours: 2 },
+        ]);
+        expect((await read("other")).parts.map(({ at }) => at)).toEqual([undefined, undefined]);
+    });
+
+    test("include a manual one in a folder of another machine, and so do the metrics", async () => {
+        const relocate = (text: string): string => text.replaceAll("/var/lib", folder);
+        const ssh: Ssh = {
+            ...silent,
+            runCommand: (_host, _connection, command, { stdin }) =>
+                Promise.resolve(execFileSync("sh", ["-c", relocate(command)], { input: relocate(stdin) }).toString()),
+        };
+        const metrics = join(folder, "prometheus", "node-exporter");
+        mkdirSync(metrics, { recursive: true });
+        const record = { part: "registry", time: 3600, folder: "small-19700101T010000Z", bytes: 9 };
+        await writeHostRecord({ host: "bm1", connection: { address: "bm1" } }, record, ssh);
+        const { parts } = await readDeclaredBackups(changed({ backup }), location, true, ssh, new Date(7_200_000));
+        expect(parts).toMatchObject([{ trouble: "no backup yet" }, { part: "registry", ageHours: 1 }]);
+        expect(readFileSync(join(metrics, "mesos_backup_registry.prom"), "utf8")).toContain(
+            '\nmesos_backup_last_success_timestamp_seconds{part="registry"} 3600\n',
+        );
+    });
+
     test("have a reason when no host can be reached", async () => {
-        expect(await readDeclaredBackups(changed({ backup: { ...backup, timer } }), true, silent)).toEqual({
+        expect(await readDeclaredBackups(changed({ backup: { ...backup, timer } }), location, true, silent)).toEqual({
             maxHours: 26,
             parts: [
                 { part: "zookeeper", trouble: "not checked: bm1: cannot be reached" },

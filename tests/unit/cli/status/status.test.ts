@@ -195,13 +195,17 @@ test("the newest backup of a part counts; unreachable hosts are named only when 
     };
     const members = ["m1", "m2", "m3"].map((host) => spec(host, "a", { kind: "backup" }));
     const [zookeeper, masters] = [{ members }, { members }] as unknown as [SitePlan["zookeeper"], SitePlan["masters"]];
-    const backups = await readBackups({ backups: members, zookeeper, masters }, ssh, now);
+    const backups = await readBackups({ zookeeper, masters }, ssh, now);
     expect(backups.map(({ part, ageHours }) => [part, ageHours])).toEqual([
         ["zookeeper", 50],
         ["registry", 3],
     ]);
     expect(
-        await readBackups({ backups: members.slice(2), zookeeper, masters: { ...masters, members: [] } }, ssh, now),
+        await readBackups(
+            { zookeeper: { ...zookeeper, members: members.slice(2) }, masters: { ...masters, members: [] } },
+            ssh,
+            now,
+        ),
     ).toEqual([{ part: "zookeeper", trouble: "not checked: m3: cannot reach it" }]);
     const base = { ...(await read([slave("w1")])), zones: [], backups };
     expect(problemsOf({ ...base, maxBackupHours: 48 })).toEqual([

@@ -1,0 +1,43 @@
+/** Apps, pods and jobs that the servers have, but the site does not declare. No `up` changes or removes those that are not in its state. */
+import { buildJobId } from "../../site/plan/builds";
+import type { SiteConfig } from "../../site/schema";
+import { temporaryRelease } from "../build/selectBuild";
+import { compareNames } from "../text";
+import { listDeclaredIds } from "../why/declaredWork";
+import type { SiteServers } from "../why/servers";
+import type { UndeclaredWork } from "./model";
+
+/** The jobs that `pulumi-mesos build` creates for a single run. */
+const listTemporaryJobs = ({ workloads }: SiteConfig): string[] =>
+    Object.entries(workloads.builds?.releases ?? {}).flatMap(([release, { builders }]) =>
+        builders.map((builder) => buildJobId(temporaryRelease(release), builder)),
+    );
+
+function subtract(ids: readonly string[], declared: readonly string[]): string[] {
+    const known = new Set(declared);
+    return ids.filter((id) => !known.has(id)).sort(compareNames);
+}
+
+/** @returns undefined when the site has neither Marathon nor Metronome */
+export async function readUndeclared(servers: SiteServers): Promise<UndeclaredWork | undefined> {
+    const { site, work } = servers.access;
+    if (servers.marathon === undefined && servers.metronome === undefined) return undefined;
+    const shared = (["marathon", "metronome"] as const).filter((kind) => site[kind]?.existing !== undefined);
+    if (work === undefined)
+        return {
+            apps: [],
+            pods: [],
+            jobs: [],
+            shared,
+            unchecked: ["the definitions have errors: run pulumi-mesos check"],
+        };
+    const declared = listDeclaredIds(work);
+    const [apps, pods, jobs] = await Promise.all([servers.listIds("app"), servers.listIds("pod"), servers.listJobs()]);
+    return {
+        apps: subtract(apps, declared.apps),
+        pods: subtract(pods, declared.pods),
+        jobs: subtract(jobs, [...declared.jobs, ...listTemporaryJobs(site)]),
+        shared,
+        unchecked: [...servers.failures.values()].sort(),
+    };
+}

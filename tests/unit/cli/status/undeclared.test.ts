@@ -1,0 +1,115 @@
+/** Work that the servers have, but the site does not declare. */
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { stringify } from "yaml";
+import { planStackFile } from "../../../../cli/stack";
+import { renderPage } from "../../../../cli/status/page";
+import { readStatus } from "../../../../cli/status/readStatus";
+import { formatTable } from "../../../../cli/status/table";
+import { readUndeclared } from "../../../../cli/status/undeclared";
+import { planDeclaredWork } from "../../../../cli/why/declaredWork";
+import { SiteServers } from "../../../../cli/why/servers";
+import { PROJECT_DIR } from "../../../../clients/project";
+import { openSsh } from "../../../../clients/ssh/ssh";
+import { formatIssues } from "../../../../site";
+import { AnsweringServer } from "../../../fakes/answers";
+
+const folder = mkdtempSync(join(tmpdir(), "pulumi-mesos-undeclared-"));
+const file = join(folder, "Pulumi.test.yaml");
+const server = new AnsweringServer({});
+let urls: string[];
+
+const withIds = (...ids: string[]) => ids.map((id) => ({ id }));
+
+beforeAll(async () => {
+    urls = [await server.start()];
+    const site = {
+        cluster: "small",
+        distribution: { kind: "installed" },
+        zookeeper: { existing: { servers: ["127.0.0.1:1"] } },
+        masters: { existing: { addresses: { m1: "127.0.0.1" } } },
+        marathon: { existing: { urls } },
+        metronome: { existing: { urls } },
+        apps: ["apps"],
+        jobs: ["jobs"],
+    };
+    writeFileSync(file, stringify({ config: { "pulumi-mesos:site": site } }));
+    const run = { cmd: "sleep 9", cpus: 1, mem: 64, disk: 0 };
+    const definitions = { apps: { id: "/shop", apps: [{ id: "web", ...run }] }, jobs: { id: "db.nightly", run } };
+    for (const [kind, definition] of Object.entries(definitions)) {
+        mkdirSync(join(folder, kind));
+        writeFileSync(join(folder, kind, "one.json"), JSON.stringify(definition));
+    }
+});
+afterAll(async () => {
+    await server.stop();
+    rmSync(folder, { recursive: true });
+});
+
+/** Whatever the stack file says, only this suite's server is asked. */
+function connect(stackFile = file, root = folder): SiteServers {
+    const { result } = planStackFile(stackFile);
+    if ("issues" in result) throw new Error(formatIssues(result.issues));
+    const { site, plan } = result;
+    const work = planDeclaredWork(stackFile, root, site, plan);
+    const access = {
+        site,
+        plan: { ...plan, schedulers: [] },
+        work,
+        operator: undefined,
+        passwords: new Map<string, string>(),
+        ssh: openSsh,
+    };
+    return new SiteServers(access, { marathon: { urls }, metronome: { urls } });
+}
+
+test("it is listed in JSON, table and page, and is not a problem", async () => {
+    server.answers = {
+        "/v2/apps": { apps: withIds("/shop/web", "/shop/old") },
+        "/v2/pods": withIds("/pair"),
+        "/v1/jobs": withIds("db.nightly", "weekly"),
+    };
+    const servers = connect();
+    const status = await readStatus({
+        stack: "test",
+        plan: servers.access.plan,
+        urls: [],
+        readUndeclared: () => readUndeclared(servers),
+    });
+    expect(status).toMatchObject({
+        undeclared: { apps: ["/shop/old"], pods: ["/pair"], jobs: ["weekly"], unchecked: [] },
+        problems: [],
+    });
+    expect(formatTable(status)).toContain(
+        "1 app, 1 pod, 1 job\nnot declared: app /shop/old (on an existing Marathon)\n",
+    );
+    expect(formatTable(status, { rows: 10 }).match(/not declared/g)).toHaveLength(1);
+    expect(renderPage(status)).toContain("<li>job weekly (on an existing Metronome)</li>");
+});
+
+test("the store and the jobs of builds are the site's own, also those of a single run", async () => {
+    const servers = connect(join(PROJECT_DIR, "examples/Pulumi.builds.yaml"), PROJECT_DIR);
+    const { store, jobs: [job] = [] } = servers.access.work?.builds ?? {};
+    const name = job?.name ?? "";
+    server.answers = {
+        "/v2/apps": { apps: [{ id: store?.id }] },
+        "/v1/jobs": withIds(name, name.replace(/\.[^.]+$/, ".now$&"), "builds.removed.el9"),
+    };
+    expect(await readUndeclared(servers)).toMatchObject({ apps: [], jobs: ["builds.removed.el9"], shared: [] });
+});
+
+test("a server that cannot be read is named, and the other one is still checked", async () => {
+    server.answers = { "/v2/apps": { apps: withIds("/old") }, "/v2/pods": [] };
+    const servers = connect();
+    if (servers.metronome) jest.spyOn(servers.metronome, "listJobs").mockRejectedValue(new Error("Metronome is down"));
+    expect(await readUndeclared(servers)).toMatchObject({ apps: ["/old"], unchecked: ["Metronome is down"] });
+});
+
+test("nothing is called undeclared while a definition has errors", async () => {
+    writeFileSync(join(folder, "apps", "one.json"), "{");
+    expect(await readUndeclared(connect())).toMatchObject({
+        apps: [],
+        unchecked: [expect.stringContaining("have errors")],
+    });
+});
