@@ -55,6 +55,11 @@ export class JuteReader {
 
     public constructor(private readonly data: Buffer) {}
 
+    public skipBytes(count: number): this {
+        this.position += count;
+        return this;
+    }
+
     public readInt(): number {
         this.position += 4;
         return this.data.readInt32BE(this.position - 4);

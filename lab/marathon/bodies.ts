@@ -22,6 +22,12 @@ export function countsOf(instances: readonly Instance[]): JsonObject {
     };
 }
 
+const localVolumesOf = ({ spec, volumeIds = [] }: Instance): JsonObject[] =>
+    volumeIds.map((persistenceId) => {
+        const [, containerPath = "", uuid = ""] = persistenceId.split("#");
+        return { runSpecId: spec, containerPath, uuid, persistenceId };
+    });
+
 /** @param servicePorts whether to include them; only the list of all tasks does */
 export function taskBody(marathon: Marathon, instance: Instance, servicePorts = false): JsonObject[] {
     const spec = marathon.specs.get(instance.spec);
@@ -40,11 +46,11 @@ export function taskBody(marathon: Marathon, instance: Instance, servicePorts = 
         ports: [...ports],
         servicePorts: servicePorts ? services.filter((port) => typeof port === "number") : [],
         ...(agent && { slaveId: agent.id }),
-        state: instance.goal === "Stopped" ? "TASK_KILLING" : (instance.states[id] ?? instance.state),
+        state: instance.goal === "Stopped" && instance.tasks.length > 0 ? "TASK_KILLING" : (instance.states[id] ?? instance.state),
         ...(stagedAt !== undefined && { stagedAt }),
         ...(startedAt !== undefined && { startedAt }),
         ...(instance.tasks.length > 0 && { version }),
-        localVolumes: [],
+        localVolumes: localVolumesOf(instance),
         role: spec?.definition["role"] ?? marathon.facts.role,
     }));
 }
@@ -52,8 +58,7 @@ export function taskBody(marathon: Marathon, instance: Instance, servicePorts = 
 const hasTask = ({ state, states }: Instance): boolean => state !== "Scheduled" || Object.keys(states).length > 0;
 
 export const tasksOf = (marathon: Marathon, id: string, servicePorts = false): JsonObject[] =>
-    marathon
-        .instancesOf(id)
+    [...marathon.instancesOf(id), ...marathon.suspendedOf(id)]
         .filter(hasTask)
         .flatMap((instance) => taskBody(marathon, instance, servicePorts));
 
@@ -183,7 +188,7 @@ export function podStatus(marathon: Marathon, spec: Spec): JsonObject {
                 lastChanged: instance.startedAt ?? instance.stagedAt ?? now,
             })),
             specReference: `/v2/pods${spec.id}::versions/${instance.version}`,
-            localVolumes: [],
+            localVolumes: localVolumesOf(instance),
             lastUpdated: now,
             lastChanged: instance.startedAt ?? instance.stagedAt ?? now,
             role: spec.definition["role"] ?? "*",

@@ -14,6 +14,7 @@ import {
     targetOf,
     upgradeOf,
 } from "./model";
+import { isResident } from "./volumes";
 
 export interface Orders {
     readonly start: number;
@@ -57,6 +58,8 @@ export function planReplacement(spec: Spec, all: readonly Instance[]): Replaceme
     // Those that count as healthy come last, the newest of them first. The others stay in the order in which they were created.
     const ill = old.filter((instance) => !healthy.includes(instance));
     const order = [...ill, ...old.filter((instance) => healthy.includes(instance)).reverse()];
+    // An extra instance would get new volumes, so an old one ends first.
+    if (isTight && isResident(spec)) return { capacity, old: order.map(({ id }) => id), spare: Math.max(spare, healthy.length - atLeast + 1) };
     return { capacity: capacity + (isTight ? 1 : 0), old: order.map(({ id }) => id), spare };
 }
 

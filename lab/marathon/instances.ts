@@ -21,13 +21,18 @@ interface LaunchQueue {
 }
 
 const KILL_AGAIN_MS = 10_000;
+/** How long offers are searched for reservations that no instance has. */
+const SWEEP_MS = 5000;
 
 export abstract class Instances {
     public readonly specs = new Map<string, Spec>();
     public readonly instances = new Map<string, Instance>();
+    /** Stopped instances, which keep their volumes for the next ones. */
+    public readonly suspended = new Map<string, Instance>();
     public readonly failures = new Map<string, TaskFailure>();
     public readonly waiting = new Map<string, LaunchQueue>();
     protected tasks: TaskRunner | undefined;
+    protected sweepUntil = 0;
     private planned = false;
     private readonly killedAt = new Map<string, number>();
 
@@ -43,6 +48,19 @@ export abstract class Instances {
         return [...this.instances.values()].filter(({ spec }) => spec === id);
     }
 
+    public suspendedOf(id: string): Instance[] {
+        return [...this.suspended.values()].filter(({ spec }) => spec === id);
+    }
+
+    public keepsVolumes(instanceId: string): boolean {
+        const instance = this.instances.get(instanceId) ?? this.suspended.get(instanceId);
+        return instance?.volumeIds !== undefined && this.specs.has(instance.spec);
+    }
+
+    public sweepReservations(): void {
+        this.sweepUntil = Date.now() + SWEEP_MS;
+    }
+
     /** Reconciles after the current events; several calls cause one run. */
     public requestReconcile(): void {
         if (!this.planned) {
@@ -55,14 +73,18 @@ export abstract class Instances {
     }
 
     protected addInstance(spec: Spec): void {
-        const id = `${spec.id.slice(1).replaceAll("/", "_")}.instance-${randomUUID()}`;
+        const [reused] = this.suspendedOf(spec.id);
+        const id = reused?.id ?? `${spec.id.slice(1).replaceAll("/", "_")}.instance-${randomUUID()}`;
+        this.suspended.delete(id);
         this.setInstance({
             id,
             spec: spec.id,
             kind: spec.kind,
             config: spec.lastConfigChangeAt,
             version: spec.version,
-            attempt: 0,
+            attempt: reused?.attempt ?? 0,
+            agent: reused?.agent,
+            volumeIds: reused?.volumeIds,
             goal: "Running",
             state: "Scheduled",
             tasks: [],
@@ -113,7 +135,16 @@ export abstract class Instances {
     public removeInstance(instance: Instance): void {
         this.instances.delete(instance.id);
         this.killedAt.delete(instance.id);
-        this.store.removeDocument(`instance:${instance.id}`);
+        if (instance.volumeIds !== undefined && this.specs.has(instance.spec)) {
+            const states = Object.fromEntries(Object.keys(instance.states).map((task) => [task, "TASK_KILLED"]));
+            const stopped: Instance = { ...instance, goal: "Stopped", state: "Scheduled", tasks: [], states, health: [] };
+            this.suspended.set(instance.id, stopped);
+            this.store.putDocument(`instance:${instance.id}`, stopped);
+        } else {
+            this.suspended.delete(instance.id);
+            this.store.removeDocument(`instance:${instance.id}`);
+            if (instance.volumeIds !== undefined) this.sweepReservations();
+        }
         if (!this.specs.has(instance.spec) && this.instancesOf(instance.spec).length === 0) {
             this.events.emitEvent("app_terminated_event", { appId: instance.spec });
         }
@@ -124,7 +155,7 @@ export abstract class Instances {
     protected repeatKills(): void {
         const now = Date.now();
         for (const instance of this.instances.values()) {
-            if (instance.goal === "Stopped" && now - (this.killedAt.get(instance.id) ?? now) > KILL_AGAIN_MS) {
+            if (instance.goal === "Stopped" && now - (this.killedAt.get(instance.id) ?? 0) > KILL_AGAIN_MS) {
                 this.stopInstance(instance);
             }
         }

@@ -18,6 +18,7 @@ import type { Marathon } from "./marathon";
 import { agentOf, matchOffer } from "./matching";
 import { type Agent, healthChecksOf, type Instance, isHealthy, isOwnCheck, type Spec, omitFields } from "./model";
 import { appTask, podGroup } from "./taskInfo";
+import { isResident, releaseUnknown, reserveInstance } from "./volumes";
 
 /** Default of the real `--max_instances_per_offer`. */
 const MAX_PER_OFFER = 5;
@@ -25,6 +26,8 @@ const MAX_PER_OFFER = 5;
 const RESET_BACK_OFF_MS = 60_000;
 /** Time before Mesos offers refused resources again, seconds. */
 const REFUSE_SEC = { idle: 120, waiting: 2 };
+/** Default of the real `--task_reservation_timeout`. */
+const RESERVATION_MS = 20_000;
 const REVIVE_EVERY_MS = 1000;
 
 export class Launcher implements TaskRunner {
@@ -37,6 +40,7 @@ export class Launcher implements TaskRunner {
     public constructor(
         private readonly marathon: Marathon,
         private readonly scheduler: () => Scheduler,
+        private readonly principal?: string,
     ) {
         marathon.instances.forEach((instance) => instance.tasks.forEach((task) => this.byTask.set(task, instance.id)));
     }
@@ -76,6 +80,7 @@ export class Launcher implements TaskRunner {
     public onSubscribed(): void {
         this.suppressed = false;
         this.waiting = 0;
+        this.marathon.sweepReservations();
         this.marathon.requestReconcile();
     }
 
@@ -84,7 +89,7 @@ export class Launcher implements TaskRunner {
     }
 
     private async useOffer(offer: Offer): Promise<void> {
-        const operations: Operation[] = [];
+        const operations = releaseUnknown(offer.resources, offer.framework_id.value, (id) => this.marathon.keepsVolumes(id));
         const launched: string[] = [];
         let rest: readonly Resource[] = offer.resources;
         const { marathon } = this;
@@ -98,12 +103,22 @@ export class Launcher implements TaskRunner {
                 if (spec === undefined || operations.length >= MAX_PER_OFFER) {
                     break;
                 }
-                const found = matchOffer(spec, offer, rest, this.listAgents(id));
+                if (Date.now() > (instance.reservedUntil ?? Infinity)) {
+                    marathon.removeInstance(omitFields(instance, "volumeIds"));
+                    continue;
+                }
+                const found = matchOffer(spec, offer, rest, this.listAgents(instance), instance);
                 queue.rejections.recordOffer("reasons" in found ? found.reasons : []);
                 if ("reasons" in found) {
+                    // Another instance may have its volumes on this agent.
+                    if (isResident(spec)) continue;
                     break;
                 }
                 rest = found.rest;
+                if (isResident(spec) && instance.volumeIds === undefined) {
+                    operations.push(...this.reserveFor(spec, instance, offer, found.taken));
+                    continue;
+                }
                 operations.push(this.launchInstance(spec, instance, offer, found.taken, found.ports));
                 launched.push(instance.id);
             }
@@ -126,11 +141,19 @@ export class Launcher implements TaskRunner {
         }
     }
 
-    /** The agents of an app's instances, one entry for each instance that is not waiting. */
-    private listAgents(id: string): Agent[] {
-        return this.marathon
-            .instancesOf(id)
-            .flatMap(({ goal, agent, state }) => (goal === "Running" && agent !== undefined && state !== "Scheduled" ? agent : []));
+    /** The agents of an app's other instances, one entry for each that runs or has volumes. */
+    private listAgents({ id, spec }: Instance): Agent[] {
+        return [...this.marathon.instancesOf(spec), ...this.marathon.suspendedOf(spec)]
+            .filter((other) => other.id !== id)
+            .filter(({ goal, state, volumeIds }) => volumeIds !== undefined || (goal === "Running" && state !== "Scheduled"))
+            .flatMap(({ agent }) => agent ?? []);
+    }
+
+    private reserveFor(spec: Spec, instance: Instance, offer: Offer, taken: readonly Resource[]): Operation[] {
+        const reserver = { frameworkId: offer.framework_id.value, principal: this.principal };
+        const { operations, volumeIds } = reserveInstance(spec, instance.id, taken, reserver);
+        this.marathon.setInstance({ ...instance, agent: agentOf(offer), volumeIds, reservedUntil: Date.now() + RESERVATION_MS });
+        return operations;
     }
 
     private launchInstance(
@@ -159,6 +182,7 @@ export class Launcher implements TaskRunner {
             ports,
             stagedAt: new Date().toISOString(),
             health: healthChecksOf(spec).map(() => null),
+            volumeIds: instance.volumeIds,
         };
         this.marathon.setInstance(next);
         if (spec.kind === "app") {
@@ -276,7 +300,9 @@ export class Launcher implements TaskRunner {
             marathon.removeInstance(instance);
             return;
         }
-        const rest = omitFields(instance, "startedAt", "stagedAt");
+        // Only an agent that is marked as gone makes an instance give up its volumes.
+        const volumeIds = state === "TASK_GONE_BY_OPERATOR" ? undefined : instance.volumeIds;
+        const rest = { ...omitFields(instance, "startedAt", "stagedAt"), volumeIds };
         marathon.setInstance({ ...rest, states: { [task.value]: state }, state: "Scheduled", tasks: [], ports: [], health: [] });
     }
 

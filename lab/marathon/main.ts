@@ -2,7 +2,7 @@
  * marathon-stand-in: gives the recorded answers of Marathon 1.11 and runs apps on Mesos. For the lab only, where the real Marathon is not
  * available. It contains no code of Marathon.
  */
-import { Scheduler, SubscriptionEnded, ZooKeeperIdStore } from "../../clients/scheduler";
+import { Scheduler, SubscriptionEnded } from "../../clients/scheduler";
 import type { MarathonFacts } from "../../clients/marathon/definitions";
 import { MarathonApi } from "./api";
 import { Events } from "./events";
@@ -10,6 +10,7 @@ import { type Flags, numberFlag, readFlags } from "./flags";
 import { HealthChecker } from "./health";
 import type { RequestHandler } from "./http";
 import { Launcher } from "./launcher";
+import { marathonLayout, StoredFrameworkId } from "./layout";
 import { joinElection } from "./leadership";
 import { readListenOptions, marathonListenFlags } from "./listen";
 import { Marathon } from "./marathon";
@@ -45,11 +46,11 @@ async function runMarathon(flags: Flags): Promise<void> {
     const startLeading = async (): Promise<RequestHandler> => {
         printLine("Elected. Leader Ascension");
         const events = new Events();
-        const store = new ZooKeeperStore(session, `${path}/state`, (error) => exitWithError(103, `cannot write the state: ${String(error)}`));
+        const store = new ZooKeeperStore(session, path, marathonLayout, (error) => exitWithError(103, `cannot write the state: ${String(error)}`));
         const ports = { first: numberFlag(flags, "local_port_min", 10_000), last: numberFlag(flags, "local_port_max", 20_000) };
         const marathon = new Marathon(facts, store, events, ports);
         await marathon.loadState();
-        const launcher: Launcher = new Launcher(marathon, () => scheduler);
+        const launcher: Launcher = new Launcher(marathon, () => scheduler, flags.get("mesos_authentication_principal"));
         const framework = {
             name: flags.get("framework_name") ?? "marathon",
             user: flags.get("mesos_user") ?? "root",
@@ -63,7 +64,7 @@ async function runMarathon(flags: Flags): Promise<void> {
             framework,
             ...(credential && { credential }),
             ...(tls && { tls }),
-            store: new ZooKeeperIdStore(session, `${path}/framework-id`),
+            store: new StoredFrameworkId(session, path),
             log: printLine,
             handler: {
                 onSubscribed: () => {

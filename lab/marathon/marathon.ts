@@ -79,7 +79,9 @@ export class Marathon extends Instances {
             } else if (name.startsWith("group:")) {
                 this.groups.set(id, document as GroupSettings);
             } else if (name.startsWith("instance:")) {
-                this.instances.set(id, document as Instance);
+                const instance = document as Instance;
+                const isSuspended = instance.goal === "Stopped" && instance.tasks.length === 0;
+                (isSuspended ? this.suspended : this.instances).set(id, instance);
             } else if (name.startsWith("deployment:")) {
                 this.deployments.set(id, document as Deployment);
             } else if (name.startsWith("failure:")) {
@@ -205,7 +207,7 @@ export class Marathon extends Instances {
             const id = before?.id ?? "";
             this.specs.delete(id);
             this.waiting.delete(id);
-            this.instancesOf(id).forEach((instance) => this.stopInstance(instance));
+            [...this.instancesOf(id), ...this.suspendedOf(id)].forEach((instance) => this.stopInstance(instance));
             this.keepSpec(id);
             return;
         }
@@ -358,7 +360,7 @@ export class Marathon extends Instances {
         }
         this.repeatKills();
         [...this.deployments.values()].forEach((deployment) => this.advanceDeployment(deployment));
-        this.tasks.setDemand(this.listWaiting().length);
+        this.tasks.setDemand(this.listWaiting().length + Number(Date.now() < this.sweepUntil));
     }
 }
 

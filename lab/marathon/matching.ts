@@ -1,9 +1,10 @@
 /** Matches offers with waiting instances, and counts the reasons of rejections for `/v2/queue`. */
-import { type Offer, type Resource, takeResources } from "../../clients/scheduler";
+import { type Offer, type Resource, type TakenResources, takeResources } from "../../clients/scheduler";
 import { asNumber, isObject, type JsonObject, objectsIn } from "../../clients/json";
 import { type Constraint, constraintsOf, operators } from "../../clients/marathon/definitions/constraints";
 import { isSatisfied } from "./constraints";
-import type { Agent, Spec } from "./model";
+import type { Agent, Instance, Spec } from "./model";
+import { isResident, takeReservable, takeReserved } from "./volumes";
 
 /** In the order of the checks, which is also that of the output. */
 export const REASONS = [
@@ -80,12 +81,6 @@ export function placementOf({ kind, definition }: Spec): readonly Constraint[] {
     );
 }
 
-function hasPersistentVolumes({ kind, definition }: Spec): boolean {
-    const { container } = definition;
-    const volumes = kind === "pod" ? definition["volumes"] : isObject(container) ? container["volumes"] : undefined;
-    return objectsIn(volumes).some(({ persistent }) => persistent !== undefined);
-}
-
 const LACKS: Readonly<Record<string, Reason>> = {
     cpus: "InsufficientCpus",
     mem: "InsufficientMemory",
@@ -97,8 +92,9 @@ const LACKS: Readonly<Record<string, Reason>> = {
 /**
  * @param resources what is left of the offer
  * @param placed agents of the other instances
+ * @param instance the one that waits. @default - a new one
  */
-export function matchOffer(spec: Spec, offer: Offer, resources: readonly Resource[], placed: readonly Agent[]): Match {
+export function matchOffer(spec: Spec, offer: Offer, resources: readonly Resource[], placed: readonly Agent[], instance?: Instance): Match {
     const { role } = spec.definition;
     if (offer.allocation_info?.role !== undefined && offer.allocation_info.role !== role) {
         return { reasons: ["UnfulfilledRole"] };
@@ -107,11 +103,12 @@ export function matchOffer(spec: Spec, offer: Offer, resources: readonly Resourc
     if (!placementOf(spec).every((constraint) => isSatisfied(constraint, agent, placed))) {
         return { reasons: ["UnfulfilledConstraint"] };
     }
-    // Persistent volumes are not supported, so the app must wait instead of running without them.
-    if (hasPersistentVolumes(spec)) {
+    const request = { scalars: scalarsOf(spec), ports: hostPortsOf(spec) };
+    const takeNew = (): TakenResources => (isResident(spec) ? takeReservable(spec, resources, request) : takeResources(resources, request));
+    const result = instance?.volumeIds === undefined ? takeNew() : takeReserved(instance, resources, request);
+    if (result === undefined) {
         return { reasons: ["NoCorrespondingReservationFound"] };
     }
-    const result = takeResources(resources, { scalars: scalarsOf(spec), ports: hostPortsOf(spec) });
     return "lacking" in result
         ? { reasons: result.lacking.flatMap((name) => LACKS[name] ?? []) }
         : result;

@@ -60,6 +60,10 @@ export interface Instance {
     readonly startedAt?: string;
     /** One entry for each health check; null before its first result. */
     readonly health: readonly (Health | null)[];
+    /** Ids of its persistent volumes on `agent`. Undefined until it has reserved its resources. */
+    readonly volumeIds?: readonly string[];
+    /** A new reservation is given up unless it is offered by this time, ms since 1970. */
+    readonly reservedUntil?: number;
 }
 
 export interface TaskFailure {

@@ -1,6 +1,7 @@
 /** Storage of the state: JSON documents by name. */
-import { ERROR_CODE, hasErrorCode } from "../../clients/zookeeper/errors";
+import { ifNodeExists } from "../../clients/zookeeper/errors";
 import type { ZooKeeperSession } from "../../clients/zookeeper/session";
+import { nodesBelow, type NodeTree, readTree, writeNode } from "../../clients/zookeeper/tree";
 
 export interface Store {
     readDocuments(): Promise<ReadonlyMap<string, unknown>>;
@@ -32,49 +33,64 @@ export class MemoryStore implements Store {
     }
 }
 
-/** Stores each document in its own node. Of several quick changes of a document only the last is written. */
+/** Which nodes hold the documents, whose names are `KIND:ID`. */
+export interface Layout {
+    /** @returns parents before their children; undefined for a document that is stored as JSON under its name */
+    encodeDocument(root: string, kind: string, id: string, document: unknown): NodeTree | undefined;
+    decodeDocuments(root: string, tree: NodeTree): Iterable<readonly [string, unknown]>;
+}
+
+/** Of several quick changes of a document only the last is written. */
 export class ZooKeeperStore implements Store {
-    private readonly waiting = new Map<string, string | undefined>();
-    private readonly known = new Set<string>();
+    private readonly waiting = new Map<string, NodeTree>();
+    private readonly written = new Map<string, NodeTree>();
     private work: Promise<void> = Promise.resolve();
 
     /** @param failed called when the state cannot be written: the process must then give up the leadership */
     public constructor(
         private readonly session: ZooKeeperSession,
-        private readonly path: string,
+        private readonly root: string,
+        private readonly layout: Layout,
         private readonly failed: (error: unknown) => void,
     ) {}
 
-    private nodePath(name: string): string {
-        return `${this.path}/${encodeURIComponent(name)}`;
+    private nodesOf(name: string, document: unknown): NodeTree {
+        const colon = name.indexOf(":");
+        const nodes = this.layout.encodeDocument(this.root, name.slice(0, colon), name.slice(colon + 1), document);
+        return nodes ?? new Map([[`${this.root}/state/${encodeURIComponent(name)}`, Buffer.from(JSON.stringify(document))]]);
     }
 
     public async readDocuments(): Promise<ReadonlyMap<string, unknown>> {
-        await this.session.ensureNode(this.path);
-        const names = await this.session.getChildren(this.path);
-        const documents = await Promise.all(
-            names.map(async (name) => JSON.parse(String(await this.session.getData(`${this.path}/${name}`))) as unknown),
-        );
-        const decoded = names.map((name) => decodeURIComponent(name));
-        decoded.forEach((name) => this.known.add(name));
-        return new Map(decoded.map((name, index) => [name, documents[index]]));
+        const state = `${this.root}/state`;
+        await this.session.ensureNode(state);
+        const tree = await readTree(this.session, state);
+        const documents = new Map(this.layout.decodeDocuments(this.root, tree));
+        documents.forEach((document, name) => this.written.set(name, this.nodesOf(name, document)));
+        for (const { path, names, data } of nodesBelow(tree, state, 1).filter((node) => node.data.length > 0)) {
+            const name = decodeURIComponent(names[0] ?? "");
+            documents.set(name, JSON.parse(String(data)));
+            this.written.set(name, new Map([[path, data]]));
+            // Released stand-ins stored every document under its name: this moves it to its place in the layout.
+            this.putDocument(name, documents.get(name));
+        }
+        return documents;
     }
 
     public putDocument(name: string, document: unknown): void {
-        this.queueWrite(name, JSON.stringify(document));
+        this.queueWrite(name, this.nodesOf(name, document));
     }
 
     public removeDocument(name: string): void {
-        this.queueWrite(name, undefined);
+        this.queueWrite(name, new Map());
     }
 
     public flushWrites(): Promise<void> {
         return this.work;
     }
 
-    private queueWrite(name: string, text: string | undefined): void {
+    private queueWrite(name: string, nodes: NodeTree): void {
         const idle = this.waiting.size === 0;
-        this.waiting.set(name, text);
+        this.waiting.set(name, nodes);
         if (idle) {
             this.work = this.work.then(() => this.writeQueued()).catch((error: unknown) => this.failed(error));
         }
@@ -84,24 +100,19 @@ export class ZooKeeperStore implements Store {
         while (this.waiting.size > 0) {
             const batch = [...this.waiting];
             this.waiting.clear();
-            await Promise.all(batch.map(([name, text]) => this.writeOne(name, text)));
+            await Promise.all(batch.map(([name, nodes]) => this.writeOne(name, nodes)));
         }
     }
 
-    private async writeOne(name: string, text: string | undefined): Promise<void> {
-        const node = this.nodePath(name);
-        if (text === undefined) {
-            this.known.delete(name);
-            await this.session.removeNode(node).catch((error: unknown) => {
-                if (!hasErrorCode(error, ERROR_CODE.noNode)) {
-                    throw error;
-                }
-            });
-        } else if (this.known.has(name)) {
-            await this.session.setData(node, text);
-        } else {
-            this.known.add(name);
-            await this.session.createNode(node, text);
+    private async writeOne(name: string, nodes: NodeTree): Promise<void> {
+        const before = this.written.get(name);
+        this.written.set(name, nodes);
+        if (nodes.size === 0) this.written.delete(name);
+        for (const [path, data] of nodes) {
+            if (before?.get(path)?.equals(data) !== true) await writeNode(this.session, path, data);
+        }
+        for (const path of [...(before?.keys() ?? [])].reverse()) {
+            if (!nodes.has(path)) await ifNodeExists(this.session.removeNode(path));
         }
     }
 }

@@ -12,6 +12,7 @@ import {
 } from "../../clients/scheduler";
 import { isObject, type Json, type JsonObject, objectsIn, formatValue } from "../../clients/json";
 import { type Instance, isOwnCheck, type Spec } from "./model";
+import { isVolume } from "./volumes";
 
 type Variables = Readonly<Record<string, string>>;
 
@@ -158,6 +159,7 @@ export function appTask(spec: Spec, instance: Instance, offer: Offer, resources:
         resources,
         command: commandOf(definition, variables),
         labels: { labels },
+        discovery: { visibility: "FRAMEWORK", ports: { ports: instance.ports.map((number) => ({ number })) } },
         ...(box && { container: box }),
         ...(check && { health_check: mesosCheck(check, instance.ports) }),
         ...(typeof grace === "number" && { kill_policy: killPolicy(grace) }),
@@ -177,7 +179,7 @@ export function podGroup(
     let rest = resources;
     const takePart = (ask: JsonObject, ports: readonly number[]): readonly Resource[] => {
         const scalars = Object.fromEntries(["cpus", "mem", "disk", "gpus"].map((name) => [name, Number(ask[name] ?? 0)]));
-        const found = takeResources(rest, { scalars, ports });
+        const found = takeResources(rest, { scalars, ports }, (resource) => !isVolume(resource));
         if ("lacking" in found) {
             throw new Error(`pod ${spec.id}: its containers need more than the offered resources: ${found.lacking.join(", ")}`);
         }
@@ -188,7 +190,7 @@ export function podGroup(
         executor_id: { value: `instance-${instance.id}` },
         type: "DEFAULT",
         framework_id: { value: frameworkId },
-        resources: takePart(executorResources, []),
+        resources: [...takePart(executorResources, []), ...resources.filter(isVolume)],
         shutdown_grace_period: durationInfo(5),
     };
     const ports = [...instance.ports];

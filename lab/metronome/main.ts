@@ -2,15 +2,17 @@
  * metronome-stand-in: gives the recorded answers of Metronome 0.6 and runs jobs on Mesos. For the lab only, where the real Metronome is not
  * available. It contains no code of Metronome.
  */
-import { Scheduler, SubscriptionEnded, ZooKeeperIdStore } from "../../clients/scheduler";
+import { Scheduler, SubscriptionEnded } from "../../clients/scheduler";
 import { readFlags } from "../marathon/flags";
 import type { ApiResponse, RequestHandler } from "../marathon/http";
+import { StoredFrameworkId } from "../marathon/layout";
 import { joinElection } from "../marathon/leadership";
 import { readListenOptions, metronomeListenFlags } from "../marathon/listen";
 import { exitWithError, credentialOf, mastersOf, openZooKeeper, sessionTimeout, tlsOf } from "../marathon/mesos";
 import { ZooKeeperStore } from "../marathon/store";
 import { MetronomeApi } from "./api";
 import { JobLauncher } from "./launcher";
+import { metronomeLayout } from "./layout";
 import { Metronome } from "./metronome";
 
 /** As LeaderProxyFilter.scala and ErrorHandler.scala of the real Metronome: an error of the proxy is one of the server, in JSON. */
@@ -34,7 +36,7 @@ async function runMetronome(env: NodeJS.ProcessEnv): Promise<void> {
     const tls = tlsOf(env);
     const startLeading = async (): Promise<RequestHandler> => {
         printLine("Elected");
-        const store = new ZooKeeperStore(session, `${path}/state`, (error) => exitWithError(103, `cannot write the state: ${String(error)}`));
+        const store = new ZooKeeperStore(session, path, metronomeLayout, (error) => exitWithError(103, `cannot write the state: ${String(error)}`));
         const metronome = new Metronome(store);
         await metronome.loadState();
         const launcher: JobLauncher = new JobLauncher(metronome, () => scheduler);
@@ -49,7 +51,7 @@ async function runMetronome(env: NodeJS.ProcessEnv): Promise<void> {
             },
             ...(credential && { credential }),
             ...(tls && { tls }),
-            store: new ZooKeeperIdStore(session, `${path}/framework-id`),
+            store: new StoredFrameworkId(session, path),
             log: printLine,
             handler: {
                 onSubscribed: () => launcher.onSubscribed(),

@@ -1,0 +1,131 @@
+/** The tasks and volumes on agents, from `/state` of an agent, which answers without a master, or of the leading master. */
+import { groupBy } from "../groupBy";
+import { asNumber, asObject, asString, formatValue, type JsonObject, objectsIn } from "../json";
+
+export interface AgentDescription {
+    readonly id: string;
+    readonly hostname: string;
+    readonly region?: string;
+    readonly zone?: string;
+    readonly attributes: Readonly<Record<string, string | number>>;
+}
+
+const ACTIVE_STATES = ["TASK_STAGING", "TASK_STARTING", "TASK_RUNNING", "TASK_KILLING"] as const;
+
+export interface TaskDescription {
+    readonly id: string;
+    /** TASK_KILLED stands for every way to end. */
+    readonly state: (typeof ACTIVE_STATES)[number] | "TASK_KILLED";
+    /** Undefined without a result from a health check that Mesos runs. */
+    readonly healthy?: boolean;
+    /** Time of its first status, ISO 8601. */
+    readonly since: string;
+    /** Ports of the agent, in the order of the task's definition. */
+    readonly ports: readonly number[];
+    readonly addresses: readonly string[];
+}
+
+export interface FoundTask extends TaskDescription {
+    readonly framework: { readonly id: string; readonly name: string };
+    readonly role: string;
+}
+
+export interface FoundVolume {
+    readonly id: string;
+    readonly role: string;
+    readonly sizeMiB: number;
+    /** Of its reservation. */
+    readonly labels: Readonly<Record<string, string>>;
+}
+
+export interface Inventory {
+    readonly agent: AgentDescription;
+    /** Includes the ended tasks that are still remembered. */
+    readonly tasks: readonly FoundTask[];
+    readonly volumes: readonly FoundVolume[];
+}
+
+export const isActive = ({ state }: TaskDescription): boolean => state !== "TASK_KILLED";
+
+const parseLabels = (labels: unknown): Record<string, string> =>
+    Object.fromEntries(objectsIn(asObject(labels)["labels"]).map(({ key, value }) => [asString(key), asString(value)]));
+
+function parseAgent({ id, hostname, attributes, domain }: JsonObject): AgentDescription {
+    const { region, zone } = asObject(asObject(domain)["fault_domain"]);
+    const values = Object.entries(asObject(attributes)).map(
+        ([name, value]) => [name, typeof value === "number" ? value : formatValue(value)] as const,
+    );
+    return {
+        id: asString(id),
+        hostname: asString(hostname),
+        region: asString(asObject(region)["name"]) || undefined,
+        zone: asString(asObject(zone)["name"]) || undefined,
+        attributes: Object.fromEntries(values),
+    };
+}
+
+/** Resources do not keep the order of ports. The discovery information does, with one entry for each protocol. */
+function parsePorts({ discovery, resources }: JsonObject): number[] {
+    const announced = objectsIn(asObject(asObject(discovery)["ports"])["ports"])
+        .filter(({ labels }) => parseLabels(labels)["network-scope"] !== "container")
+        .map(({ number }) => asNumber(number));
+    if (announced.length > 0) return [...new Set(announced)];
+    return [...asString(asObject(resources)["ports"]).matchAll(/(\d+)-(\d+)/g)].flatMap(([, first, last]) =>
+        Array.from({ length: Number(last) - Number(first) + 1 }, (_, index) => Number(first) + index),
+    );
+}
+
+function parseTask(task: JsonObject, { id, name }: JsonObject): FoundTask {
+    const statuses = objectsIn(task["statuses"]);
+    const { healthy, container_status: container } = statuses.at(-1) ?? {};
+    // A task that waits for its executor has neither a state nor a status yet.
+    const { state = "TASK_STAGING" } = task;
+    return {
+        id: asString(task["id"]),
+        framework: { id: asString(id), name: asString(name) },
+        role: asString(task["role"]),
+        state: ACTIVE_STATES.find((active) => active === state) ?? "TASK_KILLED",
+        healthy: typeof healthy === "boolean" ? healthy : undefined,
+        since: new Date(asNumber(statuses[0]?.["timestamp"]) * 1000 || Date.now()).toISOString(),
+        ports: parsePorts(task),
+        addresses: objectsIn(asObject(container)["network_infos"])
+            .flatMap((network) => objectsIn(network["ip_addresses"]))
+            .map((address) => asString(address["ip_address"])),
+    };
+}
+
+function parseVolumes(agent: JsonObject): FoundVolume[] {
+    return Object.entries(asObject(agent["reserved_resources_full"])).flatMap(([role, resources]) =>
+        objectsIn(resources).flatMap(({ disk, scalar, reservations, reservation }) => {
+            const id = asString(asObject(asObject(disk)["persistence"])["id"]);
+            const { labels } = objectsIn(reservations).at(-1) ?? asObject(reservation);
+            const sizeMiB = asNumber(asObject(scalar)["value"]);
+            return id === "" ? [] : [{ id, role, sizeMiB, labels: parseLabels(labels) }];
+        }),
+    );
+}
+
+const joinLists = (parent: JsonObject, ...keys: string[]): JsonObject[] =>
+    keys.flatMap((key) => objectsIn(parent[key]));
+
+export function parseAgentState(state: JsonObject): Inventory {
+    const tasks = joinLists(state, "frameworks", "completed_frameworks").flatMap((framework) =>
+        joinLists(framework, "executors", "completed_executors")
+            .flatMap((executor) => joinLists(executor, "tasks", "queued_tasks", "completed_tasks"))
+            .map((task) => parseTask(task, framework)),
+    );
+    return { agent: parseAgent(state), tasks, volumes: parseVolumes(state) };
+}
+
+/** @returns one inventory for each registered agent */
+export function parseMasterState(state: JsonObject): Inventory[] {
+    const all = objectsIn(state["frameworks"]).flatMap((framework) =>
+        joinLists(framework, "tasks", "completed_tasks").map((task) => ({ task, framework })),
+    );
+    const byAgent = groupBy(all, ({ task }) => asString(task["slave_id"]));
+    return objectsIn(state["slaves"]).map((agent) => ({
+        agent: parseAgent(agent),
+        tasks: (byAgent.get(asString(agent["id"])) ?? []).map(({ task, framework }) => parseTask(task, framework)),
+        volumes: parseVolumes(agent),
+    }));
+}
