@@ -18,7 +18,7 @@ import { ensureNetwork, ensureWatches, ensureServer, serverPid } from "./hosts/n
 import { fillDisk, freeDisk, heal, partition, powerCut, powerOff, powerOn, reboot, ssh, sshTry, waitFor, waitWhile } from "./hosts/power.mjs";
 import { ensureBase, ensureRepository } from "./images.mjs";
 import { ensureMesosPackage } from "./mesos.mjs";
-import { addressOf, hybridEnv, numberOf, readSettings } from "./settings.mjs";
+import { addressOf, hybridEnv, numberOf, readSchedulerFiles, readSettings } from "./settings.mjs";
 import { ensureStandInPackages } from "./stand-ins.mjs";
 import { systemNames } from "./systems.mjs";
 import { refuseShared, registerLab, unregisterLab } from "./users.mjs";
@@ -76,6 +76,7 @@ export async function checkMachine(settings = readSettings()) {
  * @returns the packages of this checkout's programs
  */
 export async function prepareMachine(settings = readSettings(), { log = say, further = [] } = {}) {
+  const schedulers = readSchedulerFiles().filter((file) => file.endsWith(".deb"));
   await checkMachine(settings);
   await ensurePackages(outerPackages, { log });
   mkdirSync(settings.hosts, { recursive: true });
@@ -84,7 +85,7 @@ export async function prepareMachine(settings = readSettings(), { log = say, fur
   // The previous release too, because hosts may return to it.
   const mesos = [await ensureMesosPackage("1.11.0", { log }), await ensureMesosPackage("1.10.0", { log })];
   const programs = [...(await ensureStandInPackages({ log })), ...(await ensureSitePackages({ dir: join(cacheDir(), "programs"), log }))];
-  await ensureRepository(settings, [...mesos, ...programs, ...further], { log });
+  await ensureRepository(settings, [...mesos, ...programs, ...schedulers, ...further], { log });
   ensureWatches();
   await ensureNetwork(settings);
   await ensureServer(settings);

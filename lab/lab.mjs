@@ -1,5 +1,6 @@
 // `pulumi-mesos lab`: a whole Mesos site on this machine.
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { dirname, join, relative } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
@@ -13,7 +14,7 @@ import { chooseBackend, clearDeadLocks, preparePulumi, pulumi } from "../toolcha
 import { Failure, run, say, step, stopChildren } from "../toolchain/steps.mjs";
 import { checkMachine, down as hostsDown, outerPackages, up as hostsUp } from "./hosts.mjs";
 import { mesosBuildPackages } from "./mesos.mjs";
-import { localizeText, readSettings } from "./settings.mjs";
+import { localizeText, readSchedulerFiles, readSettings } from "./settings.mjs";
 import { readStatus, statusTable } from "./status.mjs";
 import { refuseShared } from "./users.mjs";
 
@@ -27,6 +28,7 @@ async function up() {
   const begun = Date.now();
   checkNode();
   const settings = readSettings();
+  const hasRealSchedulers = readSchedulerFiles().length > 0;
   await checkMachine(settings);
   await ensurePackages([...outerPackages, ...mesosBuildPackages, ...venvPackages()]);
   // The first build of the engine takes minutes on both cores; the other steps mostly wait for the network.
@@ -41,6 +43,7 @@ async function up() {
   if (findSiteDir() === undefined && !isCheckout) await run(process.execPath, [join(projectDir, "bin", "init.js")], { cwd: siteDir });
   claimLab(settings);
   createStackFile(settings);
+  if (hasRealSchedulers) addRealSchedulers(settings);
   const { env } = await chooseBackend(["up", "--stack", stack], { ...prepared, cwd: siteDir });
   const quiet = { cwd: siteDir, env };
   await step(`stack ${stack}`, () => run(prepared.pulumi, ["stack", "select", "--create", "--non-interactive", stack], quiet).then(() => ""));
@@ -86,6 +89,14 @@ function createStackFile(settings) {
   const text = localizeText(readFileSync(join(here, `Pulumi.${stack}.yaml`), "utf8"), settings);
   writeFileSync(to, text.replace("$schema=../schema", `$schema=./${schema}`));
   say(`wrote ${to}: the lab's site, yours to change`);
+}
+
+function addRealSchedulers({ prefix }) {
+  const { declareRealSchedulers } = createRequire(import.meta.url)("../bin/labSchedulers.js");
+  const file = join(siteDir, `Pulumi.${stack}.yaml`);
+  const { text, notes } = declareRealSchedulers(readFileSync(file, "utf8"), prefix);
+  writeFileSync(file, text);
+  for (const note of notes) say(`warning: ${note}`);
 }
 
 async function readOutputs({ pulumi: program, env }) {

@@ -1,5 +1,6 @@
 // The settings of the lab, from the environment. The shell scripts beside this file receive the same values as LAB_*.
-import { join } from "node:path";
+import { statSync } from "node:fs";
+import { isAbsolute, join } from "node:path";
 import { Failure } from "../toolchain/steps.mjs";
 
 /** Installed on every host from the start: init, sshd, and the Python that Ansible needs. */
@@ -13,9 +14,25 @@ const repositoryPackages = [
   "libzookeeper-java", "openjdk-17-jre-headless", "zookeeper", "haproxy", "prometheus", "prometheus-node-exporter", "chrony", "rsync",
   "libsvn1", "libapr1", "libcurl4", "libsasl2-2", "libsasl2-modules", "zlib1g", "nodejs", "coop-computing-tools", "age", "git", "python3-boto3",
   "nftables",
+  // Marathon's own package depends on these.
+  "lsb-release", "unzip",
 ];
 
 const defaults = { dir: "/var/lib/pulumi-mesos/lab", net: "10.213.0", prefix: "bm" };
+
+/**
+ * The packages of a real Marathon and Metronome that the user has named.
+ * @returns {string[]} their paths
+ */
+export function readSchedulerFiles(env = process.env) {
+  return ["PULUMI_MESOS_LAB_MARATHON", "PULUMI_MESOS_LAB_METRONOME"].filter((name) => env[name]).map((name) => {
+    const file = env[name];
+    if (!isAbsolute(file) || !/\.(deb|tgz|tar(\.(gz|xz|bz2))?)$/.test(file))
+      throw new Failure(`${name} is "${file}": must be the absolute path of a .deb, .tgz or .tar.gz file; unset it for the stand-in`);
+    if (!statSync(file, { throwIfNoEntry: false })?.isFile()) throw new Failure(`${name} is "${file}": there is no such file`);
+    return file;
+  });
+}
 
 export function readSettings(env = process.env) {
   const dir = env.PULUMI_MESOS_LAB || defaults.dir;

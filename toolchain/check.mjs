@@ -1,7 +1,10 @@
 // `npm run check`: all checks that do not run the code, in parallel. Exit status 1 if one of them fails.
+import { ensurePackages, javaPackages } from "./debian.mjs";
 import { run, say, seconds } from "./steps.mjs";
 
-const scripts = ["typecheck", "lint", "lint:python", "format:check", "generated:check"];
+const scripts = ["typecheck", "lint", "lint:python", "lint:java", "format:check", "generated:check"];
+
+await ensurePackages(javaPackages).catch(({ message }) => say(`lint:java cannot run: ${message}`));
 
 const codes = await Promise.all(
   scripts.map(async (script) => {

@@ -27,6 +27,12 @@ export async function packTree(tree, file) {
   renameSync(part, file);
 }
 
+/** What checks and tests of the scheduler driver need. Its pom.xml pins the compiler and all other tools. */
+export const javaPackages = [
+  { command: "javac", package: "default-jdk-headless" },
+  { command: "mvn", package: "maven" },
+];
+
 /** The number of names in a line of progress, which is printed repeatedly. */
 const SHOWN = 5;
 

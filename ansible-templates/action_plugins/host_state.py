@@ -8,7 +8,7 @@ from ansible.plugins.action import ActionBase
 
 LIBRARY = Path(__file__).resolve().parent.parent / "library"
 # Each after those that it imports. They arrive as one text, so they import from the program itself.
-MODULES = ["host_base", "host_packages", "host_units", "host_volume", "host_state", "host_install"]
+MODULES = ["host_base", "host_packages", "host_units", "host_volume", "host_driver", "host_state", "host_install"]
 
 PROGRAM = """import sys
 sys.modules.update(dict.fromkeys(%r, sys.modules[__name__]))

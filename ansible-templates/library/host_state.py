@@ -14,6 +14,7 @@ import shutil
 import time
 
 from host_base import file_state, make_directory, must, os_release, permissions, remove_files, user_id, write_file
+from host_driver import apply_driver, is_driver_outdated
 from host_packages import has_node, is_artifact_installed, package_manager, package_versions
 from host_units import apply_units, find_rivals, is_stale, remove_unit, set_aside, settled_state, stop_rival, take_over, unit_states
 from host_volume import mount_volume, release_volume, volume_state
@@ -50,6 +51,9 @@ def inspect(request):
         if name in units:
             units[name] = settled_state(name, units[name])
             units[name]["stale"] = bool(units[name]["active"] and is_stale(request, name, unit, versions))
+    driver = request.get("driver")
+    if driver and driver["unit"] in units and is_driver_outdated(driver):
+        units[driver["unit"]].update(stale=True, outdatedDriver=True)
     release = os_release()
     seen = {
         "os": release.get("ID", "unknown"), "osVersion": release.get("VERSION_ID", ""),
@@ -125,6 +129,7 @@ def remove_service(request, changes):
     for name in request.get("units", {}):
         remove_unit(name, changes)
     remove_files(request.get("files", {}), changes)
+    remove_files(request.get("driver", {}).get("files", {}), changes)
     set_aside(request.get("forget", []), changes)
     must("systemctl", "daemon-reload")
     if request.get("volume"):
@@ -141,6 +146,8 @@ def replace_units(request, written, changes):
         take_over(request["takeOver"], changes)
     for name in find_rivals(request.get("rivals", [])):
         stop_rival(name, changes)
+    if request.get("driver"):
+        apply_driver(request["driver"], request["contents"], changes)
     apply_units(request, written, changes)
     # After the restart, which is the last time that a service reads them.
     if any(path.startswith("/etc/systemd/") for path in remove_files(left.get("files", []), changes)):

@@ -7,6 +7,7 @@ import type { ManagedPackage } from "../../site/plan/types";
 import type { HostConfigInputs } from "./config";
 import { runOnHost, toPython } from "./library";
 import { needsNode, type PackageManager, type RequestedPackage, withOtherNames } from "./packages";
+import { buildDriverRequest, type DriverRequest } from "./schedulerDriver";
 
 export interface FileState {
     readonly sha256: string;
@@ -22,6 +23,8 @@ export interface UnitState {
     readonly state: string;
     /** It runs with older files or packages than are on the disk. */
     readonly stale: boolean;
+    /** It is stale because the HTTP scheduler driver on the host is not that of this release. @default false */
+    readonly outdatedDriver?: boolean;
     /** It ends again after each start, and does not count as active. @default false */
     readonly crashLoop?: boolean;
 }
@@ -85,6 +88,7 @@ export interface HostRequest {
     readonly packages: readonly RequestedPackage[];
     readonly needsNode: boolean;
     readonly docker?: string;
+    readonly driver?: DriverRequest;
     /** Units of packages that would take the service's port. */
     readonly rivals: readonly string[];
     readonly artifacts: readonly { readonly sha256: string }[];
@@ -135,6 +139,7 @@ export function buildHostRequest(
         packages: config.packages.map(withOtherNames),
         needsNode: config.packages.some(needsNode),
         docker: config.preflight.docker,
+        driver: buildDriverRequest(config),
         rivals: config.service.kind === "mesosAgent" && config.service.port === 5051 ? ["mesos-slave.service"] : [],
         artifacts: config.artifacts.map(({ sha256 }) => ({ sha256 })),
         units: config.units,
@@ -199,6 +204,7 @@ function findFileDrift(path: string, wanted: FileState, seen: FileState | null |
 function findUnitDrift(name: string, wanted: HostConfigInputs["units"][string], seen: UnitState | undefined): string[] {
     const lines = seen?.enabled === wanted.enabled ? [] : [`${name} is ${seen?.enabled === true ? "" : "not "}enabled`];
     if (seen?.active !== wanted.active) return [...lines, `${name} is ${seen?.state ?? "missing"}`];
+    if (seen.outdatedDriver === true) return [...lines, `${name} has a different scheduler driver than this release`];
     return seen.stale ? [...lines, `${name} runs with an older configuration than its files`] : lines;
 }
 

@@ -14,7 +14,7 @@ export interface HostProgram extends Omit<RunOptions, "stdin"> {
 }
 
 /** Each after those that it imports. */
-const CORE = ["host_base", "host_packages", "host_units", "host_volume", "host_state"];
+const CORE = ["host_base", "host_packages", "host_units", "host_volume", "host_driver", "host_state"];
 
 const texts = new Map<string, string>();
 

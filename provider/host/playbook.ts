@@ -11,6 +11,7 @@ import {
     sha256Of,
 } from "./inspect";
 import { officialNode, withOtherNames } from "./packages";
+import { driverFiles } from "./schedulerDriver";
 import { planTakeOver } from "./takeOver";
 
 export interface HostJob {
@@ -59,8 +60,9 @@ const changesSources = ({ config, seen }: HostJob): boolean =>
 export function hostVariables(job: HostJob): HostVariables {
     const { config, seen } = job;
     const [packages, artifacts] = [missingPackages(config, seen), missingArtifacts(config, seen)];
-    const contents = Object.entries(job.remove === true ? {} : config.files).map(
-        ([path, { content }]) => [path, Buffer.from(content).toString("base64")] as const,
+    const files = Object.entries(config.files).map(([path, { content }]) => [path, Buffer.from(content)] as const);
+    const contents = (job.remove === true ? [] : [...files, ...driverFiles(config)]).map(
+        ([path, content]) => [path, content.toString("base64")] as const,
     );
     const phase = phaseOf(job, packages.length + artifacts.length > 0 || seen.lacksNode === true);
     const needsKey = phase === "install" || (phase === "all" && changesSources(job));

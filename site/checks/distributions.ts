@@ -39,16 +39,21 @@ function checkKey(path: string, { repository, key }: { repository?: string; key?
 }
 
 function checkJavaBindings(kind: "marathon" | "metronome", { site, hosts }: CheckInput, report: Report): void {
-    const { members = [], mesosLibrary } = site[kind] ?? {};
+    const { members = [], mesosLibrary, mesosDriver } = site[kind] ?? {};
+    if (mesosDriver === "http" && mesosLibrary !== undefined)
+        report.addError("JAVA_BINDINGS", `${kind}.mesosLibrary`, "the HTTP driver uses no library", {
+            value: mesosLibrary,
+            fix: `remove it, or set ${kind}.mesosDriver to native`,
+        });
     const affected = resolveHosts(members, hosts).filter((host) => distributionOf(site, host).flavour === "clusterd");
-    if (affected.length > 0 && mesosLibrary === undefined)
+    if (mesosDriver === "native" && affected.length > 0 && mesosLibrary === undefined)
         report.addWarning(
             "JAVA_BINDINGS",
             `${kind}.members`,
-            "does not start with clusterd's libmesos, which has no Java bindings",
+            "the native driver does not start with clusterd's libmesos, which has no Java bindings",
             {
                 value: affected.map(({ name }) => name),
-                fix: `give these hosts a \`distribution\` of Apache Mesos, or set ${kind}.mesosLibrary to another libmesos.so`,
+                fix: `remove ${kind}.mesosDriver, or set ${kind}.mesosLibrary to another libmesos.so`,
             },
         );
 }

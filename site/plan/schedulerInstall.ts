@@ -2,7 +2,7 @@
  * Installation of Marathon and Metronome. As published, neither depends on Mesos' library or starts on Java 17 by itself, and Marathon's
  * package puts the program where no other one does (`tools/packager` and `build.sbt` in Marathon's sources).
  */
-import type { SiteConfig } from "../schema";
+import type { Distribution, SiteConfig } from "../schema";
 import type { PlanContext } from "./context";
 import { distributionOf, mesosInstall } from "./distribution";
 import type { Flags } from "./files";
@@ -11,7 +11,10 @@ import { javaPackage, releaseArtifact, releaseDir } from "./systems";
 import type { HostSpec, Preflight } from "./types";
 
 type Kind = "marathon" | "metronome";
-type Source = Pick<NonNullable<SiteConfig["metronome"]>, "package" | "tarball" | "program" | "mesosLibrary">;
+type Source = Pick<
+    NonNullable<SiteConfig["metronome"]>,
+    "package" | "tarball" | "program" | "mesosLibrary" | "mesosDriver"
+>;
 
 const OFFICIAL = "/usr/share/marathon/bin/marathon";
 /** Of packages that others have made. */
@@ -31,12 +34,27 @@ export function schedulerProgram(kind: Kind, { program, tarball }: Source): stri
 const isAsPublished = (kind: Kind, { program, tarball }: Source): boolean =>
     tarball !== undefined || (kind === "marathon" && program === undefined);
 
+/**
+ * With `auto` the host decides (provider/host/schedulerDriver.ts). clusterd's packages are known to have no bindings, and saying so
+ * updates the scheduler in the same run that moves its host to them.
+ */
+function driverVariable(
+    { mesosDriver, mesosLibrary, program }: Source,
+    distribution: Distribution,
+): string | undefined {
+    if (mesosDriver !== "auto") return mesosDriver;
+    const mayHaveOwnLibrary = mesosLibrary !== undefined || program !== undefined || distribution.kind === "installed";
+    return distribution.flavour === "clusterd" && !mayHaveOwnLibrary ? "http" : undefined;
+}
+
 export function javaVariables(kind: Kind, source: Source, site: SiteConfig, host: Host): Flags {
-    if (!isAsPublished(kind, source)) return { MESOS_NATIVE_JAVA_LIBRARY: source.mesosLibrary };
     const distribution = distributionOf(site, host);
+    const driver = { PULUMI_MESOS_DRIVER: driverVariable(source, distribution) };
+    if (!isAsPublished(kind, source)) return { ...driver, MESOS_NATIVE_JAVA_LIBRARY: source.mesosLibrary };
     // Java itself looks in /usr/lib.
     const library = distribution.kind === "tarball" ? `${distribution.prefix}/lib/libmesos.so` : undefined;
     return {
+        ...driver,
         // Java 8 ignores this variable. It does not know the option that later versions need.
         JDK_JAVA_OPTIONS: "--add-opens=java.base/java.lang=ALL-UNNAMED",
         MESOS_NATIVE_JAVA_LIBRARY: source.mesosLibrary ?? library,
@@ -56,7 +74,8 @@ export function schedulerInstall(
     host: Host,
 ): Pick<HostSpec, "packages" | "artifacts" | "files" | "repositoryKey"> & Pick<Preflight, "unsupported"> {
     const { tarball } = source;
-    const needsMesos = isAsPublished(kind, source) && source.mesosLibrary === undefined && !hasMesos(context, host);
+    const needsLibrary = source.mesosDriver !== "http" && source.mesosLibrary === undefined;
+    const needsMesos = isAsPublished(kind, source) && needsLibrary && !hasMesos(context, host);
     const mesos = needsMesos ? mesosInstall(distributionOf(context.site, host)) : undefined;
     return {
         packages: [...(mesos?.packages ?? []), tarball ? { name: javaPackage } : source.package],

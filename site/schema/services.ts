@@ -62,8 +62,14 @@ const schedulerFields = (
     tarball: releaseArchive(
         `${title}'s release archive, instead of \`package\`. It is unpacked in \`/opt/pulumi-mesos/${defaults.name}\`; Java and Mesos' library are installed with it. Default: none.`,
     ),
+    mesosDriver: z
+        .enum(["auto", "http", "native"])
+        .default("auto")
+        .describe(
+            `How ${title} talks to Mesos: \`native\` through the Java bindings of \`libmesos.so\`, \`http\` through this project's driver. \`auto\` uses the bindings on hosts that have them.`,
+        ),
     mesosLibrary: absolutePath(
-        "Path of a `libmesos.so` with Java bindings, which clusterd's lacks. Default: that of the host's `distribution`.",
+        "Path of a `libmesos.so` with Java bindings, for the native driver. Default: that of the host's `distribution`.",
     ).optional(),
     heapMiB: z
         .int()

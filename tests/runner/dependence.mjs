@@ -43,6 +43,11 @@ export const namesOnly = [
 /** Files that are needed at run time, although the text does not mention them. */
 export const needs = [
     {
+        path: "tests/driver/scheduler.ts",
+        needs: ["programs/driver/", "lab/mesos/"],
+        why: "the tier's setup builds both",
+    },
+    {
         path: "toolchain/pulumi.mjs",
         needs: ["Pulumi.yaml", "bin/index.js", "bin/start.js", "bin/sdk.js", "bin/setup.js", "bin/plugin/"],
         why: "a stack's program and plugin are what Pulumi.yaml names",
@@ -102,7 +107,7 @@ export const declared = [
         why: "release builds",
     },
     {
-        word: /-stand-in\b/,
+        word: /-stand-in\b|\bschedulerSource\b/,
         places: onHosts,
         needs: ["bin/lab/marathon-stand-in.js", "bin/lab/metronome-stand-in.js"],
         why: "the lab's hosts run them as Marathon and Metronome",

@@ -2,7 +2,7 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { hostNames, initPid } from "../../lab/hosts/inventory.mjs";
-import { ensurePackages } from "../../toolchain/debian.mjs";
+import { ensurePackages, javaPackages, missing } from "../../toolchain/debian.mjs";
 import { ensureGo, goEnvironment } from "../../toolchain/engine.mjs";
 import { projectDir } from "../../toolchain/places.mjs";
 import { preparePulumi } from "../../toolchain/pulumi.mjs";
@@ -90,6 +90,25 @@ async function withPrograms(run, work) {
     return work();
 }
 
+/** The lab's Mesos runs on this machine itself. */
+const driverPackages = [
+    ...javaPackages,
+    { file: "/usr/lib/x86_64-linux-gnu/libsvn_delta-1.so.1", package: "libsvn1" },
+    { file: "/usr/lib/x86_64-linux-gnu/libcurl.so.4", package: "libcurl4" },
+    { file: "/usr/lib/x86_64-linux-gnu/sasl2/libcrammd5.so", package: "libsasl2-modules" },
+];
+
+async function withDriverPackages(run, work) {
+    await ensurePackages(driverPackages);
+    return work();
+}
+
+function skipDriver() {
+    if (process.arch !== "x64") return `the lab's Mesos needs x86-64, this is ${process.arch}`;
+    const names = missing(driverPackages).map((want) => want.package);
+    return names.length === 0 ? undefined : needsRoot(`to install ${names.join(", ")}`);
+}
+
 async function withEngine(run, work) {
     await preparePulumi();
     return work();
@@ -134,6 +153,12 @@ export const tiers = {
                 runGo(run, ["-C", "toolchain/lint", "tool", "actionlint", ...workflows]),
             ),
         ],
+    },
+    driver: {
+        what: "the Java scheduler driver against the lab's Mesos, no hosts",
+        skip: skipDriver,
+        parts: [jestSuites({ config: "tests/driver/jest.config.js", repeats: true })],
+        around: withDriverPackages,
     },
     engine: {
         what: "the real Pulumi engine and plugin, no hosts",

@@ -2,6 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { readText, sendRequest } from "../../../clients/http/request";
+import { schedulerSource } from "../../../lab/schedulers";
 import { operatorCall } from "./endpoints";
 import { addressOf, AGENTS, on, QUORUM } from "./hosts";
 import { LAB, ROOT } from "./places";
@@ -48,8 +49,7 @@ export function addAnalysis(site: Site, names: readonly string[] = ["alice", "bo
     Object.assign(site, {
         marathon: {
             members: [QUORUM[0]],
-            package: { name: "marathon-stand-in" },
-            program: "/usr/bin/marathon-stand-in",
+            ...schedulerSource("marathon"),
             port: 8180,
         },
         loadBalancer: { hosts: [QUORUM[2]], idleTimeoutSec: BALANCER_IDLE_SEC },

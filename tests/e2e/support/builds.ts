@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { RunRecord } from "../../../programs/builds/runs";
 import type { StoreStatus } from "../../../programs/builds/store";
+import { schedulerSource } from "../../../lab/schedulers";
 import { addressOf, AGENTS, on, QUORUM } from "./hosts";
 import { copyDir } from "./places";
 import { type Result, run } from "./processes";
@@ -82,14 +83,12 @@ export function addBuilds(site: Site): void {
     Object.assign(site, {
         marathon: {
             members: [QUORUM[0]],
-            package: { name: "marathon-stand-in" },
-            program: "/usr/bin/marathon-stand-in",
+            ...schedulerSource("marathon"),
             port: 8180,
         },
         metronome: {
             members: [QUORUM[2]],
-            package: { name: "metronome-stand-in" },
-            program: "/usr/bin/metronome-stand-in",
+            ...schedulerSource("metronome"),
             principal: "marathon",
             port: 9180,
         },

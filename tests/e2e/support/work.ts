@@ -1,6 +1,7 @@
 /** Marathon, Metronome and what runs on them, as the end-to-end tests declare it, and their own words about it. */
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { schedulerSource } from "../../../lab/schedulers";
 import { addressOf, on, QUORUM } from "./hosts";
 import { copyDir } from "./places";
 import { declare, type Site } from "./stack";
@@ -30,7 +31,7 @@ export function removeDefinitions(): void {
     }
 }
 
-/** The lab's site with both services, on the lab's stand-ins; `change` adds to it. */
+/** The lab's site with both services, real ones or stand-ins; `change` adds to it. */
 export function declareServices(
     { settings = {}, timeoutSec = 180 }: { readonly settings?: object; readonly timeoutSec?: number } = {},
     change: (site: Site) => void = () => undefined,
@@ -39,8 +40,7 @@ export function declareServices(
         Object.assign(site, {
             marathon: {
                 members: [...SERVERS],
-                package: { name: "marathon-stand-in" },
-                program: "/usr/bin/marathon-stand-in",
+                ...schedulerSource("marathon"),
                 port: MARATHON_PORT,
                 timeoutSec,
                 onFailure: "rollBack",
@@ -48,8 +48,7 @@ export function declareServices(
             },
             metronome: {
                 members: [METRONOME_HOST],
-                package: { name: "metronome-stand-in" },
-                program: "/usr/bin/metronome-stand-in",
+                ...schedulerSource("metronome"),
                 principal: "marathon",
                 port: METRONOME_PORT,
             },

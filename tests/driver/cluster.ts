@@ -1,0 +1,126 @@
+/** ZooKeeper and the lab's Mesos as processes of this machine, on its loopback interface. */
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { ROOT } from "../e2e/support/places";
+import { eventually } from "../e2e/support/steps";
+
+export const BUILD_DIR = join(ROOT, "bin", "driver");
+export const MESOS_DIR = join(BUILD_DIR, "mesos");
+export const CLASS_PATH = `${BUILD_DIR}/dependency/*:${BUILD_DIR}/test-classes`;
+export const SMALL_JVM = ["-Xmx128m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"];
+export const CREDENTIAL = { principal: "tester", secret: "sécret/of the=tests" };
+
+export interface Server {
+    readonly port: number;
+    readonly address: string;
+    readonly process: ChildProcess;
+}
+
+interface FrameworkState {
+    readonly id: string;
+    readonly active: boolean;
+    readonly tasks: readonly unknown[];
+    readonly offers: readonly unknown[];
+}
+
+async function findFreePort(): Promise<number> {
+    const server = createServer().listen(0, "127.0.0.1");
+    await once(server, "listening");
+    const { port } = server.address() as AddressInfo;
+    await once(server.close(), "close");
+    return port;
+}
+
+export async function kill(child: ChildProcess, signal: NodeJS.Signals = "SIGKILL"): Promise<void> {
+    if (child.kill(signal)) await once(child, "exit");
+}
+
+/** @returns undefined for a framework that was removed */
+export async function frameworkState({ address }: Server, id: string): Promise<FrameworkState | undefined> {
+    const { frameworks } = (await (await fetch(`http://${address}/frameworks`)).json()) as {
+        frameworks: FrameworkState[];
+    };
+    return frameworks.find((framework) => framework.id === id);
+}
+
+export class Cluster {
+    private readonly dir = mkdtempSync(join(tmpdir(), "pulumi-mesos-driver-"));
+    private readonly stops: (() => Promise<void>)[] = [];
+
+    public writeFile(name: string, content: string): string {
+        writeFileSync(join(this.dir, name), content, { mode: 0o600 });
+        return join(this.dir, name);
+    }
+
+    /** Without data, also when it takes the port of an earlier one. */
+    public async startZooKeeper(givenPort?: number): Promise<Server> {
+        const port = givenPort ?? (await findFreePort());
+        const data = mkdtempSync(join(this.dir, "zookeeper-"));
+        const config = this.writeFile(
+            "zoo.cfg",
+            `dataDir=${data}\nclientPortAddress=127.0.0.1\nclientPort=${port}\ntickTime=500\nforceSync=no\n`,
+        );
+        const main = "org.apache.zookeeper.server.ZooKeeperServerMain";
+        const args = [...SMALL_JVM, "-Dzookeeper.jmx.log4j.disable=true", "-cp", CLASS_PATH, main, config];
+        return this.watch(spawn("java", args), port, /binding to port/);
+    }
+
+    /** Frameworks must authenticate, and may have every role except `forbidden`. */
+    public async startMaster(env: NodeJS.ProcessEnv = {}): Promise<Server> {
+        const acls = { register_frameworks: [{ principals: { type: "NONE" }, roles: { values: ["forbidden"] } }] };
+        return this.startMesos("master", /Elected as the leading master|newly elected leader is master/, {
+            MESOS_REGISTRY: "in_memory",
+            MESOS_ZK_SESSION_TIMEOUT: "4secs",
+            MESOS_ALLOCATION_INTERVAL: "100ms",
+            MESOS_AUTHENTICATE_HTTP_FRAMEWORKS: "true",
+            MESOS_HTTP_FRAMEWORK_AUTHENTICATORS: "basic",
+            MESOS_CREDENTIALS: this.writeFile("credentials.json", JSON.stringify({ credentials: [CREDENTIAL] })),
+            MESOS_ACLS: JSON.stringify(acls),
+            ...env,
+        });
+    }
+
+    public startAgent(master: string): Promise<Server> {
+        return this.startMesos("agent", /Registered with master/, {
+            MESOS_MASTER: master,
+            MESOS_LAUNCHER: "posix",
+            MESOS_LAUNCHER_DIR: join(MESOS_DIR, "usr/libexec/mesos"),
+            MESOS_RUNTIME_DIR: mkdtempSync(join(this.dir, "run-")),
+            MESOS_SYSTEMD_ENABLE_SUPPORT: "false",
+            MESOS_SWITCH_USER: "false",
+            MESOS_REGISTRATION_BACKOFF_FACTOR: "100ms",
+            MESOS_RESOURCES: "cpus:8;mem:4096;disk:1024",
+            MESOS_EXECUTOR_ENVIRONMENT_VARIABLES: JSON.stringify({ PATH: process.env["PATH"] }),
+        });
+    }
+
+    public async remove(): Promise<void> {
+        for (const stop of this.stops.toReversed()) await stop();
+        rmSync(this.dir, { recursive: true, force: true, maxRetries: 5 });
+    }
+
+    private async startMesos(kind: "master" | "agent", ready: RegExp, env: NodeJS.ProcessEnv): Promise<Server> {
+        const port = await findFreePort();
+        const args = ["--ip=127.0.0.1", "--hostname=127.0.0.1", `--port=${port}`, `--work_dir=${this.dir}/${port}`];
+        const child = spawn(join(MESOS_DIR, `usr/sbin/mesos-${kind}`), args, { env: { ...process.env, ...env } });
+        // On this signal an agent ends its tasks first.
+        return this.watch(child, port, ready, kind === "agent" ? "SIGUSR1" : "SIGKILL");
+    }
+
+    private async watch(child: ChildProcess, port: number, ready: RegExp, signal?: NodeJS.Signals): Promise<Server> {
+        this.stops.push(() => kill(child, signal));
+        let log = "";
+        child.stderr?.on("data", (data: Buffer) => (log += data.toString()));
+        await eventually(
+            `${child.spawnfile} starts`,
+            () => ready.exec(log)?.[0],
+            { everyMs: 20 },
+            () => log,
+        );
+        return { port, address: `127.0.0.1:${port}`, process: child };
+    }
+}
