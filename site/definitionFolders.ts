@@ -36,6 +36,21 @@ function skipFile(path: string, reason: string, { warnings }: FolderContents): v
     warnings.push(fileIssue("FILE_SKIPPED", path, `is not read: ${reason}`, fix));
 }
 
+function addFile(path: string, bytes: Buffer, { files, issues, warnings }: FolderContents): void {
+    const text = decodeText(bytes);
+    if (typeof text === "string") {
+        files.push({ path, text });
+        return;
+    }
+    const issue = { ...fileIssue("FILE_ENCODING", path, text.message, text.fix), line: text.line };
+    if (bytes.includes(0)) {
+        issues.push(issue);
+        return;
+    }
+    files.push({ path, text: bytes.toString("utf8") });
+    warnings.push({ ...issue, message: `${issue.message}: its other characters are replaced by U+FFFD` });
+}
+
 /** @param parents real paths of the folders around it, so that a link to one of them is not followed */
 function readEntry(root: string, path: string, parents: readonly string[], contents: FolderContents): void {
     try {
@@ -46,11 +61,8 @@ function readEntry(root: string, path: string, parents: readonly string[], conte
                 if (!name.startsWith(".")) readEntry(root, join(path, name), [...parents, real], contents);
                 else if (isDefinition(name)) skipFile(join(path, name), "its name begins with a dot", contents);
         } else if (!stats.isFile()) skipFile(path, "it is not a regular file", contents);
-        else if (isDefinition(path)) {
-            const text = decodeText(readFileSync(real));
-            if (typeof text === "string") contents.files.push({ path, text });
-            else contents.issues.push({ ...fileIssue("FILE_ENCODING", path, text.message, text.fix), line: text.line });
-        } else if (!isDocumentation(path)) skipFile(path, "its name does not end with .json, .yaml or .yml", contents);
+        else if (isDefinition(path)) addFile(path, readFileSync(real), contents);
+        else if (!isDocumentation(path)) skipFile(path, "its name does not end with .json, .yaml or .yml", contents);
     } catch (error) {
         const cause = error as NodeJS.ErrnoException;
         const mayHoldDefinitions = cause.code !== "ENOENT" || isDefinition(path) || extname(path) === "";

@@ -2,6 +2,8 @@
 import type { Issue } from "../clients/issue";
 import { mergeRepeated } from "./checks/report";
 import { readFolders } from "./definitionFolders";
+import { keepDeployedDefaults } from "./deployed/defaults";
+import type { ReadResources, StackState } from "./deployed/state";
 import { expandNames } from "./plan/hosts";
 import { makePlan } from "./plan/site";
 import type { SitePlan } from "./plan/types";
@@ -22,10 +24,13 @@ export type PlanResult = { readonly plan: SitePlan; readonly site: SiteConfig } 
 /**
  * Validates the value of `pulumi-mesos:site` and plans the site.
  * @param config as in the stack file, but with `~` in paths already expanded
+ * @param readResources the state of the stack; by default, nothing is deployed
  */
-export function planSite(config: unknown): PlanResult {
+export function planSite(config: unknown, readResources: ReadResources = () => []): PlanResult {
     const { site, hosts, issues, warnings } = validateSite(config);
-    return site && issues.length === 0 ? { plan: makePlan(site, hosts, warnings), site } : { issues };
+    if (site === undefined || issues.length > 0) return { issues };
+    const kept = keepDeployedDefaults(site, hosts, readResources);
+    return { plan: makePlan(kept.site, hosts, [...warnings, ...kept.warnings]), site: kept.site };
 }
 
 /**
@@ -35,19 +40,21 @@ export function planSite(config: unknown): PlanResult {
  * @param plan as returned by {@link planSite}
  * @param root the folder to which the paths of apps, jobs and scripts refer
  * @param values of the stack, for `${config:NAME}` and `${secret:NAME}`
+ * @param state of the stack; by default, nothing is deployed
  */
 export function planSiteWork(
     site: SiteConfig,
     plan: SitePlan,
     root: string,
     values: Pick<WorkSources, "config" | "numberText" | "hasSecret">,
+    state?: StackState,
 ): { readonly work: WorkPlan; readonly setup: readonly HostSetupPlan[] } | { readonly issues: readonly Issue[] } {
     const apps = readFolders(root, site.apps, "apps");
     const jobs = readFolders(root, site.jobs, "jobs");
     const { setup, issues: setupIssues } = planSetup(site, plan, root, values);
     const issues = [...apps.issues, ...jobs.issues, ...setupIssues];
     if (issues.some(({ code }) => code === "FOLDER_MISSING")) return { issues };
-    const sources = { apps: apps.files, jobs: jobs.files, ...values };
+    const sources = { apps: apps.files, jobs: jobs.files, ...values, state };
     const planned = planWork(site, plan, sources, (names) => expandNames(names, "maintenance").map(({ name }) => name));
     if ("issues" in planned) return { issues: mergeRepeated([...issues, ...planned.issues]) };
     const warnings = [...apps.warnings, ...jobs.warnings, ...planned.work.warnings];

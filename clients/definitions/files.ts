@@ -2,7 +2,6 @@
  * Reads the definitions that sites keep in folders: Marathon's and Metronome's own JSON or YAML. The keys of each document tell
  * its kind; wrappers that APIs and tools put around definitions are removed.
  */
-import { applyEscapes, type Escape } from "../formats/escapes";
 import { flattenGroup, type GroupSettings } from "../marathon/definitions/group";
 import type { MarathonFacts } from "../marathon/definitions/server";
 import { type Finding, Findings } from "./finding";
@@ -12,7 +11,9 @@ import { normalizeText, type SourceFault } from "../source/text";
 import { YamlReader } from "../source/yamlReader";
 import { checkVariables } from "./placeholders";
 import { DefinitionSources } from "./sources";
-import { isShellArgument, isShellField, type Reference, referenceFormats, replaceReferences } from "./references";
+import { type StackValues, ValueFiller } from "./stackValues";
+
+export type { StackValues };
 
 export interface SourceFile {
     /** As shown in messages, e.g. "apps/shop/web.json". */
@@ -36,16 +37,6 @@ export interface ReadFiles {
     readonly sources: DefinitionSources;
     /** Paths of the files that hold nothing, or only comments. */
     readonly emptyFiles: readonly string[];
-}
-
-/** Values that replace `${config:NAME}`, `${number:NAME}` and `${secret:NAME}`. */
-export interface StackValues {
-    config(name: string): string | undefined;
-    /** The text of a number in the stack file that is written in another way than its value, e.g. 1.10. */
-    readonly numberText?: (name: string) => string | undefined;
-    hasSecret(name: string): boolean;
-    /** Stands for the secret until it is filled in. */
-    secretMark(name: string, escapes: readonly Escape[]): string;
 }
 
 /** Keys that only an app has. */
@@ -120,10 +111,11 @@ class DefinitionReader {
         if (reader.faults.length > 0) return;
         const documents = values.filter((value) => value !== null).flatMap(unwrap);
         if (documents.length === 0) this.emptyFiles.push(path);
+        const filler = new ValueFiller(this.values, this.findings);
         documents.forEach((document, index) => {
             const source = documents.length > 1 ? `${path}#${index + 1}` : path;
             this.sources.add(source, { file: path, positions: reader.positions, document });
-            if (isObject(document)) this.addDocument(this.fillValues(document, source) as JsonObject, source);
+            if (isObject(document)) this.addDocument(filler.fillDocument(document, source), source);
             else
                 this.findings.refuse("FILE_NOT_A_MAP", source, "contains no definition: a definition is a map", {
                     value: document,
@@ -133,85 +125,6 @@ class DefinitionReader {
 
     private refuseFile(code: string, path: string, { line, message, fix }: SourceFault): void {
         this.findings.all.push({ severity: "refused", code, path, message, fix, file: path, line });
-    }
-
-    /**
-     * Replaces references to the stack's values.
-     * @param field the key of the value
-     */
-    private fillValues(value: Json, source: string, field = "", isCommand = false): Json {
-        if (Array.isArray(value))
-            return value.map((item, index) =>
-                this.fillValues(item, `${source}(${index})`, field, isShellArgument(value, index)),
-            );
-        if (isObject(value))
-            return Object.fromEntries(
-                Object.entries(value).map(([key, item]) => [
-                    key,
-                    this.fillValues(item, `${source}/${key}`, key, isShellField(key, field)),
-                ]),
-            );
-        if (typeof value !== "string") return value;
-        const number = /^\$\{number:([\w.-]+)\}$/.exec(value)?.[1];
-        if (number !== undefined) return this.readNumber(number, source);
-        return replaceReferences(value, isCommand, (reference) => this.resolveReference(reference, source));
-    }
-
-    private resolveReference({ text, kind, name, escapes, unknownFormat, endLine }: Reference, source: string): string {
-        if (kind === "number") {
-            this.findings.refuse("FILE_NUMBER_IN_TEXT", source, `${text} must be the whole value: it is a number`);
-            return text;
-        }
-        if (unknownFormat !== undefined)
-            this.findings.refuse("FILE_VALUE_FORMAT", source, `${text} has an unknown format`, {
-                value: unknownFormat,
-                allowed: referenceFormats.join(", "),
-            });
-        if (kind === "secret")
-            return this.values.hasSecret(name)
-                ? this.values.secretMark(name, escapes)
-                : this.refuseMissing("secret", name, source);
-        const value = this.readText(name, source);
-        if (value.split("\n").some((line) => line.trimStart() === endLine))
-            this.findings.refuse("FILE_VALUE_END", source, `a line of ${text} would end the here-document`, {
-                value: endLine,
-                fix: "choose another word after <<",
-            });
-        // Such a value may be meant as several arguments, as none, or as a variable.
-        if (escapes[0] === "word" && this.values.config(name) !== undefined && /^$|^~|[\s$*]/.test(value))
-            this.findings.warn("FILE_VALUE_WORD", source, `${text} reaches the command as one literal argument`, {
-                value,
-                fix: `write "${text}" if that is meant, or \${config:${name}:raw} to let the shell split and expand it`,
-            });
-        return applyEscapes(value, escapes);
-    }
-
-    private readText(name: string, source: string): string {
-        const value = this.values.config(name);
-        const written = this.values.numberText?.(name);
-        if (value !== undefined && written !== undefined && written !== value)
-            this.findings.refuse("FILE_VALUE_NUMBER", source, `the stack's value "${name}" would become ${value}`, {
-                value: written,
-                fix: `put it in quotation marks in the stack file: "${written}"`,
-            });
-        return value ?? this.refuseMissing("value", name, source);
-    }
-
-    private refuseMissing(kind: "value" | "secret", name: string, source: string): string {
-        const fix = kind === "secret" ? `pulumi config set --secret ${name}` : `pulumi config set ${name} …`;
-        this.findings.refuse("FILE_VALUE_MISSING", source, `the stack has no ${kind} "${name}"`, { fix });
-        // Most fields accept this text, so that the error has no consequences.
-        return "missing";
-    }
-
-    private readNumber(name: string, source: string): number {
-        const text = this.values.config(name);
-        if (text === undefined) this.refuseMissing("value", name, source);
-        else if (text.trim() === "" || !Number.isFinite(Number(text)))
-            this.findings.refuse("FILE_NOT_A_NUMBER", source, `the stack's value "${name}" is not a number`, {
-                value: text,
-            });
-        return Number(text ?? 0);
     }
 
     private addDocument(document: JsonObject, source: string): void {

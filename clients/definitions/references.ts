@@ -1,5 +1,5 @@
 /** Finds `${config:NAME}` and its like in a text, and how each value must be escaped to arrive unchanged. */
-import type { Escape } from "../formats/escapes";
+import { applyEscapes, type Escape } from "../formats/escapes";
 import { ShellScanner } from "../formats/shellScanner";
 import type { Json } from "../json";
 
@@ -10,12 +10,15 @@ export interface Reference {
     readonly name: string;
     /** What follows the name after a colon, if that is none of {@link referenceFormats}. */
     readonly unknownFormat?: string;
+    readonly hasFormat: boolean;
     readonly escapes: readonly Escape[];
+    /** A backslash before it would escape the first character of the value. */
+    readonly isAfterBackslash?: boolean;
     /** The line that would end the here-document around it. */
     readonly endLine?: string;
 }
 
-export const referenceFormats: readonly string[] = ["raw", "url", "json"];
+export const referenceFormats: readonly string[] = ["raw", "escaped", "url", "json"];
 
 const REFERENCE = /\$\{(config|secret|number):([\w.-]+)(?::([a-z]+))?\}/g;
 /** Only so many characters around a reference are searched for a URL. */
@@ -52,31 +55,42 @@ function markJsonStrings(outline: string): string {
     return outline.replace(/"(?:[^"\\]|\\.)*"/g, (text) => '"'.repeat(text.length));
 }
 
-/**
- * @param isCommand whether a shell runs the text. A reference that is the whole text is the command itself, and is not quoted.
- * @param resolve returns the escaped value
- */
-export function replaceReferences(text: string, isCommand: boolean, resolve: (reference: Reference) => string): string {
+/** What must stand before an escaped value. */
+export const escapePrefix = ({ isAfterBackslash }: Reference): string => (isAfterBackslash === true ? "\\" : "");
+
+export const escapeValue = (value: string, reference: Reference): string =>
+    escapePrefix(reference) + applyEscapes(value, reference.escapes);
+
+/** The pieces of a text around its references. `split` also returns the three groups of each match. */
+export const splitAtReferences = (text: string): string[] =>
+    text.split(REFERENCE).filter((_, index) => index % 4 === 0);
+
+/** @param isCommand whether a shell runs the text. A reference that is the whole text is the command itself, and is not quoted. */
+export function findReferences(text: string, isCommand: boolean): Reference[] {
     // Digits mean nothing special in any of the formats, and are valid JSON outside strings too.
     const outline = text.replace(REFERENCE, (reference) => "1".repeat(reference.length));
-    if (outline === text) return text;
+    if (outline === text) return [];
     const jsonStrings = markJsonStrings(outline);
     const shell = isCommand ? new ShellScanner(outline) : undefined;
     const innerEscapes = (format: string | undefined, offset: number): Escape[] => {
         const url: Escape[] = format === "url" ? ["url"] : urlEscapes(outline, offset);
         return format === "json" || jsonStrings[offset] === '"' ? [...url, "json"] : url;
     };
-    const fillMatch = ({ 0: written, 1: kind, 2: name = "", 3: format, index }: RegExpExecArray): string => {
-        const reference = { text: written, kind: kind as Reference["kind"], name, escapes: [] };
-        if (format === "raw") return resolve(reference);
-        if (format !== undefined && !referenceFormats.includes(format))
-            return resolve({ ...reference, unknownFormat: format });
+    return Array.from(text.matchAll(REFERENCE), ({ 0: written, 1: kind, 2: name = "", 3: format, index }) => {
+        const hasFormat = format !== undefined;
+        const reference = { text: written, kind: kind as Reference["kind"], name, hasFormat, escapes: [] };
+        if (format === "raw") return reference;
+        if (hasFormat && !referenceFormats.includes(format)) return { ...reference, unknownFormat: format };
         const place = written === text.trim() ? undefined : shell?.placeAt(index);
         const escapes = [...innerEscapes(format, index), ...(place?.escapes ?? [])];
-        return (
-            (place?.isAfterBackslash === true ? "\\" : "") + resolve({ ...reference, escapes, endLine: place?.endLine })
-        );
-    };
-    const values = Array.from(text.matchAll(REFERENCE), fillMatch).reverse();
+        return { ...reference, escapes, isAfterBackslash: place?.isAfterBackslash, endLine: place?.endLine };
+    });
+}
+
+/** @param resolve returns the escaped value */
+export function replaceReferences(text: string, isCommand: boolean, resolve: (reference: Reference) => string): string {
+    const values = findReferences(text, isCommand)
+        .map((reference) => escapePrefix(reference) + resolve(reference))
+        .reverse();
     return text.replace(REFERENCE, () => values.pop() ?? "");
 }

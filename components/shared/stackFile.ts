@@ -18,6 +18,7 @@ import { fitMesosLaunchers } from "../../site/plan/launchers";
 import { zookeeperSecret } from "../../site/plan/principals";
 import type { SiteDeclaration } from "../../site/schema";
 import { isStackSecret, readStackSource, readStackValue, type StackSource } from "./stackConfig";
+import { stackState } from "./stackState";
 
 export type { SiteDeclaration };
 
@@ -53,7 +54,7 @@ function readDeclaration(): unknown {
  * @throws {pulumi.RunError} with every error in the declaration
  */
 export function readSite(declaration?: unknown): PlannedSite {
-    const result = planSite(expandHome(declaration ?? readDeclaration(), homedir()));
+    const result = planSite(expandHome(declaration ?? readDeclaration(), homedir()), stackState.resources);
     const inFile = declaration === undefined ? readStackSource() : undefined;
     const source = inFile?.stack.config === undefined ? undefined : inFile;
     if ("issues" in result) throw makeError(locate(result.issues, source));
@@ -68,12 +69,18 @@ export function readWork({ site, plan, source }: PlannedSite): {
     readonly work: WorkPlan;
     readonly setup: readonly HostSetupPlan[];
 } {
-    const result = planSiteWork(site, plan, pulumi.getRootDirectory(), {
-        // A secret must not be filled in as plain text.
-        config: (name) => (isStackSecret(name) ? undefined : readStackValue(name)),
-        numberText: (source ?? readStackSource())?.stack.values.numberText,
-        hasSecret: (name) => readStackValue(name) !== undefined,
-    });
+    const result = planSiteWork(
+        site,
+        plan,
+        pulumi.getRootDirectory(),
+        {
+            // A secret must not be filled in as plain text.
+            config: (name) => (isStackSecret(name) ? undefined : readStackValue(name)),
+            numberText: (source ?? readStackSource())?.stack.values.numberText,
+            hasSecret: (name) => readStackValue(name) !== undefined,
+        },
+        stackState,
+    );
     if ("issues" in result) throw makeError(locate(result.issues, source));
     logWarnings(locate(result.work.warnings, source));
     return result;

@@ -76,7 +76,7 @@ function proposeDistribution({ host, server: { program, flags } }: Member): Sect
     return {
         kind: "installed",
         flavour: isClusterd ? "clusterd" : undefined,
-        binDir: unless(binDir, isClusterd ? "/usr/bin" : "/usr/sbin"),
+        binDir: isClusterd ? binDir : unless(binDir, "/usr/sbin"),
         launcherDir: unless(flags["launcher_dir"] ?? posix.join(binDir, "../libexec/mesos"), "/usr/libexec/mesos"),
     };
 }
@@ -121,7 +121,7 @@ function proposeZooKeeper(members: readonly Member[], master: RunningServer): Se
 }
 
 /** Where a flag is not set, the agent runs with Mesos' default, which is not always the stack file's. */
-function proposePool(server: RunningServer, registration: Registration): Section {
+function proposePool(server: RunningServer, registration: Registration, isClusterd: boolean): Section {
     const { flags } = server;
     const { attributes, resources } = registeredService(registration);
     const { role, ports, ...amounts } = resources;
@@ -140,7 +140,7 @@ function proposePool(server: RunningServer, registration: Registration): Section
         imageProviders: flags["image_providers"]?.toLowerCase().split(","),
         cgroupsEnableCfs: unless(isOn(flags["cgroups_enable_cfs"]), true),
         enforceDiskQuota: unless(isOn(flags["enforce_container_disk_quota"]), true),
-        systemdSupport: unless(isOn(flags["systemd_enable_support"] ?? "true"), true),
+        systemdSupport: unless(isOn(flags["systemd_enable_support"] ?? "true"), !isClusterd),
         switchUser: unless(isOn(flags["switch_user"] ?? "true"), true),
     };
 }
@@ -150,7 +150,11 @@ function proposePools(agents: readonly Member[]): Section {
     const pools = new Map<string, Section & { hosts: string[] }>();
     for (const { host, server } of agents) {
         if (!server.registration) continue;
-        const settings = proposePool(server, server.registration);
+        const settings = proposePool(
+            server,
+            server.registration,
+            proposeDistribution({ host, server })["flavour"] === "clusterd",
+        );
         const key = JSON.stringify(settings);
         const pool = pools.get(key) ?? { hosts: [] as string[], ...settings };
         pool.hosts.push(host.name);

@@ -73,10 +73,6 @@ function checkUnknownFlag(
     const known = Object.keys(flagTypes[program]);
     const misspelt = findMisspelt(name, known);
     const message = `the ${program} of Apache Mesos have no such flag, and ignore it`;
-    if (misspelt !== undefined && isRelease(distribution)) {
-        report.addError("FLAG_UNKNOWN", path, message, { value: name, fix: `did you mean "${misspelt}"?` });
-        return;
-    }
     // clusterd and the site's own builds have further flags.
     if (misspelt === undefined && distribution.flavour === "clusterd") return;
     const nearest = misspelt ?? findNearest(name, known);

@@ -13,7 +13,7 @@ function checkRole(path: string, role: string, report: Report): void {
     else checkRoleName(path, role, report);
 }
 
-/** Mesos refuses guarantees that all agents together do not have, unless they are forced. */
+/** Mesos refuses guarantees that all agents together do not have, unless they are forced. It keeps those that it has accepted. */
 function checkGuarantees({ quotas, pools, masters }: SiteConfig, report: Report): void {
     const agents = Object.values(pools).flatMap(agentShapes);
     if (agents.length === 0 || masters.existing !== undefined) return;
@@ -23,10 +23,10 @@ function checkGuarantees({ quotas, pools, masters }: SiteConfig, report: Report)
         const capacity = agents.reduce((sum, agent) => sum + (agent.resources[resource] ?? 0), 0);
         const [role = ""] = guaranteed.find(([, { guarantees }]) => (guarantees[resource] ?? 0) > 0) ?? [];
         if (total > capacity)
-            report.addError(
+            report.addWarning(
                 "QUOTA_CAPACITY",
                 formatPath(["quotas", role, "guarantees", resource]),
-                `all agents together have ${capacity}, but ${total} are guaranteed`,
+                `all agents together have ${capacity}, but ${total} are guaranteed: Mesos refuses new or changed quotas`,
                 {
                     value: total,
                     allowed: `up to ${capacity} for all roles`,

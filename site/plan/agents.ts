@@ -4,7 +4,7 @@ import { expandRange } from "../hostRanges";
 import { renderTemplate } from "../render/templates";
 import type { Distribution, PoolConfig, ResourcesConfig, SiteConfig } from "../schema";
 import type { PlanContext } from "./context";
-import { distributionOf, mesosInstall, type MesosInstall } from "./distribution";
+import { distributionOf, mesosInstall, type MesosInstall, mesosProgram } from "./distribution";
 import {
     enabledUnit,
     environmentFile,
@@ -103,7 +103,11 @@ export function agentFlags(
     };
 }
 
-function sharedFiles(site: SiteConfig, install: MesosInstall, servers: readonly string[]): Record<string, ManagedFile> {
+function sharedFiles(
+    site: SiteConfig,
+    distribution: Distribution,
+    servers: readonly string[],
+): Record<string, ManagedFile> {
     const { authentication } = site;
     const httpPrincipals = [operatorPrincipal, ...(hasMonitorPrincipal(site) ? [monitorPrincipal] : [])];
     return {
@@ -120,7 +124,7 @@ function sharedFiles(site: SiteConfig, install: MesosInstall, servers: readonly 
                 description: "Mesos agent",
                 environmentFile: paths.env,
                 launch: launcher,
-                program: `${install.binDir}/mesos-agent`,
+                ...mesosProgram(site, distribution, "mesos-agent"),
                 agent: true,
             }),
         ),
@@ -144,7 +148,7 @@ export interface AgentShape {
 }
 
 /** Overrides by host. Entries for many hosts come before those for few, so that a host's own entry wins. */
-function overridesByHost(pool: PoolConfig): Map<string, Override[]> {
+export function overridesByHost(pool: PoolConfig): Map<string, Override[]> {
     const result = new Map<string, Override[]>();
     const entries = Object.entries(pool.overrides)
         .map(([range, override]) => ({ names: expandRange(range).items, override }))
@@ -199,7 +203,7 @@ function planShared({ site, servers }: PlanContext, name: string, pool: PoolConf
             [workDir]: managedDirectory(),
         },
     };
-    return { install, common, shared: sharedFiles(site, install, servers) };
+    return { install, common, shared: sharedFiles(site, distribution, servers) };
 }
 
 /** Plans the agents in the order of the stack file. */

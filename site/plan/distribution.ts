@@ -76,11 +76,33 @@ function findUnsupported(distribution: Distribution): Preflight["unsupported"] {
     return kind === "dnf" || file.endsWith(".rpm") ? { apt: explain("an RPM", "apt") } : undefined;
 }
 
+export const prefixOf = (distribution: Distribution): string =>
+    distribution.kind === "tarball" ? distribution.prefix : "/usr";
+
+/** clusterd's own package has its programs in `bin`. Other builds of it may have them in `sbin`. */
+export function hasUnknownBinDir(distribution: Distribution): boolean {
+    if (distribution.flavour !== "clusterd" || distribution.binDir !== undefined || distribution.kind === "dnf")
+        return false;
+    return distribution.kind !== "apt" || (distribution.package ?? "aventer-mesos") !== "aventer-mesos";
+}
+
+/** The program that a unit starts, and the one to start if that is missing; empty if there is no doubt. */
+export function mesosProgram(
+    site: SiteConfig,
+    distribution: Distribution,
+    name: string,
+): { readonly program: string; readonly fallback: string } {
+    const program = `${mesosInstall(distribution).binDir}/${name}`;
+    return distribution === site.distribution && hasUnknownBinDir(distribution)
+        ? { program: `${prefixOf(distribution)}/sbin/${name}`, fallback: program }
+        : { program, fallback: "" };
+}
+
 /** clusterd's names and dependencies are those of CMakeLists.txt and cmake/CompilationConfigure.cmake in its sources. */
 export function mesosInstall(distribution: Distribution): MesosInstall {
     const { flavour } = distribution;
     const isClusterd = flavour === "clusterd";
-    const prefix = distribution.kind === "tarball" ? distribution.prefix : "/usr";
+    const prefix = prefixOf(distribution);
     const installed: MesosInstall = {
         flavour,
         // Agents and frameworks authenticate with CRAM-MD5, which is one of these modules.

@@ -1,9 +1,9 @@
 /** Plans the Mesos masters. */
 import { omitUndefined } from "../../clients/json";
 import { renderTemplate } from "../render/templates";
-import type { SiteConfig } from "../schema";
+import type { Distribution, SiteConfig } from "../schema";
 import type { PlanContext } from "./context";
-import { distributionOf, mesosInstall } from "./distribution";
+import { distributionOf, mesosInstall, mesosProgram } from "./distribution";
 import {
     enabledUnit,
     environmentFile,
@@ -84,7 +84,11 @@ export function masterFlags(site: SiteConfig, host: Host, quorum: number): Flags
     });
 }
 
-function sharedFiles(site: SiteConfig, servers: readonly string[], binDir: string): Record<string, ManagedFile> {
+function sharedFiles(
+    site: SiteConfig,
+    servers: readonly string[],
+    distribution: Distribution,
+): Record<string, ManagedFile> {
     return {
         [paths.zk]: managedFile(mesosZkUrl(site, servers), "0600"),
         [paths.credentials]: jsonFile({ credentials: masterPrincipals(site).map(mesosCredential) }),
@@ -95,7 +99,7 @@ function sharedFiles(site: SiteConfig, servers: readonly string[], binDir: strin
                 description: "Mesos master",
                 environmentFile: paths.env,
                 launch: launcher,
-                program: `${binDir}/mesos-master`,
+                ...mesosProgram(site, distribution, "mesos-master"),
                 agent: false,
             }),
         ),
@@ -112,7 +116,7 @@ export function planMasters({ site, hosts, servers }: PlanContext): HostSpec[] {
         const files = {
             [paths.env]: environmentFile("mesos-master", "mesos", flags, tlsEnvironment(site, paths.tls)),
             ...tlsFiles(site, host.name, paths.tls),
-            ...sharedFiles(site, servers, install.binDir),
+            ...sharedFiles(site, servers, distributionOf(site, host)),
         };
         return makeHostSpec(host, {
             rollout: { tier: "masters", healthTimeoutSec: config.healthTimeoutSec },

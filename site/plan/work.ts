@@ -4,6 +4,8 @@ import { type Definition, readDefinitions, type SourceFile } from "../../clients
 import type { JsonObject } from "../../clients/json";
 import { dependenciesOf, factsFromFlags } from "../../clients/marathon/definitions";
 import { checkDefinitions } from "../checks/definitions";
+import { checkEmptyFiles } from "../deployed/emptyFiles";
+import { findDeployedDefinition, type StackState } from "../deployed/state";
 import type { SiteConfig } from "../schema";
 import { notebookDefinitions } from "./analysis";
 import { buildDefinitions, storeAppId } from "./builds";
@@ -82,6 +84,8 @@ export interface WorkSources {
     /** See `StackValues`. */
     readonly numberText?: (name: string) => string | undefined;
     hasSecret(name: string): boolean;
+    /** @default - nothing is deployed */
+    readonly state?: StackState;
 }
 
 type Groups = ReadonlyMap<string, Omit<GroupPlan, "members">>;
@@ -145,19 +149,9 @@ function checkServer(site: SiteConfig, kind: "marathon" | "metronome", what: str
     ];
 }
 
-/** An editor or a full disk can leave a file empty, which must not remove what it declared. */
-function checkEmptyFiles({ confirm, cluster }: SiteConfig, files: readonly string[], report: WorkReport): void {
-    const isConfirmed = confirm === cluster;
-    const message = `holds no definition: what it declared ${isConfirmed ? "is" : "would be"} removed`;
-    const fix = isConfirmed
-        ? "delete the file"
-        : `restore its content; if the removal is meant, delete the file or set \`confirm: ${cluster}\``;
-    for (const file of files)
-        (isConfirmed ? report.warnings : report.issues).push({
-            ...makeIssue("FILE_EMPTY", file, message, { fix }),
-            file,
-        });
-}
+/** Whether a server may use agents that the stack file does not declare. */
+const hasOtherAgents = (site: SiteConfig, kind: "marathon" | "metronome"): boolean =>
+    site[kind]?.existing !== undefined || site.masters.existing !== undefined;
 
 function planItems(items: readonly CheckedItem[]): WorkItem[] {
     const ids = items.map(({ definition }) => definition.id);
@@ -199,11 +193,16 @@ export function planWork(
     expand: (names: readonly string[]) => readonly string[],
 ): { readonly work: WorkPlan } | { readonly issues: readonly Issue[] } {
     const report = new WorkReport();
+    const { state } = sources;
     const values = {
         config: (name: string) => sources.config(name),
         numberText: (name: string) => sources.numberText?.(name),
         hasSecret: (name: string) => sources.hasSecret(name),
         secretMark,
+        deployed: state && {
+            definition: (id: string, withSecrets: boolean) => findDeployedDefinition(state, id, withSecrets),
+            secret: state.secret,
+        },
     };
     const files = readDefinitions(
         [...sources.apps, ...sources.jobs],
@@ -211,7 +210,6 @@ export function planWork(
         marathonFlags(site, mergeGroups(site, [])).facts,
     );
     for (const finding of files.findings) report.addFindings(finding.path, [{ ...finding, path: "/" }]);
-    checkEmptyFiles(site, files.emptyFiles, report);
     const groups = mergeGroups(site, files.groups);
     const builds = buildDefinitions(site, plan);
     const notebooks = notebookDefinitions(site, plan);
@@ -219,9 +217,17 @@ export function planWork(
     const { reservations, issues: reservationIssues } = planReservations(site, plan, expand);
     report.issues.push(...reservationIssues);
     const agents = agentCapacities(site, plan, reservations);
-    const items = checkItems(definitions, marathonFlags(site, groups), agents, report);
-    const checkedJobs = checkJobItems(definitions, agents, report);
+    const items = checkItems(
+        definitions,
+        marathonFlags(site, groups),
+        agents,
+        report,
+        hasOtherAgents(site, "marathon"),
+    );
+    const checkedJobs = checkJobItems(definitions, agents, report, hasOtherAgents(site, "metronome"));
     const jobs = planJobs(checkedJobs);
+    const ids = [...items, ...checkedJobs].map(({ definition }) => definition.id);
+    checkEmptyFiles(site, files.emptyFiles, ids, state, report);
     checkDefinitions({ site, items, jobs: checkedJobs }, report);
     const { windows, issues: windowIssues } = planWindows(site, plan, expand);
     report.issues.push(

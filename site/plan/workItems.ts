@@ -9,6 +9,7 @@ import {
     checkFit,
     checkConflicts,
     type DeclaredApp,
+    type Demand,
     demandOfApp,
     demandOfJob,
     demandOfPod,
@@ -55,6 +56,19 @@ const dependsOnFlags = /_(ROLE|ACCEPTED_ROLES|RESIDENT_ROLE|OFF|PRINCIPAL)$|^(AP
 
 const rolesOf = (agents: readonly Capacity[]): string[] => [...new Set(agents.map(({ role }) => role))];
 
+/** @param hasOtherAgents undeclared agents may have the containerizer that the pools lack, so that is only a warning */
+function findMisfits(code: string, demand: Demand, agents: readonly Capacity[], hasOtherAgents: boolean): Finding[] {
+    const check = (checked: Demand): Finding[] => {
+        const fit = new Findings();
+        checkFit(code, checked, agents, fit);
+        return fit.all;
+    };
+    const findings = check(demand);
+    if (!hasOtherAgents || !isRefused(findings) || isRefused(check({ ...demand, container: undefined })))
+        return findings;
+    return findings.map((finding) => ({ ...finding, severity: "warning" }));
+}
+
 /** An app or pod in Marathon's normal form. */
 export interface CheckedItem extends DeclaredApp {
     readonly given: JsonObject;
@@ -65,6 +79,7 @@ export function checkItems(
     flags: MarathonFlags,
     agents: readonly Capacity[],
     report: WorkReport,
+    hasOtherAgents: boolean,
 ): CheckedItem[] {
     const areFlagsKnown = flags.isRoleKnown && flags.areFeaturesKnown;
     const items = definitions.flatMap(({ kind, definition: given, source }): CheckedItem[] => {
@@ -78,10 +93,8 @@ export function checkItems(
         if (refused.length === 0) {
             const demand = kind === "app" ? demandOfApp(normal) : demandOfPod(normal);
             const hasRole = flags.isRoleKnown || given["role"] !== undefined || demand.acceptedRoles !== undefined;
-            const fit = new Findings();
             const demanded = hasRole ? demand : { ...demand, acceptedRoles: rolesOf(agents) };
-            checkFit(kind.toUpperCase(), demanded, agents, fit);
-            report.addFindings(source, fit.all);
+            report.addFindings(source, findMisfits(kind.toUpperCase(), demanded, agents, hasOtherAgents));
         }
         return [{ kind, definition: normal, source, given }];
     });
@@ -104,15 +117,14 @@ export function checkJobItems(
     definitions: readonly Definition[],
     agents: readonly Capacity[],
     report: WorkReport,
+    hasOtherAgents: boolean,
 ): CheckedJobItem[] {
     const jobs = definitions.flatMap(({ kind, definition: given, source }): CheckedJobItem[] => {
         if (kind !== "job") return [];
         const { findings, normal: job } = inspectJob(given);
         report.addFindings(source, findings);
-        const fit = new Findings();
         const demand = { ...demandOfJob(job, "*"), acceptedRoles: rolesOf(agents) };
-        if (!isRefused(findings)) checkFit("JOB", demand, agents, fit);
-        report.addFindings(source, fit.all);
+        if (!isRefused(findings)) report.addFindings(source, findMisfits("JOB", demand, agents, hasOtherAgents));
         return [{ definition: job, source, given }];
     });
     const sources = new Map<string, string>();

@@ -7,7 +7,7 @@ const installFields = {
         "Directory of mesos-containerizer, mesos-fetcher and the executors. Default: `/usr/libexec/mesos`; for a tarball, `<prefix>/libexec/mesos`.",
     ).optional(),
     binDir: absolutePath(
-        "Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, the same below `prefix`.",
+        "Directory of mesos-master and mesos-agent. Default: `/usr/sbin`, or `/usr/bin` for clusterd; for a tarball, the same below `prefix`. See [changed defaults](upgrading.md#changed-defaults) for other builds of clusterd.",
     ).optional(),
     flavour: z
         .enum(["apache", "clusterd"])

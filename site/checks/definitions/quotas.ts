@@ -50,7 +50,7 @@ function checkRole(
         const path = `quotas.${role}.limits.${resource}`;
         const tooLarge = uses.filter(({ demand }) => demand.instances > 0 && demand[resource] > limit);
         for (const { source, demand } of tooLarge)
-            report.refuse("QUOTA_FIT", source, `no instance can start: ${path} is less than its ${name}`, {
+            report.warn("QUOTA_FIT", source, `no instance can start: ${path} is less than its ${name}`, {
                 value: demand[resource],
                 allowed: `up to ${limit}`,
                 fix: `raise ${path}, or lower ${name}`,

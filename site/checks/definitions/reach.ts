@@ -84,9 +84,8 @@ function checkPorts(site: SiteConfig, ports: readonly ServedPort[], report: Defi
         if (owner !== undefined) {
             const message = `the load balancers cannot serve this port: ${owner} uses it`;
             const details = { value: port, fix: `use another port, or set the label ${portLabel(index, "PORT")}` };
-            if (hasName)
-                report.warn("PORT_CLASH", path, `${message}; the app is served only by its host name`, details);
-            else report.refuse("PORT_CLASH", path, message, details);
+            const effect = hasName ? "; the app is served only by its host name" : "";
+            report.warn("PORT_CLASH", path, `${message}${effect}`, details);
             continue;
         }
         owners.set(port, app);

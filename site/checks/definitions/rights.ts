@@ -61,9 +61,11 @@ class RightsCheck {
 }
 
 function checkApps({ site, items }: DeclaredWork, check: RightsCheck): void {
-    for (const { definition, source } of items) {
+    for (const { kind, definition, source } of items) {
         // The role of an existing Marathon may be unknown, and counts as *.
         if (definition["role"] !== "*") check.check("role", definition["role"], `${source}/role`);
+        // Mesos checks the user only when a task starts.
+        if ((kind === "app" ? definition : asObject(definition["scaling"]))["instances"] === 0) continue;
         check.check("user", definition["user"], `${source}/user`);
         objectsIn(definition["containers"]).forEach(({ user }, index) =>
             check.check("user", user, `${source}/containers(${index})/user`),

@@ -171,13 +171,6 @@ const flags: Row[] = [
         "is not a valid name",
     ],
     [
-        "a misspelt flag",
-        { "masters flags": { offer_timeot: "2mins" } },
-        "FLAG_UNKNOWN",
-        "masters.flags.offer_timeot",
-        "the masters of Apache Mesos have no such flag, and ignore it",
-    ],
-    [
         "a duration with a unit that Mesos does not know",
         { "pools work flags": { docker_stop_timeout: "2m" } },
         "FLAG_VALUE",

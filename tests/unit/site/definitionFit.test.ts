@@ -59,6 +59,14 @@ test.each<[string, unknown, object, string]>([
         own,
         "POD_FIT apps/a.json: no pool can run Docker",
     ],
+])("refuses %s", (_what, definition, settings, expected) =>
+    expectRefused(said({ "apps/a.json": definition }, settings), expected),
+);
+
+test.each<[string, unknown, object, string]>([
+    ["a Docker app on an existing Marathon", image({}), pool({}), "APP_FIT apps/a.json: no pool can run Docker"],
+    ["a Docker job on an existing Metronome", job({}, { docker: { image: "a:1" } }), pool({}), "JOB_FIT apps/a.json"],
+    ["a quota of 0", app({}), { ...own, quotas: { services: { limits: { cpus: 0 } } } }, "QUOTA_FIT apps/a.json"],
     [
         "an instance above the quota of its role",
         app({ cpus: 1 }),
@@ -84,8 +92,10 @@ test.each<[string, unknown, object, string]>([
         balancer,
         "PORT_CLASH apps/a.json/labels/HAPROXY_0_PORT: the load balancers cannot serve this port: SSH on bm1",
     ],
-])("refuses %s", (_what, definition, settings, expected) =>
-    expectRefused(said({ "apps/a.json": definition }, settings), expected),
+])("only warns of %s", (_what, definition, settings, expected) =>
+    expect(said({ "apps/a.json": definition }, settings)).toContainEqual(
+        expect.stringContaining(`warned: ${expected}`),
+    ),
 );
 
 const routes = { HAPROXY_0_VHOST: "shop.example.org", HAPROXY_0_PATH: "/a" };
@@ -141,6 +151,7 @@ test("says nothing about what fits", () => {
         }),
         "apps/b.json": image({ id: "/shop/b" }),
         "apps/c.json": { ...app({ id: "/c" }), ...ucr },
+        "apps/d.json": app({ id: "/suspended", user: "alice", instances: 0 }),
         "jobs/j.json": job({}, { user: "www" }),
     };
     const settings = {
@@ -151,14 +162,14 @@ test("says nothing about what fits", () => {
     expect(said(files, settings)).toEqual([]);
 });
 
-test("guarantees that the agents do not have, and quotas of nested roles, are refused", () => {
-    const quotas = (value: object): string[] =>
-        faultsOf(changed({ quotas: value })).map(({ code, path }) => `${code} ${path}`);
+test("guarantees that the agents do not have get a warning, and quotas of nested roles are refused", () => {
+    const quotas = (value: object, find = warningsOf): string[] =>
+        find(changed({ quotas: value })).map(({ code, path }) => `${code} ${path}`);
     expect(quotas({ a: { guarantees: { cpus: 8 } }, b: { guarantees: { cpus: 5 } } })).toEqual([
         "QUOTA_CAPACITY quotas.a.guarantees.cpus",
     ]);
     expect(quotas({ a: { guarantees: { cpus: 13 }, force: true } })).toEqual([]);
-    expect(quotas({ "a/b": { limits: { cpus: 1 } } })).toEqual(['QUOTA_NESTED quotas["a/b"]']);
+    expect(quotas({ "a/b": { limits: { cpus: 1 } } }, faultsOf)).toEqual(['QUOTA_NESTED quotas["a/b"]']);
 });
 
 test("a role below one with a quota gets a warning, as Mesos does not limit it", () => {

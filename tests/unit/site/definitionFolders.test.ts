@@ -14,7 +14,7 @@ afterEach(() => rmSync(root, { recursive: true }));
 const summarize = (issues: readonly Issue[]): string[] =>
     issues.map(({ code, file, line }) => [code, file, line].join(" ").trim());
 
-function plan(files: Readonly<Record<string, string | Buffer>>, changes: Tree = {}) {
+function plan(files: Readonly<Record<string, string | Buffer>>, changes: Tree = {}, deployed: readonly string[] = []) {
     for (const [name, content] of Object.entries(files)) {
         mkdirSync(dirname(join(root, "apps", name)), { recursive: true });
         writeFileSync(join(root, "apps", name), content);
@@ -30,7 +30,15 @@ function plan(files: Readonly<Record<string, string | Buffer>>, changes: Tree = 
         }),
     );
     if ("issues" in site) throw new Error(formatIssues(site.issues));
-    const result = planSiteWork(site.site, site.plan, root, { config: () => undefined, hasSecret: () => true });
+    const type = "mesos:index:MarathonApp";
+    const resources = () =>
+        deployed.map((id) => ({
+            urn: `pulumi-mesos:marathon:MarathonWork$${type}`,
+            type,
+            inputs: { definition: { id } },
+        }));
+    const state = { resources, revealed: resources, secret: () => undefined };
+    const result = planSiteWork(site.site, site.plan, root, { config: () => undefined, hasSecret: () => true }, state);
     if ("issues" in result) return { errors: summarize(result.issues), text: formatIssues(result.issues) };
     const { items, warnings } = result.work;
     return { ids: items.map(({ id }) => id), warnings: summarize(warnings), text: formatIssues(warnings) };
@@ -48,9 +56,18 @@ test.each([
     ["a.json", "\n"],
     ["a.json", "null"],
     ["a.json", '{"apps": []}'],
-])("%s with %j needs a confirmation", (name, content) => {
-    expect(plan({ [name]: content }).errors).toEqual([`FILE_EMPTY apps/${name}`]);
-    expect(plan({}, { confirm: "small" })).toMatchObject({ ids: [], warnings: [`FILE_EMPTY apps/${name}`] });
+])("%s with %j needs a confirmation only if an app would be removed", (name, content) => {
+    const accepted = { ids: ["/b"], warnings: [`FILE_EMPTY apps/${name}`] };
+    expect(plan({ [name]: content, "b.json": app("b") }, {}, ["/b"])).toMatchObject(accepted);
+    const { errors, text } = plan({}, {}, ["/a", "/b"]);
+    expect(errors).toEqual([`FILE_EMPTY apps/${name}`]);
+    expect(text).toContain("and /a would be removed");
+    expect(plan({}, { confirm: "small" }, ["/a", "/b"])).toMatchObject(accepted);
+});
+
+test("a file in Latin-1 is read, with a warning", () => {
+    const latin1 = Buffer.from("id: /a\ncmd: ls # Genève\n", "latin1");
+    expect(plan({ "a.yaml": latin1 })).toMatchObject({ ids: ["/a"], warnings: ["FILE_ENCODING apps/a.yaml 2"] });
 });
 
 test("reads extensions in any case, and reports the files that it skips", () => {
@@ -64,8 +81,8 @@ test("reads extensions in any case, and reports the files that it skips", () => 
 
 test("files that cannot be read do not hide other errors", () => {
     symlinkSync("gone", join(root, "apps/a.json"));
-    const latin1 = Buffer.from(app("/b", { cmd: "echo Genève" }), "latin1");
-    expect(plan({ "b.json": latin1, "c.json": app("/c", { cpus: "x" }) }).errors).toEqual([
+    const damaged = app("/b").replace("ls", "\0\0");
+    expect(plan({ "b.json": damaged, "c.json": app("/c", { cpus: "x" }) }).errors).toEqual([
         "FILE_UNREADABLE apps/a.json",
         "FILE_ENCODING apps/b.json 3",
         "APP_TYPE apps/c.json 4",

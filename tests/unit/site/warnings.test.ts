@@ -37,8 +37,8 @@ test.each<[string, Record<string, unknown>, string, string, string]>([
         "the masters of Apache Mesos have no such flag, and ignore it",
     ],
     [
-        "a possible spelling mistake for a build of the site's own",
-        { distribution: { kind: "installed" }, "masters flags": { offer_timeot: "2mins" } },
+        "a misspelt flag",
+        { "masters flags": { offer_timeot: "2mins" } },
         "FLAG_UNKNOWN",
         "masters.flags.offer_timeot",
         "the masters of Apache Mesos have no such flag, and ignore it",

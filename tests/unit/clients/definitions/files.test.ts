@@ -101,7 +101,7 @@ test.each([
         { ...values, config: () => value, numberText: () => written },
         plainMarathon,
     );
-    expect(findings).toMatchObject([{ code: "FILE_VALUE_NUMBER", value: `"${written}"` }]);
+    expect(findings).toMatchObject([{ code: "FILE_VALUE_NUMBER", severity: "warning", value: `"${written}"` }]);
 });
 
 test("keeps the settings of groups", () => {

@@ -54,7 +54,8 @@ test("values are quoted in the fields that a shell runs, and only there", () => 
 });
 
 test.each([
-    ["a ${config:v}", "a '-b -c'", ["FILE_VALUE_WORD"]],
+    ["a ${config:v}", "a -b -c", ["FILE_VALUE_WORD"]],
+    ["a ${config:v:escaped}", "a '-b -c'", []],
     ['a "${config:v}"', 'a "-b -c"', []],
     ["a ${config:v:raw}", "a -b -c", []],
     ["${config:v}", "-b -c", []],

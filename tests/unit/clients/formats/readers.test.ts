@@ -48,7 +48,7 @@ describe("a shell gets the stack's values and secrets unchanged", () => {
     ])("%j", (command, output) => {
         const texts = ["", ...awkwardTexts(30)];
         for (const [shell, reference] of [
-            ["sh", "${config:v}"],
+            ["sh", "${config:v:escaped}"],
             ["bash", "${secret:v}"],
         ] as const) {
             const script = texts.map(

@@ -1,0 +1,186 @@
+/** Fills the stack's values into definitions. */
+import type { Escape } from "../formats/escapes";
+import { isObject, type Json, type JsonObject } from "../json";
+import { absoluteId } from "../marathon/definitions/paths";
+import type { Findings } from "./finding";
+import {
+    defaultReading,
+    findDeployedReadings,
+    findTexts,
+    type Insertion,
+    isAmbiguous,
+    mayBeSplit,
+    type Reading,
+} from "./readings";
+import {
+    escapePrefix,
+    escapeValue,
+    findReferences,
+    isShellArgument,
+    isShellField,
+    referenceFormats,
+    replaceReferences,
+    splitAtReferences,
+} from "./references";
+
+/** Values that replace `${config:NAME}`, `${number:NAME}` and `${secret:NAME}`. */
+export interface StackValues {
+    config(name: string): string | undefined;
+    /** The text of a number in the stack file that is written in another way than its value, e.g. 1.10. */
+    readonly numberText?: (name: string) => string | undefined;
+    hasSecret(name: string): boolean;
+    /** Stands for the secret until it is filled in. */
+    secretMark(name: string, escapes: readonly Escape[]): string;
+    /** @default - nothing is known to be deployed */
+    readonly deployed?: {
+        definition(id: string, withSecrets: boolean): JsonObject | undefined;
+        /** The value is only compared with deployed texts. */
+        secret(name: string): string | undefined;
+    };
+}
+
+/** Where a value stands. */
+interface Place {
+    /** For messages. */
+    readonly source: string;
+    /** Id of the app, pod, group or job around it. */
+    readonly owner: string;
+    /** Its key, or that of its list; empty for a document. */
+    readonly field: string;
+    readonly isCommand: boolean;
+}
+
+export class ValueFiller {
+    public constructor(
+        private readonly values: StackValues,
+        private readonly findings: Findings,
+    ) {}
+
+    public fillDocument(document: JsonObject, source: string): JsonObject {
+        return this.fillObject(document, { source, owner: "/", field: "", isCommand: false });
+    }
+
+    private findOwner({ id, run }: JsonObject, { owner, field }: Place): string {
+        if (typeof id !== "string" || !["", "apps", "pods", "groups"].includes(field)) return owner;
+        const filled = replaceReferences(id, false, ({ name }) => this.values.config(name) ?? "");
+        return isObject(run) ? filled : absoluteId(filled, owner);
+    }
+
+    private fillObject(object: JsonObject, place: Place): JsonObject {
+        const owner = this.findOwner(object, place);
+        return Object.fromEntries(
+            Object.entries(object).map(([field, item]) => {
+                const isCommand = isShellField(field, place.field);
+                return [field, this.fillValue(item, { source: `${place.source}/${field}`, owner, field, isCommand })];
+            }),
+        );
+    }
+
+    private fillValue(value: Json, place: Place): Json {
+        const { source } = place;
+        if (Array.isArray(value))
+            return value.map((item, index) =>
+                this.fillValue(item, {
+                    ...place,
+                    source: `${source}(${index})`,
+                    isCommand: isShellArgument(value, index),
+                }),
+            );
+        if (isObject(value)) return this.fillObject(value, place);
+        if (typeof value !== "string") return value;
+        const number = /^\$\{number:([\w.-]+)\}$/.exec(value)?.[1];
+        return number === undefined ? this.fillText(value, place) : this.readNumber(number, source);
+    }
+
+    private fillText(text: string, { source, owner, field, isCommand }: Place): string {
+        const { deployed } = this.values;
+        const pieces = splitAtReferences(text);
+        const insertions = findReferences(text, isCommand).map((reference, index): Insertion => {
+            const value =
+                reference.kind === "secret" ? deployed?.secret(reference.name) : this.values.config(reference.name);
+            return { reference, value, before: pieces[index] ?? "", after: pieces[index + 1] ?? "" };
+        });
+        const hasSecrets = insertions.some(({ reference }) => reference.kind === "secret");
+        const definition = insertions.some(isAmbiguous) ? deployed?.definition(owner, hasSecrets) : undefined;
+        const readings = findDeployedReadings(insertions, findTexts(definition, field));
+        const filled = insertions.map((insertion, index) => {
+            const reading = this.chooseReading(insertion, readings[index], source);
+            return insertion.before + this.resolve(insertion, reading, source);
+        });
+        return [...filled, pieces.at(-1)].join("");
+    }
+
+    private chooseReading(insertion: Insertion, deployed: Reading | undefined, source: string): Reading {
+        if (!isAmbiguous(insertion)) return "escaped";
+        const reading = deployed ?? defaultReading(insertion);
+        const { text, kind, name } = insertion.reference;
+        const [raw, escaped] = [`\${${kind}:${name}:raw}`, `\${${kind}:${name}:escaped}`];
+        if (mayBeSplit(insertion)) {
+            const effect = reading === "raw" ? "is split and expanded by the shell" : "is one literal argument";
+            const otherwise = this.values.deployed === undefined ? ", unless it is deployed otherwise" : "";
+            const message = `${text} ${effect}${deployed === undefined ? otherwise : ", as deployed"}`;
+            this.findings.warn("FILE_VALUE_WORD", source, message, {
+                value: insertion.value,
+                fix: `write ${raw} to let the shell split and expand it, or ${escaped} for one literal argument`,
+            });
+        } else if (reading === "raw")
+            this.findings.warn("FILE_VALUE_RAW", source, `${text} is inserted without escaping, as deployed`, {
+                fix: `write ${raw} to keep this, or ${escaped} to escape it for its place`,
+            });
+        return reading;
+    }
+
+    private resolve({ reference }: Insertion, reading: Reading, source: string): string {
+        const { text, kind, name, escapes, unknownFormat, endLine } = reference;
+        if (kind === "number") {
+            this.findings.refuse("FILE_NUMBER_IN_TEXT", source, `${text} must be the whole value: it is a number`);
+            return text;
+        }
+        if (unknownFormat !== undefined)
+            this.findings.refuse("FILE_VALUE_FORMAT", source, `${text} has an unknown format`, {
+                value: unknownFormat,
+                allowed: referenceFormats.join(", "),
+            });
+        if (kind === "secret") {
+            if (!this.values.hasSecret(name)) return this.refuseMissing("secret", name, source);
+            if (reading === "raw") return this.values.secretMark(name, []);
+            return escapePrefix(reference) + this.values.secretMark(name, escapes);
+        }
+        const value = this.readText(name, source);
+        if (reading === "raw") return value;
+        if (value.split("\n").some((line) => line.trimStart() === endLine))
+            this.findings.refuse("FILE_VALUE_END", source, `a line of ${text} would end the here-document`, {
+                value: endLine,
+                fix: "choose another word after <<",
+            });
+        return escapeValue(value, reference);
+    }
+
+    private readText(name: string, source: string): string {
+        const value = this.values.config(name);
+        const written = this.values.numberText?.(name);
+        if (value !== undefined && written !== undefined && written !== value)
+            this.findings.warn("FILE_VALUE_NUMBER", source, `the stack's value "${name}" is read as ${value}`, {
+                value: written,
+                fix: `in the stack file, write ${value} to keep this, or "${written}" in quotation marks`,
+            });
+        return value ?? this.refuseMissing("value", name, source);
+    }
+
+    private refuseMissing(kind: "value" | "secret", name: string, source: string): string {
+        const fix = kind === "secret" ? `pulumi config set --secret ${name}` : `pulumi config set ${name} …`;
+        this.findings.refuse("FILE_VALUE_MISSING", source, `the stack has no ${kind} "${name}"`, { fix });
+        // Most fields accept this text, so that the error has no consequences.
+        return "missing";
+    }
+
+    private readNumber(name: string, source: string): number {
+        const text = this.values.config(name);
+        if (text === undefined) this.refuseMissing("value", name, source);
+        else if (text.trim() === "" || !Number.isFinite(Number(text)))
+            this.findings.refuse("FILE_NOT_A_NUMBER", source, `the stack's value "${name}" is not a number`, {
+                value: text,
+            });
+        return Number(text ?? 0);
+    }
+}

@@ -1,0 +1,170 @@
+/** Fields whose default differs between released versions. Where one is not set, hosts keep the value that they have. */
+import { type Issue, makeIssue } from "../../clients/issue";
+import { asObject, asString, type JsonObject, objectsIn } from "../../clients/json";
+import { formatPath } from "../fieldPath";
+import { overridesByHost } from "../plan/agents";
+import { hasUnknownBinDir, prefixOf } from "../plan/distribution";
+import type { Host } from "../plan/hosts";
+import type { Distribution, PoolConfig, SiteConfig } from "../schema";
+import type { ReadResources } from "./state";
+
+const DEFAULT_PORTS = "31000-32000";
+
+/** A master or an agent as the state has it. */
+interface DeployedServer {
+    readonly host: string;
+    /** Empty for a master. */
+    readonly pool: string;
+    readonly packages: readonly string[];
+    /** Where its unit starts the program. */
+    readonly binDir?: string;
+    /** It was declared as Apache Mesos. */
+    readonly needsCgroupV1: boolean;
+    readonly hasSystemdSupport: boolean;
+    readonly hasDefaultPorts: boolean;
+}
+
+function readServer({ host, service, packages, files, preflight }: JsonObject): DeployedServer[] {
+    const { kind, pool, resources } = asObject(service);
+    if (kind !== "mesosMaster" && kind !== "mesosAgent") return [];
+    const texts = Object.values(asObject(files))
+        .map((file) => asString(asObject(file)["content"]))
+        .join("\n");
+    return [
+        {
+            host: asString(host),
+            pool: asString(pool),
+            packages: objectsIn(packages).map(({ name }) => asString(name)),
+            binDir: /^ExecStart=\S+ (\S+)\/mesos-(?:master|agent)$/m.exec(texts)?.[1],
+            needsCgroupV1: asObject(preflight)["cgroup"] === "v1",
+            hasSystemdSupport: /^MESOS_SYSTEMD_ENABLE_SUPPORT=true$/m.test(texts),
+            hasDefaultPorts: JSON.stringify(asObject(resources)["ports"]) === "[[31000,32000]]",
+        },
+    ];
+}
+
+class DefaultKeeper {
+    public readonly warnings: Issue[] = [];
+    private allServers: readonly DeployedServer[] | undefined;
+
+    public constructor(
+        private readonly site: SiteConfig,
+        private readonly hosts: ReadonlyMap<string, Host>,
+        private readonly readResources: ReadResources,
+    ) {}
+
+    private get servers(): readonly DeployedServer[] {
+        this.allServers ??= (this.readResources() ?? []).flatMap(({ type, inputs = {} }) =>
+            type === "mesos:index:HostConfig" ? readServer(inputs) : [],
+        );
+        return this.allServers;
+    }
+
+    /** The defaults of a pool's or a host's own distribution have never changed. */
+    private get serversOfDistribution(): readonly DeployedServer[] {
+        return this.servers.filter(({ host }) => this.hosts.has(host) && !this.hosts.get(host)?.distribution);
+    }
+
+    /** The defaults of clusterd are wanted then. */
+    private get isLeavingApache(): boolean {
+        return this.serversOfDistribution.some(({ needsCgroupV1 }) => needsCgroupV1);
+    }
+
+    private warn(path: readonly string[], kept: string, other: string): void {
+        const field = path.at(-1) ?? "";
+        this.warnings.push(
+            makeIssue("DEFAULT_KEPT", formatPath(path), `is not set, so the deployed value ${kept} is kept`, {
+                fix: `write \`${field}: ${kept}\`, or \`${field}: ${other}\` to change it`,
+            }),
+        );
+    }
+
+    public keepDistribution(): Distribution {
+        const { distribution } = this.site;
+        return distribution.flavour === "clusterd" ? this.keepBinDir(this.keepPackage(distribution)) : distribution;
+    }
+
+    private keepPackage(distribution: Distribution): Distribution {
+        if (distribution.kind !== "apt" || distribution.package !== undefined || this.isLeavingApache)
+            return distribution;
+        const isDeployed = (name: string): boolean =>
+            this.serversOfDistribution.some(({ packages }) => packages.includes(name));
+        if (!isDeployed("mesos") || isDeployed("aventer-mesos")) return distribution;
+        this.warn(["distribution", "package"], "mesos", "aventer-mesos");
+        return { ...distribution, package: "mesos" };
+    }
+
+    private keepBinDir(distribution: Distribution): Distribution {
+        if (!hasUnknownBinDir(distribution)) return distribution;
+        const [bin, sbin] = [`${prefixOf(distribution)}/bin`, `${prefixOf(distribution)}/sbin`];
+        if (this.isLeavingApache) return { ...distribution, binDir: bin };
+        const binDir = [bin, sbin].find((dir) => this.serversOfDistribution.some((server) => server.binDir === dir));
+        if (binDir !== undefined) this.warn(["distribution", "binDir"], binDir, binDir === bin ? sbin : bin);
+        else
+            this.warnings.push(
+                makeIssue(
+                    "BIN_DIR_UNKNOWN",
+                    "distribution.binDir",
+                    `is not set: a deployed site keeps its directory, and a new one tries ${sbin}, then ${bin}`,
+                    { fix: `write \`binDir: ${bin}\` for clusterd's own package, or \`binDir: ${sbin}\`` },
+                ),
+            );
+        return { ...distribution, binDir };
+    }
+
+    public keepSystemdSupport(name: string, pool: PoolConfig): PoolConfig {
+        if (this.site.distribution.flavour !== "clusterd" || pool.systemdSupport !== undefined) return pool;
+        const agents = this.serversOfDistribution.filter((server) => server.pool === name);
+        if (this.isLeavingApache || agents.length === 0 || !agents.every((agent) => agent.hasSystemdSupport))
+            return pool;
+        this.warn(["pools", name, "systemdSupport"], "true", "false");
+        return { ...pool, systemdSupport: true };
+    }
+
+    /** An override of other resources once reset the ports. With different ones, the agent would lose its tasks and volumes. */
+    public keepPorts(name: string, pool: PoolConfig): PoolConfig {
+        const inherited = new Map<string, readonly string[]>();
+        const withOwnPorts = new Set<string>();
+        for (const [host, overrides] of overridesByHost(pool)) {
+            const given = overrides.flatMap(({ resources }) => resources ?? []);
+            const ports = given.reduce((earlier, resources) => resources.ports ?? earlier, pool.resources.ports);
+            if (given.at(-1)?.ports !== undefined) withOwnPorts.add(host);
+            else if (given.length > 0 && ports.join() !== DEFAULT_PORTS) inherited.set(host, ports);
+        }
+        if (inherited.size === 0) return pool;
+        const hosts = this.servers
+            .filter((server) => server.pool === name && server.hasDefaultPorts && !withOwnPorts.has(server.host))
+            .map(({ host }) => host);
+        const isPoolChanging =
+            pool.resources.ports.join() !== DEFAULT_PORTS && hosts.some((host) => !inherited.has(host));
+        if (isPoolChanging) return pool;
+        const overrides = { ...pool.overrides };
+        for (const [host, ports] of inherited) {
+            if (!hosts.includes(host)) continue;
+            overrides[host] = {
+                ...overrides[host],
+                resources: { ...overrides[host]?.resources, ports: [DEFAULT_PORTS] },
+            };
+            this.warn(
+                ["pools", name, "overrides", host, "resources", "ports"],
+                `[${DEFAULT_PORTS}]`,
+                `[${ports.join(", ")}]`,
+            );
+        }
+        return { ...pool, overrides };
+    }
+}
+
+/** @returns the site with the deployed values written out, and a warning for each */
+export function keepDeployedDefaults(
+    site: SiteConfig,
+    hosts: ReadonlyMap<string, Host>,
+    readResources: ReadResources,
+): { readonly site: SiteConfig; readonly warnings: readonly Issue[] } {
+    const keeper = new DefaultKeeper(site, hosts, readResources);
+    const distribution = keeper.keepDistribution();
+    const pools = Object.entries(site.pools).map(
+        ([name, pool]) => [name, keeper.keepPorts(name, keeper.keepSystemdSupport(name, pool))] as const,
+    );
+    return { site: { ...site, distribution, pools: Object.fromEntries(pools) }, warnings: keeper.warnings };
+}
