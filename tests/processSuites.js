@@ -28,6 +28,8 @@ module.exports = [
     "unit/clients/sshKeys",
     "unit/cli/report/workflows",
     "unit/programs/backup/hostBackup",
+    "unit/programs/backup/hostRescue",
+    "unit/provider/hostLibrary",
     "unit/cli/rescue/pieces",
     "unit/cli/rescue/pulumiStack",
     "unit/cli/rescue/siteStore",

@@ -38,7 +38,8 @@ class ActionModule(ActionBase):
     def _call(self, function: str, arguments: dict) -> dict:
         library = "\n".join((LIBRARY / f"{name}.py").read_text() for name in MODULES)
         program = PROGRAM % (MODULES, library, function, json.dumps(arguments))
-        done = self._low_level_execute_command("/usr/bin/python3 -", in_data=program.encode())
+        # Python 3.6 takes the encoding of paths from the locale.
+        done = self._low_level_execute_command("env LC_ALL=C.UTF-8 /usr/bin/python3 -", in_data=program.encode())
         if done["rc"] != 0:
             return {"failed": True, "msg": done["stderr"].strip() or "Python ended with status %d" % done["rc"]}
         result = json.loads(done["stdout_lines"][-1])

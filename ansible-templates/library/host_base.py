@@ -94,7 +94,7 @@ def remove_files(paths, changes):
 def run(*argv):
     """Exit status, output and error output of a command."""
     done = subprocess.run(argv, stdout=subprocess.PIPE, stderr=subprocess.PIPE, stdin=subprocess.DEVNULL,
-                          universal_newlines=True, check=False)
+                          encoding="utf8", errors="replace", check=False)
     return done.returncode, done.stdout, done.stderr.strip()
 
 

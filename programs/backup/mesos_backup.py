@@ -88,6 +88,7 @@ def back_up(settings, part_settings, store):
     if not is_leader(part_settings):
         print(f"{part}: another host leads", flush=True)
         return
+    store.check_writable()
     started = time.time()
     utc = time.gmtime(started)
     content, facts = pack_encrypted(settings["recipients"], part_settings)

@@ -127,7 +127,7 @@ def verify_zookeeper(settings, copy):
 
         with run_server(command, work, read_status, "ZooKeeper does not start from the copy") as status:
             client = subprocess.run([*java, "org.apache.zookeeper.ZooKeeperMain", "-server", f"127.0.0.1:{port}", "ls", "/"],
-                                    stdout=subprocess.PIPE, stderr=subprocess.PIPE, universal_newlines=True, timeout=60, check=False, cwd=work)
+                                    stdout=subprocess.PIPE, stderr=subprocess.PIPE, encoding="utf8", errors="replace", timeout=60, check=False, cwd=work)
         top = search(r"^\[(.*)\]$", client.stdout)
         if top is None:
             raise ValueError("ZooKeeper starts from the copy, but cannot list its nodes: " + client.stderr.strip()[-300:])

@@ -1,14 +1,17 @@
 """Stores of backups: a folder, a folder on another machine (SSH), or an S3-compatible store. A backup appears there complete or not at all."""
 import configparser
+import contextlib
 import os
 import shlex
 import shutil
 import subprocess
+import tempfile
 import urllib.parse
 
 # For one command on the other machine.
 REMOTE_SEC = 1800
 MANIFEST = "manifest.json"
+PROBE = ".write-test"
 
 
 class StoreError(Exception):
@@ -20,6 +23,11 @@ class FolderStore:
 
     def __init__(self, path):
         self.root = path
+
+    def check_writable(self):
+        os.makedirs(self.root, exist_ok=True)
+        with tempfile.TemporaryFile(prefix=PROBE, dir=self.root) as probe:
+            probe.write(b"\n")
 
     def list(self):
         return os.listdir(self.root) if os.path.isdir(self.root) else []
@@ -54,7 +62,7 @@ class SshStore:
         self.ssh = ["ssh", "-o", "BatchMode=yes", "-o", "ConnectTimeout=10", *ssh_options, *port, target]
 
     def run(self, command, data=b""):
-        result = subprocess.run([*self.ssh, command], input=data, capture_output=True, timeout=REMOTE_SEC, check=False)
+        result = subprocess.run([*self.ssh, command], input=data, stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=REMOTE_SEC, check=False)
         if result.returncode != 0:
             lines = result.stderr.decode(errors="replace").strip().splitlines()
             raise StoreError(f"{self.ssh[-1]}: {lines[-1] if lines else f'exit status {result.returncode}'}")
@@ -63,8 +71,11 @@ class SshStore:
     def quote(self, *names):
         return shlex.quote("/".join([self.root, *names]))
 
+    def check_writable(self):
+        self.run(f"umask 077 && mkdir -p {self.quote()} && echo >{self.quote(PROBE)} && rm -f {self.quote(PROBE)}")
+
     def list(self):
-        return self.run(f"test -d {self.quote()} && ls -1 {self.quote()} || true").decode().split("\n")
+        return self.run(f"test ! -d {self.quote()} || ls -1 {self.quote()}").decode(errors="replace").splitlines()
 
     def read(self, folder, name):
         return self.run(f"cat {self.quote(folder, name)}")
@@ -115,6 +126,12 @@ class S3Store:
             if not page.get("IsTruncated"):
                 return keys
             token = {"ContinuationToken": page["NextContinuationToken"]}
+
+    def check_writable(self):
+        self.call("put_object", Key=self.prefix + PROBE, Body=b"\n")
+        # A bucket that forbids deletions can still take the backup.
+        with contextlib.suppress(StoreError):
+            self.call("delete_object", Key=self.prefix + PROBE)
 
     def list(self):
         return [folder for folder, _, name in (key.partition("/") for key in self.keys()) if name == MANIFEST]

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { HostError } from "../../clients/errors";
 import { TEMPLATES_DIR } from "../../clients/project";
 import type { Connection } from "../../clients/ssh/connection";
+import { pythonCommand } from "../../clients/ssh/python";
 import type { RunOptions, Ssh } from "../../clients/ssh/ssh";
 
 export interface HostProgram extends Omit<RunOptions, "stdin"> {
@@ -38,7 +39,7 @@ export async function runOnHost(
     const prelude = `import sys\nsys.modules.update(dict.fromkeys(${JSON.stringify(CORE)}, sys.modules[__name__]))`;
     const stdin = [prelude, ...[...CORE, ...modules].map(readModule), `${code}\n`].join("\n");
     const output = await ssh
-        .runCommand(host, connection, "python3 -", { step, stdin, timeoutSec })
+        .runCommand(host, connection, `${pythonCommand} -`, { step, stdin, timeoutSec })
         .catch((error: unknown) => {
             if (!(error instanceof HostError && /python3.*not found/.test(error.message))) throw error;
             const fix = "install python3 on the host (apt-get install python3, or dnf install python3)";

@@ -13,6 +13,7 @@ const otherNames = new Map<string, RequestedPackage["otherNames"]>([
     [javaPackage, { apt: ["openjdk-21-jre-headless"], dnf: ["java-17-openjdk-headless", "java-21-openjdk-headless"] }],
     ["libsasl2-modules", { dnf: ["cyrus-sasl-md5"] }],
     ["createrepo-c", { dnf: ["createrepo_c"] }],
+    ["openssh-client", { dnf: ["openssh-clients"] }],
     ["gnupg", { dnf: ["gnupg2"] }],
     // Not by Debian's name: EL always has a package `rpm`, without these tools.
     ["rpm-build", { apt: ["rpm"] }],

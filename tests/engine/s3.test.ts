@@ -41,7 +41,8 @@ try:
 except mesos_stores.StoreError as error:
     print(json.dumps(str(error)))
 `;
-    const output = execFileSync(s3.python, ["-c", program, settings], {
+    const python = process.env["PULUMI_MESOS_PYTHON36"] === undefined ? s3.python : "python3";
+    const output = execFileSync(python, ["-c", program, settings], {
         cwd: join(__dirname, "..", ".."),
         encoding: "utf8",
     });
@@ -111,6 +112,8 @@ test("errors contain the message of the store", async () => {
 
 test("the test of a store leaves nothing, and finds a wrong bucket or key", async () => {
     await openAsAdministrator().checkWritable(false);
+    expect(runOnHost("store.check_writable()")).toBeNull();
+    expect(runOnHost("store.check_writable()", "wrong")).toMatch(/signature/i);
     expect(existsSync(join(s3.folder, "alpha", ".write-test"))).toBe(false);
     await expect(openAsAdministrator("s3://nowhere").checkWritable(true)).rejects.toThrow(/bucket does not exist/);
     await expect(openAsAdministrator(TO, "wrong").checkWritable(false)).rejects.toThrow(/signature/i);

@@ -135,12 +135,18 @@ export function judgeRepeat(first, second) {
     };
 }
 
-/** Suites for Node's own test runner. @returns {Part} */
-export function nodeSuites(folder) {
+/**
+ * Suites for Node's own test runner.
+ * @param {string} folder
+ * @param {string} [mention] only the suites that contain this text
+ * @returns {Part}
+ */
+export function nodeSuites(folder, mention = "") {
     const list = async () =>
         readdirSync(join(projectDir, folder))
             .filter((name) => name.endsWith(".test.mjs"))
-            .map((name) => `${folder}/${name}`);
+            .map((name) => `${folder}/${name}`)
+            .filter((name) => readFileSync(join(projectDir, name), "utf8").includes(mention));
     const start = async (run, suites) => {
         const waiting = [...(suites ?? (await list()))];
         const result = outcome();

@@ -7,6 +7,7 @@ import { ensureGo, goEnvironment } from "../../toolchain/engine.mjs";
 import { projectDir } from "../../toolchain/places.mjs";
 import { preparePulumi } from "../../toolchain/pulumi.mjs";
 import { say } from "../../toolchain/steps.mjs";
+import { ensureSshd, explainNoPython36, preparePython36 } from "./conda.mjs";
 import { commandSuite, jestSuites, nodeSuites, outcome } from "./suites.mjs";
 
 /**
@@ -85,6 +86,14 @@ async function withPrograms(run, work) {
         { command: "modulecmd", package: "environment-modules" },
         { command: "rsync", package: "rsync" },
     ]).catch(({ message }) => say(`some tests of deliveries cannot run: ${message}`));
+    await ensurePackages([{ command: "age", package: "age" }]).catch(({ message }) =>
+        say(`some tests of backups cannot run: ${message}`),
+    );
+    try {
+        process.env.PULUMI_MESOS_SSHD ??= await ensureSshd();
+    } catch ({ message }) {
+        say(`the tests with an SSH server are skipped: ${message}`);
+    }
     if (!(await run(process.execPath, ["toolchain/s3.mjs", "--prepare"])))
         return outcome({ failed: ["toolchain/s3.mjs --prepare"] });
     return work();
@@ -108,6 +117,15 @@ function skipDriver() {
     const names = missing(driverPackages).map((want) => want.package);
     return names.length === 0 ? undefined : needsRoot(`to install ${names.join(", ")}`);
 }
+
+/** A failed installation fails the tier. @param {import("./suites.mjs").Part} part */
+const onPython36 = (part) => ({
+    ...part,
+    start: async (run, suites) => {
+        const env = await preparePython36();
+        return part.start((command, args) => run(command, args, { env }), suites);
+    },
+});
 
 async function withEngine(run, work) {
     await preparePulumi();
@@ -140,6 +158,15 @@ export const tiers = {
     processes: {
         what: "what talks to other programs: a browser, GitLab's runner, an S3 store, OpenSSL, Makeflow",
         parts: [jestSuites({ config: "tests/processes.config.js", repeats: true })],
+        around: withPrograms,
+    },
+    python36: {
+        what: "the hosts' Python on version 3.6, which EL 8 has",
+        skip: () => needsLinux() ?? explainNoPython36(),
+        parts: [
+            nodeSuites("tests/unit/toolchain", "ansible-templates/library"),
+            jestSuites({ config: "tests/python36.config.js", repeats: true }),
+        ].map(onPython36),
         around: withPrograms,
     },
     toolchain: {

@@ -71,11 +71,6 @@ test("a file that disappears while a folder is listed is left out", () => {
     expect(files).toBe("{'a': 5}");
 });
 
-test("the programs for any host use no argument that Python 3.6 lacks", () => {
-    for (const name of ["mesos_copies.py", "mesos_rescue.py"])
-        expect(readFileSync(join("programs/backup", name), "utf8")).not.toMatch(/capture_output|\btext=True/);
-});
-
 test("sparse files keep their content", () => {
     const [from, to] = [join(dir, "from"), join(dir, "to")];
     const content = Buffer.concat([

@@ -119,8 +119,8 @@ onlyWithAge.each<[string, string, RegExp]>([
         /the copy ends too early/,
     ],
     [
-        "a store that cannot be written",
-        "m.os.makedirs = lambda *a, **k: (_ for _ in ()).throw(PermissionError(13, 'denied'))",
+        "a store that cannot be written, which is found before the copy",
+        "m.pack = None\nm.os.makedirs = lambda *a, **k: (_ for _ in ()).throw(PermissionError(13, 'denied'))",
         /denied/,
     ],
     ["an invalid recipient", "m.json.load = lambda t, l=m.json.load: {**l(t), 'recipients': ['age1bad']}", /age:/],

@@ -1,0 +1,18 @@
+/** The suites that run the hosts' Python. The tier `python36` runs them once more, with the oldest version that hosts may have. */
+const processes = require("./processes.config.js");
+
+const suites = [
+    "engine/s3",
+    "unit/cli/rescue/owners",
+    "unit/cli/rescue/pieces",
+    "unit/programs/backup/*",
+    "unit/programs/builds/releases",
+    "unit/programs/builds/retry",
+    "unit/provider/hostLibrary",
+];
+
+module.exports = {
+    ...processes,
+    displayName: "python36",
+    testMatch: suites.map((name) => `<rootDir>/tests/${name}.test.ts`),
+};

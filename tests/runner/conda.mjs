@@ -1,0 +1,60 @@
+// Programs for tests from conda-forge: the oldest Python that hosts may have, and an SSH server that installs no service.
+import { existsSync, rmSync, writeFileSync } from "node:fs";
+import { delimiter, join } from "node:path";
+import { which } from "../../toolchain/debian.mjs";
+import { withLock } from "../../toolchain/lock.mjs";
+import { cacheDir, digest, projectDir } from "../../toolchain/places.mjs";
+import { run, say, step } from "../../toolchain/steps.mjs";
+
+/**
+ * @param {string} name
+ * @param {{texts: string[], files?: string[]}} inputs when they change, the folder is made anew
+ * @param {(dir: string) => Promise<unknown>} install
+ * @returns {Promise<string>} the folder of its programs
+ */
+async function ensureInstalled(name, inputs, install) {
+    const dir = join(cacheDir(), name, digest(inputs));
+    const ready = join(dir, ".ready");
+    const work = async () => {
+        if (existsSync(ready)) return;
+        rmSync(dir, { recursive: true, force: true });
+        await step(`${name} for the tests`, () => install(dir), { log: say });
+        writeFileSync(ready, "");
+    };
+    await withLock(join(cacheDir(), "locks", name), work, { log: say });
+    return join(dir, "bin");
+}
+
+/** @param {string} dir @param {string[]} packages */
+const createWithConda = (dir, packages) =>
+    run("micromamba", ["create", "-q", "-y", "-p", dir, "-c", "conda-forge", ...packages]);
+
+/** @returns {Promise<string>} the path of sshd */
+export async function ensureSshd() {
+    const packages = ["openssh=10.5p1"];
+    return (
+        which("sshd") ??
+        join(await ensureInstalled("sshd", { texts: packages }, (dir) => createWithConda(dir, packages)), "sshd")
+    );
+}
+
+/** @returns {string | undefined} why this machine cannot have Python 3.6 */
+export const explainNoPython36 = () =>
+    (which("micromamba") ?? which("python3.6")) ? undefined : "needs micromamba or python3.6 on the PATH";
+
+/** @returns {Promise<NodeJS.ProcessEnv>} an environment whose `python3` is 3.6, with ASCII as its default encoding */
+export async function preparePython36() {
+    const packages = ["python=3.6.15", "pip=21.3.1"];
+    const requirements = join(projectDir, "tests", "runner", "python36.txt");
+    const bin = await ensureInstalled("python36", { texts: packages, files: [requirements] }, async (dir) => {
+        const base = which("micromamba") && join(dir, "conda");
+        if (base) await createWithConda(base, packages);
+        // Its own folder keeps conda's other programs, such as an old openssl, off the PATH.
+        await run(base ? join(base, "bin", "python3") : "python3.6", ["-m", "venv", dir]);
+        const pip = ["-m", "pip", "install", "--disable-pip-version-check", "--no-deps"];
+        // The pip of a new environment is too old for these wheels.
+        await run(join(dir, "bin", "python3"), [...pip, "pip==21.3.1"]);
+        await run(join(dir, "bin", "python3"), [...pip, "-r", requirements]);
+    });
+    return { ...process.env, PATH: `${bin}${delimiter}${process.env.PATH}`, LC_ALL: "C", PULUMI_MESOS_PYTHON36: bin };
+}

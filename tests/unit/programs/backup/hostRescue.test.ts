@@ -1,0 +1,136 @@
+/** Copies on a host, from the inspection to the installation. Stand-ins read the copies here; the lab has the real servers. */
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir, userInfo } from "node:os";
+import { dirname, join } from "node:path";
+import { readFacts } from "../../../../cli/rescue/archive";
+import { readAgentId, readFiles } from "../../../../cli/rescue/hosts";
+import { runProcess } from "../../../../clients/process";
+import { AnsweringServer } from "../../../fakes/answers";
+import { hasSshd, startSshd } from "../../../support/sshd";
+
+const dir = mkdtempSync(join(tmpdir(), "pulumi-mesos-host-rescue-"));
+const path = process.env["PATH"] ?? "";
+afterAll(() => rmSync(dir, { recursive: true }));
+
+function write(name: string, text: string): string {
+    mkdirSync(dirname(join(dir, name)), { recursive: true });
+    writeFileSync(join(dir, name), text, { mode: 0o755 });
+    return join(dir, name);
+}
+
+write("bin/systemctl", "#!/bin/sh\nexit 3\n");
+write(
+    "bin/java",
+    `#!${process.execPath}
+const read = (file) => require("fs").readFileSync(file, "utf8");
+if (process.argv.includes("ls")) console.log("[marathon, zürich]");
+else require("net").createServer((peer) => peer.once("data", () => peer.end(read("data/version-2/log.1"))))
+    .listen(/clientPort=(\\d+)/.exec(read("zoo.cfg"))[1], "127.0.0.1");
+`,
+);
+const master = write(
+    "bin/master",
+    `#!${process.execPath}
+require("http").createServer((_, response) => response.end(require("fs").readFileSync("replicated_log/1.log")))
+    .listen(/--port=(\\d+)/.exec(process.argv.join())[1], "127.0.0.1");
+`,
+);
+
+const runPython = (code: string, args: readonly string[], input?: Buffer) =>
+    runProcess("python3", ["-B", "-c", code, ...args], {
+        env: { PATH: `${dir}/bin:${path}`, PYTHONPATH: join(__dirname, "../../../../programs/backup"), LC_ALL: "C" },
+        input,
+        timeoutSec: 60,
+    });
+
+function runVerb(verb: string, settings: object, input?: Buffer) {
+    const argument = Buffer.from(JSON.stringify({ cluster: "alpha", user: userInfo().username, ...settings })).toString(
+        "base64",
+    );
+    return runPython(`import mesos_rescue as m; m.MARKERS = "${dir}/markers"; m.main()`, [verb, argument], input);
+}
+
+test("ZooKeeper's data is copied, verified and installed; other data is only ever moved aside", async () => {
+    const log = "Zxid: 0x20\nNode count: 7\n";
+    write("old/version-2/log.1", log);
+    // No server can have port 0.
+    const source = { part: "zookeeper", dataDir: join(dir, "old"), clientPort: 0, classPath: "", paths: ["/marathon"] };
+    expect(await runVerb("pack", source)).toMatchObject({ code: 3 });
+    const { stdout: archive, stderr } = await runVerb("pack", { ...source, survivor: true });
+    expect(stderr).toBe("");
+    expect(readFacts(archive, "zookeeper")).toMatchObject({ zxid: "0x20", nodes: 7, top: ["marathon", "zürich"] });
+    const target = { ...source, dataDir: join(dir, "new"), id: "one" };
+    expect(await runVerb("install", target, archive)).toMatchObject({ code: 0 });
+    expect(readFileSync(join(dir, "new/version-2/log.1"), "utf8")).toBe(log);
+    expect(JSON.parse((await runVerb("inspect", target)).stdout.toString())).toMatchObject({
+        hasData: true,
+        restored: "one",
+    });
+    await runVerb("finish", target);
+    expect(await runVerb("install", target, archive)).toMatchObject({ code: 3 });
+    await runVerb("install", { ...target, replace: true }, archive);
+    expect(readdirSync(target.dataDir)).toEqual(["version-2", expect.stringMatching(/^version-2\.before-/)]);
+});
+
+test("a copy of the registry must be what the leader has", async () => {
+    const registry = { slaves: { slaves: [{ info: { id: { value: "a1" }, hostname: "bm4" } }] } };
+    const leader = new AnsweringServer({
+        "/metrics/snapshot": { "master/elected": 1 },
+        "/registrar(1)/registry": registry,
+    });
+    const { hostname: address, port } = new URL(await leader.start());
+    const credentials = write("credentials", JSON.stringify({ credentials: [{ principal: "operator", secret: "é" }] }));
+    const settings = {
+        part: "registry",
+        workDir: dir,
+        program: master,
+        address,
+        port,
+        credentials,
+        principal: "operator",
+    };
+    write("replicated_log/1.log", JSON.stringify(registry));
+    const good = await runVerb("pack", settings);
+    write("replicated_log/1.log", '{"slaves": {}}');
+    const bad = await runVerb("pack", settings);
+    await leader.stop();
+    expect(readFacts(good.stdout, "registry")).toMatchObject({ agents: [{ id: "a1", hostname: "bm4" }] });
+    expect([bad.code, bad.stderr]).toEqual([1, expect.stringContaining("another registry than the leader")]);
+});
+
+test("the program runs as it is sent to a host", async () => {
+    const ssh = write("local/ssh", '#!/bin/sh\nfor last; do :; done\nexec sh -c "$last"\n');
+    const environment = jest.replaceProperty(process, "env", { PATH: `${dirname(ssh)}:${path}`, LC_ALL: "C" });
+    const host = { host: "bm1", connection: { address: "bm1.invalid" } };
+    const file = write("agent/meta/slaves/a1/note", "é");
+    symlinkSync(dirname(file), join(dir, "agent/meta/slaves/latest"));
+    expect(await readFiles(host, [file, `${file}.missing`])).toEqual({ [file]: "é" });
+    expect(await readAgentId(host, join(dir, "agent"))).toBe("a1");
+    environment.restore();
+});
+
+(hasSshd ? test : test.skip)("the timer's store works through a real SSH server", async () => {
+    const sshd = await startSshd(join(dir, "sshd"));
+    const sshOptions = [
+        "-F",
+        "/dev/null",
+        "-i",
+        sshd.privateKeyFile,
+        "-o",
+        `UserKnownHostsFile=${sshd.knownHostsFile}`,
+    ];
+    const code = `import json, sys, mesos_stores
+store = mesos_stores.open_store(json.loads(sys.argv[1]))
+store.check_writable()
+store.publish("one", {"file": bytes([0, 255])})
+print(store.list(), list(store.read("one", "file")))
+store.remove("one")
+store.read("one", "file")`;
+    const { stdout, stderr } = await runPython(code, [
+        JSON.stringify({ to: `ssh://keeper@127.0.0.1:${sshd.port}${dir}/store`, sshOptions }),
+    ]);
+    sshd.stop();
+    expect(stderr).toMatch(/StoreError: keeper@127.0.0.1: cat: .*No such file/);
+    expect(stdout.toString()).toBe("['one'] [0, 255]\n");
+    expect(readdirSync(join(dir, "store"))).toEqual([]);
+});

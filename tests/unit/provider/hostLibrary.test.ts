@@ -1,0 +1,165 @@
+/** The Python of ansible-templates/library as the plugin sends it, on a folder and with stand-ins for the system's commands. */
+import { execFileSync, spawnSync } from "node:child_process";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { tmpdir, userInfo } from "node:os";
+import { join } from "node:path";
+import type { Ssh } from "../../../clients/ssh/ssh";
+import { sha256Of } from "../../../provider/host/inspect";
+import { runOnHost, toPython } from "../../../provider/host/library";
+
+const dir = mkdtempSync(join(tmpdir(), "pulumi-mesos-library-"));
+afterAll(() => rmSync(dir, { recursive: true }));
+
+const standIns = {
+    systemctl: `case $1 in
+show) test ! -e running || printf 'Id=a.service\\nActiveState=active\\nUnitFileState=enabled\\n';;
+restart) touch running;;
+cat) printf 'Description=Z\\303\\274rich \\377\\n';;
+esac`,
+    "systemd-escape": "echo data.mount",
+    "apt-get": "echo 'Created symlink a → b'",
+    "apt-cache": 'test "$2" = other && echo "Candidate: 1"',
+    "dpkg-deb": "printf 'tool\\n1.0'",
+    dnf: 'test "$4" = tool || echo "other → 1"',
+    rpm: "printf 'tool\\n1.0'",
+    useradd: "",
+    udevadm: "",
+};
+mkdirSync(join(dir, "bin"));
+for (const [name, script] of Object.entries(standIns))
+    writeFileSync(join(dir, "bin", name), `#!/bin/sh\necho ${name} "$@" >>calls\n${script}\n`, { mode: 0o755 });
+
+const env = { PATH: `${dir}/bin:${process.env["PATH"] ?? ""}:/usr/sbin`, LC_ALL: "C" };
+const owner = { owner: userInfo().username, group: execFileSync("id", ["-gn"]).toString().trim() };
+const ssh: Ssh = {
+    runCommand: (_host, _connection, command, { stdin }) =>
+        Promise.resolve(execFileSync("sh", ["-c", command], { input: stdin, cwd: dir, env }).toString()),
+    fetchHostKeys: () => Promise.reject(new Error("not expected")),
+};
+
+/** Files that would be written elsewhere end up below `dir`. */
+function evaluate(expression: string, setup = ""): Promise<unknown> {
+    const code = `STATE = CACHE = ${toPython(dir)}
+LOCK = STATE + "/lock"
+ROOT_FILE.update(${toPython(owner)})
+def write_file(path, data, want, write=write_file):
+    path = path if path.startswith(STATE) else STATE + path
+    os.makedirs(os.path.dirname(path), exist_ok=True)
+    write(path, data, want)
+changes = []
+${setup}
+print(json.dumps(${expression}))`;
+    return runOnHost(
+        ssh,
+        "bm1",
+        { address: "bm1" },
+        { modules: ["host_install", "host_survey"], code, step: "test", timeoutSec: 60 },
+    );
+}
+
+(process.env["PULUMI_MESOS_PYTHON36"] ? test : test.skip)("the tier python36 runs Python 3.6", async () => {
+    expect(await evaluate("sys.version_info[:2]")).toEqual([3, 6]);
+});
+
+test("a service whose paths and unit are not ASCII is created, inspected, left alone and removed", async () => {
+    const [folder, file] = [join(dir, "données"), join(dir, "données", "a.conf")];
+    const wanted = { sha256: sha256Of("é"), mode: "0600", ...owner };
+    const request = toPython({
+        directories: { [folder]: { mode: "0750", ...owner } },
+        files: { [file]: wanted },
+        contents: { [file]: Buffer.from("é").toString("base64") },
+        units: { "a.service": { enabled: true, active: true, restartOn: [file] } },
+        freeMiB: { [file]: 1 },
+    });
+    expect(await evaluate(`converge(${request}, "all")`)).toEqual([
+        `directory ${folder}`,
+        `file ${file}`,
+        "unit a.service enabled",
+        "unit a.service started",
+    ]);
+    expect(await evaluate(`inspect(${request})`)).toMatchObject({
+        files: { [file]: wanted },
+        units: { "a.service": { active: true, stale: false } },
+    });
+    expect(await evaluate(`converge(${request}, "units")`)).toEqual([]);
+    expect(await evaluate(`converge(${request}, "remove")`)).toEqual([
+        "unit a.service stopped and disabled",
+        `removed ${file}`,
+    ]);
+    expect(existsSync(file)).toBe(false);
+});
+
+test("a missing user is created, and a data folder is set aside", async () => {
+    const setup = `apply_users([{"name": "no-such-user", "uid": 987}], changes)\nos.mkdir("old")\nset_aside(["old"], changes)`;
+    expect(await evaluate("changes", setup)).toEqual(["user no-such-user created", "moved old aside"]);
+    expect(readFileSync(join(dir, "calls"), "utf8")).toMatch(/^useradd --system .*--uid 987 no-such-user$/m);
+});
+
+test.each([
+    ["apt", "other=1"],
+    ["dnf", "other-1"],
+])("%s installs a package under the name that it has, and a package file", async (manager, argument) => {
+    const setup = `package_manager = lambda: "${manager}"`;
+    const packages = toPython([{ name: "tool", version: "1", otherNames: { [manager]: ["other"] } }]);
+    expect(await evaluate(`install_packages(${packages})`, setup)).toEqual([`installed ${argument}`]);
+    writeFileSync(join(dir, "tool"), manager);
+    const artifact = { kind: "package", source: `file://${dir}/tool`, sha256: sha256Of(manager) };
+    expect(await evaluate(`install_artifact(${toPython(artifact)})`, setup)).toEqual(["installed tool"]);
+    expect(readFileSync(join(dir, "artifacts", artifact.sha256), "utf8")).toContain('"version": "1.0"');
+});
+
+test("the key of a repository is written once", async () => {
+    writeFileSync(join(dir, "served"), Buffer.from([0x99, 1]));
+    const fetch = `fetch_key(${toPython({ url: `file://${dir}/served`, path: join(dir, "key") })})`;
+    expect(await evaluate(`[${fetch}, ${fetch}]`)).toEqual([[`file ${dir}/key`], []]);
+});
+
+(process.platform === "linux" ? test : test.skip)(
+    "a running agent is found with its registration, and taken over",
+    async () => {
+        mkdirSync(join(dir, "meta/slaves/latest"), { recursive: true });
+        // SlaveInfo { hostname: "bm1", resources: [{ name: "cpus", scalar: 2 }] }
+        writeFileSync(
+            join(dir, "meta/slaves/latest/slave.info"),
+            Buffer.from("180000000a03626d311a110a04637075731a09090000000000000040", "hex"),
+        );
+        const setup = `agent = subprocess.Popen(["mesos-agent", "-c", "echo; read line", "--work_dir=" + STATE], executable="sh", stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+agent.stdout.readline()
+list_pids = lambda: [agent.pid]
+server, = survey(["new.service"], ["127.0.0.1"])["servers"]
+take_over({**server, "unit": "pulumi-mesos-test.service", "owners": {}}, changes)`;
+        expect(await evaluate("[server, agent.wait()]", setup)).toMatchObject([
+            { kind: "mesosAgent", registration: { hostname: "bm1", resources: [{ name: "cpus", value: 2 }] } },
+            -15,
+        ]);
+    },
+);
+
+(spawnSync("mkfs.ext4", ["-V"], { env }).status === 0 ? test : test.skip)(
+    "a blank volume is formatted, and is foreign to any other id",
+    async () => {
+        const volume = {
+            id: "5b2e7c1a-9d34-4c60-8f2b-7a1e3d5c9b01",
+            device: join(dir, "disk"),
+            mount: join(dir, "data"),
+            filesystem: "ext4",
+        };
+        writeFileSync(volume.device, "");
+        truncateSync(volume.device, 4 << 20);
+        const setup = `volume = ${toPython(volume)}
+volume_device = lambda volume: volume["device"]
+try:
+    mount_volume(volume, changes)
+except RuntimeError as error:
+    changes.append(str(error))`;
+        expect(
+            await evaluate('[changes, volume_state(volume), volume_state({**volume, "id": "other"})]', setup),
+        ).toMatchObject([
+            // The stand-in for systemd mounts nothing.
+            ["data volume formatted (ext4)", expect.stringContaining("is not mounted")],
+            { state: "formatted" },
+            { state: "foreign" },
+        ]);
+        expect(readFileSync(join(dir, "etc/systemd/system/data.mount"), "utf8")).toContain(`Where=${volume.mount}\n`);
+    },
+);
