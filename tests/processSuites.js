@@ -30,6 +30,7 @@ module.exports = [
     "unit/programs/backup/hostBackup",
     "unit/programs/backup/hostRescue",
     "unit/provider/hostLibrary",
+    "unit/provider/schedulerDriver",
     "unit/cli/rescue/pieces",
     "unit/cli/rescue/pulumiStack",
     "unit/cli/rescue/siteStore",

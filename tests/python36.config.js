@@ -9,6 +9,7 @@ const suites = [
     "unit/programs/builds/releases",
     "unit/programs/builds/retry",
     "unit/provider/hostLibrary",
+    "unit/provider/schedulerDriver",
 ];
 
 module.exports = {
