@@ -212,12 +212,18 @@ def leads_masters(settings):
     return (ask_master(settings, "/metrics/snapshot") or {}).get("master/elected") == 1
 
 
+def find_master(planned):
+    """An installation of clusterd has its master in bin or in sbin, and the stack file need not say which."""
+    other = os.path.join(os.path.dirname(os.path.dirname(planned)), "sbin", os.path.basename(planned))
+    return other if os.path.exists(other) and not os.path.exists(planned) else planned
+
+
 def verify_registry(settings, copy):
     """Starts a single master from the copy, on the loopback address and without ZooKeeper. Returns what it reads."""
     with tempfile.TemporaryDirectory(prefix="mesos-rescue-", dir="/var/tmp") as work:
         shutil.copytree(copy, f"{work}/replicated_log")
         port = find_free_port()
-        command = [settings["program"], "--ip=127.0.0.1", f"--port={port}", f"--work_dir={work}", "--registry=replicated_log",
+        command = [find_master(settings["program"]), "--ip=127.0.0.1", f"--port={port}", f"--work_dir={work}", "--registry=replicated_log",
                    "--log_auto_initialize=false", "--hostname=localhost", "--no-hostname_lookup"]
         environment = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin"}
         with run_server(command, work, lambda: get_json(f"http://127.0.0.1:{port}/registrar(1)/registry") or None,

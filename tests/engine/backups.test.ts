@@ -19,8 +19,12 @@ beforeAll(() => {
         masters: { existing: { addresses: { m1: "127.0.0.1" } } },
         backup: { recipients: [/age1\w+/.exec(readFileSync(key, "utf8"))?.[0]], keep: 1 },
     });
-    expect(stack.pulumi("config", "set", "-s", "test", "--secret", "token", "s3cret")).toMatchObject({ ok: true });
-    expect(stack.up()).toMatchObject({ ok: true });
+    const secrets = ["zookeeper-digest", "principal-operator", "principal-agent", "executor-key"].map(
+        (name) => `--secret=${name}=secret-of-${name}`,
+    );
+    expect(stack.pulumi("config", "set-all", "-s", "test", ...secrets)).toMatchObject({ ok: true });
+    const { ok, text } = stack.up();
+    expect(ok || text).toBe(true);
 });
 afterAll(() => stack.remove());
 
@@ -70,7 +74,7 @@ describe("when the stack is lost", () => {
         const environment = jest.replaceProperty(process, "env", stack.env());
         const before = listFiles();
         const lost = new PulumiStack(stack.dir, "test").readOnly();
-        expect(await lost.readConfigSecret("token")).toBe("s3cret");
+        expect(await lost.readConfigSecret("principal-agent")).toBe("secret-of-principal-agent");
         await expect(lost.importState("{}")).rejects.toThrow("must not change the stack");
         expect(listFiles()).toBe(before);
         environment.restore();

@@ -29,7 +29,7 @@ else require("net").createServer((peer) => peer.once("data", () => peer.end(read
 `,
 );
 const master = write(
-    "bin/master",
+    "sbin/master",
     `#!${process.execPath}
 require("http").createServer((_, response) => response.end(require("fs").readFileSync("replicated_log/1.log")))
     .listen(/--port=(\\d+)/.exec(process.argv.join())[1], "127.0.0.1");
@@ -90,7 +90,8 @@ test("a copy of the registry must be what the leader has", async () => {
         principal: "operator",
     };
     write("replicated_log/1.log", JSON.stringify(registry));
-    const good = await runVerb("pack", settings);
+    // A master that is planned in bin is found in sbin too.
+    const good = await runVerb("pack", { ...settings, program: join(dir, "bin/master") });
     write("replicated_log/1.log", '{"slaves": {}}');
     const bad = await runVerb("pack", settings);
     await leader.stop();
