@@ -1,6 +1,6 @@
 /** Decides from the state of a host whether a service can be set up there. */
 import type { HostConfigInputs } from "./config";
-import { missingPackages, type Observation, type VolumeState } from "./inspect";
+import { missingArtifacts, missingPackages, type Observation, type VolumeState } from "./inspect";
 
 const enterprise = ["8", "9", "10"];
 
@@ -15,7 +15,7 @@ const knownSystems: Readonly<Record<string, readonly string[]>> = {
     ol: enterprise,
 };
 
-const tooOld = "releases without dnf are not supported; use EL 8 or newer";
+const tooOld = "packages cannot be installed without dnf; use EL 8 or newer";
 
 /** For example "el9" for RHEL 9.4 and its relatives, or "ubuntu22". */
 function releaseOf({ os, osLike, osVersion }: Observation): string {
@@ -23,12 +23,13 @@ function releaseOf({ os, osLike, osVersion }: Observation): string {
     return `${isEnterprise ? "el" : os}${Number.parseInt(osVersion, 10)}`;
 }
 
-function explainUnsupported(
-    { preflight, packages, artifacts }: HostConfigInputs,
-    seen: Observation,
-): string | undefined {
+function explainUnsupported(config: HostConfigInputs, seen: Observation): string | undefined {
+    const { preflight, packages, artifacts } = config;
     const release = releaseOf(seen);
-    if (/^el[0-7]$/.test(release)) return tooOld;
+    const isInstalling =
+        missingPackages(config, seen).length > 0 ||
+        missingArtifacts(config, seen).some(({ kind }) => kind === "package");
+    if (isInstalling && /^el[0-7]$/.test(release)) return tooOld;
     if (seen.packageManager !== null)
         return preflight.unsupported?.[release] ?? preflight.unsupported?.[seen.packageManager];
     const needsManager = packages.length > 0 || artifacts.some(({ kind }) => kind === "package");

@@ -13,17 +13,25 @@ const system = (
     osLike: string[] = [],
 ) => ({ os, osVersion, osName: `${os} ${osVersion}`, packageManager, osLike });
 
+test("EL 7 only gets a warning while no package must be installed", () => {
+    const config = configWith();
+    const seen = observation(config, system("centos", "7", "dnf"));
+    expect(findPreflightFaults(config, seen)).toEqual([]);
+    expect(findPreflightWarnings(config, seen)).toEqual([expect.stringContaining("not one of the known systems")]);
+});
+
 test("all faults are reported together, each with its fix", () => {
     const config = hostConfig("m1", zookeeperService);
     expect(findPreflightFaults(config, observation(config))).toEqual([]);
     const seen = observation(config, {
         ...system("centos", "7", "dnf"),
+        packages: {},
         uid: 1000,
         cgroup: "v2",
         freeMiB: { "/var/lib/x": 12 },
     });
     expect(findPreflightFaults(config, seen)).toEqual([
-        "the host runs centos 7: releases without dnf are not supported; use EL 8 or newer",
+        "the host runs centos 7: packages cannot be installed without dnf; use EL 8 or newer",
         "user root is not root and cannot become it without a password; allow it in sudoers",
         "the host has cgroup v2, this Mesos needs v1; add systemd.unified_cgroup_hierarchy=0 to the kernel command line and reboot",
         "/var/lib/x has 12 MiB free, 100 MiB are needed; free some space or add a disk",
@@ -37,7 +45,7 @@ test.each([
     [system("ol", "8.10", "dnf", ["fedora"]), 0, 0],
     [system("rocky", "90", "dnf", ["rhel"]), 0, 1],
     [system("fedora", "44", "dnf"), 0, 1],
-    [system("scientific", "7.9", "dnf", ["rhel"]), 1, 1],
+    [system("scientific", "7.9", "dnf", ["rhel"]), 0, 1],
     [system("arch", "", null), 1, 1],
 ])("%j has %i faults and %i warnings", (host, faults, warnings) => {
     const config = configWith();

@@ -95,7 +95,7 @@ test("reads the answer to a GET of all groups, without the settings that nobody 
 test.each([
     ["1.10", "1.1"],
     ["007", "7"],
-])("refuses the number %s where it would become %s in a text", (written, value) => {
+])("warns of the number %s where it becomes %s in a text", (written, value) => {
     const { findings } = readDefinitions(
         [{ path: "a.json", text: '{"id":"/a","cmd":"run ${config:version}"}' }],
         { ...values, config: () => value, numberText: () => written },
