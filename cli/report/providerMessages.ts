@@ -15,3 +15,6 @@ export const rolloutTurn = /; turn (\d+) of \d+(?:, (.+))?$/m;
 
 /** The effect on an app or pod. */
 export const workEffect = /: (restarts|scales|replaces|starts|no change)/;
+
+/** It comes with one job or schedule, but is about other jobs. */
+export const missedRun = / will miss a run\./;

@@ -10,6 +10,7 @@ import {
     type ResourceState,
     type StepMetadata,
 } from "./events";
+import { missedRun } from "./providerMessages";
 
 export type Change = "same" | "create" | "update" | "delete" | "replace";
 
@@ -157,7 +158,10 @@ export function readPreview(events: readonly EngineEvent[]): Preview {
     // The engine always refreshes resources whose last change is unfinished, even when the others are not checked.
     const isRefreshed = Array.from(refreshed.values()).some(({ before }) => (before?.initErrors ?? []).length === 0);
     const errors = diagnostics.filter(({ severity }) => severity === "error");
-    const warnings = diagnostics.filter((diagnostic) => diagnostic.severity === "warning" && isAboutStack(diagnostic));
+    const warnings = diagnostics.filter(
+        (diagnostic) =>
+            diagnostic.severity === "warning" && (isAboutStack(diagnostic) || missedRun.test(diagnostic.message)),
+    );
     const config = events.find(({ preludeEvent }) => preludeEvent !== undefined)?.preludeEvent?.config;
     return {
         stack: parseStackName(events.flatMap((event) => metadataOf(event)?.urn ?? [])[0] ?? ""),

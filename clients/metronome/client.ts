@@ -2,7 +2,8 @@
 import { isObject, type JsonObject, asObject, objectsIn, formatValue } from "../json";
 import { type Endpoint, HttpError, HttpGroup, type HttpResponse, type HttpTimeouts, lacksLeader } from "../http/group";
 import { formatReasons, refusalError } from "../http/refusal";
-import { type Job, normalizeJob } from "./definitions";
+import { normalizeJob } from "./definitions";
+import { type DependentJobs, findDependentJobs } from "./dependents";
 
 /**
  * A server whose leader has died reports an internal error of its own, in JSON (ErrorHandler.scala of Metronome 0.6). The leader does
@@ -10,16 +11,6 @@ import { type Job, normalizeJob } from "./definitions";
  */
 const isLeaderless = (response: HttpResponse, method: string): boolean =>
     lacksLeader(response) || (response.status === 500 && method === "GET");
-
-const dependenciesOf = ({ dependencies }: Job): string[] => objectsIn(dependencies).map(({ id }) => formatValue(id));
-
-/** Jobs with dependencies, after an update of any job. */
-export interface DependentJobs {
-    /** Is started when its dependencies finish, as it should be. */
-    readonly started: string;
-    /** The server starts the other one in their place, once. */
-    readonly replaced: readonly string[];
-}
 
 export class MetronomeClient {
     private readonly http: HttpGroup;
@@ -69,6 +60,11 @@ export class MetronomeClient {
         return objectsIn(await this.request("reading the jobs", "GET", "/v1/jobs"));
     }
 
+    /** Asks each server once. @returns no jobs if none answers */
+    public async tryListJobs(timeoutMs: number): Promise<JsonObject[]> {
+        return objectsIn(await this.http.tryGet("/v1/jobs", timeoutMs));
+    }
+
     public async listJobsWithRuns(): Promise<JsonObject[]> {
         return objectsIn(await this.request("reading the jobs", "GET", "/v1/jobs?embed=activeRuns"));
     }
@@ -103,19 +99,15 @@ export class MetronomeClient {
         return end;
     }
 
-    /**
-     * Whichever job was updated last, Metronome 0.6 starts it in place of every job whose dependencies finish (`currentSpec` in
-     * JobSpecDependencyActor.scala). So the last update is one that changes nothing, of a job that has dependencies. With several such
-     * jobs it is one that needs none of the others: the jobs then at least run in the right order.
-     */
+    /** The last update is one that changes nothing, of a job that has dependencies: see dependents.ts. */
     private async repairDependents(): Promise<DependentJobs | undefined> {
         if (this.updatedJob === undefined) return undefined;
-        const jobs = (await this.listJobs()).map(normalizeJob).filter((job) => dependenciesOf(job).length > 0);
-        const ids = jobs.map(({ id }) => id);
-        const first = jobs.find((job) => !dependenciesOf(job).some((id) => ids.includes(id)));
+        const jobs = (await this.listJobs()).map(normalizeJob);
+        const dependents = findDependentJobs(jobs);
+        const first = jobs.find(({ id }) => id === dependents?.started);
         if (first !== undefined && first.id !== this.updatedJob) await this.putJob(first);
         this.updatedJob = undefined;
-        return first && { started: first.id, replaced: ids.filter((id) => id !== first.id) };
+        return dependents;
     }
 
     /** Changes a job but not its schedules. @returns what is left of the effect on jobs with dependencies */
@@ -123,14 +115,21 @@ export class MetronomeClient {
         return this.updateInTurn(formatValue(job["id"]), () => this.putJob(job));
     }
 
-    /** Deletes a job without active runs. @returns false when it has some */
-    public async deleteJob(id: string): Promise<boolean> {
+    /**
+     * Deletes a job without active runs.
+     * @param onUpdate receives the effect on other jobs, if this one has dependencies
+     * @returns false when it has active runs
+     */
+    public async deleteJob(
+        id: string,
+        onUpdate: (dependents?: DependentJobs) => void = () => undefined,
+    ): Promise<boolean> {
         const job = await this.getJob(id);
         if (job === undefined) return true;
         if (objectsIn(job["activeRuns"]).length > 0) return false;
         const { dependencies, ...independent } = normalizeJob(job);
         // Otherwise it would still be started when they finish: a deletion does not stop that.
-        if (objectsIn(dependencies).length > 0) await this.updateInTurn(id, () => this.putJob(independent));
+        if (objectsIn(dependencies).length > 0) onUpdate(await this.updateInTurn(id, () => this.putJob(independent)));
         try {
             await this.request(`deleting job ${id}`, "DELETE", `/v1/jobs/${id}?stopCurrentJobRuns=false`);
             return true;

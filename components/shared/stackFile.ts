@@ -13,6 +13,7 @@ import {
 } from "../../site";
 import { findKeyFault } from "../../site/checks/certificates";
 import { checkGivenSecrets } from "../../site/checks/givenSecrets";
+import { describeJobDeletions } from "../../site/deployed/deletedJobs";
 import { expandHome } from "../../site/load";
 import { fitMesosLaunchers } from "../../site/plan/launchers";
 import { zookeeperSecret } from "../../site/plan/principals";
@@ -64,6 +65,11 @@ export function readSite(declaration?: unknown): PlannedSite {
     return { ...result, source, plan: fitMesosLaunchers(result.plan, readStackValue(zookeeperSecret)) };
 }
 
+function warnOfJobDeletions({ jobs, builds }: WorkPlan): void {
+    const warning = describeJobDeletions([...jobs, ...(builds?.jobs ?? [])], stackState.resources);
+    if (warning !== undefined) void pulumi.log.warn(warning);
+}
+
 /** @throws {pulumi.RunError} with every error in apps, jobs, quotas, other settings of the masters, and scripts for hosts */
 export function readWork({ site, plan, source }: PlannedSite): {
     readonly work: WorkPlan;
@@ -83,6 +89,7 @@ export function readWork({ site, plan, source }: PlannedSite): {
     );
     if ("issues" in result) throw makeError(locate(result.issues, source));
     logWarnings(locate(result.work.warnings, source));
+    if (pulumi.runtime.isDryRun()) warnOfJobDeletions(result.work);
     return result;
 }
 

@@ -27,7 +27,7 @@ class Dependent {
     /** @param first the definition with which the server has begun to watch it, and begins again after a fault */
     public constructor(
         private readonly first: Job,
-        private readonly startRun: (job: string) => number,
+        private readonly startRun: (job: string, definition: Job) => number,
     ) {
         this.spec = first;
         this.started = first;
@@ -53,7 +53,7 @@ class Dependent {
         if (!this.isDue()) {
             return this;
         }
-        this.lastStart = this.startRun(this.started.id);
+        this.lastStart = this.startRun(this.started.id, this.started);
         // A run of another job is an error, after which the server begins with the job as it was at first.
         return this.started.id === this.spec.id ? this : new Dependent(this.first, this.startRun);
     }
@@ -70,7 +70,7 @@ export class Dependents {
     private readonly events: RunEvent[] = [];
 
     /** @param startRun starts a run of the job. @returns when, ms since 1970 */
-    public constructor(private readonly startRun: (job: string) => number) {}
+    public constructor(private readonly startRun: (job: string, definition: Job) => number) {}
 
     /** A job that was created, or loaded by a new leader. */
     public add(job: Job): void {

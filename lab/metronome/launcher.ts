@@ -56,7 +56,7 @@ export class JobLauncher implements TaskRunner {
         let rest: readonly Resource[] = offer.resources;
         const agent = agentOf(offer);
         for (const run of this.metronome.listWaiting()) {
-            const spec = this.metronome.jobs.get(run.job)?.job["run"];
+            const spec = run.definition?.["run"];
             const placement = isObject(spec) && isObject(spec["placement"]) ? objectsIn(spec["placement"]["constraints"]) : [];
             const fits = placement.every(({ attribute, operator, value }) =>
                 isSatisfied({ field: formatValue(attribute), operator: formatValue(operator) as "IS", value: formatValue(value ?? "") }, agent, []),

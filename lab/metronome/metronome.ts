@@ -12,6 +12,8 @@ import { Dependents } from "./dependencies";
 export interface Run {
     readonly id: string;
     readonly job: string;
+    /** As it was when the run was created: the job may have been updated or deleted since. */
+    readonly definition?: Job;
     readonly status: "INITIAL" | "STARTING" | "ACTIVE" | "SUCCESS" | "FAILED";
     /** ms since 1970. */
     readonly createdAt: number;
@@ -58,7 +60,7 @@ export class Metronome {
     public readonly jobs = new Map<string, JobRecord>();
     public readonly runs = new Map<string, Run>();
     private readonly due = new Map<string, number | undefined>();
-    private readonly dependents = new Dependents((job) => this.startRun(job).createdAt);
+    private readonly dependents = new Dependents((job, definition) => this.startRun(job, undefined, definition).createdAt);
     private tasks: TaskRunner | undefined;
     private readonly clock: NodeJS.Timeout;
 
@@ -153,14 +155,14 @@ export class Metronome {
     }
 
     /** @param deadlineSec a run that has not started by then fails. @default the job's maxLaunchDelay */
-    public startRun(job: string, deadlineSec?: number): Run {
-        const kept = this.jobs.get(job);
+    public startRun(job: string, deadlineSec?: number, definition = this.jobs.get(job)?.job): Run {
         const now = this.now();
-        const delay = deadlineSec ?? Number(kept === undefined ? 3600 : (runSettings(kept.job)["maxLaunchDelay"] ?? 3600));
+        const delay = deadlineSec ?? Number(definition === undefined ? 3600 : (runSettings(definition)["maxLaunchDelay"] ?? 3600));
         const digits = formatTime(now).replace(/\D/g, "").slice(0, 14);
         const run: Run = {
             id: `${digits}${randomBytes(8).toString("base64").replace(/[^A-Za-z0-9]/g, "").padEnd(5, "x").slice(0, 5)}`,
             job,
+            definition,
             status: "INITIAL",
             createdAt: now,
             failures: 0,
@@ -200,6 +202,7 @@ export class Metronome {
     public endRun(run: Run, success: boolean): void {
         this.runs.delete(run.id);
         this.store.removeDocument(`run:${run.id}`);
+        this.dependents.onRun({ job: run.job, isSuccess: success, completedAt: run.completedAt ?? this.now() });
         const kept = this.jobs.get(run.job);
         if (kept === undefined) {
             return;
@@ -229,17 +232,15 @@ export class Metronome {
         this.setJob({ ...kept, history: next });
         // The end of a run does not change the time of the next one.
         this.due.set(run.job, due);
-        this.dependents.onRun({ job: run.job, isSuccess: success, completedAt: run.completedAt ?? this.now() });
     }
 
     /** Restarts a failed run if its job's policy allows it, else ends it. */
     public onTaskEnd(run: Run, success: boolean): void {
-        const kept = this.jobs.get(run.job);
-        const restart = kept === undefined ? undefined : runSettings(kept.job)["restart"];
+        const restart = run.definition && runSettings(run.definition)["restart"];
         const again = isObject(restart) && restart["policy"] === "ON_FAILURE";
         const activeSec = isObject(restart) ? Number(restart["activeDeadlineSeconds"] ?? Infinity) : 0;
         if (!success && again && (this.now() - run.createdAt) / 1000 < activeSec) {
-            this.setRun({ id: run.id, job: run.job, status: "STARTING", createdAt: run.createdAt, failures: run.failures + 1, deadline: run.deadline });
+            this.setRun({ id: run.id, job: run.job, definition: run.definition, status: "STARTING", createdAt: run.createdAt, failures: run.failures + 1, deadline: run.deadline });
             this.tasks?.setDemand(this.listWaiting().length);
             return;
         }

@@ -15,12 +15,14 @@ import { type LiveAgent, readLiveAgents } from "./liveAgents";
 import type { MarathonConnection, MarathonDependencies, ServerInputs } from "./marathonServer";
 import type { MastersInputs, OperatorDependencies } from "./mesosOperator";
 import type { MetronomeDependencies } from "./metronome";
+import { MetronomePreview } from "./metronomePreview";
 
 /** Our deployments at a time. Marathon allows 100 by default, and others deploy as well. */
 const MAX_DEPLOYMENTS = 60;
 const RUN_TIMEOUT_MS = 600_000;
-/** A preview works without the masters, so it does not wait long for them. */
+/** A preview works without the masters and Metronome, so it does not wait long for them. */
 const AGENTS_TIMEOUT_MS = 5000;
+const JOBS_TIMEOUT_MS = 5000;
 
 export interface Timeouts {
     readonly http?: HttpTimeouts;
@@ -70,6 +72,7 @@ export class Connections implements Dependencies {
     private config: PluginConfig = {};
     private readonly marathons = new Map<string, MarathonConnection>();
     private readonly metronomes = new Map<string, MetronomeClient>();
+    private readonly metronomePreviews = new Map<string, MetronomePreview>();
     private readonly operators = new Map<string, OperatorApi>();
     private readonly liveAgents = new Map<string, Promise<readonly LiveAgent[] | undefined>>();
 
@@ -140,6 +143,11 @@ export class Connections implements Dependencies {
             JSON.stringify(endpoint),
             () => new MetronomeClient(endpoint, this.timeouts.http),
         );
+    }
+
+    public previewMetronome(server: Endpoint | undefined): MetronomePreview {
+        const listJobs = async () => this.connectMetronome(server).tryListJobs(JOBS_TIMEOUT_MS);
+        return getOrCreate(this.metronomePreviews, JSON.stringify(server ?? {}), () => new MetronomePreview(listJobs));
     }
 
     private resolveMasters(inputs: MastersInputs | undefined): MastersInputs {

@@ -5,7 +5,7 @@ import { UserError } from "../../clients/errors";
 import type { Endpoint } from "../../clients/http/group";
 import { formatIssues } from "../../clients/issue";
 import { isObject, type JsonObject, asObject, objectsIn, formatValue } from "../../clients/json";
-import type { DependentJobs, MetronomeClient } from "../../clients/metronome/client";
+import type { MetronomeClient } from "../../clients/metronome/client";
 import {
     checkJob,
     checkJobs,
@@ -16,8 +16,10 @@ import {
     normalizeSchedule,
     runsAsDeclared,
 } from "../../clients/metronome/definitions";
+import { type DependentJobs, describeMissedRuns } from "../../clients/metronome/dependents";
 import type { Properties } from "../wire";
 import { SERVER_PROPERTIES } from "./marathonServer";
+import type { MetronomePreview } from "./metronomePreview";
 import {
     type CheckResult,
     checkThat,
@@ -30,6 +32,7 @@ import {
 export interface MetronomeDependencies {
     /** The same client for the same server. Without inputs, the server of the plugin's configuration. */
     connectMetronome(server: Endpoint | undefined): MetronomeClient;
+    previewMetronome(server: Endpoint | undefined): MetronomePreview;
     /** Longest wait for runs to end before their job is deleted, milliseconds. */
     readonly runTimeoutMs: number;
 }
@@ -38,8 +41,14 @@ const PAUSE_MS = 2000;
 
 const definitionOf = (properties: Properties): JsonObject => asObject(properties["definition"]);
 
-const openClient = (dependencies: MetronomeDependencies, { server }: Properties): MetronomeClient =>
-    dependencies.connectMetronome(isObject(server) ? (server as unknown as Endpoint) : undefined);
+const serverOf = ({ server }: Properties): Endpoint | undefined =>
+    isObject(server) ? (server as unknown as Endpoint) : undefined;
+
+const openClient = (dependencies: MetronomeDependencies, properties: Properties): MetronomeClient =>
+    dependencies.connectMetronome(serverOf(properties));
+
+const openPreview = (dependencies: MetronomeDependencies, properties: Properties): MetronomePreview =>
+    dependencies.previewMetronome(serverOf(properties));
 
 /** Fails on what the server would refuse, and logs the warnings. */
 function reportFindings(
@@ -78,12 +87,8 @@ function describeRuns(job: JsonObject | undefined): string {
 
 /** @param dependents after an update */
 function warnOfWrongStarts(dependents: DependentJobs | undefined, context: Context): void {
-    const { started = "", replaced = [] } = dependents ?? {};
-    if (replaced.length === 0) return;
-    context.log(
-        "warning",
-        `after any update, Metronome mistakes one job for another: it will start ${started} once in place of ${replaced.join(", ")}, when the jobs that ${replaced.length === 1 ? "it depends" : "they depend"} on finish\n  fix: restart Metronome's leader; active runs continue`,
-    );
+    const warning = describeMissedRuns("this change", dependents);
+    if (warning !== undefined) context.log("warning", warning);
 }
 
 export function metronomeJobType(dependencies: MetronomeDependencies): ResourceType {
@@ -100,11 +105,14 @@ export function metronomeJobType(dependencies: MetronomeDependencies): ResourceT
             return { changes, replaces: isRenamed ? [["definition", "id"]] : [] };
         },
 
-        async create(properties, preview) {
+        async create(properties, preview, context) {
             const job = definitionOf(properties);
             const id = formatValue(job["id"]);
             const state = { id, outputs: { jobId: id } };
-            if (preview) return state;
+            if (preview) {
+                await openPreview(dependencies, properties).createJob(job, context);
+                return state;
+            }
             const client = openClient(dependencies, properties);
             const present = await client.getJob(id);
             if (present === undefined) {
@@ -126,6 +134,7 @@ export function metronomeJobType(dependencies: MetronomeDependencies): ResourceT
                     "info",
                     `job ${id}: the next run uses the new ${fields.join(", ")}; an active run continues unchanged`,
                 );
+                await openPreview(dependencies, properties).updateJob(job, context);
             } else {
                 const client = openClient(dependencies, properties);
                 await refuseCycles(client, job);
@@ -144,7 +153,7 @@ export function metronomeJobType(dependencies: MetronomeDependencies): ResourceT
             const client = openClient(dependencies, properties);
             const deadline = Date.now() + dependencies.runTimeoutMs;
             let reported = "";
-            while (!(await client.deleteJob(id))) {
+            while (!(await client.deleteJob(id, (dependents) => warnOfWrongStarts(dependents, context)))) {
                 const runs = describeRuns(await client.getJob(id));
                 if (runs !== reported) context.log("info", `job ${id}: waits for its runs to end: ${runs}`);
                 reported = runs;
@@ -198,7 +207,10 @@ export function metronomeScheduleType(dependencies: MetronomeDependencies): Reso
             const schedule = definitionOf(properties);
             const [jobId, scheduleId] = [formatValue(properties["jobId"]), formatValue(schedule["id"])];
             const state = { id: `${jobId}/${scheduleId}`, outputs: { scheduleId } };
-            if (preview) return state;
+            if (preview) {
+                await openPreview(dependencies, properties).noteUpdate(jobId, context);
+                return state;
+            }
             const client = openClient(dependencies, properties);
             const schedules = await client.listSchedules(jobId);
             if (schedules === undefined) throw new UserError(`job ${jobId} does not exist: it cannot be scheduled`);
@@ -221,7 +233,9 @@ export function metronomeScheduleType(dependencies: MetronomeDependencies): Reso
 
         async update(id, _before, properties, preview, context) {
             const schedule = definitionOf(properties);
-            if (!preview) {
+            if (preview) {
+                await openPreview(dependencies, properties).noteUpdate(parseScheduleId(id).jobId, context);
+            } else {
                 const client = openClient(dependencies, properties);
                 if ((await findSchedule(client, id)) === undefined)
                     throw new UserError(

@@ -222,6 +222,46 @@ describe("a job that depends on another", () => {
         expect(finish("fetch")).toEqual([]);
     });
 
+    describe("beside a second one", () => {
+        const send = { id: "send", run, dependencies: [{ id: "backup" }] };
+        const warnings = (): string[] => messages.filter((message) => message.startsWith("warning"));
+        const changeJob = (preview: boolean) =>
+            job.update("backup", jobInputs(backup), jobInputs(backup), preview, context);
+        beforeEach(() => create(job, jobInputs(send)));
+
+        test.each([
+            ["a changed job", changeJob],
+            ["a new schedule", (preview: boolean) => schedule.create(scheduleInputs(nightly), preview, context)],
+        ])("the preview of %s names the job that then misses a run, once", async (_what, change) => {
+            const sent = [...fake.changes];
+            await change(true);
+            await change(true);
+            expect(warnings()).toEqual([expect.stringContaining("send will miss a run")]);
+            expect(fake.changes).toEqual(sent);
+            await change(false);
+            expect([finish("backup"), finish("backup")]).toEqual([["report"], ["send"]]);
+        });
+
+        test("a new job without a schedule disturbs none", async () => {
+            for (const preview of [true, false]) await job.create(jobInputs({ id: "other", run }), preview, context);
+            expect([warnings(), finish("backup")]).toEqual([[], ["send"]]);
+        });
+
+        test("the deletion of a third one is reported", async () => {
+            const [third] = await create(job, jobInputs({ ...report, id: "third" }));
+            await job.delete("third", third, {}, context);
+            expect(warnings()).toEqual([expect.stringContaining("send will miss a run")]);
+            expect(finish("backup")).toEqual(["report"]);
+        });
+
+        test("a job that has missed a run goes back to its first definition", async () => {
+            await update(job, "send", jobInputs({ ...send, run: { ...run, cmd: "new" } }));
+            finish("backup");
+            fake.metronome.endRun(fake.metronome.startRun("backup"), true);
+            expect(fake.metronome.runsOf("send")).toMatchObject([{ definition: { run: { cmd: run.cmd } } }]);
+        });
+    });
+
     test("is named when the server will start another one in its place", async () => {
         await create(job, jobInputs({ id: "mail", run, dependencies: [{ id: "report" }] }));
         await update(job, "backup", jobInputs({ ...backup, description: "new" }));

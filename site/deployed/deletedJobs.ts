@@ -1,0 +1,24 @@
+/** Deletions that make other jobs miss a run. The plugin reports other changes, but it does not see deletions in a preview. */
+import { asString } from "../../clients/json";
+import { dependenciesOf, describeMissedRuns, findDependentJobs } from "../../clients/metronome/dependents";
+import type { JobItem } from "../plan/workItems";
+import { type ReadResources, recordedDefinition, recordedId } from "./state";
+
+/** @returns a warning; undefined if no job misses a run */
+export function describeJobDeletions(jobs: readonly JobItem[], readResources: ReadResources): string | undefined {
+    const dependents = findDependentJobs(jobs.map(({ definition }) => definition));
+    if (dependents === undefined || dependents.replaced.length === 0) return undefined;
+    const declared = new Map(jobs.map((job) => [job.name, job]));
+    const recorded = (readResources() ?? []).filter(({ urn }) => /:(MetronomeWork|ReleaseBuilder)\$/.test(urn));
+    const schedules = recorded
+        .filter(({ type }) => type === "mesos:index:MetronomeSchedule")
+        .map(({ inputs }) => asString(inputs?.["jobId"]))
+        .filter((id) => declared.get(id)?.schedule === undefined);
+    // Such a job is updated before it is deleted, or Metronome would go on starting it.
+    const dependentJobs = recorded
+        .filter((job) => job.type === "mesos:index:MetronomeJob" && dependenciesOf(recordedDefinition(job)).length > 0)
+        .map(recordedId)
+        .filter((id) => !declared.has(id));
+    const deleted = [...dependentJobs.map((id) => `job ${id}`), ...schedules.map((id) => `the schedule of ${id}`)];
+    return deleted.length === 0 ? undefined : describeMissedRuns(`the deletion of ${deleted.join(", ")}`, dependents);
+}
