@@ -4,6 +4,9 @@ import { isObject, type JsonObject } from "./json";
 export interface RecordedResource {
     readonly urn: string;
     readonly type: string;
+    readonly id?: string;
+    /** Errors of a creation or update that has not finished. */
+    readonly initErrors?: readonly string[];
     readonly parent?: string;
     readonly protect?: boolean;
     readonly inputs?: JsonObject;

@@ -1,6 +1,11 @@
-/** Reads `part.json`, the first file in the tar archive of a part: the facts that were verified when the copy was made. */
-import { constants, gunzipSync } from "node:zlib";
+/** Reads the tar archive of a part. Its first file, `part.json`, has the facts that were verified when the copy was made. */
+import { Readable } from "node:stream";
+import { pipeline } from "node:stream/promises";
+import { constants, createGunzip, gunzipSync } from "node:zlib";
+import { Parser } from "tar";
 import { UserError } from "../../clients/errors";
+import { readDataFiles } from "../../clients/zookeeper/dataFiles";
+import type { NodeTree } from "../../clients/zookeeper/tree";
 import { type Facts, factsSchema, type Part } from "./manifest";
 
 /** Length of a tar header, bytes. */
@@ -28,4 +33,30 @@ function parseFacts(text: string, part: Part): Facts {
     const parsed = factsSchema.safeParse(JSON.parse(text));
     if (!parsed.success || parsed.data.part !== part) throw new Error(`part.json does not describe a ${part} part`);
     return parsed.data;
+}
+
+/** ZooKeeper fills each log with zeros up to 64 MiB. A record never ends with one. */
+function joinLog(chunks: readonly Buffer[]): Buffer {
+    const last = chunks.findLastIndex((chunk) => !chunk.equals(Buffer.alloc(chunk.length)));
+    return Buffer.concat(chunks.slice(0, last + 1));
+}
+
+/** @throws {UserError} when the archive does not have ZooKeeper's data */
+export async function readNodes(archive: Buffer): Promise<NodeTree> {
+    const files = new Map<string, Buffer>();
+    const parser = new Parser({
+        strict: true,
+        onReadEntry(entry) {
+            const name = entry.path.replace(/^data\//, "");
+            const chunks: Buffer[] = [];
+            entry.on("data", (chunk) => chunks.push(chunk));
+            entry.on("end", () => files.set(name, name.startsWith("log.") ? joinLog(chunks) : Buffer.concat(chunks)));
+        },
+    });
+    try {
+        await pipeline(Readable.from([archive]), createGunzip({ chunkSize: 1024 * 1024 }), parser);
+        return readDataFiles(files);
+    } catch (error) {
+        throw new UserError(`the zookeeper part cannot be read: ${(error as Error).message}`);
+    }
 }

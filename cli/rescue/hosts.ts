@@ -1,30 +1,49 @@
 /** Runs `mesos_rescue.py` on hosts through SSH. The program is sent with each call: nothing needs to be installed there. */
 import { deflateSync } from "node:zlib";
 import { UserError } from "../../clients/errors";
+import { ConcurrencyLimit } from "../../clients/http/concurrencyLimit";
 import { failureReason, runProcess } from "../../clients/process";
 import { loginUser, sshArguments } from "../../clients/ssh/arguments";
 import { explainFailure } from "../../clients/ssh/failure";
+import { pythonCommand } from "../../clients/ssh/python";
 import copies from "../../programs/backup/mesos_copies.py";
+import holds from "../../programs/backup/mesos_holds.py";
 import program from "../../programs/backup/mesos_rescue.py";
 import type { HostState } from "./decide";
 import type { Member } from "./site";
 
 /** In the order of their imports. */
-const modules = { mesos_copies: copies, __main__: program };
+const modules = { mesos_copies: copies, mesos_holds: holds, __main__: program };
 const packedModules = deflateSync(JSON.stringify(modules)).toString("base64");
 const starter = `import base64, json, sys, types, zlib
 for name, text in json.loads(zlib.decompress(base64.b64decode(sys.argv.pop(1)))).items():
     sys.modules[name] = types.ModuleType(name)
     exec(text, sys.modules[name].__dict__)`;
 
+/** By default, a bastion's sshd starts to refuse logins when ten are under way. */
+const MAX_CONNECTIONS = 8;
 const QUICK_SEC = 30;
 /** For a copy that is made and verified, or installed. */
 const COPY_SEC = 1800;
 
-type Verb = "inspect" | "pack" | "install" | "finish" | "files" | "agent" | "stop" | "restart" | "administrator";
+type Verb =
+    | "inspect"
+    | "pack"
+    | "install"
+    | "finish"
+    | "files"
+    | "agent"
+    | "stop"
+    | "restart"
+    | "administrator"
+    | "inventory"
+    | "held"
+    | "hold"
+    | "release"
+    | "start";
 
 /** @returns what the program writes to standard output */
-async function runOnHost(
+export async function runOnHost(
     { host, connection }: Pick<Member, "host" | "connection">,
     verb: Verb,
     settings: object,
@@ -32,7 +51,7 @@ async function runOnHost(
 ): Promise<Buffer> {
     const sudo = loginUser(connection) === "root" ? "" : "sudo -n ";
     const argument = Buffer.from(JSON.stringify(settings)).toString("base64");
-    const command = `${sudo}python3 -c '${starter}' ${packedModules} ${verb} ${argument}`;
+    const command = `${sudo}${pythonCommand} -c '${starter}' ${packedModules} ${verb} ${argument}`;
     const args = [...sshArguments(connection), command];
     const result = await runProcess("ssh", args, { title: `${host}: ${verb}`, timeoutSec, input });
     if (result.code === 0) return result.stdout;
@@ -42,6 +61,12 @@ async function runOnHost(
         throw new UserError(`${host}: ${reason}${fix === undefined ? "" : `\n  fix: ${fix}`}`);
     }
     throw new UserError(`${host}: ${verb}: ${failureReason(result)}`);
+}
+
+/** Works on many hosts, a few at a time. */
+export function runOnEach<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> {
+    const limit = new ConcurrencyLimit(MAX_CONNECTIONS);
+    return Promise.all(items.map((item) => limit.run(() => work(item))));
 }
 
 async function inspectMember(member: Member): Promise<[string, HostState]> {

@@ -141,8 +141,6 @@ export interface Requirements {
     /** Ignores `maxAgeHours`. */
     readonly acceptOld: boolean;
     readonly now: Date;
-    /** ZooKeeper paths of the state of the site's schedulers. */
-    readonly statePaths: readonly string[];
 }
 
 /** A rounded age, such as "3 h". */
@@ -154,7 +152,7 @@ export function formatAge(from: Date, now: Date): string {
 
 /** All reasons not to restore these parts of a backup. Checksums and the contents of the parts are checked when it is opened. */
 export function findFaults(manifest: Manifest, wanted: readonly Part[], requirements: Requirements): string[] {
-    const { cluster, maxAgeHours, acceptOld, now, statePaths } = requirements;
+    const { cluster, maxAgeHours, acceptOld, now } = requirements;
     const faults: string[] = [];
     if (manifest.cluster !== cluster)
         faults.push(`it is a backup of the cluster ${manifest.cluster}, but the stack file declares ${cluster}`);
@@ -163,17 +161,9 @@ export function findFaults(manifest: Manifest, wanted: readonly Part[], requirem
     const ageHours = (now.getTime() - time.getTime()) / 3_600_000;
     if (ageHours > maxAgeHours && !acceptOld)
         faults.push(
-            `it is ${formatAge(time, now)} old, but backup.maxAgeHours is ${maxAgeHours}: work that was started since then would run twice or be forgotten. To use it anyway, add --accept-old`,
+            `it is ${formatAge(time, now)} old, but backup.maxAgeHours is ${maxAgeHours}: changes since then that are neither in the repository nor on the agents would be lost. To use it anyway, add --accept-old`,
         );
     if (ageHours < -1) faults.push(`its time is in the future (${manifest.time}): a clock is wrong`);
-    const facts = manifest.parts.zookeeper?.facts;
-    if (facts?.part === "zookeeper" && wanted.includes("zookeeper")) {
-        const missing = statePaths.filter((path) => !facts.top.includes(path.split("/")[1] ?? ""));
-        if (missing.length > 0)
-            faults.push(
-                `its ZooKeeper data lacks ${missing.join(", ")}: a framework would lose its id and run everything twice`,
-            );
-    }
     return faults;
 }
 

@@ -108,11 +108,13 @@ async function readStoredIds({ plan }: RescueSite): Promise<ReadonlyMap<string, 
  * Marks agents that will never return as gone, before frameworks ask for their tasks. The leader writes this to the registry, but still
  * waits for the agents. Only a master that starts afterwards does not, so all masters are restarted.
  *
+ * @param removed host names of agents that have left the site since the backup
  * @returns host names of the agents
  */
-export async function removeLostAgents(context: RescueContext): Promise<string[]> {
+export async function removeLostAgents(context: RescueContext, removed: readonly string[]): Promise<string[]> {
     const mesos = await connectToMasters(context);
-    const lost = findLostAgents((await readAgents(mesos)).missing, await readStoredIds(context.site));
+    const storedIds = new Map([...removed.map((name) => [name, ""] as const), ...(await readStoredIds(context.site))]);
+    const lost = findLostAgents((await readAgents(mesos)).missing, storedIds);
     if (lost.length === 0) return [];
     for (const { id } of lost) await mesos.markGone(id);
     const { registry } = context.site.members;

@@ -48,7 +48,7 @@ function findRootPolicy({ plan }: RescueSite, passwords: ReadonlyMap<string, str
 
 const realClient = { ...zookeeperClient, ...rootClient };
 
-const ensembleOf = ({ plan, members }: RescueSite) => ({
+export const ensembleOf = ({ plan, members }: RescueSite) => ({
     servers: plan.endpoints.zookeeper.map(({ address, port }) => `${address}:${port}`),
     route: members.zookeeper[0]?.connection ?? {},
 });

@@ -6,6 +6,7 @@ import { UserError } from "../../clients/errors";
 import { PROJECT_DIR } from "../../clients/project";
 import { type ProcessOptions, type ProcessResult, runProcess } from "../../clients/process";
 import { findPulumiProject, stackFileOf } from "../../clients/pulumiProject";
+import { parseExport, type RecordedResource } from "../../clients/pulumiState";
 import { ADOPTING } from "../../provider/functions/clearLeftovers";
 import { nameOf } from "../../provider/urn";
 import { type EngineEvent, parseEvents } from "../report/events";
@@ -35,6 +36,8 @@ export interface StackOutputs {
 const MACHINE_TARGETS = ["--target", "**:openstack:Project**"];
 const UNATTENDED = ["--yes", "--non-interactive", "--skip-preview", "--suppress-outputs"];
 const READING_COMMANDS = ["pulumi stack export", "pulumi stack output", "pulumi config get"];
+/** These runs change no app and no agent, so the check of persistent volumes is left to the last one. */
+const REPAIR = { showOutput: true, env: { PULUMI_MESOS_REPAIR: "true" } };
 const COMMAND_SEC = 120;
 const DEPLOYMENT_SEC = 4 * 3600;
 
@@ -150,14 +153,18 @@ export class PulumiStack {
      * @param options `showOutput` shows the engine's messages while it runs
      * @returns the number of changed resources
      */
-    public async deploy(args: readonly string[], options: { readonly showOutput: boolean }): Promise<number> {
+    public async deploy(args: readonly string[], options: Pick<CommandOptions, "showOutput" | "env">): Promise<number> {
         const dir = mkdtempSync(join(tmpdir(), "pulumi-mesos-rescue-"));
         try {
             const log = join(dir, "events.json");
             await this.runCommand(
                 ["up", ...UNATTENDED, "--suppress-permalink=true", "--event-log", log, ...args],
                 // The event log is an option for developers of the engine.
-                { ...options, env: { ...process.env, PULUMI_DEBUG_COMMANDS: "true" }, timeoutSec: DEPLOYMENT_SEC },
+                {
+                    ...options,
+                    env: { ...process.env, ...options.env, PULUMI_DEBUG_COMMANDS: "true" },
+                    timeoutSec: DEPLOYMENT_SEC,
+                },
             );
             return countChanges(parseEvents(readFileSync(log, "utf8")));
         } finally {
@@ -165,9 +172,15 @@ export class PulumiStack {
         }
     }
 
+    /** Runs `pulumi up` for these resources only. @returns the number of changed resources */
+    public async repairResources(urns: readonly string[]): Promise<number> {
+        const targets = urns.flatMap((urn) => ["--target", urn]);
+        return urns.length === 0 ? 0 : this.deploy(targets, REPAIR);
+    }
+
     /** Creates missing virtual machines again, and changes nothing else. */
     public async recreateMachines(): Promise<void> {
-        await this.deploy(["--refresh", ...MACHINE_TARGETS], { showOutput: true });
+        await this.deploy(["--refresh", ...MACHINE_TARGETS], REPAIR);
     }
 
     /**
@@ -199,14 +212,18 @@ export class PulumiStack {
         return JSON.parse(await this.runCommand(["stack", "output", "--show-secrets", "--json"])) as StackOutputs;
     }
 
+    /** The resources of the state, with secrets in plain text. */
+    public async revealResources(): Promise<readonly RecordedResource[]> {
+        return parseExport(await this.runCommand(["stack", "export", "--show-secrets"]));
+    }
+
     /** Values of the site's secrets by name: generated ones from the state, others from the stack's configuration. */
     public async readSecrets(names: readonly string[]): Promise<ReadonlyMap<string, string>> {
-        const resources = parseState(await this.runCommand(["stack", "export", "--show-secrets"]));
+        const resources = await this.revealResources();
         const values = new Map<string, string>();
         for (const name of new Set(names)) {
             const generated = findResource(resources, "mesos:index:GeneratedSecret", name)?.outputs?.["value"];
-            const json = (generated as { readonly plaintext?: string } | undefined)?.plaintext;
-            const value = json === undefined ? await this.readConfigSecret(name) : (JSON.parse(json) as string);
+            const value = typeof generated === "string" ? generated : await this.readConfigSecret(name);
             if (value !== undefined) values.set(name, value);
         }
         return values;

@@ -1,30 +1,34 @@
 /**
- * Restores a site: installs the lost data where the services will find it when they start, then lets `pulumi up` do its usual work. So
- * a restore depends on no order and no health checks of its own, which only a disaster would test.
+ * Restores a site: holds the schedulers, installs the lost data where the services will find it when they start, and brings it up to
+ * date. `pulumi up` starts the services, with its usual order and health checks.
  */
 import { HttpOpenStack } from "../../clients/openstack/client";
 import { UserError } from "../../clients/errors";
-import { recoverMachines } from "./cloud/recoverMachines";
+import { type Comparison, compareWithSite } from "./catchUp/compare";
+import { controlHolds } from "./catchUp/holds";
+import { type MissingMachines, recoverMachines } from "./cloud/recoverMachines";
 import { controlService, finishRestore, installCopy } from "./hosts";
 import { findChangedSecrets, readHostSecrets } from "./hostSecrets";
 import { describeFacts, hostParts } from "./manifest";
-import { forgetMasters, removeLostAgents } from "./masters";
-import { reclaimPaths } from "./owners";
 import type { Progress } from "./progress";
 import type { StackState } from "./pulumiStack";
-import { findReachableServices } from "./reachable";
-import { planRestore, type RestoreOptions, type RestorePlan } from "./restorePlan";
+import { hasCopies, needsHolds, planRestore, type RestoreOptions, type RestorePlan } from "./restorePlan";
 import type { RescueContext } from "./site";
+import { startServices } from "./startServices";
 import { verifySite } from "./verify";
 
 /** @returns false when the site is back, but has the problems that were logged */
 export async function restoreSite(declared: RescueContext, options: RestoreOptions): Promise<boolean> {
     const machines = await recoverMachines(declared, options, (cloud) => new HttpOpenStack(cloud));
-    if (machines === undefined) return true;
     const context = { ...declared, site: machines.site };
     const { site, progress } = context;
+    if (machines.missing !== undefined) {
+        await checkWithoutMachines(context, options, machines.missing);
+        return true;
+    }
     const plan = await planRestore(context, options);
     logPlan(plan, progress);
+    const comparison = needsHolds(plan) ? await comparePlan(context, options, plan) : undefined;
     if (options.check) {
         progress.log("nothing was changed: --check");
         return true;
@@ -32,10 +36,10 @@ export async function restoreSite(declared: RescueContext, options: RestoreOptio
     const state = plan.state ?? (await importState(plan.savedState ?? "", context));
     const isRunning = [...plan.parts.values()].every(({ decision }) => decision.action === "leave");
     if (isRunning && (machines.isImported || plan.state === undefined)) await requireCurrentSecrets(context);
+    if (needsHolds(plan))
+        await progress.runStep("schedulers stopped", () => controlHolds(plan.holds.reachable, "hold"));
     if (hasCopies(plan)) await installCopies(context, plan, options.replace);
-    await startServices(context, plan, state);
-    const registry = plan.parts.get("registry")?.copy?.facts;
-    const problems = await verifySite(context, registry?.part === "registry" ? registry : undefined);
+    const problems = [...(await startServices(context, plan, state, comparison)), ...(await verifySite(context))];
     for (const problem of problems) progress.log(`PROBLEM: ${problem}`);
     if (problems.length > 0) return false;
     const members = hostParts.flatMap((part) => site.members[part]);
@@ -43,7 +47,29 @@ export async function restoreSite(declared: RescueContext, options: RestoreOptio
     return true;
 }
 
-const hasCopies = ({ parts }: RestorePlan): boolean => [...parts.values()].some(({ copy }) => copy !== undefined);
+async function comparePlan(context: RescueContext, options: RestoreOptions, plan: RestorePlan): Promise<Comparison> {
+    for (const host of plan.holds.downHosts)
+        context.progress.log(`${host} is down: keep it off until the restore has finished`);
+    return compareWithSite(context, options, {
+        copies: new Map([...plan.parts].flatMap(([part, { copy }]) => (copy === undefined ? [] : [[part, copy]]))),
+        copyId: plan.parts.get("zookeeper")?.copyId,
+        stateText: plan.state?.text ?? plan.savedState ?? "{}",
+    });
+}
+
+async function checkWithoutMachines(
+    context: RescueContext,
+    options: RestoreOptions,
+    missing: MissingMachines,
+): Promise<void> {
+    if (missing.parts.length > 0) {
+        const { copies } = await options.openParts(missing.parts);
+        await compareWithSite(context, options, { ...missing, copies, copyId: copies.get("zookeeper")?.id });
+    }
+    context.progress.log(
+        "nothing was changed: --check. A restore first recreates the lost machines, then inspects the hosts",
+    );
+}
 
 function logPlan({ parts }: RestorePlan, progress: Progress): void {
     for (const [part, { decision, copy }] of parts) {
@@ -92,37 +118,4 @@ async function installCopies(context: RescueContext, { parts }: RestorePlan, rep
             () => `on ${targets.map(({ host }) => host).join(", ")}`,
         );
     }
-}
-
-/** Starts ZooKeeper, the masters and then everything else, and corrects data that is no longer valid before it is used. */
-async function startServices(context: RescueContext, plan: RestorePlan, state: StackState): Promise<void> {
-    const { site, stack, progress } = context;
-    const [zookeeper, registry] = [plan.parts.get("zookeeper"), plan.parts.get("registry")];
-    const { urns, unreachable } = await findReachableServices(site, state);
-    if (unreachable.length > 0) progress.log(`unreachable, left for a later run: ${unreachable.join(", ")}`);
-    await progress.runStep("services refreshed", () => stack.refreshResources(urns));
-    const describe = (changes: number): string => `${changes} resources changed`;
-    const deployServices = async (kind: string): Promise<number> => {
-        const targets = urns.filter((urn) => urn.includes(`::${kind}-`)).flatMap((urn) => ["--target", urn]);
-        return targets.length === 0 ? 0 : stack.deploy(targets, { showOutput: true });
-    };
-    if (hasCopies(plan) || zookeeper?.isStarting === true)
-        await progress.runStep("ZooKeeper", () => deployServices("zookeeper"), describe);
-    if (zookeeper?.isStarting === true)
-        await progress.runStep(
-            "owners in ZooKeeper",
-            () => reclaimPaths(site, stack),
-            (paths) => (paths.length === 0 ? "unchanged" : `given to the current passwords: ${paths.join(", ")}`),
-        );
-    if (hasCopies(plan) || registry?.isStopped === true) {
-        await progress.runStep("previous masters removed from ZooKeeper", () => forgetMasters(context));
-        await progress.runStep("masters", () => deployServices("master"), describe);
-    }
-    if (registry?.isStarting === true)
-        await progress.runStep(
-            "lost agents",
-            () => removeLostAgents(context),
-            (hosts) => (hosts.length === 0 ? "none" : `marked as gone: ${hosts.join(", ")}`),
-        );
-    await progress.runStep("everything else", () => stack.deploy([], { showOutput: true }), describe);
 }

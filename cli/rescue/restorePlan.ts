@@ -1,12 +1,14 @@
 /** Plans a restore: inspects all hosts, opens the backup, and refuses before anything is changed. */
 import { UserError } from "../../clients/errors";
 import { readFacts } from "./archive";
+import { findHoldFaults, type HoldSurvey, surveyHolds } from "./catchUp/holds";
+import { findUnrecorded } from "./catchUp/frameworks";
 import { decideRestore, type Decision } from "./decide";
 import { inspectMembers, packPart } from "./hosts";
 import { describeFacts, type HostPart, hostParts, type Part, partTitles, sha256 } from "./manifest";
 import type { Copy, OpenParts } from "./openBackup";
 import type { Progress } from "./progress";
-import type { StackState } from "./pulumiStack";
+import { parseState, type StackState } from "./pulumiStack";
 import type { Member, RescueContext } from "./site";
 
 export interface RestoreOptions {
@@ -23,6 +25,8 @@ export interface PartPlan {
     readonly decision: Decision;
     /** Undefined if the part still has its data. */
     readonly copy: Copy | undefined;
+    /** Of that copy, or of the one that an interrupted restore has installed. */
+    readonly copyId: string | undefined;
     /** The service runs on no host. */
     readonly isStopped: boolean;
     /** The service starts with restored data, or on all hosts at once. */
@@ -35,7 +39,14 @@ export interface RestorePlan {
     readonly state: StackState | undefined;
     /** From the backup, when Pulumi's state is lost. */
     readonly savedState: string | undefined;
+    readonly holds: HoldSurvey;
 }
+
+export const hasCopies = ({ parts }: RestorePlan): boolean =>
+    [...parts.values()].some(({ copy }) => copy !== undefined);
+
+/** Whether the schedulers must wait until their state, and that of the masters, is up to date. */
+export const needsHolds = (plan: RestorePlan): boolean => hasCopies(plan) || plan.holds.isHeld;
 
 /** @throws {UserError} when a part cannot be restored */
 export async function planRestore(
@@ -75,15 +86,20 @@ export async function planRestore(
         const copy = copies.get(part);
         // Again, with the id of the copy: if an interrupted restore has installed the same one, it is not in the way.
         const decision = decide(part, copy?.id);
-        const isUnfinished = [...hosts.values()].some((host) => "restored" in host && host.restored !== "");
+        const installed = [...hosts.values()].flatMap((host) => ("restored" in host ? host.restored : []));
+        const copyId = copy?.id ?? installed.find((id) => id !== "");
         const isStopped = [...hosts.values()].every((host) => "active" in host && !host.active);
-        parts.set(part, { decision, copy, isStopped, isStarting: copy !== undefined || isUnfinished || isStopped });
+        parts.set(part, { decision, copy, copyId, isStopped, isStarting: copyId !== undefined || isStopped });
     }
-    const reasons = new Set(
-        [...parts.values()].flatMap(({ decision }) => (decision.action === "refuse" ? decision.reasons : [])),
-    );
+    const plan = { parts, state, savedState: backup?.pulumi?.state, holds: await surveyHolds(site.plan) };
+    const resources = state?.resources ?? parseState(plan.savedState ?? "{}");
+    const reasons = new Set([
+        ...[...parts.values()].flatMap(({ decision }) => (decision.action === "refuse" ? decision.reasons : [])),
+        ...(needsHolds(plan) ? findHoldFaults(site.plan, plan.holds) : []),
+        ...(copies.has("zookeeper") ? findUnrecorded(site.plan, resources) : []),
+    ]);
     if (reasons.size > 0) throw new UserError(`nothing was changed: ${[...reasons].join("\n")}`);
-    return { parts, state, savedState: backup?.pulumi?.state };
+    return plan;
 }
 
 async function copyFromSurvivor(

@@ -73,6 +73,5 @@ export function requirementsFor({ site, plan }: RescueSite, acceptOld: boolean):
         maxAgeHours: site.backup?.maxAgeHours ?? 48,
         acceptOld,
         now: new Date(),
-        statePaths: frameworkStatePaths(plan.schedulers, plan.workloads),
     };
 }

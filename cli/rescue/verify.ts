@@ -66,7 +66,7 @@ export async function waitForApps(
 }
 
 /** Quotas and weights of the backup that the leader does not have. */
-async function findMissingSettings(mesos: HttpMesosClient, backup: RegistryFacts): Promise<string[]> {
+export async function findMissingSettings(mesos: HttpMesosClient, backup: RegistryFacts): Promise<string[]> {
     const quotas = asObject(asObject((await mesos.callOperatorApi("GET_QUOTA", {}))["get_quota"])["status"]);
     const weights = objectsIn(
         asObject((await mesos.callOperatorApi("GET_WEIGHTS", {}))["get_weights"])["weight_infos"],
@@ -81,11 +81,8 @@ async function findMissingSettings(mesos: HttpMesosClient, backup: RegistryFacts
     ];
 }
 
-/**
- * @param registry facts of the restored registry, if it was restored
- * @returns the problems that remain
- */
-export async function verifySite(context: RescueContext, registry: RegistryFacts | undefined): Promise<string[]> {
+/** @returns the problems that remain */
+export async function verifySite(context: RescueContext): Promise<string[]> {
     const { stack, progress } = context;
     const mesos = await connectToMasters(context);
     const problems: string[] = [];
@@ -104,10 +101,6 @@ export async function verifySite(context: RescueContext, registry: RegistryFacts
             ({ taskCount }) => `${taskCount} tasks`,
         );
         problems.push(...apps.problems);
-    }
-    if (registry !== undefined) {
-        const settings = await findMissingSettings(mesos, registry);
-        if (settings.length > 0) problems.push(`the masters lack settings of the backup: ${settings.join(", ")}`);
     }
     try {
         await progress.runStep(

@@ -23,6 +23,8 @@ export interface TaskDescription {
     /** Ports of the agent, in the order of the task's definition. */
     readonly ports: readonly number[];
     readonly addresses: readonly string[];
+    /** Marathon's service port for each of `ports`; 0 where it is not known. */
+    readonly servicePorts?: readonly number[];
 }
 
 export interface FoundTask extends TaskDescription {
@@ -108,11 +110,16 @@ function parseVolumes(agent: JsonObject): FoundVolume[] {
 const joinLists = (parent: JsonObject, ...keys: string[]): JsonObject[] =>
     keys.flatMap((key) => objectsIn(parent[key]));
 
+/** @param state with the `service_ports` that programs/backup/mesos_rescue.py adds */
 export function parseAgentState(state: JsonObject): Inventory {
+    const addServicePorts = (task: FoundTask): FoundTask => {
+        const known = asObject(asObject(state["service_ports"])[task.id]);
+        return { ...task, servicePorts: task.ports.map((port) => asNumber(known[port])) };
+    };
     const tasks = joinLists(state, "frameworks", "completed_frameworks").flatMap((framework) =>
         joinLists(framework, "executors", "completed_executors")
             .flatMap((executor) => joinLists(executor, "tasks", "queued_tasks", "completed_tasks"))
-            .map((task) => parseTask(task, framework)),
+            .map((task) => addServicePorts(parseTask(task, framework))),
     );
     return { agent: parseAgent(state), tasks, volumes: parseVolumes(state) };
 }

@@ -60,6 +60,10 @@ export class JuteReader {
         return this;
     }
 
+    public readBoolean(): boolean {
+        return this.data.readUInt8(this.position++) !== 0;
+    }
+
     public readInt(): number {
         this.position += 4;
         return this.data.readInt32BE(this.position - 4);

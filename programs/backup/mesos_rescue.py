@@ -7,18 +7,24 @@
     pack           writes a verified copy to standard output, as tar.gz that begins with its facts
     install        reads such a copy from standard input, and puts it where a service that does not run yet will find it
     finish         forgets that a copy was installed
-    stop, restart  controls the part's service, if it is installed
+    start, stop, restart
+                   controls a unit or the part's service, if it is installed
+    hold, release, held
+                   see mesos_holds.py
     administrator  restarts ZooKeeper with an administrator, or without one
     files          prints the texts of files, as JSON
     agent          prints the id with which the agent on this host will register again, as JSON; "" if it has none
+    inventory      prints the agent's /state; {} if the host has no data of an agent, null if its agent does not answer
 
 SETTINGS is base64 of JSON and holds no secret. Standard library of Python 3.6 only, because a new host may have nothing else. Exit status 3:
 refused, nothing was changed. The last line of standard error has the reason.
 """
 import base64
+import glob
 import json
 import os
 import pwd
+import re
 import shutil
 import subprocess
 import sys
@@ -26,7 +32,8 @@ import tarfile
 import tempfile
 import time
 
-from mesos_copies import UNITS, Refused, data_folder, is_active, is_leader, list_files, pack
+import mesos_holds
+from mesos_copies import UNITS, Refused, ask_master, data_folder, is_active, is_leader, list_files, pack
 
 MARKERS = "/var/lib/pulumi-mesos/restored"
 # In memory: it disappears when the host restarts, at the latest.
@@ -139,9 +146,7 @@ def finish(settings):
 
 
 def control(verb, settings):
-    unit = UNITS[settings["part"]]
-    if subprocess.run(["systemctl", "cat", unit], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, check=False).returncode == 0:
-        subprocess.run(["systemctl", verb, unit], check=True)
+    mesos_holds.control(verb, settings.get("unit") or UNITS[settings["part"]])
 
 
 def set_administrator(settings):
@@ -173,16 +178,42 @@ def print_agent(settings):
     print(json.dumps(os.path.basename(os.readlink(latest)) if os.path.islink(latest) else ""))
 
 
+def read_service_ports(work_dir):
+    """By task and host port. Marathon passes each as a variable PORT_N, which only the executor's checkpoint has, as protobuf."""
+    ports = {}
+    for path in glob.glob(glob.escape(work_dir) + "/meta/slaves/latest/frameworks/*/executors/*/executor.info"):
+        with open(path, "rb") as info:
+            pairs = re.findall(rb"[\x06-\x0a]PORT_(\d+)\x12[\x01-\x05](\d+)", info.read())
+        ports[os.path.basename(os.path.dirname(path))] = {int(host): int(service) for service, host in pairs}
+    return ports
+
+
+def print_inventory(settings):
+    has_data = any(list_files(os.path.join(settings["workDir"], folder)) for folder in ("meta/slaves", "volumes"))
+    # An agent takes the same login and TLS settings as a master.
+    state = ask_master(settings, "/state") if has_data else {}
+    if state:
+        # The flags have the address of ZooKeeper, which may include a password.
+        state.pop("flags", None)
+        state["service_ports"] = read_service_ports(settings["workDir"])
+    print(json.dumps(state))
+
+
 VERBS = {
     "inspect": inspect,
     "pack": lambda settings: pack(settings, sys.stdout.buffer),
     "install": install,
     "finish": finish,
+    "start": lambda settings: control("start", settings),
     "stop": lambda settings: control("stop", settings),
     "restart": lambda settings: control("restart", settings),
     "administrator": set_administrator,
     "files": print_files,
     "agent": print_agent,
+    "inventory": print_inventory,
+    "held": lambda settings: print(json.dumps(mesos_holds.is_held(settings))),
+    "hold": mesos_holds.hold,
+    "release": mesos_holds.release,
 }
 
 

@@ -5,6 +5,7 @@
  *   discovery.js balance FILE --ensure   writes a configuration for the last known apps, and ends
  *   discovery.js names FILE              serves DNS names of apps and of the leading master
  */
+import { existsSync } from "node:fs";
 import { ZooKeeperMasters } from "../../clients/scheduler/masters";
 import { parseZooKeeperAddress } from "../../clients/zookeeper/address";
 import { ZooKeeperSession } from "../../clients/zookeeper/session";
@@ -15,6 +16,9 @@ import { startNameServer } from "./nameServer";
 import { Resolver } from "./resolver";
 import type { Service } from "./services";
 import { type LoadBalancerFile, type NamesFile, readEndpoint, readSettings } from "./settings";
+
+/** Exists while a restore brings Marathon up to date (programs/backup/mesos_holds.py). Its tasks are wrong meanwhile. */
+const HOLD = "/var/lib/pulumi-mesos-holds/pulumi-mesos-names.service";
 
 const printLine = (line: string): void => void process.stdout.write(`${line}\n`);
 
@@ -50,6 +54,7 @@ async function serveNames(file: string): Promise<void> {
         agents,
         log: printLine,
         onServices: async (found) => {
+            if (existsSync(HOLD)) return;
             services = await resolver.resolveServices(found);
             updateNames();
         },
@@ -64,8 +69,8 @@ async function followLeader(masters: string, onLeader: (address: string | undefi
     const { servers, path } = parseZooKeeperAddress(masters);
     const session = await openSession(servers);
     new ZooKeeperMasters(session, path).onChange((master) => onLeader(master?.replace(/:\d+$/, "")));
-    // systemd restarts the program, which reads everything again within a moment.
-    session.onExpired(() => exitWithError(new Error("the ZooKeeper session has expired")));
+    // A restart would lose the names of the apps, which Marathon cannot report while ZooKeeper is down.
+    session.onExpired(() => void followLeader(masters, onLeader).catch(exitWithError));
 }
 
 /** Tries until ZooKeeper is available. Meanwhile there is no name for the leader, but apps have theirs. */

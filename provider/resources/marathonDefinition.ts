@@ -32,6 +32,7 @@ import {
     normalizePod,
     unorderedAppFields,
 } from "../../clients/marathon/definitions";
+import { isMarkedAsRestored } from "../../clients/marathon/restoredLabel";
 import { findDifferences, type Properties } from "../wire";
 import { capacitiesFor } from "./liveAgents";
 import { type LiveDefinition, MarathonDeployer, readOwnDeployments, recordDeployments } from "./marathonDeployer";
@@ -223,6 +224,7 @@ class DefinitionStep {
         const { definition } = this.inputs;
         const { id } = definition;
         const live = await this.readLive(id);
+        if (live !== undefined && isMarkedAsRestored(live.definition)) return this.update(id, definition);
         if (live !== undefined && !isDeployed(definition, live.definition))
             throw new UserError(
                 `${id} exists already, with another definition; it was not changed\n  fix: import it first: pulumi import mesos:index:Marathon${this.kind === "app" ? "App" : "Pod"} ${this.context.name} ${id}, or delete it`,

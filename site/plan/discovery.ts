@@ -19,7 +19,7 @@ const GATHER_MS = 100;
 
 type Verb = "balance" | "names";
 
-const followerPaths = (verb: Verb) => ({
+export const followerPaths = (verb: Verb) => ({
     program: `/usr/local/lib/pulumi-mesos/${verb}.js`,
     settings: `/etc/pulumi-mesos/${verb}.json`,
     password: `/etc/pulumi-mesos/${verb}-password`,

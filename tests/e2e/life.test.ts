@@ -1,12 +1,22 @@
 /**
- * A site's whole life on registered hosts: made, unchanged, mended, with work on it, changed, cut off and finished, destroyed.
+ * A site's whole life on registered hosts: made, unchanged, mended, with work on it, changed, cut off and finished, rebuilt, destroyed.
  *
  * The tests go on from each other: to bring the site back to its beginning after each would take longer than all of them.
  */
 import { agentIds, agents, ask, leaderBy, operatorAuth, zookeeperMode } from "./support/endpoints";
 import { History, Reader } from "./support/history";
 import { HOSTS, invocations, lab, on, powerOn, QUORUM, tryOn } from "./support/hosts";
+import {
+    expectRemovedToStayRemoved,
+    keyFile,
+    listSleepers,
+    readVolumes,
+    setUpBackups,
+    writeAfterBackup,
+    writeBeforeBackup,
+} from "./support/rebuild";
 import { remains } from "./support/remains";
+import { lose, succeeds } from "./support/rescue";
 import { expectRolled } from "./support/rolled";
 import { AGENTS, healthy, restore, tellName } from "./support/site";
 import {
@@ -14,6 +24,7 @@ import {
     destroy,
     exportState,
     markChanged,
+    NOW,
     preview,
     pulumi,
     refusedPreview,
@@ -21,9 +32,18 @@ import {
     startUp,
     up,
 } from "./support/stack";
+import { eventually } from "./support/steps";
 import { underLoad, web } from "./support/versions";
 import { balanced, balancersServe } from "./support/web";
-import { appNow, declareServices, marathonPassword, removeDefinitions, runningTasks, write } from "./support/work";
+import {
+    appNow,
+    declareServices,
+    marathonPassword,
+    removeDefinition,
+    removeDefinitions,
+    runningTasks,
+    write,
+} from "./support/work";
 
 /** Agent ids by host: they stay the same all through. */
 let ids: Record<string, string>;
@@ -233,6 +253,34 @@ test("cut off: a host that loses its power during up is named with the step; the
         expect(await on(host, "cat /etc/mesos/agent.env")).toMatch(/GC_DELAY=.*(99hrs|356400secs|5940mins)/);
     await up("--expect-no-changes");
 });
+
+test("rebuilt: the masters come back from an older backup, and every task and volume is kept", async () => {
+    const backup = await setUpBackups();
+    writeBeforeBackup();
+    declareWork((site) => Object.assign(site, { backup }));
+    await up();
+    await succeeds("backup");
+    writeAfterBackup();
+    await up();
+    const volumes = ["db: v1 v2", "late: v1"];
+    await eventually("the volumes have data", async () => (await readVolumes()).join() === volumes.join() || undefined);
+    const [tasks, processes] = [await runningTasks(), await listSleepers()];
+
+    await lose(...QUORUM);
+    const text = await succeeds("restore", "-i", keyFile());
+    expect(text).toContain('app /e2e/late: new since the backup; kept: 1 running instance, volume "data" on bm5');
+    expect(text).toContain("everything is as declared");
+    expect(await readVolumes()).toEqual(volumes);
+    expect([await runningTasks(), await listSleepers()]).toEqual([tasks, processes]);
+    expect(await agentIds()).toEqual(ids);
+    await expectRemovedToStayRemoved();
+    await balancersServe();
+
+    // Marathon owns the volumes again: they end with their apps.
+    for (const name of ["db", "late"]) removeDefinition("apps", name);
+    expect(await pulumi(["up", ...NOW], { PULUMI_MESOS_CONFIRM: "lab" })).toMatchObject({ code: 0 });
+    await eventually("the volumes are destroyed", async () => (await readVolumes()).length === 0 || undefined);
+}, 1_200_000);
 
 test("destroyed: every service is off its host, and its data stays", async () => {
     expect(await destroy()).not.toMatch(/^\s+at .*\.js:\d+/m);

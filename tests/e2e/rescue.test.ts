@@ -2,6 +2,7 @@
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
+import { schedulerSource } from "../../lab/schedulers";
 import { agentIds, ask, leadingMaster, operatorAuth } from "./support/endpoints";
 import { addressOf, HOSTS, invocations, on } from "./support/hosts";
 import { copyDir } from "./support/places";
@@ -34,13 +35,9 @@ let firstUpSec = 0;
 /** The site with everything that must come back. */
 function declareSite(): void {
     declare((site) => {
-        const program = (name: string) => ({
-            package: { name: `${name}-stand-in` },
-            program: `/usr/bin/${name}-stand-in`,
-        });
         Object.assign(site, {
-            marathon: { members: [M1, M2], ...program("marathon"), port: 8180, timeoutSec: 120 },
-            metronome: { members: [M3], ...program("metronome"), principal: "marathon", port: 9180 },
+            marathon: { members: [M1, M2], ...schedulerSource("marathon"), port: 8180, timeoutSec: 120 },
+            metronome: { members: [M3], ...schedulerSource("metronome"), principal: "marathon", port: 9180 },
             apps: ["rescue-apps"],
             jobs: ["rescue-jobs"],
             quotas: { services: { limits: { cpus: 2 } } },
@@ -185,6 +182,8 @@ test("a backup is checked by real servers, sealed, and refused where it is damag
     expect(told).toMatch(/zookeeper: copied and verified: \d+ nodes up to 0x\w+: .*\/marathon .*\/metronome/);
     expect(told).toMatch(/registry: copied and verified: 3 agents, quotas of 1 roles, weights of 1/);
     expect(await succeeds("inspect", "-i", key())).toMatch(/decrypted with the key/);
+    const leader = (await leadingMaster()) ?? M1;
+    expect(await on(leader, "cat /var/lib/pulumi-mesos/backup/registry.json")).toContain(firstFile(kept()));
 
     const name = firstFile(kept());
     const secrets = await allSecrets();

@@ -2,8 +2,10 @@
  * What released versions have written still opens: `tests/released/COMMIT/lab` holds the lab's stack file, its exported state and a
  * backup, as the version of that commit left them. The lab itself, with its keys, is gone.
  */
-import { cpSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { readNodes } from "../../cli/rescue/archive";
+import { decryptWith } from "../../clients/age";
 import { Stack } from "./stack";
 
 interface Preview {
@@ -61,5 +63,13 @@ describe.each(releases)("the lab of $commit", ({ commit, project, zookeeperNodes
         expect({ status, stderr }).toEqual({ status: 0, stderr: "" });
         expect(stdout).toMatch(new RegExp(`zookeeper +${zookeeperNodes} nodes`));
         expect(stdout).toContain("decrypted with the key; the contents match the manifest");
+    });
+
+    test("a restore reads as many nodes from its backup as ZooKeeper did", async () => {
+        const [name = ""] = readdirSync(join(files, "backups"));
+        const part = readFileSync(join(files, "backups", name, "zookeeper.age"));
+        const nodes = await readNodes(await decryptWith(join(files, "age.key"), part, name));
+        // ZooKeeper counts its root twice.
+        expect(nodes.size + 1).toBe(zookeeperNodes);
     });
 });

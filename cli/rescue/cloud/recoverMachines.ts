@@ -17,6 +17,15 @@ export interface LostResources {
     readonly volumes: ReadonlySet<string>;
 }
 
+export interface MissingMachines {
+    /** Names of the hosts. */
+    readonly lostMachines: ReadonlySet<string>;
+    /** Those that must come from a backup. */
+    readonly parts: readonly HostPart[];
+    /** Output of `pulumi stack export`. */
+    readonly stateText: string;
+}
+
 /** @throws {CloudUnreachable} when a cloud does not answer: it is not known then what is lost */
 export async function findLostResources(
     { projects, instances }: Pick<OpenStackPlan, "projects" | "instances">,
@@ -54,14 +63,14 @@ export function findLostParts(
 /**
  * Creates no machine if its data can only come from a backup, and no valid backup exists.
  *
- * @returns the site with the connections to its machines, and whether the state was imported from the backup; undefined if `check` was
- *   set and machines are lost, because then hosts cannot be inspected
+ * @returns the site with the connections to its machines, and whether the state was imported from the backup; `missing` if `check` was
+ *   set and machines are lost, because then not all hosts can be inspected
  */
 export async function recoverMachines(
     { site, stack, progress }: RescueContext,
     options: Pick<RestoreOptions, "openParts" | "survivor" | "check">,
     connect: Connect,
-): Promise<{ readonly site: RescueSite; readonly isImported: boolean } | undefined> {
+): Promise<{ readonly site: RescueSite; readonly isImported: boolean; readonly missing?: MissingMachines }> {
     const { openstack } = site.plan;
     if (openstack === undefined) return { site, isImported: false };
     const state = await stack.exportState();
@@ -80,10 +89,8 @@ export async function recoverMachines(
     const parts = options.survivor === undefined ? findLostParts(site, lost) : [];
     if (parts.length > 0) await progress.runStep("backup opened and verified", () => options.openParts(parts));
     if (options.check) {
-        progress.log(
-            "nothing was changed: --check. A restore first recreates the lost machines, then inspects the hosts",
-        );
-        return undefined;
+        const missing = { lostMachines: lost.machines, parts, stateText };
+        return { site: addMachineConnections(site, resources), isImported: false, missing };
     }
     if (state === undefined) await progress.runStep("Pulumi's state: imported", () => stack.importState(stateText));
     await progress.runStep("virtual machines recreated", () => stack.recreateMachines());

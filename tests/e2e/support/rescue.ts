@@ -2,15 +2,17 @@
 import { join } from "node:path";
 import { HOSTS, lab } from "./hosts";
 import { copyDir } from "./places";
-import { must, type Result, run } from "./processes";
+import { must, type Result, Running } from "./processes";
 import { forgetOutputs, markChanged, pulumi } from "./stack";
 import { tell } from "./steps";
 
-const rescue = (...args: string[]): Promise<Result> => {
+export function startRescue(...args: string[]): Running {
     tell(`rescue ${args.join(" ")}`);
     const all = [join("bin", "rescue.js"), ...args, "--stack", "lab"];
-    return run(process.execPath, all, { cwd: copyDir(), timeoutSec: 560 });
-};
+    return new Running(`rescue ${args.join(" ")}`, process.execPath, all, { cwd: copyDir(), timeoutSec: 900 });
+}
+
+const rescue = (...args: string[]): Promise<Result> => startRescue(...args).ended;
 
 /** @returns what it wrote */
 export async function succeeds(...args: string[]): Promise<string> {

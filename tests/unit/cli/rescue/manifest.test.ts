@@ -30,7 +30,6 @@ const requirements: Requirements = {
     maxAgeHours: 48,
     acceptOld: false,
     now,
-    statePaths: ["/marathon"],
 };
 
 const faults = (change: Partial<Manifest>, more: Partial<Requirements> = {}): string =>
@@ -42,7 +41,6 @@ describe("a backup is refused", () => {
         ["that is too old", { time: "2027-02-20T10:00:00.000Z" }, {}, /9 days old.*--accept-old/s],
         ["from the future", { time: "2027-03-02T10:00:00.000Z" }, {}, /future/],
         ["without the part", { parts: {} }, {}, /no zookeeper part/],
-        ["without a framework's state", {}, { statePaths: ["/marathon", "/metronome"] }, /lacks \/metronome/],
     ])("%s", (_, change, more, why) => expect(faults(change, more)).toMatch(why));
 
     test("with all its faults at once", () => {

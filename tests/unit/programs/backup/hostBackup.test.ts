@@ -22,7 +22,6 @@ const requirements = {
     maxAgeHours: 48,
     acceptOld: false,
     now: new Date((1_800_000_000 + 2 * 86_400) * 1000),
-    statePaths: ["/marathon"],
 };
 
 /** Runs the program with a leader that has these facts. It records its success below `dir`. */

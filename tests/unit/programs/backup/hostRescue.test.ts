@@ -135,3 +135,32 @@ store.read("one", "file")`;
     expect(stdout.toString()).toBe("['one'] [0, 255]\n");
     expect(readdirSync(join(dir, "store"))).toEqual([]);
 });
+
+test("a hold detaches a unit that is not installed yet, and leaves nothing behind", async () => {
+    const systemctl = write("holding/bin/systemctl", '#!/bin/sh\n[ "$1" = daemon-reload ]\n');
+    const setUp = `import os, mesos_holds as h, mesos_rescue as m; os.environ["PATH"] = "${dirname(systemctl)}"; h.HOLDS = "${dir}/holds"; h.UNIT_FOLDER = "${dir}/units"; m.main()`;
+    const settings = { unit: "marathon.service", mode: "detached", variables: { MARATHON_MASTER: "nowhere" } };
+    const run = async (verb: string) =>
+        String((await runPython(setUp, [verb, Buffer.from(JSON.stringify(settings)).toString("base64")])).stdout);
+    await run("hold");
+    expect(await run("held")).toBe("true\n");
+    const dropIn = readFileSync(join(dir, "units/marathon.service.d/pulumi-mesos-restore.conf"), "utf8");
+    expect(readFileSync(/^EnvironmentFile=(.*)$/m.exec(dropIn)?.[1] ?? "", "utf8")).toMatch(
+        /^MARATHON_MASTER=nowhere$/m,
+    );
+    await run("release");
+    expect([await run("held"), readdirSync(join(dir, "units"))]).toEqual(["false\n", []]);
+});
+
+test("an agent that has data but does not answer is not taken for an empty one", async () => {
+    const agent = new AnsweringServer({ "/state": { id: "a1", flags: { master: "zk://user:password@" } } });
+    const { hostname: address, port } = new URL(await agent.start());
+    const settings = { workDir: join(dir, "asked"), address, port, credentials: "", principal: "operator" };
+    const read = async (): Promise<unknown> => JSON.parse(String((await runVerb("inventory", settings)).stdout));
+    const answers = [await read()];
+    write("asked/volumes/roles/services/db/data", "");
+    write("asked/meta/slaves/latest/frameworks/f/executors/db.1/executor.info", "\n\nPORT_10002\x12\x0531063\n");
+    answers.push(await read());
+    await agent.stop();
+    expect([...answers, await read()]).toEqual([{}, { id: "a1", service_ports: { "db.1": { 31063: 10002 } } }, null]);
+});

@@ -1,0 +1,70 @@
+"""Keeps services from acting on old state during a restore. Standard library of Python 3.6 only.
+
+A hold is on disk, so that it outlasts an interrupted restore and a reboot.
+"""
+
+import contextlib
+import os
+import subprocess
+from typing import Any, Dict
+
+HOLDS = "/var/lib/pulumi-mesos-holds"
+UNIT_FOLDER = "/etc/systemd/system"
+NOTE = "# Written by `pulumi-mesos restore`. Run it again to finish the restore, which removes this file.\n"
+
+Settings = Dict[str, Any]
+
+
+def hold_path(unit: str) -> str:
+    return os.path.join(HOLDS, unit)
+
+
+def drop_in_path(unit: str) -> str:
+    return os.path.join(UNIT_FOLDER, unit + ".d", "pulumi-mesos-restore.conf")
+
+
+def write_file(path: str, text: str) -> None:
+    os.makedirs(os.path.dirname(path), exist_ok=True)
+    # Whatever the umask: a name server looks for its hold as another user.
+    os.chmod(os.path.dirname(path), 0o755)
+    with open(path, "w", encoding="utf8") as out:
+        out.write(NOTE + text)
+        out.flush()
+        os.fsync(out.fileno())
+
+
+def control(verb: str, unit: str) -> None:
+    """Does nothing if the unit is not installed."""
+    if subprocess.call(["systemctl", "cat", unit], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) == 0:
+        subprocess.run(["systemctl", verb, unit], check=True)
+
+
+def is_held(settings: Settings) -> bool:
+    return os.path.exists(hold_path(settings["unit"]))
+
+
+def hold(settings: Settings) -> None:
+    """The modes are described in cli/rescue/catchUp/holds.ts."""
+    unit, mode = settings["unit"], settings["mode"]
+    path = hold_path(unit)
+    write_file(path, "".join(f"{name}={value}\n" for name, value in settings.get("variables", {}).items()))
+    if mode == "frozen":
+        return
+    rules = {"detached": f"[Service]\nEnvironmentFile={path}\n", "stopped": f"[Unit]\nConditionPathExists=!{path}\n"}
+    write_file(drop_in_path(unit), rules[mode])
+    subprocess.run(["systemctl", "daemon-reload"], check=True)
+    control("stop", unit)
+
+
+def release(settings: Settings) -> None:
+    unit = settings["unit"]
+    if settings["mode"] != "frozen":
+        with contextlib.suppress(FileNotFoundError):
+            os.remove(drop_in_path(unit))
+        # The folder stays if it has other drop-ins.
+        with contextlib.suppress(OSError):
+            os.rmdir(os.path.dirname(drop_in_path(unit)))
+        subprocess.run(["systemctl", "daemon-reload"], check=True)
+        control("restart", unit)
+    with contextlib.suppress(FileNotFoundError):
+        os.remove(hold_path(unit))
