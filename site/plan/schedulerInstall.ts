@@ -35,16 +35,16 @@ const isAsPublished = (kind: Kind, { program, tarball }: Source): boolean =>
     tarball !== undefined || (kind === "marathon" && program === undefined);
 
 /**
- * With `auto` the host decides (provider/host/schedulerDriver.ts). clusterd's packages are known to have no bindings, and saying so
- * updates the scheduler in the same run that moves its host to them.
+ * With `auto` the host decides (provider/host/schedulerDriver.ts). clusterd's own package is known to have no bindings, and saying so
+ * updates the scheduler in the same run that moves its host to it.
  */
 function driverVariable(
     { mesosDriver, mesosLibrary, program }: Source,
     distribution: Distribution,
 ): string | undefined {
     if (mesosDriver !== "auto") return mesosDriver;
-    const mayHaveOwnLibrary = mesosLibrary !== undefined || program !== undefined || distribution.kind === "installed";
-    return distribution.flavour === "clusterd" && !mayHaveOwnLibrary ? "http" : undefined;
+    const isClusterd = mesosInstall(distribution).packages.some(({ name }) => name === "aventer-mesos");
+    return isClusterd && mesosLibrary === undefined && program === undefined ? "http" : undefined;
 }
 
 export function javaVariables(kind: Kind, source: Source, site: SiteConfig, host: Host): Flags {

@@ -66,7 +66,8 @@ final class Session {
                 case 307:
                     return Optional.of(MasterDetector.parseAddress(response.header("Location")));
                 case 401:
-                    listener.failed("Master refused authentication: check the framework's principal and secret");
+                    listener.failed(
+                            "Master refused authentication: the principal or its secret is wrong, or has a colon");
                     break;
                 case 400:
                 case 403:
