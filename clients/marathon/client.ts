@@ -22,8 +22,6 @@ interface PendingRead {
     readonly reject: (error: unknown) => void;
 }
 
-const LIVE_TASK = /^TASK_(STAGING|STARTING|RUNNING|KILLING|UNREACHABLE|UNKNOWN)$/;
-
 /** The definition without its time stamps, as it may be sent back. */
 export const withoutVersion = (definition: unknown): App =>
     omitKeys(asObject(definition), "version", "versionInfo") as App;
@@ -32,7 +30,7 @@ const versionsPath = (kind: DefinitionKind, id: string): string =>
     kind === "app" ? `/v2/apps${id}/versions` : `/v2/pods${id}::versions`;
 
 /** Some answers have more digits of a second than others. */
-const truncateVersion = (version: string): string => version.slice(version.lastIndexOf("/") + 1).slice(0, 23);
+export const truncateVersion = (version: string): string => version.slice(version.lastIndexOf("/") + 1).slice(0, 23);
 
 export class MarathonClient {
     public readonly events: EventStream;
@@ -256,18 +254,6 @@ export class MarathonClient {
                         `${asString(reason)} (${asNumber(declined)} of ${asNumber(processed)} offers)`,
                 ),
         };
-    }
-
-    /** Instances of all versions, including those that wait for an agent or are ending. */
-    public async countInstances(kind: DefinitionKind, id: string): Promise<number> {
-        const queue = await this.readQueue(id);
-        const waiting = queue.reduce((sum, { count }) => sum + asNumber(count), 0);
-        const status = await this.readObject(kind === "app" ? `/v2/apps${id}` : `/v2/pods${id}::status`);
-        const placed = objectsIn(kind === "app" ? asObject(status?.["app"])["tasks"] : status?.["instances"]);
-        // An instance that waits again is also listed with its last task.
-        const isWaiting = ({ state, status: podStatus }: JsonObject): boolean =>
-            kind === "app" ? !LIVE_TASK.test(asString(state)) : podStatus === "PENDING";
-        return waiting + placed.filter((instance) => !isWaiting(instance)).length;
     }
 
     public getGroup(id: string): Promise<JsonObject | undefined> {

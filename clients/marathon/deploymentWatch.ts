@@ -1,7 +1,8 @@
 /** Waits for deployments: until all instances of an app or pod run the new version and are healthy. */
 import type { Accepted } from "./changes";
 import type { DefinitionKind, MarathonClient } from "./client";
-import { explainDelay, formatProgress } from "./progress";
+import { hasHealthCheck } from "./definitions/upgrade";
+import { countOld, explainDelay, explainExits, formatProgress } from "./progress";
 import type { AppStatus } from "./status";
 
 export interface DeploymentTarget {
@@ -27,6 +28,34 @@ const REST_MS = 250;
 /** Whether all instances run and are healthy, and no deployment is changing them. */
 export function isHealthy({ instances, running, healthy, unhealthy, deployments }: AppStatus): boolean {
     return deployments.length === 0 && running === instances && healthy === instances && unhealthy === 0;
+}
+
+/** For how many polling intervals tasks without a health check must keep running. */
+const PROBATION_POLLS = 2;
+
+/** Marathon ends a deployment as soon as tasks without a health check have started, even if they exit at once. */
+class Probation {
+    /** Whether a task has ended during it. */
+    public hasFailed = false;
+    private start: { readonly at: number; readonly restartMark?: string } | undefined;
+
+    public constructor(private readonly durationMs: number) {}
+
+    public get isRunning(): boolean {
+        return this.start !== undefined;
+    }
+
+    /** @param status undefined unless all instances are healthy */
+    public isPassed(status: AppStatus | undefined): boolean {
+        if (status === undefined || (this.start !== undefined && this.start.restartMark !== status.restartMark)) {
+            this.hasFailed ||= this.isRunning;
+            this.start = undefined;
+            return false;
+        }
+        if (status.instances === 0 || hasHealthCheck(status.definition)) return true;
+        this.start ??= { at: Date.now(), restartMark: status.restartMark };
+        return Date.now() - this.start.at >= this.durationMs;
+    }
 }
 
 /** Watches the deployments of one Marathon. All callers share its requests. */
@@ -79,9 +108,14 @@ export class DeploymentWatch {
 
     /** Waits for a deployment to end. @returns false when it still runs after the time-out */
     public waitUntilGone(deploymentId: string | undefined, timeoutSec: number): Promise<boolean> {
+        return this.waitUntil(async () => !(await this.isRunning(deploymentId)), timeoutSec);
+    }
+
+    /** Tests a condition after each event. @returns false when it does not hold after the time-out */
+    public waitUntil(condition: () => Promise<boolean>, timeoutSec: number): Promise<boolean> {
         const deadline = Date.now() + timeoutSec * 1000;
         return this.listenDuring(async () => {
-            while (await this.isRunning(deploymentId)) {
+            while (!(await condition())) {
                 if (Date.now() > deadline) return false;
                 await this.waitForEvent();
             }
@@ -100,12 +134,16 @@ export class DeploymentWatch {
         let lastProgress = "";
         let lastReadAt = 0;
         let unexpectedReads = 0;
+        // A pod shows its last failure only until it starts again.
+        let lastFailure: AppStatus["lastFailure"];
+        const probation = new Probation(PROBATION_POLLS * this.pollMs);
         for (;;) {
             const isDeploying = await this.isRunning(accepted.deploymentId);
             const isLate = Date.now() > deadline;
             if (!isDeploying || isLate || Date.now() - lastReadAt > PROGRESS_MS) {
                 const status = await this.client.getStatus(kind, id);
                 lastReadAt = Date.now();
+                lastFailure = status?.lastFailure ?? lastFailure;
                 const progress = status === undefined ? "" : formatProgress(status);
                 if (progress !== "" && progress !== lastProgress) target.log(progress);
                 lastProgress = progress;
@@ -115,11 +153,17 @@ export class DeploymentWatch {
                     // A new leader may return an old state once.
                     unexpectedReads = isExpected ? 0 : unexpectedReads + 1;
                     if (unexpectedReads > 1) return describeUnexpected(id, differences);
-                    if (status !== undefined && isExpected && isHealthy(status)) return { kind: "done", status };
+                    const isComplete =
+                        status !== undefined && isExpected && isHealthy(status) && countOld(status) === 0;
+                    if (probation.isPassed(isComplete ? status : undefined) && isComplete)
+                        return { kind: "done", status };
                 }
-                if (isLate) {
+                if (isLate && !probation.isRunning) {
                     const detailed = await this.client.getDetailedStatus(kind, id);
-                    return { kind: "late", reason: await explainDelay(this.client, id, detailed, timeoutSec) };
+                    const reason = probation.hasFailed
+                        ? explainExits(lastFailure, timeoutSec)
+                        : await explainDelay(this.client, id, detailed && { ...detailed, lastFailure }, timeoutSec);
+                    return { kind: "late", reason };
                 }
             }
             await this.waitForEvent();

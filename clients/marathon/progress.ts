@@ -3,7 +3,8 @@ import type { MarathonClient } from "./client";
 import type { AppStatus } from "./status";
 
 /** Running instances of older versions; 0 when the server does not tell versions apart. */
-const countOld = ({ newest, running }: AppStatus): number => (newest === undefined ? 0 : running - newest.running);
+export const countOld = ({ newest, running }: AppStatus): number =>
+    newest === undefined ? 0 : running - newest.running;
 
 const describeOld = (old: number): string =>
     old === 1 ? "1 old instance still runs" : `${old} old instances still run`;
@@ -32,6 +33,16 @@ const describeStandstill = (running: number, old: number): string =>
         ? "Marathon has not started a new instance: `upgradeStrategy` may leave no room for one"
         : "no instance has failed or waits for an agent";
 
+function describeFailure(failure: AppStatus["lastFailure"]): string[] {
+    if (failure === undefined) return [];
+    const { state, host, message } = failure;
+    return [`last failed task: ${state}${host === "" ? "" : ` on ${host}`}: ${message}`];
+}
+
+/** For tasks that Marathon takes for deployed, because they have started. */
+export const explainExits = (failure: AppStatus["lastFailure"], waitedSec: number): string =>
+    [`its tasks start, but keep exiting after ${waitedSec} s`, ...describeFailure(failure)].join("; ");
+
 /**
  * Explains in one paragraph why an app or pod is not healthy yet.
  * @param status with its tasks; undefined when it does not exist
@@ -54,10 +65,7 @@ export async function explainDelay(
         const causes = queue.reasons.join(", ") || "Mesos has made no offer yet";
         reasons.push(`${queue.waiting} wait for an agent: ${causes}`);
     }
-    if (lastFailure !== undefined) {
-        const { state, host, message } = lastFailure;
-        reasons.push(`last failed task: ${state}${host === "" ? "" : ` on ${host}`}: ${message}`);
-    }
+    reasons.push(...describeFailure(lastFailure));
     if (reasons.length === 0) reasons.push(describeStandstill(running, old));
     if (old > 0) reasons.push(describeOld(old));
     const subject = `${old > 0 ? "new " : ""}instance${instances === 1 ? " is" : "s are"}`;

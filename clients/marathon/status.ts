@@ -22,6 +22,8 @@ export interface AppStatus {
     readonly deployments: readonly string[];
     /** Undefined when the server does not tell versions apart. */
     readonly newest?: NewestVersion;
+    /** Changes when a task fails and starts again, even between two reads. */
+    readonly restartMark?: string;
     /** The last failed task of the newest version. */
     readonly lastFailure?: { readonly state: string; readonly message: string; readonly host: string };
 }
@@ -79,6 +81,7 @@ export function parseAppStatus(app: JsonObject): AppStatus {
         unhealthy: asNumber(app["tasksUnhealthy"]),
         deployments: listIds(app["deployments"]),
         newest: parseNewest(app, changedAt, hasChecks),
+        restartMark: asString(asObject(failure)["taskId"]),
         lastFailure:
             isObject(failure) && asString(version) >= changedAt
                 ? { state: asString(state), message: asString(message), host: asString(host) }
@@ -113,6 +116,10 @@ export function parsePodStatus(
         unhealthy,
         deployments,
         newest: { running: healthy + unhealthy, healthy, causes: [] },
+        restartMark: newest
+            .flatMap(({ containers }) => objectsIn(containers).map(({ containerId }) => asString(containerId)))
+            .sort()
+            .join(),
         lastFailure: failure && { state: "terminated", message: asString(failure["message"]), host: "" },
     };
 }

@@ -1,7 +1,7 @@
 /** The tasks of apps and pods on one agent, and how to move them before a drain. */
 import { asString, type JsonObject, asObject, objectsIn } from "../json";
 import { classifyChange, instancesOf } from "./definitions";
-import type { Accepted } from "./changes";
+import type { Accepted, ChangeOptions } from "./changes";
 import { type DefinitionKind, type MarathonClient, withoutVersion } from "./client";
 
 /** The tasks of an app or pod on an agent. */
@@ -55,10 +55,14 @@ export class MarathonTasks {
      * Ends tasks and reduces the number of instances accordingly.
      * @param definition as the server returns it now
      */
-    public async endTasks({ kind, id, tasks }: TasksOnAgent, definition: JsonObject): Promise<Accepted> {
+    public async endTasks(
+        { kind, id, tasks }: TasksOnAgent,
+        definition: JsonObject,
+        options?: ChangeOptions,
+    ): Promise<Accepted> {
         if (kind === "app") {
             const path = "/v2/tasks/delete?scale=true";
-            return this.client.startDeployment(`ending tasks of ${id}`, "POST", path, { ids: tasks });
+            return this.client.startDeployment(`ending tasks of ${id}`, "POST", path, { ids: tasks }, options);
         }
         // No request does both for a pod. Scaling down afterwards removes the replacements first.
         for (const task of tasks)

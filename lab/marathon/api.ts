@@ -173,12 +173,12 @@ export class MarathonApi {
         }
         if (rest[0] === "delete" && request.method === "POST") {
             const { ids } = parseJson(request.text) as { ids?: string[] };
-            const instances = [...marathon.instances.values()].filter(({ tasks }) => tasks.some((task) => ids?.includes(task)));
+            const instances = [...marathon.instances.values()].filter(({ id }) => ids?.some((task) => task.startsWith(`${id}.`)));
             if (isTrue(request.query, "scale")) {
                 return this.apps.killAndScale(instances, request);
             }
             const before = all.filter((task) => ids?.includes(formatValue(task["id"])));
-            instances.forEach((instance) => marathon.killTasks(instance));
+            instances.forEach((instance) => (isTrue(request.query, "wipe") ? marathon.wipeInstance(instance) : marathon.killTasks(instance)));
             return { status: 200, body: { tasks: before } };
         }
         return notAllowed;

@@ -274,7 +274,8 @@ export class AppsApi {
     }
 
     /** Ends instances and reduces the number of instances of their apps. */
-    public killAndScale(instances: readonly Instance[], { query }: ApiRequest): ApiResponse {
+    public killAndScale(named: readonly Instance[], { query }: ApiRequest): ApiResponse {
+        const instances = named.filter(({ goal, tasks }) => goal === "Running" && tasks.length > 0);
         const { marathon } = this;
         const draft = marathon.createDraft();
         for (const { spec: id } of instances) {
@@ -308,7 +309,7 @@ export class AppsApi {
             return this.killAndScale(instances, request);
         }
         const before = tasksOf(marathon, id).filter((task) => instances.some(({ tasks }) => tasks.includes(formatValue(task["id"]))));
-        instances.forEach((instance) => marathon.killTasks(instance));
+        instances.forEach((instance) => (isTrue(request.query, "wipe") ? marathon.wipeInstance(instance) : marathon.killTasks(instance)));
         return { status: 200, body: taskId === undefined ? { tasks: before } : { task: before[0] ?? {} } };
     }
 }

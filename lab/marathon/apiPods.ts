@@ -126,7 +126,7 @@ export class PodsApi {
         if (part.startsWith("instances") && request.method === "DELETE") {
             const instanceId = part.split("/")[1];
             const instances = marathon.instancesOf(id).filter((instance) => instanceId === undefined || instance.id === instanceId);
-            instances.forEach((instance) => marathon.killTasks(instance));
+            instances.forEach((instance) => (isTrue(request.query, "wipe") ? marathon.wipeInstance(instance) : marathon.killTasks(instance)));
             return { status: 200, body: instances.map((instance) => ({ instanceId: { idString: instance.id } })) };
         }
         return { status: 404, body: { message: "URI not found" } };

@@ -154,8 +154,14 @@ export const podBody = ({ definition, version }: Spec): JsonObject => ({ ...defi
 export function podStatus(marathon: Marathon, spec: Spec): JsonObject {
     const now = new Date().toISOString();
     const instances = marathon.instancesOf(spec.id);
-    const statusOf = ({ state, goal }: Instance): string =>
-        goal === "Stopped" ? "TERMINAL" : state === "TASK_RUNNING" ? "STABLE" : state === "Scheduled" ? "PENDING" : "STAGING";
+    const statusOf = (instance: Instance): string => {
+        if (instance.goal === "Stopped") return "TERMINAL";
+        if (isRunning(instance)) return instance.health.every((result) => result?.alive) ? "STABLE" : "DEGRADED";
+        return instance.state === "Scheduled" ? "PENDING" : "STAGING";
+    };
+    // A failure is shown only until its instance starts again.
+    const failure = marathon.failures.get(spec.id);
+    const failed = instances.filter(({ states }) => failure !== undefined && failure.taskId in states);
     const target = isObject(spec.definition["scaling"]) ? Number(spec.definition["scaling"]["instances"] ?? 1) : 1;
     const stable = instances.filter((instance) => statusOf(instance) === "STABLE").length;
     return {
@@ -163,7 +169,7 @@ export function podStatus(marathon: Marathon, spec: Spec): JsonObject {
         spec: podBody(spec),
         status: stable === target && instances.length === target ? "STABLE" : "DEGRADED",
         statusSince: spec.version,
-        instances: instances.filter(({ state }) => state !== "Scheduled").map((instance) => ({
+        instances: instances.filter(hasTask).map((instance) => ({
             id: instance.id,
             status: statusOf(instance),
             statusSince: instance.startedAt ?? instance.stagedAt ?? now,
@@ -193,7 +199,7 @@ export function podStatus(marathon: Marathon, spec: Spec): JsonObject {
             lastChanged: instance.startedAt ?? instance.stagedAt ?? now,
             role: spec.definition["role"] ?? "*",
         })),
-        terminationHistory: [],
+        terminationHistory: failed.map(({ id }) => ({ instanceID: id, message: failure?.message ?? "" })),
         lastUpdated: now,
         lastChanged: spec.version,
     };

@@ -6,9 +6,8 @@
 import {
     healthChecksOf,
     type Instance,
-    isHealthy,
+    isOwnCheck,
     isReady,
-    isRunning,
     type Replacement,
     type Spec,
     targetOf,
@@ -23,33 +22,33 @@ export interface Orders {
 
 export const isOutdated = (spec: Spec, { config }: Instance): boolean => config !== spec.lastConfigChangeAt;
 
-/** Selects the instances that a scaling ends: first unhealthy ones, then those that do not run yet, then by age. */
+const KILL_ORDER = ["TASK_UNREACHABLE", "TASK_STAGING", "TASK_STARTING", "TASK_RUNNING", "TASK_KILLING", "Scheduled"];
+
+/** Selects the instances that a scaling ends: by state, then by age. Health does not count, and those that wait for an agent come last. */
 function selectVictims(spec: Spec, candidates: readonly Instance[], count: number): string[] {
     const youngest = spec.definition["killSelection"] !== "OLDEST_FIRST";
     const startTimeOf = ({ startedAt = "", stagedAt = "" }: Instance): string => startedAt || stagedAt || "~";
-    const rankOf = (instance: Instance): number => (isHealthy(instance) === false ? 0 : isRunning(instance) ? 2 : 1);
+    const rankOf = ({ state }: Instance): number => KILL_ORDER.indexOf(state);
     return [...candidates]
         .sort((a, b) => rankOf(a) - rankOf(b) || (youngest ? 1 : -1) * (startTimeOf(a) < startTimeOf(b) ? 1 : startTimeOf(a) > startTimeOf(b) ? -1 : 0))
         .slice(0, Math.max(0, count))
         .map(({ id }) => id);
 }
 
-const UNCOUNTED = new Set<unknown>(["HTTP", "HTTPS", "TCP", "COMMAND"]);
-
-/** What counts as healthy when an update begins. Marathon forgets the results of its own checks there (measured on 1.11). */
-function countsAsHealthy({ definition, ...spec }: Spec, instance: Instance): boolean {
-    const checks = healthChecksOf({ ...spec, definition });
-    if (definition["check"] !== undefined || definition["readinessChecks"] !== undefined) return false;
-    if (checks.some(({ protocol }) => UNCOUNTED.has(protocol))) return false;
-    return checks.length === 0 || isHealthy(instance) === true;
+/** What counts as healthy when an update begins: only results from Mesos do. */
+function countsAsHealthy(spec: Spec, { health }: Instance): boolean {
+    const checks = healthChecksOf(spec);
+    const { check, readinessChecks } = spec.definition;
+    if (checks.length === 0) return check === undefined && readinessChecks === undefined;
+    return checks.some((one, index) => !isOwnCheck(one) && health[index]?.alive === true);
 }
 
-/** Decides how an update replaces the instances of older versions. */
-export function planReplacement(spec: Spec, all: readonly Instance[]): Replacement {
+/** Decides how an update replaces the instances of older versions. @param specOf the definition that an instance runs */
+export function planReplacement(spec: Spec, all: readonly Instance[], specOf?: (instance: Instance) => Spec | undefined): Replacement {
     const target = targetOf(spec);
     const { minimum, over } = upgradeOf(spec);
     const alive = all.filter(({ goal }) => goal === "Running");
-    const healthy = alive.filter((instance) => countsAsHealthy(spec, instance));
+    const healthy = alive.filter((instance) => countsAsHealthy(specOf?.(instance) ?? spec, instance));
     const atLeast = Math.ceil(target * minimum);
     const capacity = Math.floor(target * (1 + over));
     const spare = Math.max(0, healthy.length - atLeast, all.length - target);
@@ -73,9 +72,10 @@ export function planInstances(spec: Spec, all: readonly Instance[], replacement?
     }
     const current = alive.filter((instance) => !isOutdated(spec, instance));
     const ready = current.filter((instance) => isReady(spec, instance)).length;
-    const kill = replacement.old.slice(0, replacement.spare + ready).filter((id) => alive.some((instance) => instance.id === id));
+    // An instance with volumes keeps its id when it is replaced.
+    const kill = replacement.old.slice(0, replacement.spare + ready).filter((id) => alive.some((instance) => instance.id === id && isOutdated(spec, instance)));
     // Instances that are being killed still count until they have ended.
-    const old = all.filter(({ id }) => replacement.old.includes(id)).length;
+    const old = all.filter((instance) => replacement.old.includes(instance.id) && isOutdated(spec, instance)).length;
     const start = Math.max(0, Math.min(target - current.length, replacement.capacity - old - current.length));
     return { start, kill };
 }

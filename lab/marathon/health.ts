@@ -66,7 +66,7 @@ export class HealthChecker {
         const now = Date.now();
         const seen = new Set<string>();
         for (const instance of this.marathon.instances.values()) {
-            const spec = this.marathon.specs.get(instance.spec);
+            const spec = this.marathon.specOf(instance);
             if (spec === undefined || instance.goal === "Stopped" || !isRunning(instance)) {
                 continue;
             }
@@ -94,6 +94,9 @@ export class HealthChecker {
         }
         const known = instance.health[index] ?? null;
         if (cause !== undefined && this.isForgiven(instance, known, check)) {
+            // The failure does not count, but from now on the check is listed.
+            const listed = instance.health.map((entry, at) => (at === index ? { alive: false, consecutiveFailures: 0 } : entry));
+            if (known === null) marathon.setInstance({ ...instance, health: listed });
             return;
         }
         const health = instance.health.map((entry, at) => (at === index ? afterProbe(entry, cause, new Date().toISOString()) : entry));

@@ -2,7 +2,7 @@
 import { randomUUID } from "node:crypto";
 import type { Events } from "./events";
 import { Rejections } from "./matching";
-import type { Instance, Spec, TaskFailure } from "./model";
+import type { Agent, Instance, Spec, TaskFailure } from "./model";
 import type { Store } from "./store";
 
 /** Runs tasks: on Mesos, or in tests without it. */
@@ -32,6 +32,8 @@ export abstract class Instances {
     public readonly failures = new Map<string, TaskFailure>();
     public readonly waiting = new Map<string, LaunchQueue>();
     protected tasks: TaskRunner | undefined;
+    /** Apps and pods with a wiped new instance: an update replaces it only when another instance ends. */
+    protected readonly pausedUpdates = new Set<string>();
     protected sweepUntil = 0;
     private planned = false;
     private readonly killedAt = new Map<string, number>();
@@ -73,7 +75,7 @@ export abstract class Instances {
     }
 
     protected addInstance(spec: Spec): void {
-        const [reused] = this.suspendedOf(spec.id);
+        const reused = this.suspendedOf(spec.id).find(({ isRequeued }) => isRequeued !== true);
         const id = reused?.id ?? `${spec.id.slice(1).replaceAll("/", "_")}.instance-${randomUUID()}`;
         this.suspended.delete(id);
         this.setInstance({
@@ -88,7 +90,8 @@ export abstract class Instances {
             goal: "Running",
             state: "Scheduled",
             tasks: [],
-            states: {},
+            states: reused?.states ?? {},
+            isRequeued: reused !== undefined,
             ports: [],
             health: [],
         });
@@ -132,7 +135,24 @@ export abstract class Instances {
         });
     }
 
+    /** Kills an instance and forgets it at once, with its volumes. */
+    public wipeInstance(instance: Instance): void {
+        this.removeInstance({ ...instance, volumeIds: undefined });
+        this.killTasks(instance);
+        if (instance.volumeIds !== undefined) this.sweepReservations();
+        if (instance.config === this.specs.get(instance.spec)?.lastConfigChangeAt) this.pausedUpdates.add(instance.spec);
+    }
+
+    /** Where the instances are that count for the constraints of this one. Those of older definitions do not. */
+    public neighboursOf({ id, spec, config }: Instance): Agent[] {
+        return [...this.instancesOf(spec), ...this.suspendedOf(spec)]
+            .filter((other) => other.id !== id && other.config >= config)
+            .filter(({ state, volumeIds }) => volumeIds !== undefined || state !== "Scheduled")
+            .flatMap(({ agent }) => agent ?? []);
+    }
+
     public removeInstance(instance: Instance): void {
+        this.pausedUpdates.delete(instance.spec);
         this.instances.delete(instance.id);
         this.killedAt.delete(instance.id);
         if (instance.volumeIds !== undefined && this.specs.has(instance.spec)) {

@@ -16,7 +16,7 @@ import { afterProbe } from "./health";
 import type { TaskRunner } from "./instances";
 import type { Marathon } from "./marathon";
 import { agentOf, matchOffer } from "./matching";
-import { type Agent, healthChecksOf, type Instance, isHealthy, isOwnCheck, type Spec, omitFields } from "./model";
+import { healthChecksOf, type Instance, isHealthy, isOwnCheck, type Spec, omitFields } from "./model";
 import { appTask, podGroup } from "./taskInfo";
 import { isResident, releaseUnknown, reserveInstance } from "./volumes";
 
@@ -107,7 +107,7 @@ export class Launcher implements TaskRunner {
                     marathon.removeInstance(omitFields(instance, "volumeIds"));
                     continue;
                 }
-                const found = matchOffer(spec, offer, rest, this.listAgents(instance), instance);
+                const found = matchOffer(spec, offer, rest, marathon.neighboursOf(instance), instance);
                 queue.rejections.recordOffer("reasons" in found ? found.reasons : []);
                 if ("reasons" in found) {
                     // Another instance may have its volumes on this agent.
@@ -139,14 +139,6 @@ export class Launcher implements TaskRunner {
                 .reconcileTasks(asked.map((task) => ({ task_id: { value: task }, agent_id: offer.agent_id })))
                 .catch(() => undefined);
         }
-    }
-
-    /** The agents of an app's other instances, one entry for each that runs or has volumes. */
-    private listAgents({ id, spec }: Instance): Agent[] {
-        return [...this.marathon.instancesOf(spec), ...this.marathon.suspendedOf(spec)]
-            .filter((other) => other.id !== id)
-            .filter(({ goal, state, volumeIds }) => volumeIds !== undefined || (goal === "Running" && state !== "Scheduled"))
-            .flatMap(({ agent }) => agent ?? []);
     }
 
     private reserveFor(spec: Spec, instance: Instance, offer: Offer, taken: readonly Resource[]): Operation[] {
@@ -234,12 +226,12 @@ export class Launcher implements TaskRunner {
         // A pod runs when all of its containers run.
         const slowest = ["TASK_STAGING", "TASK_STARTING", "TASK_KILLING"].find((candidate) => Object.values(states).includes(candidate));
         const now = new Date().toISOString();
-        const spec = marathon.specs.get(instance.spec);
+        const spec = marathon.specOf(instance);
         const checks = spec === undefined ? [] : healthChecksOf(spec);
         const health = instance.health.map((known, index) => {
             const check = checks[index];
             // Mesos reports only the results of the executor's checks, without a cause.
-            const isReported = healthy !== undefined && check !== undefined && !isOwnCheck(check);
+            const isReported = healthy !== undefined && check !== undefined && !isOwnCheck(check) && instance.tasks[Number(check["container"] ?? 0)] === task;
             return isReported ? omitFields(afterProbe(known, healthy ? undefined : "", now), "lastFailureCause") : known;
         });
         const next = {

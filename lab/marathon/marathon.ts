@@ -17,6 +17,7 @@ import {
     Versions,
 } from "./model";
 import { type Change, kindOf, stepsOf } from "./plan";
+import { checkResidentChange } from "./residents";
 import type { Store } from "./store";
 
 /** A refused request, with its status and response body. */
@@ -169,6 +170,8 @@ export class Marathon extends Instances {
     ): { deploymentId: string; version: string } {
         const forced = new Set(restart);
         const { changes, steps } = this.planChanges(draft, forced);
+        const details = changes.flatMap(checkResidentChange);
+        if (details.length > 0) throw new Refused(422, { message: "Object is not valid", details });
         const ids = new Set(changes.flatMap(({ before, after }) => (before ?? after)?.id ?? []));
         const locks = [...this.deployments.values()].filter((deployment) => affectedIds(deployment).some((id) => ids.has(id)));
         if (locks.length > 0 && !force) {
@@ -279,7 +282,9 @@ export class Marathon extends Instances {
     private beginStep(given: Deployment): Deployment {
         const updated = (given.steps[given.current] ?? []).flatMap(({ action, id }) => {
             const spec = this.specs.get(id);
-            return action === "RestartApplication" && spec !== undefined ? [[id, planReplacement(spec, this.instancesOf(id))]] : [];
+            this.pausedUpdates.delete(id);
+            const all = [...this.instancesOf(id), ...this.suspendedOf(id)];
+            return action === "RestartApplication" && spec !== undefined ? [[id, planReplacement(spec, all, (one) => this.specOf(one))]] : [];
         });
         const deployment = { ...given, replacements: { ...given.replacements, ...(Object.fromEntries(updated) as Deployment["replacements"]) } };
         if (deployment.steps.length > 0) {
@@ -354,6 +359,7 @@ export class Marathon extends Instances {
             }
             const orders = planInstances(spec, instancesOfSpec.get(spec.id) ?? [], this.replacementOf(spec.id));
             orders.kill.forEach((id) => this.stopInstance(this.instances.get(id)));
+            if (this.pausedUpdates.has(spec.id) && this.replacementOf(spec.id) !== undefined) continue;
             for (let count = 0; count < orders.start; count++) {
                 this.addInstance(spec);
             }

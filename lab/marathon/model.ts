@@ -62,6 +62,8 @@ export interface Instance {
     readonly health: readonly (Health | null)[];
     /** Ids of its persistent volumes on `agent`. Undefined until it has reserved its resources. */
     readonly volumeIds?: readonly string[];
+    /** It waits to use its volumes again. If it is stopped before it starts, it keeps them but never runs again. */
+    readonly isRequeued?: boolean;
     /** A new reservation is given up unless it is offered by this time, ms since 1970. */
     readonly reservedUntil?: number;
 }
@@ -130,7 +132,11 @@ export function upgradeOf({ definition }: Spec): { minimum: number; over: number
     return { minimum: Number(minimumHealthCapacity), over: Number(maximumOverCapacity) };
 }
 
-export const healthChecksOf = ({ definition }: Spec): JsonObject[] => objectsIn(definition["healthChecks"]);
+/** Mesos runs all checks of a pod, so they only have the index of their `container`. */
+export const healthChecksOf = ({ definition }: Spec): JsonObject[] => [
+    ...objectsIn(definition["healthChecks"]),
+    ...objectsIn(definition["containers"]).flatMap(({ healthCheck }, container) => (healthCheck === undefined ? [] : { container })),
+];
 
 /** Checks that Marathon itself runs. */
 const OWN = new Set<unknown>(["HTTP", "HTTPS", "TCP"]);

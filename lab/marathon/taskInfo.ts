@@ -225,6 +225,7 @@ export function podGroup(
                 environment: toEnvironment(variables),
                 uris: toUris(container["artifacts"]),
             },
+            container: { type: "MESOS", linux_info: { share_cgroups: definition["legacySharedCgroups"] === true } },
             ...(check && { health_check: check }),
         };
     });

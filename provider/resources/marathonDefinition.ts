@@ -33,6 +33,7 @@ import {
     unorderedAppFields,
 } from "../../clients/marathon/definitions";
 import { isMarkedAsRestored } from "../../clients/marathon/restoredLabel";
+import { findReservationChanges } from "../../clients/marathon/definitions/reservation";
 import { findDifferences, type Properties } from "../wire";
 import { capacitiesFor } from "./liveAgents";
 import { type LiveDefinition, MarathonDeployer, readOwnDeployments, recordDeployments } from "./marathonDeployer";
@@ -42,6 +43,7 @@ import { checkRename, checkVolumeLoss } from "./marathonVolumes";
 import {
     type CheckFailure,
     type CheckResult,
+    checkThat,
     type Context,
     type DiffResult,
     InitError,
@@ -182,11 +184,24 @@ class DefinitionStep {
         const lost = await this.checkVolumes(previous, normal);
         if (lost.length > 0) return { failures: lost };
         const old = previous?.["definition"];
+        const refused = isObject(old) ? await this.checkReservation(old as App, normal) : [];
+        if (refused.length > 0) return { failures: refused };
         // The last deployment has already shown the warnings of an unchanged definition.
         const isSame = isObject(old) && findDifferences(old, keepAssignedPorts(normal, old)).length === 0;
         const warnings = isSame ? [] : [...findings, ...(await this.checkRoom(normal))];
         if (warnings.length > 0) this.context.log("warning", formatIssues(warnings, "warning", subject));
         return { failures: [], inputs: { ...this.properties, definition: normal } };
+    }
+
+    private async checkReservation(old: App, wanted: App): Promise<CheckFailure[]> {
+        const findChanges = (before: App): string[] =>
+            findReservationChanges(before, keepAssignedPorts(wanted, before));
+        if (findChanges(old).length === 0) return [];
+        // Only the server knows the ports that it has chosen.
+        const live = (await this.connection.client.getFacts()) && (await this.readLive(old.id));
+        const changes = findChanges(live?.definition ?? old);
+        const reason = `${old.id}: Marathon cannot change the resources of an instance with persistent volumes: ${changes.join(", ")}\n  fix: undo the change; or declare a second ${this.kind} with the new resources, copy the data, and then remove this one`;
+        return checkThat(changes.length === 0, "definition", reason);
     }
 
     private async checkVolumes(previous: Properties | undefined, normal: App): Promise<CheckFailure[]> {
@@ -212,10 +227,7 @@ class DefinitionStep {
             timeoutSec: this.inputs.timeoutSec,
             own: readOwnDeployments(this.context.outputs),
             log: this.logFor(id),
-            findDifferences: (definition, status) => {
-                const live = this.normalizeDefinition(status.definition, facts);
-                return classifyChange(live, keepAssignedPorts(definition, live)).causes;
-            },
+            normalize: (definition) => this.normalizeDefinition(definition, facts),
         });
     }
 
@@ -248,7 +260,9 @@ class DefinitionStep {
         const { timeoutSec, onFailure } = this.inputs;
         const { kind, reason } = failure;
         if (kind !== "late" || deploymentId === undefined || onFailure === "keep") return describeKept(id, failure);
-        const rollback = await this.connection.client.rollBack(deploymentId);
+        const { client } = this.connection;
+        // The deployment of tasks that exit at once has already ended.
+        const rollback = (await client.rollBack(deploymentId)) ?? (await client.delete(this.kind, id));
         if (rollback === undefined) return `${id}: ${reason}`;
         const isOver = await this.connection.watch.waitUntilGone(rollback.deploymentId, timeoutSec);
         return `${id}: ${reason}\n  it was deleted again${isOver ? "" : "; its tasks are still ending"}`;
@@ -291,10 +305,8 @@ class DefinitionStep {
         deployer: MarathonDeployer,
     ): Promise<State> {
         const { id } = definition;
-        const previous = await deployer.findPrevious(live);
-        const outcome = isDeployed(definition, live.definition)
-            ? await deployer.waitUntilDeployed(definition)
-            : await deployer.replace(definition, live);
+        const previous = await deployer.findPrevious(definition, live);
+        const outcome = await deployer.deploy(definition, live);
         if (outcome.kind === "done") return createState(definition, outcome.status.version);
         const canRollBack = outcome.kind === "late" && !isDeployed(definition, previous);
         if (!canRollBack || this.inputs.onFailure === "keep")
@@ -307,7 +319,7 @@ class DefinitionStep {
         const live = await this.readLive(id);
         if (live === undefined) return { kind: "gone", reason: `${id} no longer exists` };
         this.logFor(id)("returns to the previous version");
-        return deployer.replace(keepAssignedPorts(previous, live.definition), live);
+        return deployer.deploy(keepAssignedPorts(previous, live.definition), live);
     }
 
     public async read(id: string, outputs: Properties): Promise<State | undefined> {

@@ -1,12 +1,26 @@
-/** Changes one app or pod, replaces this stack's own unfinished deployments of it, and never ends instances that serve before new ones do. */
-import { asString } from "../../clients/json";
+/**
+ * Changes one app or pod, and replaces this stack's own unfinished deployments of it. An update of Marathon 1.11 (TaskReplaceActor) needs
+ * help in two cases. If it finds more instances than declared, it ends the excess at once, often those that serve. If it may add no
+ * instance, it starts only when it knows of more healthy ones than it must keep.
+ */
+import { UserError } from "../../clients/errors";
+import { asObject, asString, type JsonObject, omitKeys } from "../../clients/json";
 import type { Accepted, ChangeOptions } from "../../clients/marathon/changes";
 import type { DefinitionKind } from "../../clients/marathon/client";
-import { type App, classifyChange, instancesOf } from "../../clients/marathon/definitions";
-import type { Outcome } from "../../clients/marathon/deploymentWatch";
-import { findServedDefinition } from "../../clients/marathon/servedDefinition";
+import { type App, classifyChange, instancesOf, keepAssignedPorts } from "../../clients/marathon/definitions";
+import { isResident } from "../../clients/marathon/definitions/defaults";
+import {
+    canExceedCount,
+    hasHealthCheck,
+    hasMesosCheck,
+    isHealthIgnored,
+    upgradeLimitsOf,
+    withInstances,
+} from "../../clients/marathon/definitions/upgrade";
+import { isHealthy, type Outcome } from "../../clients/marathon/deploymentWatch";
+import { findServedDefinition, type Instance, listInstances, wipeInstances } from "../../clients/marathon/instances";
+import { countOld } from "../../clients/marathon/progress";
 import type { AppStatus } from "../../clients/marathon/status";
-import { temporaryInstances, withInstances } from "../../clients/marathon/temporaryInstances";
 import type { Properties } from "../wire";
 import type { MarathonConnection } from "./marathonServer";
 
@@ -35,8 +49,36 @@ export interface DeployerOptions {
     /** Ids of this stack's deployments that may still run. */
     readonly own: readonly string[];
     readonly log: (line: string) => void;
-    /** Returns the fields in which the app or pod differs from the definition that was sent. */
-    readonly findDifferences: (definition: App, status: AppStatus) => readonly string[];
+    /** The normal form of a definition that the server has returned. */
+    readonly normalize: (definition: JsonObject) => App;
+}
+
+/** Makes a definition differ from all declared ones, so that Marathon replaces the instances of every other version. */
+const INTERIM_LABEL = "PULUMI_MESOS_INTERIM";
+
+const markInterim = (definition: App): App => ({
+    ...definition,
+    labels: { ...asObject(definition["labels"]), [INTERIM_LABEL]: new Date().toISOString() },
+});
+
+const unmarkInterim = (definition: App): App =>
+    INTERIM_LABEL in asObject(definition["labels"])
+        ? { ...definition, labels: omitKeys(asObject(definition["labels"]), INTERIM_LABEL) }
+        : definition;
+
+/** Longest time for ending the failing instances one by one. */
+const CLEAR_SEC = 30;
+
+/** An app or pod with its instances. */
+interface Survey extends LiveDefinition {
+    readonly listed: readonly Instance[];
+    /** The listed instances that are known not to serve. */
+    readonly failing: readonly Instance[];
+    readonly serving: number;
+    /** Number of instances that wait for an agent. */
+    readonly waiting: number;
+    /** Number of instances that have an agent or wait for one. */
+    readonly present: number;
 }
 
 export class MarathonDeployer {
@@ -64,7 +106,7 @@ export class MarathonDeployer {
 
     /** Waits until the definition runs. @param accepted the change that started it; empty if another one did */
     public waitUntilDeployed(definition: App, accepted: Accepted = {}): Promise<Outcome> {
-        const { kind, id, timeoutSec, log, findDifferences } = this.options;
+        const { kind, id, timeoutSec, log, normalize } = this.options;
         if (accepted.deploymentId !== undefined) this.own.add(accepted.deploymentId);
         return this.connection.watch.waitForOutcome({
             kind,
@@ -72,7 +114,10 @@ export class MarathonDeployer {
             accepted,
             timeoutSec,
             log,
-            findDifferences: (status) => findDifferences(definition, status),
+            findDifferences: (status) => {
+                const live = normalize(status.definition);
+                return classifyChange(live, keepAssignedPorts(definition, live)).causes;
+            },
         });
     }
 
@@ -80,36 +125,206 @@ export class MarathonDeployer {
         return this.connection.client.create(this.options.kind, definition, this.change);
     }
 
-    private async send(definition: App, before: string): Promise<Outcome> {
-        const accepted = await this.connection.client.replace(this.options.kind, definition, before, this.change);
+    private async readLive(): Promise<LiveDefinition> {
+        const { kind, id, normalize } = this.options;
+        const status = await this.connection.client.getDetailedStatus(kind, id);
+        if (status === undefined)
+            throw new UserError(`${id} no longer exists\n  fix: pulumi refresh, then up creates it again`);
+        return { status, definition: normalize(status.definition) };
+    }
+
+    private async survey(): Promise<Survey> {
+        const { kind, id } = this.options;
+        const { client } = this.connection;
+        const [live, listed, { waiting }] = await Promise.all([
+            this.readLive(),
+            listInstances(client, kind, id),
+            client.getQueueStatus(id),
+        ]);
+        // Older instances without a result probably serve: a new leader knows no results at first.
+        const isUnproven = ({ isCurrent, version }: Instance): boolean =>
+            isCurrent &&
+            live.status.version.startsWith(version) &&
+            hasHealthCheck(live.definition) &&
+            live.status.deployments.length > 0;
+        const serving = listed.filter(
+            (instance) => instance.state === "healthy" || (instance.state === "unchecked" && !isUnproven(instance)),
+        );
+        const failing = listed.filter((instance) => !serving.includes(instance) && instance.state !== "unreachable");
+        const present = waiting + listed.filter(({ state }) => state !== "ended").length;
+        return { ...live, listed, failing, serving: serving.length, waiting, present };
+    }
+
+    private async put(definition: App, { status }: LiveDefinition): Promise<Accepted> {
+        const accepted = await this.connection.client.replace(
+            this.options.kind,
+            definition,
+            status.version,
+            this.change,
+        );
+        if (accepted.deploymentId !== undefined) this.own.add(accepted.deploymentId);
+        return accepted;
+    }
+
+    private async send(definition: App, live: LiveDefinition): Promise<Outcome> {
+        return this.waitUntilDeployed(definition, await this.put(definition, live));
+    }
+
+    /** Makes all instances run the definition, whatever earlier changes have left, and waits until they do. */
+    public async deploy(definition: App, live: LiveDefinition): Promise<Outcome> {
+        const { kind, causes } = classifyChange(live.definition, definition);
+        const { deployments, newest } = live.status;
+        const hasInstances = instancesOf(definition) > 0;
+        if (causes.length > 0 && deployments.length > 0 && isResident(live.definition)) await this.awaitVolumes();
+        if (kind === "restart" && hasInstances) return this.update(definition, live);
+        if (hasInstances && countOld(live.status) > 0 && deployments.every((id) => this.own.has(id))) {
+            const hasBegun = newest?.running !== 0 || (await this.survey()).present > live.status.running;
+            if (causes.length === 0 && deployments.length > 0 && hasBegun) return this.waitUntilDeployed(definition);
+            // A scaling would keep the instances of older versions.
+            const outcome = await this.update(markInterim(definition), live);
+            return outcome.kind === "done" ? this.update(definition, await this.readLive()) : outcome;
+        }
+        return causes.length === 0 ? this.waitUntilDeployed(definition) : this.send(definition, live);
+    }
+
+    /** Marathon uses the volumes of a stopped instance again only if it has run since it was last queued (LaunchQueueActor). */
+    private async awaitVolumes(): Promise<void> {
+        const { kind, id, timeoutSec } = this.options;
+        const hasStarted = async (): Promise<boolean> => {
+            const { waiting, listed, status } = await this.survey();
+            return waiting === 0 || status.lastFailure !== undefined || listed.every(({ state }) => state !== "ended");
+        };
+        if (await this.connection.watch.waitUntil(hasStarted, timeoutSec)) return;
+        const path = kind === "app" ? `/v2/apps${id}/tasks/TASK` : `/v2/pods${id}::instances/INSTANCE`;
+        throw new UserError(
+            `${id}: an instance cannot start on the agent with its volumes. The deployment was not replaced, because Marathon would continue with empty volumes\n  fix: bring the agent back or make it meet the constraints, and run up again; or copy the data, and delete the volumes with DELETE ${path}?wipe=true`,
+        );
+    }
+
+    private async update(definition: App, live: LiveDefinition): Promise<Outcome> {
+        const { status } = live;
+        const { extra, minHealthy } = upgradeLimitsOf(definition);
+        if (isHealthy(status) && countOld(status) === 0 && (extra > 0 || !isHealthIgnored(live.definition)))
+            return this.send(definition, live);
+        const isOwn = status.deployments.length > 0 && status.deployments.every((id) => this.own.has(id));
+        // With a minimum of 0, nothing has to keep serving.
+        if (isOwn && minHealthy > 0) await this.clearFailing();
+        const found = await this.survey();
+        if (extra === 0) return this.updateWithoutRoom(definition, found);
+        if (isOwn && minHealthy > 0 && found.present > instancesOf(definition)) await this.clearWaiting(found);
+        return this.send(definition, await this.readLive());
+    }
+
+    /** Ends the instances that an unfinished deployment has started in vain. */
+    private async clearFailing(): Promise<void> {
+        const { kind, id, timeoutSec, log } = this.options;
+        const { client, watch } = this.connection;
+        const first = await this.survey();
+        if (first.serving === 0 || first.failing.length === 0 || countOld(first.status) === 0) return;
+        log("ends the instances that do not serve");
+        const clearOnce = async (): Promise<boolean> => {
+            const { definition, failing, waiting } = await this.survey();
+            if (!isResident(definition)) {
+                if (failing.length > 0) await wipeInstances(client, kind, id, failing);
+                return failing.length === 0;
+            }
+            if (kind === "pod") return true;
+            // This keeps the volumes, but works only on active tasks: one that keeps crashing is caught at its next start.
+            const ids = failing.filter(({ state }) => state !== "ended" && state !== "ending").map((task) => task.id);
+            if (ids.length === 0) {
+                if (waiting > 0) await client.http.requestJson("DELETE", `/v2/queue${id}/delay`);
+                return waiting === 0;
+            }
+            const { deploymentId } = await client.startDeployment(
+                `ending tasks of ${id}`,
+                "POST",
+                "/v2/tasks/delete?scale=true",
+                { ids },
+                this.change,
+            );
+            if (deploymentId !== undefined) this.own.add(deploymentId);
+            await watch.waitUntilGone(deploymentId, timeoutSec);
+            return false;
+        };
+        await watch.waitUntil(clearOnce, Math.min(timeoutSec, CLEAR_SEC));
+    }
+
+    /** Instances that never found an agent have no id, and a scaling ends them last. Only an update that finds no excess ends them safely. */
+    private async clearWaiting({ waiting, serving, present, ...live }: Survey): Promise<void> {
+        const { log } = this.options;
+        const served = waiting > 0 && serving > 0 ? await this.findServed() : undefined;
+        // With results from Mesos, Marathon ends the right instances by itself.
+        if (served === undefined || (hasMesosCheck(served) && hasHealthCheck(live.definition))) return;
+        const interim = withInstances(markInterim(served), present);
+        if (!canExceedCount(interim) || upgradeLimitsOf(interim).extra === 0) {
+            log(`Marathon may end ${Math.min(waiting, serving)} of the serving instances before new ones are healthy`);
+            return;
+        }
+        log(
+            `runs ${present} instances of the serving version for a time, so that none ends before a new one is healthy`,
+        );
+        // Even if this does not finish, the declared definition follows.
+        await this.send(interim, live);
+    }
+
+    /** Makes room for an update whose strategy allows no extra instance. */
+    private async updateWithoutRoom(definition: App, found: Survey): Promise<Outcome> {
+        const declared = instancesOf(definition);
+        const { minHealthy } = upgradeLimitsOf(definition);
+        const { present, serving, listed } = found;
+        // A scaling would give up an unreachable instance, and with it the use of its volumes.
+        if (isResident(definition) && listed.some(({ state }) => state === "unreachable"))
+            return this.send(definition, found);
+        if (present < declared && present === serving) return this.send(definition, found);
+        if (minHealthy === 0 || serving === 0) return this.stopFirst(0, definition, found);
+        if (serving > minHealthy && minHealthy < declared)
+            return this.stopFirst(Math.min(declared - 1, present - (serving - minHealthy)), definition, found);
+        if (present < declared) return this.send(definition, found);
+        const kept = present === serving ? declared : present;
+        // Otherwise each update that finds no agent would add an instance.
+        if (!canExceedCount(definition) || kept > declared + 1) return this.stopFirst(declared - 1, definition, found);
+        this.options.log("starts one more instance for a time, so that enough stay healthy");
+        const larger = withInstances(definition, kept + 1);
+        const outcome = await (kept < present ? this.stopFirst(kept, larger, found) : this.send(larger, found));
+        if (outcome.kind === "gone" || outcome.kind === "superseded") return outcome;
+        const live = await this.readLive();
+        return countOld(live.status) === 0 ? this.send(definition, live) : outcome;
+    }
+
+    /** Scales the app or pod down, and updates it when the other instances have ended. Their volumes are used again. */
+    private async stopFirst(kept: number, definition: App, found: Survey): Promise<Outcome> {
+        const { timeoutSec, log } = this.options;
+        const { watch } = this.connection;
+        log(
+            `stops ${found.present - kept} of ${found.present} instances first: its strategy leaves no room for a new one`,
+        );
+        const { deploymentId } = await this.put(withInstances(found.definition, kept), found);
+        const hasStopped = async (): Promise<boolean> =>
+            (await this.survey()).listed.every(({ state }) => state !== "ending");
+        if (!(await watch.waitUntilGone(deploymentId, timeoutSec)) || !(await watch.waitUntil(hasStopped, timeoutSec)))
+            throw new UserError(
+                `${definition.id}: its old instances have not ended after ${timeoutSec} s; it is scaled to ${kept}\n  fix: run up again`,
+            );
+        const live = await this.readLive();
+        const accepted = await this.put(definition, live).catch(async (error: unknown) => {
+            // A refused definition must not leave the app stopped.
+            await this.put(found.definition, live);
+            throw error;
+        });
         return this.waitUntilDeployed(definition, accepted);
     }
 
-    /** Replaces the definition on the server, and waits until the new one runs. */
-    public async replace(definition: App, live: LiveDefinition): Promise<Outcome> {
-        const declared = instancesOf(definition);
-        const instances = await this.countTemporary(definition, live);
-        if (instances <= declared) return this.send(definition, live.status.version);
-        this.options.log(`starts ${instances} instances for a time, so that none ends before a new one is healthy`);
-        const outcome = await this.send(withInstances(definition, instances), live.status.version);
-        return outcome.kind === "done" ? this.send(definition, outcome.status.version) : outcome;
+    private async findServed(): Promise<App | undefined> {
+        const { kind, id, normalize } = this.options;
+        const served = await findServedDefinition(this.connection.client, kind, id);
+        return served && normalize(served);
     }
 
-    /** Only an unfinished change leaves instances of several versions. */
-    private async countTemporary(definition: App, { status, definition: before }: LiveDefinition): Promise<number> {
-        const isUnfinished = status.running > status.instances || status.deployments.some((id) => this.own.has(id));
-        if (!isUnfinished || classifyChange(before, definition).kind === "scale") return 0;
-        const { kind, id } = this.options;
-        return temporaryInstances(definition, await this.connection.client.countInstances(kind, id));
-    }
-
-    /** The definition that a failed change must return to. */
-    public async findPrevious({ status, definition }: LiveDefinition): Promise<App> {
-        const { kind, id } = this.options;
-        if (kind === "pod" || !status.deployments.some((deployment) => this.own.has(deployment))) return definition;
-        const { client } = this.connection;
-        const detailed = await client.getDetailedStatus(kind, id);
-        const served = detailed && (await findServedDefinition(client, detailed));
-        return served === undefined ? definition : withInstances(served, instancesOf(definition));
+    /** The definition that a failed change must return to: the one that serves, not one that never became healthy. */
+    public async findPrevious(wanted: App, { status, definition }: LiveDefinition): Promise<App> {
+        if (!status.deployments.some((deployment) => this.own.has(deployment))) return unmarkInterim(definition);
+        // An unfinished change may have left a temporary number of instances.
+        const instances = Math.min(instancesOf(definition), instancesOf(wanted));
+        return withInstances(unmarkInterim((await this.findServed()) ?? definition), instances);
     }
 }

@@ -111,13 +111,21 @@ class Move {
         const deployment =
             problem === undefined
                 ? await this.tasks.endTasks({ kind, id, tasks }, scaled.definition)
-                : await this.undoScaling(scaled, declared);
+                : await this.undoScaling(scaled, declared, tasks);
         await this.connection.watch.waitUntilGone(deployment?.deploymentId, this.agent.timeoutSec);
         return problem === undefined;
     }
 
-    /** A deployment that waits for room locks the definition: it can only be rolled back. */
-    private async undoScaling({ definition, deployments }: AppStatus, declared: number): Promise<Accepted | undefined> {
+    /** A deployment that waits for room locks the definition: it must be replaced or rolled back. */
+    private async undoScaling(
+        { definition, deployments }: AppStatus,
+        declared: number,
+        tasks: readonly string[],
+    ): Promise<Accepted | undefined> {
+        const { kind, id } = this.placed;
+        // A scaling ends running tasks before waiting ones, on any agent. Those that the drain ends anyway take their place.
+        if (kind === "app" && (await this.connection.client.getQueueStatus(id)).waiting > 0)
+            return this.tasks.endTasks({ kind, id, tasks }, definition, { own: new Set(deployments) });
         const [deployment] = deployments;
         return deployment === undefined
             ? this.tasks.scaleTo(this.placed.kind, definition, declared)

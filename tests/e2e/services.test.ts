@@ -228,9 +228,11 @@ test("resources and a volume are reserved on a pool, outlive its agent, and are 
     declareReserved({});
     const refused = await pulumi(["preview", "--non-interactive"]);
     expect(refused.code).not.toBe(0);
-    expect(refused.text).toMatch(/the data on volume data of \w+ would be lost\n.*confirm: lab/);
+    expect(refused.text).toMatch(/volume data of role services: .* on \w+\n[^]*confirm: lab/);
     declareReserved(undefined);
-    expect((await pulumi(["preview", "--non-interactive"])).text).toMatch(/protected/);
+    expect((await pulumi(["preview", "--non-interactive"])).text).toMatch(
+        /volume data of role services: .* on \w+\n[^]*confirm: lab/,
+    );
     expect((await on(host, `cat ${file}`)).trim()).toBe("precious");
     declareReserved({}, { confirm: "lab" });
     await up();

@@ -41,11 +41,12 @@ afterAll(async () => {
     await restore();
 });
 
-const declareAll = (options: Parameters<typeof declareServices>[0] = {}): void =>
+const declareAll = (options: Parameters<typeof declareServices>[0] = {}, more: object = {}): void =>
     declareServices(options, (site) =>
         Object.assign(site, {
             loadBalancer: { hosts: [...SERVERS], httpPort: HTTP_PORT },
             discovery: { hosts: [DNS_HOST] },
+            ...more,
         }),
     );
 
@@ -234,6 +235,79 @@ test("what runs already is imported: app, pod, job, schedule, quota; the next pr
     // The state knows where their servers are, and as whom they are asked.
     await up("--refresh", "--expect-no-changes");
     expect(await runningTasks()).toEqual(before);
+});
+
+describe("updates that Marathon alone would get wrong", () => {
+    const check = { protocol: "HTTP", path: "/ok", portIndex: 0, intervalSeconds: 3, timeoutSeconds: 2 };
+    /** Logs each start, and ends at once when it is told to. */
+    const plain = (name: string, version: string, more: object = {}): object => ({
+        id: `/e2e/${name}`,
+        cmd: "mkdir -p data; echo $V >>data/log; sleep 0$SLOW; test $V = bad || printf $V | tee ok >index.html; exec python3 -m http.server $PORT0",
+        env: { V: version },
+        cpus: 0.05,
+        mem: 32,
+        user: "root",
+        healthChecks: [check],
+        ...more,
+    });
+    const database = {
+        upgradeStrategy: { minimumHealthCapacity: 0, maximumOverCapacity: 0 },
+        container: { type: "MESOS", volumes: [{ containerPath: "data", mode: "RW", persistent: { size: 10 } }] },
+    };
+
+    function writeVersion(version: string): void {
+        write("apps", "unique", plain("unique", version, { instances: 2, constraints: [["hostname", "UNIQUE"]] }));
+        write("apps", "db", plain("db", version, database));
+        const shell = version === "bad" ? "exit 3" : `echo ${version}; exec sleep 3600`;
+        const container = { name: "a", resources: { cpus: 0.05, mem: 32 }, exec: { command: { shell } } };
+        write("apps", "solo", { id: "/e2e/solo", user: "nobody", containers: [container] });
+    }
+
+    afterAll(async () => {
+        ["unique", "db", "solo", "slow"].forEach((name) => removeDefinition("apps", name));
+        await up();
+    });
+
+    test("a slow start fails no request", async () => {
+        const labels = { HAPROXY_GROUP: "external", HAPROXY_0_VHOST: "slow.example.org" };
+        const slowTargets = targets.map((target) => ({ ...target, host: labels.HAPROXY_0_VHOST }));
+        write("apps", "slow", plain("slow", "v1", { labels }));
+        writeVersion("v1");
+        declareAll({}, { confirm: "lab" });
+        await up();
+        write("apps", "slow", plain("slow", "v2", { labels, env: { V: "v2", SLOW: "9" } }));
+        const { outcome } = await underLoad(() => up(), slowTargets);
+        expect(outcome.failed).toEqual({});
+        expect(Object.keys(outcome.answers).sort()).toEqual(["v1", "v2"]);
+    });
+
+    test("bad versions are rolled back and corrected: with UNIQUE, without room for an extra instance, and a pod that exits", async () => {
+        writeVersion("bad");
+        declareAll({ timeoutSec: 45 }, { confirm: "lab" });
+        const { code, text } = await startUp().ended;
+        expect(code).not.toBe(0);
+        for (const name of ["unique", "db", "solo"])
+            expect(text).toMatch(new RegExp(`/e2e/${name}: .*\\n\\s*rolled back to the previous`));
+        writeVersion("v2");
+        await up();
+        expect(await appNow("e2e/unique")).toMatchObject({
+            env: { V: "v2" },
+            instances: 2,
+            tasksRunning: 2,
+            deployments: [],
+        });
+        const { tasks } = (await askMarathon("/v2/apps/e2e/db/tasks")).body as { tasks: Task[] };
+        const logs = tasks.map(async ({ host, ports }) =>
+            (await fetch(`http://${addressOf(host)}:${ports[0] ?? 0}/data/log`)).text(),
+        );
+        expect(await Promise.all(logs)).toEqual(["v1\nbad\nv1\nv2\n"]);
+    });
+
+    test("other resources for an app with a volume are refused by the preview, as by the server", async () => {
+        write("apps", "db", plain("db", "v2", { ...database, mem: 64 }));
+        await expect(preview()).rejects.toThrow("mem 32 → 64");
+        await expect(changeMarathon("/v2/apps/e2e/db", "PUT", { mem: 64 })).rejects.toThrow("HTTP 422");
+    });
 });
 
 test("a hundred apps at once", async () => {

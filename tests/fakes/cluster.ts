@@ -1,15 +1,19 @@
 /** A cluster for the lab's Marathon without Mesos: whatever has room runs at once, unless a label says otherwise. */
 import { isObject, type JsonObject } from "../../clients/json";
+import { isSatisfied } from "../../lab/marathon/constraints";
 import type { TaskRunner } from "../../lab/marathon/instances";
 import type { Marathon } from "../../lab/marathon/marathon";
-import { scalarsOf } from "../../lab/marathon/matching";
+import { placementOf, scalarsOf } from "../../lab/marathon/matching";
 import { healthChecksOf, type Instance, type Spec } from "../../lab/marathon/model";
+import { isResident } from "../../lab/marathon/volumes";
 
 /** CPUs of each agent. */
 const CPUS = 4;
 /** Labels of apps whose tasks run without ever passing a health check, or fail at once. */
 const NEVER_HEALTHY = "TEST_NEVER_HEALTHY";
 const CRASHES = "TEST_CRASHES";
+/** Label of those whose tasks exit and start again so quickly that they always seem to run. */
+const EXITS = "TEST_EXITS";
 
 const labelsOf = ({ definition: { labels } }: Spec): JsonObject => (isObject(labels) ? labels : {});
 
@@ -50,6 +54,37 @@ export class FakeCluster implements TaskRunner {
         return ended.length + started.length > 0;
     }
 
+    public restartExiting(): void {
+        const { marathon } = this;
+        for (const instance of marathon.instances.values()) {
+            const spec = marathon.specOf(instance);
+            const [taskId] = instance.tasks;
+            if (spec === undefined || !(EXITS in labelsOf(spec)) || taskId === undefined || this.killed.has(taskId))
+                continue;
+            const failure = { state: "TASK_FAILED", message: "Command exited with status 3", host: "" };
+            marathon.setFailure({
+                ...failure,
+                appId: spec.id,
+                taskId,
+                timestamp: new Date().toISOString(),
+                version: spec.version,
+            });
+            this.start(instance);
+        }
+    }
+
+    private findAgent(spec: Spec, instance: Instance): string | undefined {
+        if (instance.volumeIds !== undefined) return this.agents.find((id) => id === instance.agent?.id);
+        const neighbours = this.marathon.neighboursOf(instance);
+        const constraints = placementOf(spec).filter(({ field }) => field === "hostname");
+        const allowed = this.agents.filter((id) =>
+            constraints.every((constraint) =>
+                isSatisfied(constraint, { id, hostname: id, attributes: {} }, neighbours),
+            ),
+        );
+        return allowed[this.started % allowed.length];
+    }
+
     private end(instance: Instance): void {
         instance.tasks.forEach((task) => this.killed.delete(task));
         if (instance.goal === "Stopped") {
@@ -62,7 +97,7 @@ export class FakeCluster implements TaskRunner {
     private start(instance: Instance): boolean {
         const { marathon } = this;
         const spec = marathon.specOf(instance);
-        const agent = this.agents[this.started % this.agents.length];
+        const agent = spec && this.findAgent(spec, instance);
         if (spec === undefined || agent === undefined) return false;
         if (scalarsOf(spec).cpus > CPUS) {
             marathon.queueOf(spec.id).rejections.recordOffer(["InsufficientCpus"]);
@@ -71,7 +106,7 @@ export class FakeCluster implements TaskRunner {
         const attempt = instance.attempt + 1;
         const task = `${instance.id}._app.${attempt}`;
         const now = new Date().toISOString();
-        const { [NEVER_HEALTHY]: neverHealthy, [CRASHES]: crashes } = labelsOf(spec);
+        const { [NEVER_HEALTHY]: neverHealthy, [CRASHES]: crashes, [EXITS]: exits } = labelsOf(spec);
         if (crashes !== undefined) {
             const failure = { state: "TASK_FAILED", message: "Command exited with status 7", host: agent };
             marathon.setFailure({ ...failure, appId: spec.id, taskId: task, timestamp: now, version: spec.version });
@@ -88,9 +123,11 @@ export class FakeCluster implements TaskRunner {
             tasks: [task],
             states: { [task]: "TASK_RUNNING" },
             ports: [31000],
+            isRequeued: false,
+            volumeIds: instance.volumeIds ?? (isResident(spec) ? [`${spec.id}#data#${instance.id}`] : undefined),
             stagedAt: now,
             startedAt: now,
-            health: healthChecksOf(spec).map(() => (neverHealthy === undefined ? passed : null)),
+            health: healthChecksOf(spec).map(() => ((neverHealthy ?? exits) === undefined ? passed : null)),
         });
         return true;
     }

@@ -55,6 +55,7 @@ export class FakeMarathon {
 
     private readonly answer: RequestHandler = async (question, request, response) => {
         this.requests++;
+        this.cluster.restartExiting();
         if (this.leaderless)
             return { status: 502, body: "<html>Connection to leader refused.</html>", type: "text/html" };
         if (this.deaf && question.path === "/v2/events") return { status: 503 };

@@ -15,7 +15,7 @@ import { isResident } from "../../../clients/marathon/definitions/defaults";
 import { markAsRestored } from "../../../clients/marathon/restoredLabel";
 import { formatInstance, type InstanceRecord } from "../../../clients/marathon/storage/instances";
 import { definitionPath, listRecords, recordPath } from "../../../clients/marathon/storage/layout";
-import { withInstances } from "../../../clients/marathon/temporaryInstances";
+import { withInstances } from "../../../clients/marathon/definitions/upgrade";
 import { nodesBelow, type NodeTree } from "../../../clients/zookeeper/tree";
 import type { AppPlan } from "./apps";
 import { isRunning, recordInstances } from "./instances";

@@ -23,7 +23,7 @@ export function instancesOf(definition: JsonObject): number {
     return Number((isObject(definition["scaling"]) ? definition["scaling"] : definition)["instances"] ?? 1);
 }
 
-const isPod = (definition: JsonObject): boolean => Array.isArray(definition["containers"]);
+export const isPod = (definition: JsonObject): boolean => Array.isArray(definition["containers"]);
 
 /** Fields that change without a restart. */
 const quietFields = new Set([
@@ -69,7 +69,9 @@ export function classifyChange(before: App, after: App): Change {
     const scaling = `scales ${from} → ${to}`;
     if (restartCauses.length > 0) {
         const restart = from === 0 ? "restarts nothing: no task runs" : `restarts ${formatTasks(from)}`;
-        const text = `${restart}${from === to ? "" : ` and ${scaling}`}: ${formatCauses(restartCauses)}`;
+        const isMoved = isResident(before) && restartCauses.some((cause) => cause.includes("constraints"));
+        const caution = isMoved ? "; the agents with its volumes must meet them, or it cannot start again" : "";
+        const text = `${restart}${from === to ? "" : ` and ${scaling}`}: ${formatCauses(restartCauses)}${caution}`;
         return { kind: "restart", tasks: from, causes: restartCauses, text };
     }
     if (from !== to) return { kind: "scale", tasks: Math.max(0, from - to), causes, text: scaling };

@@ -1,6 +1,7 @@
-import { type JsonObject, asObject } from "../../json";
+import type { JsonObject } from "../../json";
 import { instancesOf } from "./change";
 import { isResident } from "./defaults";
+import { upgradeLimitsOf } from "./upgrade";
 
 /**
  * How many instances an app or pod may have temporarily beyond the declared ones, as in Marathon's own updates. That is
@@ -10,10 +11,7 @@ import { isResident } from "./defaults";
 export function maxExtraInstances(definition: JsonObject): number {
     // Persistent volumes keep the tasks on their agents.
     if (isResident(definition)) return 0;
-    const strategy = asObject(definition["scheduling"])["upgrade"] ?? definition["upgradeStrategy"];
-    const { minimumHealthCapacity = 1, maximumOverCapacity = 1 } = asObject(strategy);
-    const instances = instancesOf(definition);
-    const extra = Math.floor(instances * Number(maximumOverCapacity));
-    const needsAll = instances > 0 && Math.ceil(instances * Number(minimumHealthCapacity)) >= instances;
+    const { minHealthy, extra } = upgradeLimitsOf(definition);
+    const needsAll = minHealthy > 0 && minHealthy >= instancesOf(definition);
     return extra === 0 && needsAll ? 1 : extra;
 }

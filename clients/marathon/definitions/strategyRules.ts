@@ -1,11 +1,12 @@
 /** Upgrade and unreachable strategies: what the server refuses, and what it accepts although no update could ever finish. */
-import { asNumber, isObject, asObject, objectsIn, formatValue } from "../../json";
+import { asNumber, isObject, asObject } from "../../json";
 import type { Findings } from "../../definitions/finding";
 import { checkUnreachable } from "./commonRules";
 import { hasExternalVolumes, isResident } from "./defaults";
 import { fixedPortsOf } from "./demand";
 import type { App } from "./normalizeApp";
 import type { Rule } from "./rule";
+import { canExceedCount, isHealthIgnored, upgradeLimitsOf } from "./upgrade";
 
 /** Some apps must never run twice at the same time. */
 function checkSingleInstance(app: App, cause: string, findings: Findings): void {
@@ -43,34 +44,26 @@ function checkResident(app: App, findings: Findings): void {
         );
 }
 
-/** Strategies that the server accepts although an update would never start or never finish. */
+/** Strategies that leave no room for a new instance. */
 function checkDeadlock(app: App, findings: Findings): void {
     const upgrade = asObject(app["upgradeStrategy"]);
-    const { maximumOverCapacity: overCapacity, minimumHealthCapacity: healthCapacity } = upgrade;
     const instances = asNumber(app["instances"]);
-    if (overCapacity !== 0 || typeof healthCapacity !== "number" || healthCapacity === 0 || instances === 0) return;
-    if (Math.ceil(instances * healthCapacity) >= instances && !isResident(app)) {
+    const { minHealthy, extra } = upgradeLimitsOf(app);
+    if (extra !== 0 || instances === 0) return;
+    const needsAll = minHealthy >= instances && !isResident(app);
+    if (isHealthIgnored(app) && !(needsAll && canExceedCount(app)))
+        findings.warn(
+            "APP_UPGRADE_STUCK",
+            "/upgradeStrategy",
+            `Marathon 1.11 never starts an update with this strategy and these checks: up first stops ${Math.max(1, instances - minHealthy)} of ${instances} instances, and a restart in Marathon itself hangs`,
+            { value: upgrade, fix: "use a health check that Mesos runs: MESOS_HTTP, MESOS_TCP or COMMAND" },
+        );
+    else if (needsAll && upgrade["maximumOverCapacity"] === 0)
         findings.warn(
             "APP_UPGRADE_TIGHT",
             "/upgradeStrategy",
             `all ${instances} instances must stay healthy and none may be added: an update starts an extra one anyway, and waits forever if no agent has room for it`,
             { value: upgrade, fix: "lower minimumHealthCapacity, or raise maximumOverCapacity" },
-        );
-        return;
-    }
-    const isUncounted =
-        objectsIn(app["healthChecks"]).some(({ protocol }) => /^(HTTPS?|TCP|COMMAND)$/.test(formatValue(protocol))) ||
-        app["check"] !== undefined ||
-        objectsIn(app["readinessChecks"]).length > 0;
-    if (isUncounted)
-        findings.warn(
-            "APP_UPGRADE_STUCK",
-            "/upgradeStrategy",
-            "Marathon 1.11 does not count instances with a health, Mesos or readiness check as healthy here: an update may never start",
-            {
-                value: upgrade,
-                fix: "raise maximumOverCapacity above 0, set minimumHealthCapacity to 0, or use MESOS_HTTP or MESOS_TCP",
-            },
         );
 }
 

@@ -67,8 +67,8 @@ export const targets: readonly Target[] = SERVERS.map((host) => ({
 }));
 
 /** Runs `work` under load, and some seconds longer. @returns what became of the requests */
-export async function underLoad<T>(work: () => Promise<T>): Promise<{ value: T; outcome: Outcome }> {
-    const requests = load(targets, PER_SECOND);
+export async function underLoad<T>(work: () => Promise<T>, loaded = targets): Promise<{ value: T; outcome: Outcome }> {
+    const requests = load(loaded, PER_SECOND);
     let outcome: Outcome | undefined;
     try {
         const value = await work();

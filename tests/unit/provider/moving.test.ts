@@ -127,15 +127,15 @@ test("an app that allows no additional instances is left for the drain", async (
     expect(placesOf("/db")).toEqual(["a"]);
 });
 
-test("without room there is a warning, and nothing changes", async () => {
-    await begin("app", app("/web"), ["a"]);
+test("without room there is a warning, and the tasks on other agents keep running", async () => {
+    await begin("app", app("/web"), ["a", "b", "b"]);
     cluster.agents = [];
     expect(await move("a")).toEqual([
         expect.stringMatching(
-            /^warning: \/web will be short of 3 instances until there is room: 3 of 6 instances are healthy.*3 wait for an agent/,
+            /^warning: \/web will be short of 1 instance until there is room: 3 of 4 instances are healthy.*1 wait for an agent/,
         ),
     ]);
-    expect([declared("/web"), running("/web").length]).toEqual([3, 3]);
+    expect([declared("/web"), running("/web").length, placesOf("/web")]).toEqual([3, 2, ["b"]]);
 });
 
 test("two agents that are drained at the same time move the same app one after the other", async () => {
