@@ -1,5 +1,6 @@
 /** A client for Marathon's REST API. */
 import { type App, classifyChange, factsFromInfo, type MarathonFacts } from "./definitions";
+import { isResident } from "./definitions/defaults";
 import { asNumber, asString, type JsonObject, asObject, objectsIn, omitKeys } from "../json";
 import { type Endpoint, HttpGroup, type HttpResponse, type HttpTimeouts } from "../http/group";
 import { EventStream } from "../http/eventStream";
@@ -92,7 +93,13 @@ export class MarathonClient {
         try {
             const apps = objectsIn(asObject(await this.readPath(ALL_APPS))["apps"]);
             const statuses = new Map(apps.map((app) => [asString(app["id"]), parseAppStatus(app)]));
-            for (const { id, resolve } of reads) resolve(statuses.get(id));
+            for (const { id, resolve, reject } of reads) {
+                const status = statuses.get(id);
+                // Only the tasks show whether a failure is that of an earlier one.
+                if (status !== undefined && status.unhealthy > 0 && isResident(status.definition))
+                    void this.getApp(id).then(resolve, reject);
+                else resolve(status);
+            }
         } catch (error) {
             for (const { reject } of reads) reject(error);
         }

@@ -1,7 +1,7 @@
 /** Waits for deployments: until all instances of an app or pod run the new version and are healthy. */
+import { objectsIn } from "../json";
 import type { Accepted } from "./changes";
 import type { DefinitionKind, MarathonClient } from "./client";
-import { hasHealthCheck } from "./definitions/upgrade";
 import { countOld, explainDelay, explainExits, formatProgress } from "./progress";
 import type { AppStatus } from "./status";
 
@@ -30,7 +30,7 @@ export function isHealthy({ instances, running, healthy, unhealthy, deployments 
     return deployments.length === 0 && running === instances && healthy === instances && unhealthy === 0;
 }
 
-/** For how many polling intervals tasks without a health check must keep running. */
+/** For how many polling intervals tasks must keep running, unless they have answered a check on a port. */
 const PROBATION_POLLS = 2;
 
 /** Marathon ends a deployment as soon as tasks without a health check have started, even if they exit at once. */
@@ -52,7 +52,8 @@ class Probation {
             this.start = undefined;
             return false;
         }
-        if (status.instances === 0 || hasHealthCheck(status.definition)) return true;
+        const hasAnswered = objectsIn(status.definition["healthChecks"]).some(({ protocol }) => protocol !== "COMMAND");
+        if (status.instances === 0 || hasAnswered) return true;
         this.start ??= { at: Date.now(), restartMark: status.restartMark };
         return Date.now() - this.start.at >= this.durationMs;
     }

@@ -2,6 +2,7 @@
 import { asObject, asString, type JsonObject, objectsIn } from "../json";
 import { type DefinitionKind, type MarathonClient, truncateVersion } from "./client";
 import type { App } from "./definitions";
+import { isTaskHealthy } from "./taskHealth";
 
 export interface Instance {
     /** Of the task; for a pod, of the instance. */
@@ -23,11 +24,11 @@ const STATES: Readonly<Record<string, Instance["state"]>> = {
     DEGRADED: "unhealthy",
 };
 
-function stateOfTask({ state, healthCheckResults }: JsonObject): Instance["state"] {
+function stateOfTask(task: JsonObject, app: JsonObject): Instance["state"] {
+    const { state, healthCheckResults } = task;
     if (state !== "TASK_RUNNING") return STATES[asString(state)] ?? "ended";
-    const results = objectsIn(healthCheckResults);
-    if (results.length === 0) return "unchecked";
-    return results.every(({ alive }) => alive === true) ? "healthy" : "unhealthy";
+    if (objectsIn(healthCheckResults).length === 0) return "unchecked";
+    return isTaskHealthy(task, app) ? "healthy" : "unhealthy";
 }
 
 function stateOfPodInstance({ status, containers }: JsonObject): Instance["state"] {
@@ -54,7 +55,7 @@ export async function listInstances(client: MarathonClient, kind: DefinitionKind
         version: truncateVersion(asString(task["version"])),
         // Only active tasks have a version.
         isCurrent: asString(task["version"] ?? changedAt) >= changedAt,
-        state: stateOfTask(task),
+        state: stateOfTask(task, app),
     }));
 }
 

@@ -1,5 +1,6 @@
 /** The status of apps and pods, read from Marathon's answers into one form. */
 import { asNumber, asString, isObject, type JsonObject, asObject, objectsIn } from "../json";
+import { healthResultsOf, isTaskHealthy } from "./taskHealth";
 
 /** Instances of the newest version alone. */
 export interface NewestVersion {
@@ -37,8 +38,7 @@ export function listIds(value: unknown): string[] {
 
 /** Reads the newest version from the tasks, or from their statistics where the answer has no tasks. */
 function parseNewest(app: JsonObject, changedAt: string, hasChecks: boolean): NewestVersion | undefined {
-    if (Array.isArray(app["tasks"]) && changedAt !== "")
-        return countNewest(objectsIn(app["tasks"]), changedAt, hasChecks);
+    if (Array.isArray(app["tasks"]) && changedAt !== "") return countNewest(app, changedAt, hasChecks);
     const stats = app["tasksStats"] ?? app["taskStats"];
     if (!isObject(stats)) return undefined;
     const latest = asObject(stats["withLatestConfig"]);
@@ -48,19 +48,19 @@ function parseNewest(app: JsonObject, changedAt: string, hasChecks: boolean): Ne
 }
 
 /** @param changedAt time of the last change that was more than a scaling */
-function countNewest(tasks: readonly JsonObject[], changedAt: string, hasChecks: boolean): NewestVersion {
-    const results = tasks
-        .filter(({ version, state }) => asString(version) >= changedAt && state === "TASK_RUNNING")
-        .map((task) => objectsIn(task["healthCheckResults"]));
-    const healthy = results.filter((checks) => checks.length > 0 && checks.every(({ alive }) => alive === true));
-    const causes = results
-        .flat()
+function countNewest(app: JsonObject, changedAt: string, hasChecks: boolean): NewestVersion {
+    const tasks = objectsIn(app["tasks"]).filter(
+        ({ version, state }) => asString(version) >= changedAt && state === "TASK_RUNNING",
+    );
+    const healthy = tasks.filter((task) => isTaskHealthy(task, app));
+    const causes = tasks
+        .flatMap(healthResultsOf)
         .filter(({ alive }) => alive !== true)
         .map(({ lastFailureCause }) => asString(lastFailureCause))
         .filter((cause) => cause !== "");
     return {
-        running: results.length,
-        healthy: hasChecks ? healthy.length : results.length,
+        running: tasks.length,
+        healthy: hasChecks ? healthy.length : tasks.length,
         causes: [...new Set(causes)],
     };
 }
@@ -72,13 +72,17 @@ export function parseAppStatus(app: JsonObject): AppStatus {
     const { lastTaskFailure: failure } = app;
     const { version = changedAt, state, message, host } = asObject(failure);
     const running = asNumber(app["tasksRunning"]);
+    const miscounted = objectsIn(app["tasks"]).filter(
+        (task) =>
+            isTaskHealthy(task, app) && objectsIn(task["healthCheckResults"]).some(({ alive }) => alive === false),
+    ).length;
     return {
         definition: app,
         version: asString(app["version"]),
         instances: asNumber(app["instances"]),
         running,
-        healthy: hasChecks ? asNumber(app["tasksHealthy"]) : running,
-        unhealthy: asNumber(app["tasksUnhealthy"]),
+        healthy: hasChecks ? asNumber(app["tasksHealthy"]) + miscounted : running,
+        unhealthy: asNumber(app["tasksUnhealthy"]) - miscounted,
         deployments: listIds(app["deployments"]),
         newest: parseNewest(app, changedAt, hasChecks),
         restartMark: asString(asObject(failure)["taskId"]),

@@ -128,7 +128,8 @@ test("a bad update under load is rolled back; the old one serves all the time", 
 test("Marathon's leader is lost in the middle of a deployment: the run waits and ends well, and no request fails", async () => {
     // The deployment cannot end before the gate is opened, and does not give up before another one leads.
     await gate("rm -f");
-    write("apps", "web", web("v3"));
+    // A new leader ends as many old instances as new ones have started, so only half of them may start.
+    write("apps", "web", web("v3", { upgradeStrategy: { minimumHealthCapacity: 1, maximumOverCapacity: 0.5 } }));
     declareAll();
     const { value, outcome } = await underLoad(async () => {
         const run = startUp();
@@ -148,6 +149,11 @@ test("Marathon's leader is lost in the middle of a deployment: the run waits and
             await eventually(
                 "the other one leads",
                 async () => ([undefined, old].includes(await leaderOf()) ? undefined : true),
+                { timeoutSec: 120 },
+            );
+            await eventually(
+                "it has ended two old instances",
+                async () => ((await appNow("e2e/web")).tasksHealthy === 2 ? true : undefined),
                 { timeoutSec: 120 },
             );
             await gate("touch");
