@@ -11,6 +11,7 @@ import { parseArgs } from "node:util";
 import { UserError } from "../clients/errors";
 import { PROJECT_DIR } from "../clients/project";
 import { findPulumiProject, findSelectedStack, shortStackName } from "../clients/pulumiProject";
+import { checkDestroy, DestroyRefused } from "./destroyCheck";
 import { locateStack, type StackLocation, stackOptions } from "./stack";
 
 const ENGINE = join(PROJECT_DIR, "toolchain", "pulumi.mjs");
@@ -60,6 +61,9 @@ async function prepareArguments([command = "", ...rest]: readonly string[]): Pro
     // Pulumi selects existing stacks only, and notes them with organization and project.
     const exists = shortStackName(selected ?? "") === shortStackName(location.stack) || wasCreated(location.file);
     if (!exists && CREATING_COMMANDS.includes(command)) await createStack(location);
+    // Of a part of the stack, the plugin checks each step.
+    if (command === "destroy" && !rest.some((word) => /^(-t|-x|--target|--exclude(=|$))/.test(word)))
+        Object.assign(process.env, await checkDestroy(ENGINE, location));
     return stack === undefined && selected === undefined ? [...args, "--stack", location.stack] : args;
 }
 
@@ -71,5 +75,5 @@ async function main(): Promise<void> {
 
 main().catch((error: unknown) => {
     process.stderr.write(`error: ${(error as Error).message}\n`);
-    process.exitCode = 3;
+    process.exitCode = error instanceof DestroyRefused ? 1 : 3;
 });

@@ -22,11 +22,13 @@ import { Monitoring } from "./monitoring/monitoring";
 import { SiteCertificates } from "./shared/certificates";
 import type { IHost } from "./shared/host";
 import type { HostSetup, HostSetupArgs } from "./shared/hostSetup";
+import { waitWithoutDependency } from "./shared/outputs";
 import type { IScheduler } from "./shared/schedulerService";
 import { SiteSecrets } from "./shared/secrets";
 import { countServicesByHost, type SiteContext } from "./shared/serviceHost";
 import { readStackSecret } from "./shared/stackConfig";
 import { readSite, readWork, requireOwnKeys, requireSecrets, type SiteDeclaration } from "./shared/stackFile";
+import { guardVolumes, type VolumeCheck } from "./shared/volumeGuard";
 import { endpointArgs } from "./shared/work";
 import { DaskClusters, Notebooks } from "./workloads/analysis";
 import { MonteCarlo, ReleaseValidation } from "./workloads/campaign";
@@ -67,7 +69,11 @@ export interface WorkloadOutputs {
 
 type Options = Pick<pulumi.ComponentResourceOptions, "parent">;
 
-function createHosts(plan: SitePlan, { parent }: Options): Pick<SiteContext, "hosts" | "gate" | "turns"> {
+function createHosts(
+    plan: SitePlan,
+    { parent }: Options,
+    checkVolumes: VolumeCheck | undefined,
+): Pick<SiteContext, "hosts" | "gate" | "turns"> {
     const hosts = new Map<string, IHost>(listServices(plan).map(({ host }) => [host, new BareMetalHost(host)]));
     if (plan.openstack === undefined) return { hosts };
     // Loaded only when it is needed: the OpenStack SDK takes most of the time that a program needs to start.
@@ -76,6 +82,7 @@ function createHosts(plan: SitePlan, { parent }: Options): Pick<SiteContext, "ho
     const machines = createVirtualMachines(plan.openstack, {
         confirmed: plan.confirm === plan.cluster,
         services: countServicesByHost(plan),
+        checkVolumes,
         parent,
     });
     for (const host of machines.hosts) hosts.set(host.name, host);
@@ -104,6 +111,7 @@ export class MesosSite {
     public readonly frameworks: Readonly<Record<string, { readonly secret: pulumi.Output<string> }>>;
     public readonly workloads: WorkloadOutputs;
 
+    private readonly options: pulumi.ComponentResourceOptions;
     private readonly plan: SitePlan;
     private readonly work: WorkPlan;
     private readonly secrets: SiteSecrets;
@@ -115,10 +123,7 @@ export class MesosSite {
      * @param options `parent` of all components. @default - the stack
      * @throws {pulumi.RunError} with every error in the declaration, before any resource is registered
      */
-    public constructor(
-        { site: declaration }: MesosSiteArgs = {},
-        private readonly options: Options = {},
-    ) {
+    public constructor({ site: declaration }: MesosSiteArgs = {}, options: Options = {}) {
         const site = readSite(declaration);
         const members = readMembers(site.plan);
         const plan = keepMembers(site.plan, members);
@@ -131,9 +136,15 @@ export class MesosSite {
         requireSecrets(plan, this.work);
         requireOwnKeys(site);
 
-        const certificates = plan.certificates && new SiteCertificates("certificates", plan.certificates, options);
-        this.secrets = new SiteSecrets("secrets", plan.secrets, readStackSecret, certificates?.values, options);
-        const hosts = { plan, secrets: this.secrets, ...createHosts(plan, options) };
+        const checkVolumes = guardVolumes(plan);
+        const machines = createHosts(plan, options, checkVolumes);
+        const gate = checkVolumes && (machines.gate ?? checkVolumes([]));
+        // Resources wait for their parents, so this holds back the whole site.
+        this.options = gate ? pulumi.mergeOptions(options, { dependsOn: waitWithoutDependency(gate) }) : options;
+
+        const certificates = plan.certificates && new SiteCertificates("certificates", plan.certificates, this.options);
+        this.secrets = new SiteSecrets("secrets", plan.secrets, readStackSecret, certificates?.values, this.options);
+        const hosts = { plan, secrets: this.secrets, ...machines };
         this.context = { ...hosts, ...(declaredSetup.length > 0 && { setup: this.createSetup(setup, hosts) }) };
         this.zookeeper = this.createZooKeeper();
         this.masters = this.createMasters();

@@ -10,6 +10,7 @@ import { openSsh } from "../clients/ssh/ssh";
 import { zookeeperClient } from "../clients/zookeeper/client";
 import { rootClient } from "../clients/zookeeper/root";
 import { checkCloud, serverFault } from "./functions/checkCloud";
+import { checkVolumes } from "./functions/checkVolumes";
 import { clearLeftovers } from "./functions/clearLeftovers";
 import { type HostConfigInputs, resolveMastersTls } from "./host/config";
 import { ansiblePlaybook } from "./host/playbook";
@@ -28,6 +29,7 @@ import { listMasterAddresses } from "./rollout/masters";
 import { MarathonServiceMover } from "./rollout/moving";
 import { type Clients, hostDependencies } from "./rollout/tiers";
 import { ProviderServer } from "./server";
+import { liveVolumeSources } from "./volumes/inventory";
 
 declare const PULUMI_MESOS_VERSION: string;
 
@@ -92,6 +94,7 @@ async function startPlugin(): Promise<void> {
         },
         functions: {
             checkCloud: checkCloud(openSession),
+            checkVolumes: checkVolumes(liveVolumeSources),
             clearLeftovers: clearLeftovers(openSession),
             serverFault: serverFault(openSession),
         },

@@ -2,6 +2,7 @@
 import { firstLine } from "../../clients/errors";
 import { asObject, objectsIn } from "../../clients/json";
 import { HttpMesosClient } from "../../clients/mesos/client";
+import { volumesIn } from "../../clients/mesos/volumes";
 import { openSsh } from "../../clients/ssh/ssh";
 import type { AnalysisStatus } from "../../programs/analysis/report";
 import type { WorkQueueStatus } from "../../programs/workqueue/report";
@@ -35,12 +36,12 @@ export interface Observation {
     readonly unread: readonly string[];
 }
 
-/** A framework's reservation counts as use: it may hold a persistent volume. */
-function isInUse({ id, total, free }: AgentState, { registered }: MesosState): boolean {
+/** A persistent volume counts as use, and so does a framework's reservation, which may be about to get one. */
+function isInUse({ id, hostname, total, free }: AgentState, { registered }: MesosState): boolean {
     const reserved = asObject(objectsIn(registered).find((agent) => agent["id"] === id)?.["reserved_resources_full"]);
-    const reservations = Object.values(reserved)
-        .flatMap(objectsIn)
-        .flatMap((resource) => objectsIn(resource["reservations"]));
+    const resources = Object.values(reserved).flatMap(objectsIn);
+    if (volumesIn(resources, hostname).length > 0) return true;
+    const reservations = resources.flatMap((resource) => objectsIn(resource["reservations"]));
     return free.cpus < total.cpus || free.memMiB < total.memMiB || reservations.some(({ type }) => type === "DYNAMIC");
 }
 

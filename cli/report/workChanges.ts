@@ -88,6 +88,6 @@ export function workChange(step: Step): WorkChange | undefined {
         ...work,
         verdict: deleted ?? verdict ?? defaultVerdicts[change],
         tasks,
-        losesVolumes: tasks > 0 && isRemoved && hasPersistentVolumes(definition),
+        losesVolumes: isRemoved && hasPersistentVolumes(definition),
     };
 }

@@ -20,6 +20,8 @@ export interface Agent {
     readonly registration: string;
     /** Of Mesos, e.g. "1.11.0". */
     readonly version?: string;
+    /** All of them, with reservations and volumes, in the form of the operator API. */
+    readonly resources?: readonly JsonObject[];
 }
 
 /** A task that has not ended, or whose end its framework has not acknowledged. */
@@ -84,6 +86,7 @@ interface ApiAgent {
     /** E.g. "slave(1)@10.0.0.1:5051". */
     readonly pid?: string;
     readonly deactivated?: boolean;
+    readonly total_resources?: readonly JsonObject[];
     readonly drain_info?: { readonly state: "DRAINING" | "DRAINED" };
     readonly registered_time?: { readonly nanoseconds: number };
     readonly reregistered_time?: { readonly nanoseconds: number };
@@ -212,6 +215,7 @@ export class HttpMesosClient implements MesosClient, OperatorApi {
                 deactivated: agent.deactivated ?? false,
                 drain: agent.drain_info?.state,
                 registration: `${id.value} ${registeredNs}`,
+                resources: agent.total_resources,
                 ...(agent.version !== undefined && { version: agent.version }),
             };
         });

@@ -6,9 +6,13 @@ import {
     MarathonPod,
     type MastersArgs,
 } from "../../provider/sdk";
+import { omitKeys } from "../../clients/json";
+import { factsFromFlags, normalizeApp, normalizePod } from "../../clients/marathon/definitions";
 import { isResident } from "../../clients/marathon/definitions/defaults";
 import type { WorkPlan } from "../../site/plan/work";
 import type { IScheduler } from "../shared/schedulerService";
+import { protectIf } from "../shared/protection";
+import { areVolumesGuarded, declaredDeployment } from "../shared/volumeGuard";
 import { createInOrder, fillDefinition, type SecretLookup, serverArgs } from "../shared/work";
 
 export interface MarathonWorkArgs {
@@ -39,6 +43,15 @@ function deploymentArgs({ server: plan, secret }: MarathonItemArgs): DeploymentA
     return { server: serverArgs(server, secret), timeoutSec, onFailure };
 }
 
+/** Tells the check of volumes about an app or pod. */
+function declareItem({ kind, definition }: WorkPlan["items"][number], { server }: MarathonItemArgs): void {
+    const facts = { ...factsFromFlags(server), enforcedGroups: server.enforcedGroups };
+    const normal = (kind === "app" ? normalizeApp : normalizePod)(definition, facts);
+    // A default role may come from the running server, whose flags and groups the plugin reads.
+    const isRoleKnown = definition["role"] !== undefined || normal["role"] !== facts.role;
+    declaredDeployment().items.push({ kind, definition: isRoleKnown ? normal : omitKeys(normal, "role") });
+}
+
 /** Registers one app or pod. @param volumeApps ids of all apps with persistent volumes */
 export function createMarathonItem(
     item: WorkPlan["items"][number],
@@ -51,11 +64,17 @@ export function createMarathonItem(
     const confirmed = args.confirmed === true ? true : undefined;
     const hasVolumes = isResident(item.definition);
     const volumeArgs = hasVolumes ? { cluster: args.cluster, volumeApps } : {};
+    const volumeOpts = {
+        // Marathon deletes the volumes with the app.
+        protect: protectIf(confirmed !== true && !(areVolumesGuarded() && args.cluster !== undefined)),
+        // After `up --replace`, the engine would otherwise try the refused deletion again in every run.
+        deleteBeforeReplace: true,
+    };
+    declareItem(item, args);
     return new Item(
         item.name,
         { ...deploymentArgs(args), definition, agents: args.agents, confirmed, ...volumeArgs },
-        // Marathon deletes the volumes with the app.
-        hasVolumes && confirmed !== true ? { ...opts, protect: true } : opts,
+        hasVolumes ? { ...opts, ...volumeOpts } : opts,
     );
 }
 

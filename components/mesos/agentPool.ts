@@ -3,6 +3,7 @@ import type { ServerArgs } from "../../provider/sdk";
 import type { HostSpec } from "../../site/plan/types";
 import { waitForRegistration } from "../shared/outputs";
 import { createHostConfig, type SiteContext } from "../shared/serviceHost";
+import { declaredDeployment } from "../shared/volumeGuard";
 import type { IMesosMasters } from "./mesosMasters";
 
 export interface AgentPoolArgs {
@@ -44,6 +45,8 @@ export class AgentPool extends pulumi.ComponentResource {
             this.registerOutputs({});
             return;
         }
+        // The check of volumes comes before the other agents are registered, and must not take them for removed.
+        for (const agent of agents.slice(MAX_REGISTRATIONS)) declaredDeployment().services.push(agent);
         // Shared by all of the following loops: each takes the next agent.
         const remaining = agents.slice(MAX_REGISTRATIONS).values();
         const createAfter = async (previous: pulumi.Resource): Promise<void> => {

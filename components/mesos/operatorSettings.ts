@@ -3,6 +3,7 @@ import { formatRanges } from "../../clients/ranges";
 import { type MastersArgs, MesosMaintenance, MesosQuota, MesosReservation, MesosWeight } from "../../provider/sdk";
 import type { WorkPlan } from "../../site/plan/work";
 import { protectIf } from "../shared/protection";
+import { areVolumesGuarded, declaredDeployment } from "../shared/volumeGuard";
 
 export interface OperatorSettingsArgs extends Pick<WorkPlan, "quotas" | "weights" | "maintenance" | "reservations"> {
     readonly masters: MastersArgs;
@@ -41,6 +42,7 @@ export class OperatorSettings extends pulumi.ComponentResource {
     ): void {
         const agents = pools.get(pool ?? "");
         const hasVolumes = Object.keys(volumes).length > 0;
+        declaredDeployment().reservations.push({ hostname, role, labels, volumes });
         new MesosReservation(
             name,
             {
@@ -58,7 +60,9 @@ export class OperatorSettings extends pulumi.ComponentResource {
                 parent: this,
                 dependsOn: agents === undefined ? [...after] : [...after, agents],
                 // Deleting a volume deletes its data.
-                protect: protectIf(hasVolumes && !confirmed),
+                protect: protectIf(hasVolumes && !confirmed && !areVolumesGuarded()),
+                // After `up --replace`, the engine would otherwise try the refused deletion again in every run.
+                deleteBeforeReplace: hasVolumes || undefined,
             },
         );
     }

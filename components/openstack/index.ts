@@ -2,12 +2,14 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { Lookup } from "../../provider/sdk";
 import type { InstancePlan, OpenStackPlan } from "../../site/plan/types";
+import { waitWithoutDependency } from "../shared/outputs";
 import { Turns } from "../shared/turns";
+import type { VolumeCheck } from "../shared/volumeGuard";
 import { checkClouds, type CloudState } from "./clouds";
 import { Project } from "./project";
 import { planReplacements } from "./replacements";
 import { createNetwork, findNetwork, type SiteNetwork } from "./siteNetwork";
-import { NO_FAILURE, VirtualMachine, waitWithoutDependency } from "./virtualMachine";
+import { NO_FAILURE, VirtualMachine } from "./virtualMachine";
 
 export interface VirtualMachines {
     readonly hosts: readonly VirtualMachine[];
@@ -22,6 +24,8 @@ export interface VirtualMachinesOptions {
     readonly confirmed: boolean;
     /** Number of services by host, without agents. */
     readonly services: ReadonlyMap<string, number>;
+    /** Becomes part of the gate. @default - none */
+    readonly checkVolumes?: VolumeCheck;
     /** Parent of the projects. @default - the stack */
     readonly parent?: pulumi.Resource;
 }
@@ -29,10 +33,12 @@ export interface VirtualMachinesOptions {
 /** Registers all virtual machines of a site, each in its project. */
 export function createVirtualMachines(
     plan: OpenStackPlan,
-    { confirmed, services, parent }: VirtualMachinesOptions,
+    { confirmed, services, checkVolumes, parent }: VirtualMachinesOptions,
 ): VirtualMachines {
     const clouds = checkClouds(plan);
-    const gate = clouds.then(() => undefined);
+    const gate = clouds.then(({ servers }) =>
+        checkVolumes?.([...servers.values()].filter(({ status }) => status === "ERROR").map(({ name }) => name)),
+    );
     const projectOptions = { parent, dependsOn: waitWithoutDependency(gate) };
     const projects = new Map(
         plan.projects.map((project) => [project.name, new Project(project, plan, projectOptions)]),

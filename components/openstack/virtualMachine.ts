@@ -4,6 +4,7 @@ import { type ConnectionArgs, Machine } from "../../provider/sdk";
 import type { CloudRef } from "../../clients/openstack/credentials";
 import type { InstancePlan } from "../../site/plan/types";
 import { connectionThrough, type IHost } from "../shared/host";
+import { waitWithoutDependency } from "../shared/outputs";
 import { type CloudHooks, siteMark } from "./hooks";
 import type { Project } from "./project";
 import type { SiteNetwork } from "./siteNetwork";
@@ -39,12 +40,6 @@ export interface VirtualMachineArgs {
 
 /** Replacement trigger of an instance that has never failed. It is in people's states. */
 export const NO_FAILURE = "nothing";
-
-/** For `dependsOn`: delays a resource without a dependency in the state. */
-export async function waitWithoutDependency(promise: Promise<void>): Promise<pulumi.Input<pulumi.Resource>[]> {
-    await promise;
-    return [];
-}
 
 /** Lets root log in with a key, which the plugin needs. All other configuration comes later, so this text never changes. */
 const USER_DATA = "#cloud-config\ndisable_root: false\nssh_pwauth: false\n";

@@ -22,3 +22,9 @@ export async function resolveOutput<T>(output: pulumi.Output<T>): Promise<T | un
 export async function waitForRegistration({ urn }: pulumi.Resource): Promise<void> {
     await settling(urn).promise();
 }
+
+/** For `dependsOn`: delays a resource without a dependency in the state. */
+export async function waitWithoutDependency(promise: Promise<void>): Promise<pulumi.Input<pulumi.Resource>[]> {
+    await promise;
+    return [];
+}

@@ -8,6 +8,7 @@ import { connectionThrough, type IHost } from "./host";
 import { programText } from "./programs";
 import type { SiteSecrets } from "./secrets";
 import type { Turns } from "./turns";
+import { declaredDeployment } from "./volumeGuard";
 import { protectIf } from "./protection";
 
 /** What all services of a site share. */
@@ -46,6 +47,7 @@ export function createHostConfig(
     opts: { parent: pulumi.Resource; dependsOn: readonly pulumi.Resource[] },
     kindArgs: ServiceKindArgs = {},
 ): HostConfig {
+    declaredDeployment().services.push(spec);
     const { protect, ...args } = spec;
     const { cluster, confirm } = site.plan;
     const dependencies = [...hostDependencies([spec], site), ...opts.dependsOn];

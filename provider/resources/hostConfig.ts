@@ -11,6 +11,7 @@ import { checkSchedulerChange } from "../../site/change/schedulerChange";
 import { checkSecretsTogether } from "../../site/change/secretChange";
 import { checkTlsStep, mesosLadder, zookeeperLadder } from "../../site/change/tlsChange";
 import { checkVersionChange } from "../../site/change/versionChange";
+import { findAgentCause } from "../../site/change/volumes/risks";
 import { type HostConfigInputs, isControlOnly, parseHostConfig, withPreviousAccess } from "../host/config";
 import { findDrift, inspectHost, type Observation } from "../host/inspect";
 import { readObservedInputs } from "../host/observedInputs";
@@ -18,6 +19,7 @@ import { checkDocker, findPreflightFaults } from "../host/preflight";
 import type { Request } from "../rollout/batch";
 import { describeRestarts, joinPreview, type ObservedService, type Strategy } from "../rollout/strategy";
 import type { Tier } from "../rollout/tier";
+import { mayDeleteVolumes } from "../volumes/consent";
 import { type Difference, findDifferences, type Properties } from "../wire";
 import {
     checkThat,
@@ -155,6 +157,16 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
         return seen === undefined ? [] : checkDocker(config, seen);
     }
 
+    async function refuseVolumeLoss(previous: Properties, inputs: Properties): Promise<Error | undefined> {
+        const [before, config] = [parseHostConfig(previous), parseHostConfig(inputs)];
+        if (before.service.kind !== "mesosAgent" || config.service.kind !== "mesosAgent" || isLossConfirmed(config))
+            return undefined;
+        const cause = isMachineReplaced(previous, inputs)
+            ? `the machine of ${config.host} is replaced`
+            : findAgentCause(before, config);
+        return cause === undefined ? undefined : dependencies.strategy(before).refuseVolumeLoss?.(before, cause);
+    }
+
     return {
         async check(inputs, previous, context) {
             if (previous === undefined) return [];
@@ -166,6 +178,8 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
                 dependencies.tier(config).noteRefusal(config.host);
                 return checkThat(false, "", `refused; the host was not changed\n${formatIssues(issues)}`);
             }
+            const refusal = await refuseVolumeLoss(previous, inputs);
+            if (refusal !== undefined) return checkThat(false, "", refusal.message);
             const postponed = await dependencies.strategy(config).postponeChanges?.(config, before);
             if (postponed === undefined || postponed.config === config) return [];
             for (const reason of postponed.reasons) context.log("warning", `${config.host}: ${reason}`);
@@ -234,6 +248,12 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
         async delete(_id, inputs, _outputs, context): Promise<void> {
             const config = parseHostConfig(inputs);
             const comesBack = returning.delete(context.urn);
+            if (!mayDeleteVolumes(config)) {
+                const refusal = await dependencies
+                    .strategy(config)
+                    .refuseVolumeLoss?.(config, `the agent on ${config.host} is removed`);
+                if (refusal !== undefined) throw refusal;
+            }
             await dependencies.tier(config).submit({ kind: "remove", comesBack, ...createRequest(config, context) });
         },
     };

@@ -3,8 +3,10 @@ import { asObject, asString, formatValue, objectsIn } from "../../clients/json";
 import type { MarathonClient } from "../../clients/marathon/client";
 import { type App, classifyChange, keepAssignedPorts } from "../../clients/marathon/definitions";
 import { isResident } from "../../clients/marathon/definitions/defaults";
+import { listItemVolumes } from "../../site/change/volumes/deployment";
+import { isEmptyApp, mayDeleteVolumes, refuseLoss } from "../volumes/consent";
 import { findDifferences, type Properties } from "../wire";
-import { type CheckFailure, checkThat, isLossConfirmed } from "./resource";
+import { type CheckFailure, checkThat, isLossConfirmed, type ResourceType } from "./resource";
 
 const isConfirmed = ({ cluster, confirmed }: Properties): boolean =>
     isLossConfirmed({ cluster: asString(cluster), confirmed: confirmed === true });
@@ -15,13 +17,37 @@ const formatConfirmation = ({ cluster }: Properties): string =>
 /** Refuses a change for which Marathon must delete an app with its volumes, unless it is confirmed. */
 export function checkVolumeLoss(previous: Properties, wanted: Properties, definition: App): CheckFailure[] {
     const before = asObject(previous["definition"]) as App;
-    if (!isResident(before) || isConfirmed({ ...previous, ...wanted })) return [];
+    if (
+        !isResident(before) ||
+        isEmptyApp(before.id) ||
+        isConfirmed({ cluster: asString(previous["cluster"]), ...wanted })
+    )
+        return [];
     const { kind, causes } = classifyChange(before, definition);
     return checkThat(
         kind !== "replace",
         "definition",
         `${before.id}: the data on its persistent volumes would be lost, because Marathon must delete and recreate it: ${causes.join(", ")}\n  fix: undo the change; or declare a second app, copy the data, and then remove this one; to lose the data, ${formatConfirmation(previous)}`,
     );
+}
+
+/** Refuses to delete an app or pod with volumes. Without `cluster`, which a confirmation repeats, its program has to protect it. */
+export function withDeletionCheck(type: ResourceType): ResourceType {
+    return {
+        ...type,
+        async delete(id, inputs, outputs, context) {
+            const { cluster, confirmed, definition } = inputs;
+            if (
+                typeof cluster === "string" &&
+                !isEmptyApp(id) &&
+                !mayDeleteVolumes({ cluster, confirmed: confirmed === true })
+            ) {
+                const refusal = refuseLoss(`${id} is deleted`, listItemVolumes(asObject(definition)), cluster);
+                if (refusal !== undefined) throw refusal;
+            }
+            await type.delete(id, inputs, outputs, context);
+        },
+    };
 }
 
 /** Recognizes a new app as another one that was renamed: that one is on the server, but no longer declared, and differs only in its id. */
@@ -36,7 +62,10 @@ export async function checkRename(
     if ((await client.getFacts()) === undefined) return [];
     const { apps } = asObject(await client.readPath("/v2/apps"));
     const former = objectsIn(apps)
-        .filter((app) => isResident(app) && !volumeApps.includes(formatValue(app["id"])))
+        .filter(
+            (app) =>
+                isResident(app) && !isEmptyApp(formatValue(app["id"])) && !volumeApps.includes(formatValue(app["id"])),
+        )
         .map((app) => normalize(app as App))
         .find((app) => {
             const renamed = { ...keepAssignedPorts(definition, app), id: app.id };

@@ -4,6 +4,7 @@ import { UserError } from "../../clients/errors";
 import { type JsonObject, omitUndefined } from "../../clients/json";
 import type { OperatorApi } from "../../clients/mesos/client";
 import { mergeRanges, type NumberRange } from "../../clients/ranges";
+import { mayDeleteVolumes } from "../volumes/consent";
 import { isLossConfirmed } from "./resource";
 import {
     type Amounts,
@@ -184,7 +185,7 @@ export class ReservationChange {
         const { hostname, cluster } = this.wanted;
         const found = await this.waitForAgent(0);
         const ids = Object.keys(found.volumes);
-        if (ids.length > 0 && !isLossConfirmed(this.wanted))
+        if (ids.length > 0 && !mayDeleteVolumes(this.wanted))
             throw new UserError(
                 `${describeLoss(ids, hostname)}\n  fix: put the reservation back into the stack file; to lose the data all the same, run with PULUMI_MESOS_CONFIRM=${cluster}`,
             );

@@ -2,6 +2,7 @@
 import type { Connections, ServerName } from "./connections";
 import { marathonDefinitionType } from "./marathonDefinition";
 import { marathonGroupType } from "./marathonGroup";
+import { withDeletionCheck } from "./marathonVolumes";
 import { mesosMaintenanceType } from "./mesosMaintenance";
 import { mesosQuotaType, mesosWeightType } from "./mesosOperator";
 import { mesosReservationType } from "./mesosReservation";
@@ -28,8 +29,8 @@ export function createServiceTypes(connections: Connections): Readonly<Record<st
     const importableType = (server: ServerName, type: ResourceType): ResourceType =>
         withConfiguredServer(connections, server, type);
     return {
-        MarathonApp: importableType("marathon", marathonDefinitionType("app", connections)),
-        MarathonPod: importableType("marathon", marathonDefinitionType("pod", connections)),
+        MarathonApp: importableType("marathon", withDeletionCheck(marathonDefinitionType("app", connections))),
+        MarathonPod: importableType("marathon", withDeletionCheck(marathonDefinitionType("pod", connections))),
         MarathonGroup: importableType("marathon", marathonGroupType(connections)),
         MetronomeJob: importableType("metronome", metronomeJobType(connections)),
         MetronomeSchedule: importableType("metronome", metronomeScheduleType(connections)),

@@ -11,6 +11,8 @@ import type { AgentService } from "../../site/plan/types";
 import type { HostConfigInputs } from "../host/config";
 import { agentIdentityPaths, type Observation } from "../host/inspect";
 import { isLossConfirmed } from "../resources/resource";
+import { findUnfitReservations, refuseAgentLoss } from "./agentVolumes";
+import { drainError, removalError } from "./drainErrors";
 import type { ServiceMover } from "./moving";
 import { planPoolWaves, type Role } from "./order";
 import {
@@ -29,7 +31,6 @@ const CACHE_MS = 5000;
 const DRAIN_MARGIN_SEC = 60;
 /** How often a drain is checked for being stuck. */
 const STUCK_DRAIN_MS = 10_000;
-const MAX_NAMED_TASKS = 5;
 
 const serviceOf = (config: HostConfigInputs): AgentService => config.service as AgentService;
 
@@ -65,25 +66,6 @@ function findStrandedExecutors(
 function underOldName(host: PreparedHost): PreparedHost {
     const { config, before = config } = host;
     return { ...host, config: { ...config, service: { ...serviceOf(config), hostname: serviceOf(before).hostname } } };
-}
-
-function drainError(host: string, agentId: string, timeoutSec: number, tasks: readonly HeldTask[]): HostError {
-    const [first] = tasks;
-    if (first === undefined)
-        return new HostError(
-            host,
-            "drain",
-            `agent ${agentId} still has tasks after ${timeoutSec} s`,
-            "a framework that is gone may not have acknowledged a task's end; look at the agent's tasks in the master's UI, then run again",
-        );
-    const named = tasks.slice(0, MAX_NAMED_TASKS).map(({ id, framework, state }) => `${id} of ${framework} (${state})`);
-    const more = tasks.length > MAX_NAMED_TASKS ? `, and ${tasks.length - MAX_NAMED_TASKS} more` : "";
-    return new HostError(
-        host,
-        "drain",
-        `agent ${agentId} still has ${tasks.length} task${tasks.length === 1 ? "" : "s"} after ${timeoutSec} s: ${named.join(", ")}${more}`,
-        `see that ${first.framework} ends them, or acknowledges their end, then run again; if the framework is gone for good: TEARDOWN of its id`,
-    );
 }
 
 /**
@@ -179,6 +161,7 @@ export class AgentStrategy implements Strategy {
         // An interrupted run has already finished this host.
         if (host.drift.length === 0) return [];
         const reason = before && newIdReason(before, config);
+        const unfit = reason === undefined ? [] : await this.prepareVolumes(host, reason);
         if (host.restarts || reason !== undefined) {
             const agent = await this.findAgent(config).catch(() => undefined);
             this.oldRegistrations.set(host.host, agent?.registration ?? "");
@@ -191,7 +174,24 @@ export class AgentStrategy implements Strategy {
         if (reason === undefined) return [];
         host.info(`needs a new agent id: ${reason}`);
         await this.drainAgent(underOldName(host));
-        return agentIdentityPaths(config);
+        return [...agentIdentityPaths(config), ...unfit];
+    }
+
+    /** For an agent that gets a new id. @returns paths to put aside */
+    private async prepareVolumes(
+        { host, config, before = config, warn }: PreparedHost,
+        reason: string,
+    ): Promise<string[]> {
+        const agents = await this.connect(config).listAgents();
+        const refusal = refuseAgentLoss(agents, before, `the agent on ${host} gets a new id (${reason})`);
+        if (refusal !== undefined && !isLossConfirmed(config)) throw refusal;
+        const unfit = findUnfitReservations(agents, before, config);
+        if (unfit.length > 0) warn("gives up its reservations, which do not fit its new resources");
+        return unfit;
+    }
+
+    public async refuseVolumeLoss(config: HostConfigInputs, cause: string): Promise<Error | undefined> {
+        return refuseAgentLoss(await this.listAgentsCached(config).catch(() => []), config, cause);
     }
 
     /** Ends the agent's tasks, and keeps new ones away. */
@@ -381,10 +381,4 @@ export class AgentStrategy implements Strategy {
         if (wasDrained && !drained) lines.push("takes tasks again (it is drained)");
         return joinPreview(lines);
     }
-}
-
-function removalError({ host, config }: PreparedHost, error: Error): Error {
-    if (error instanceof HostError) return error;
-    const fix = `to remove the agent without draining it, run with PULUMI_MESOS_CONFIRM=${config.cluster}`;
-    return new HostError(host, "drain", error.message, fix);
 }

@@ -5,9 +5,12 @@ import type { Framework, MesosClient } from "../../clients/mesos/client";
 import type { SchedulerClient, SchedulerHealth } from "../../clients/schedulerHealth";
 import type { ZooKeeperClient } from "../../clients/zookeeper/client";
 import { sharesAuthority } from "../../site/change/certificateChange";
+import { isInScope } from "../../site/change/volumes/losses";
 import type { SchedulerService } from "../../site/plan/types";
 import { titleInSentence } from "../../site/serviceKinds";
 import type { HostConfigInputs } from "../host/config";
+import { mayDeleteVolumes, refuseLoss } from "../volumes/consent";
+import { listVolumes } from "../volumes/inventory";
 import { planQuorumWaves, type Role } from "./order";
 import { describeRestarts, healthError, joinPreview, type PreparedHost, type Strategy, waitFor } from "./strategy";
 import { shareZooKeeperState } from "./zookeeperState";
@@ -148,6 +151,17 @@ export class SchedulerStrategy implements Strategy {
         return (await this.mesos(config).listFrameworks()).filter(({ name }) => name === frameworkName);
     }
 
+    /** Suspended apps have no tasks, but keep their volumes. */
+    private async refuseTeardown(config: HostConfigInputs): Promise<Error | undefined> {
+        const { kind, principal } = serviceOf(config);
+        if (kind !== "marathon" || mayDeleteVolumes(config)) return undefined;
+        const agents = await this.mesos(config)
+            .listAgents()
+            .catch(() => []);
+        const volumes = listVolumes(agents).filter((volume) => isInScope(volume, { principal, isOfMarathon: true }));
+        return refuseLoss("Marathon is removed", volumes, config.cluster);
+    }
+
     /** Without its last server a framework's tasks would run unattended until Mesos kills them all. */
     public async prepareRemoval(
         leaving: readonly PreparedHost[],
@@ -159,6 +173,8 @@ export class SchedulerStrategy implements Strategy {
         const leavingForGood = leaving.filter(({ comesBack }) => comesBack !== true).map(({ host }) => host);
         const { kind, members } = serviceOf(first.config);
         if (!members.every(({ name }) => this.removed.has(name) || leavingForGood.includes(name))) return new Map();
+        const refusal = await this.refuseTeardown(first.config);
+        if (refusal !== undefined) return new Map(leaving.map(({ host }) => [host, refusal]));
         const frameworks = await this.findFrameworks(first.config).catch(() => []);
         const tasks = frameworks.reduce((sum, framework) => sum + framework.tasks, 0);
         if (tasks > 0 && !confirmed) {

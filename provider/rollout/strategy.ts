@@ -70,6 +70,8 @@ export interface Strategy {
     observeService?(config: HostConfigInputs): Promise<ObservedService>;
     /** Reasons in the cluster's current state against a change; none while it does not answer. */
     findObjections?(config: HostConfigInputs, before: HostConfigInputs): Promise<readonly Issue[]>;
+    /** The refusal of a change that ends the volumes on a host; undefined if the masters report none. */
+    refuseVolumeLoss?(config: HostConfigInputs, cause: string): Promise<Error | undefined>;
     /** The change without the parts that must wait, and why these wait. @default - everything is changed at once */
     postponeChanges?(config: HostConfigInputs, before: HostConfigInputs): Promise<PostponedChanges>;
     /** What will happen to this host, in one line for the preview. @default - which units restart */

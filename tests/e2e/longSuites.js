@@ -39,6 +39,7 @@ module.exports = {
     tasks: "drains, and a leader's change by hand; tasks outlive an ordinary change in `life`",
     together: "all parts of a site at once",
     upgrade: "another release of Mesos: once a year",
+    volumes: "refusals on real hosts; the engine tier has them without hosts",
     workqueue: "campaigns of thousands of tasks",
     yamlProgram: "the engine tier runs the same program without hosts",
 };

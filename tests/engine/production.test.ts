@@ -5,6 +5,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Report } from "../../cli/report/report";
+import { resourcesWithVolume } from "../fakes/volumes";
 import { type Site, siteOf, Stack } from "./stack";
 
 const prod = siteOf("Pulumi.prod.yaml");
@@ -127,4 +128,12 @@ test("a new image for a pet is refused: its name and the way out, instead of the
     // Half a preview knows half the agents.
     expect(report.capacity).toBeUndefined();
     expect(page).not.toContain("shrink");
+});
+
+test("a new image for a machine with a persistent volume is refused before any machine is replaced", () => {
+    writeFileSync(join(stack.hosts, "alirelval02.json.resources"), JSON.stringify(resourcesWithVolume("/db")));
+    const { status, report, page } = tell("volume", withImage(prod));
+    expect(status).toBe(1);
+    expect(page).toContain("the machine of alirelval02 is replaced (another image): /db: data, 10 MiB");
+    expect(report.cloud).toEqual([]);
 });

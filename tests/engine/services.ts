@@ -11,8 +11,9 @@ export interface Services {
     stop(): void;
 }
 
-export async function startServices(): Promise<Services> {
-    const child: ChildProcess = spawn(process.execPath, [join(shared().dir, "services.js")], {
+/** @param role Marathon's, with a principal, as persistent volumes need. @default - none */
+export async function startServices(role = ""): Promise<Services> {
+    const child: ChildProcess = spawn(process.execPath, [join(shared().dir, "services.js"), role], {
         stdio: ["pipe", "pipe", "inherit"],
     });
     const line = await new Promise<string>((resolve, reject) => {

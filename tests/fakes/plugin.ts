@@ -2,12 +2,13 @@
  * The plugin with the real protocol, resources and rollout, over hosts that are files in a folder: for the engine tier,
  * where no host is. `FAKE_HOSTS` names the folder; a JSON file for each host is what is on it, `log` what was done, in order.
  */
-import { appendFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
+import { appendFileSync, existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { HostJob } from "../../provider/host/playbook";
 import type { Agent, Framework } from "../../clients/mesos/client";
 import type { OpenStack } from "../../clients/openstack/client";
 import { sha256Of, type FileState, type HostRequest, type Observation } from "../../provider/host/inspect";
+import { checkVolumes } from "../../provider/functions/checkVolumes";
 import { certificateType } from "../../provider/resources/certificate";
 import { certificateAuthorityType } from "../../provider/resources/certificateAuthority";
 import { generatedSecretType } from "../../provider/resources/generatedSecret";
@@ -234,8 +235,20 @@ function agentOf(host: string): Agent {
         deactivated: drained.has(host),
         drain: drained.has(host) ? "DRAINED" : undefined,
         registration: String(registrations),
+        resources: existsSync(resourcesOf(host))
+            ? (JSON.parse(readFileSync(resourcesOf(host), "utf8")) as Agent["resources"])
+            : [],
     };
 }
+
+/** The file with an agent's reservations and volumes, as the masters report them. */
+const resourcesOf = (host: string): string => `${fileOf(host)}.resources`;
+
+const listAllAgents = (): Agent[] =>
+    readdirSync(folder)
+        .flatMap((name) => /^(.+)\.json$/.exec(name)?.[1] ?? [])
+        .filter((host) => up(host, "mesos-agent.service") && !existsSync(`${fileOf(host)}.ill`))
+        .map(agentOf);
 
 /** Its machines are up at once; of quotas and servers it says nothing. */
 const openstack = (): OpenStack =>
@@ -275,6 +288,7 @@ const server = new ProviderServer({
     },
     functions: {
         checkCloud: () => Promise.resolve({ unreached: "it is a fake", problems: [], servers: [] }),
+        checkVolumes: checkVolumes({ ssh: clients.ssh, listAgents: () => Promise.resolve(listAllAgents()) }),
         clearLeftovers: () => Promise.resolve({ removed: [] }),
     },
     onConfigure: (config) => connections.configure(readPluginConfig(config)),

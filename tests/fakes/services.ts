@@ -4,7 +4,13 @@ import { FakeMetronome } from "./metronome";
 import { QuotaMaster } from "./quotaMaster";
 
 async function main(): Promise<void> {
-    const [marathon, metronome, master] = [new FakeMarathon(), new FakeMetronome(), new QuotaMaster("tests:secret")];
+    const role = process.argv[2];
+    const options = role ? { facts: { role, features: [], hasPrincipal: true } } : {};
+    const [marathon, metronome, master] = [
+        new FakeMarathon(options),
+        new FakeMetronome(),
+        new QuotaMaster("tests:secret"),
+    ];
     const addresses = {
         marathon: await marathon.start(),
         metronome: await metronome.start(),

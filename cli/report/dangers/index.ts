@@ -13,6 +13,7 @@ import {
     protectionDangers,
     secretDangers,
     unfinishedDangers,
+    volumeDangers,
     workDangers,
 } from "./resources";
 
@@ -81,6 +82,7 @@ export function findDangers(changes: Changes): Danger[] {
     const finders = [
         refusalDangers,
         unfinishedDangers,
+        volumeDangers,
         quorumDangers,
         secretDangers,
         machineDangers,

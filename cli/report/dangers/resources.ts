@@ -2,6 +2,7 @@
 import { groupBy } from "../../../clients/groupBy";
 import { nameOf } from "../../../provider/urn";
 import { describeSecretRenewal } from "../../../site/change/secretChange";
+import { parseLosses } from "../../../site/change/volumes/losses";
 import { formatCount, formatNames, toGiB } from "../../text";
 import { type Amount, worstZones } from "../capacity";
 import { authorityType } from "../certificates";
@@ -97,6 +98,22 @@ export function secretDangers({ preview }: Changes): Danger[] {
             kind: "secrets",
             text: `${group.map(({ name }) => name).join(", ")}: regenerated; ${effect}`,
         })),
+    ];
+}
+
+/** The volumes that the preview names, in a refusal or as a confirmed loss. */
+export function volumeDangers({ preview: { errors, warnings } }: Changes): Danger[] {
+    const describe = (messages: readonly string[], verdict: string): Danger[] =>
+        [...new Set(messages)].flatMap(parseLosses).map(({ cause, volumes }) => ({
+            kind: "data",
+            text: `persistent volumes ${verdict}, because ${cause}: ${volumes.join("; ")}`,
+        }));
+    return [
+        ...describe(
+            errors.map(({ message }) => message),
+            "would be lost",
+        ),
+        ...describe(warnings, "are given up with `confirm`"),
     ];
 }
 

@@ -4,6 +4,7 @@ import type { ServiceMover } from "../../../provider/rollout/moving";
 import type { PreparedHost } from "../../../provider/rollout/strategy";
 import type { AgentService } from "../../../site/plan/types";
 import { agentService, hostConfig, observation } from "../../fakes/host";
+import { resourcesWithVolume } from "../../fakes/volumes";
 import type { Clock } from "../../../clients/clock";
 
 /** A master with one agent, which follows each command one poll later. */
@@ -114,6 +115,20 @@ function renewed(path: string, host = "a1"): PreparedHost {
         before: hostConfig(host, agentService, secret(path, "old")),
     };
 }
+
+test.each<[object, string[]]>([
+    [{ memMiB: 64 }, ["slaves/latest"]],
+    [{ memMiB: 63 }, ["slaves/latest", "resources"]],
+    [{ role: "web" }, ["slaves/latest", "resources"]],
+])("an agent with a volume changes to %j only if confirmed, and forgets %j", async (changes, paths) => {
+    const { master, strategy } = setUp((polled) => polled.change({ drain: "DRAINED" }));
+    master.change({ resources: resourcesWithVolume("/db") });
+    const { host } = prepared(agentService, { ...agentService, resources: { ...agentService.resources, ...changes } });
+    await expect(strategy.prepareChange(host)).rejects.toThrow("/db: data, 10 MiB, on a1");
+    expect(master.calls).toEqual([]);
+    const forgotten = await strategy.prepareChange({ ...host, config: { ...host.config, confirmed: true } });
+    expect(forgotten).toEqual(paths.map((path) => `${agentService.workDir}/meta/${path}`));
+});
 
 test("agents that the masters refuse change all at once, others as many at a time as the pool allows", async () => {
     const { master, strategy } = setUp();

@@ -50,6 +50,11 @@ describe("a change for which Marathon must delete the app", () => {
         );
     });
 
+    test.each(changes)("is refused if only the last run was confirmed: %s", async (_, definition) => {
+        const { inputs: before } = await check(inputs(db, { confirmed: true }));
+        expect(reasonsOf(await check(inputs(definition), before))).toContain("would be lost");
+    });
+
     test.each(changes)("is allowed if it is confirmed: %s", async (_, definition) => {
         const { inputs: before } = await check(inputs(db));
         expect(reasonsOf(await check(inputs(definition, { confirmed: true }), before))).toBe("");

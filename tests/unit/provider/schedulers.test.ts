@@ -6,6 +6,7 @@ import { SchedulerStrategy } from "../../../provider/rollout/schedulers";
 import type { PreparedHost } from "../../../provider/rollout/strategy";
 import type { SchedulerService } from "../../../site/plan/types";
 import { hostConfig, masterService, observation } from "../../fakes/host";
+import { resourcesWithVolume } from "../../fakes/volumes";
 
 const service: SchedulerService = {
     kind: "marathon",
@@ -234,8 +235,10 @@ describe("when the last server is removed", () => {
         comesBack = false,
     ) {
         const done: string[] = [];
+        const agents: object[] = [];
         const mesos = {
             listFrameworks: () => Promise.resolve([...frameworks]),
+            listAgents: () => Promise.resolve(agents),
             tearDownFramework: (id: string) => Promise.resolve(void done.push(`end ${id}`)),
         } as unknown as MesosClient;
         const zookeeper = {
@@ -258,7 +261,7 @@ describe("when the last server is removed", () => {
             }
             return refused;
         };
-        return { done, run };
+        return { done, run, agents };
     }
 
     const all = ["m1", "m2", "m3"];
@@ -282,6 +285,13 @@ describe("when the last server is removed", () => {
             ),
         ]);
         expect(busy.done).toEqual([]);
+    });
+
+    test("the volume of a suspended app prevents the removal", async () => {
+        const { done, run, agents } = leave([idle], all);
+        agents.push({ hostname: "a1", resources: resourcesWithVolume("/db") });
+        expect(await run()).toEqual(all.map(() => "persistent volumes would be lost"));
+        expect(done).toEqual([]);
     });
 
     test("undeclared tasks prevent the removal", async () => {

@@ -157,6 +157,15 @@ test("two pools do not grow for the same work", async () => {
 test.each<[what: string, agent: Tree, min: number]>([
     ["has a task", busy, 0],
     ["has a reservation", { reserved_resources_full: { db: [{ reservations: [{ type: "DYNAMIC" }] }] } }, 0],
+    [
+        "has a volume on statically reserved disk",
+        {
+            reserved_resources_full: {
+                db: [{ reservations: [{ type: "STATIC" }], disk: { persistence: { id: "db" } } }],
+            },
+        },
+        0,
+    ],
     ["is down", { active: false }, 0],
     ["is needed for min", {}, 1],
 ])("removes an idle agent, but not one that %s", async (_what, agent, min) => {

@@ -1,0 +1,59 @@
+/** Persistent volumes, as the masters report them and as they lie on an agent's disk. */
+import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../json";
+
+export interface PersistentVolume {
+    readonly id: string;
+    /** Of its agent. @default - unknown: the volume is only declared */
+    readonly hostname?: string;
+    readonly role: string;
+    /** The principal that reserved its disk. @default - unknown */
+    readonly principal?: string;
+    /** Id of the app or pod. @default - Marathon did not create the volume */
+    readonly app?: string;
+    /** In the container; for a pod, the volume's name. @default - unknown */
+    readonly path?: string;
+    /** @default - unknown */
+    readonly sizeMiB?: number;
+}
+
+/** Marathon's ids are `APP#PATH#UUID`, with `_` for each slash in the app's id (LocalVolume.scala of Marathon). */
+function parseVolumeId(id: string): Pick<PersistentVolume, "id" | "app" | "path"> {
+    const [, app, path] = /^([^#]+)#([^#]+)#[^#]+$/.exec(id) ?? [];
+    return app === undefined ? { id } : { id, app: `/${app.replaceAll("_", "/")}`, path };
+}
+
+/** @param resources all resources of an agent, which include the volumes that no task uses */
+export function volumesIn(resources: readonly JsonObject[], hostname: string): PersistentVolume[] {
+    return resources.flatMap(({ disk, scalar, reservations }) => {
+        const { persistence, volume } = asObject(disk);
+        if (persistence === undefined) return [];
+        const { id, principal: creator } = asObject(persistence);
+        const { role, principal = creator } = asObject(objectsIn(reservations).at(-1));
+        return {
+            path: asString(asObject(volume)["container_path"]),
+            ...parseVolumeId(asString(id)),
+            hostname,
+            role: asString(role),
+            principal: asString(principal) || undefined,
+            sizeMiB: asNumber(asObject(scalar)["value"]),
+        };
+    });
+}
+
+/** Each volume is a directory `ROLE/ID` in this one (getPersistentVolumePath in src/slave/paths.cpp of Mesos). */
+export const volumesDirectory = (workDir: string): string => `${workDir}/volumes/roles`;
+
+/** @param listing a line `ROLE/ID` for each volume; on disk, the slashes of a role are spaces */
+export function parseVolumeListing(listing: string, hostname: string): PersistentVolume[] {
+    return Array.from(listing.matchAll(/^([^/\n]+)\/([^/\n]+)$/gm), ([, role = "", id = ""]) => ({
+        ...parseVolumeId(id),
+        hostname,
+        role: role.replaceAll(" ", "/"),
+    }));
+}
+
+/** E.g. "/shop/db: data, 100 MiB, on bm4". */
+export function formatVolume({ id, app, role, path, sizeMiB, hostname }: PersistentVolume): string {
+    const details = [path, sizeMiB && `${sizeMiB} MiB`, hostname && `on ${hostname}`];
+    return `${app ?? `volume ${id} of role ${role}`}: ${details.filter(Boolean).join(", ")}`;
+}

@@ -1,0 +1,110 @@
+/** Compares what the program declares with the stack's state, and refuses a run that would lose persistent volumes. */
+import { setImmediate } from "node:timers/promises";
+import * as pulumi from "@pulumi/pulumi";
+import type { RecordedResource } from "../../clients/pulumiState";
+import type { CheckVolumesArgs, CheckVolumesResult } from "../../provider/functions/checkVolumes";
+import { isLossConfirmed } from "../../provider/resources/resource";
+import { readVolumeAccess, type VolumeAccess } from "../../provider/volumes/access";
+import type { SitePlan } from "../../site";
+import {
+    type Deployment,
+    listExpectedVolumes,
+    readDeployment,
+    REPAIR_VARIABLE,
+} from "../../site/change/volumes/deployment";
+import { fixByConfirm, formatConfirmedLoss, formatRefusal } from "../../site/change/volumes/losses";
+import { findReplacedMachines } from "../../site/change/volumes/machines";
+import { findVolumeRisks, type VolumeRisk } from "../../site/change/volumes/risks";
+import { type Resize, RESIZE_VARIABLE } from "../../site/plan/elastic";
+import { exportOwnState, hasEngine, oncePerRun, readOwnResources } from "./ownState";
+
+const MAX_PROBLEMS = 5;
+
+/** Earlier versions protected apps and reservations with volumes. Only a run that still declares them can end that. */
+const PROTECTED_FIX =
+    "fix: the state protects the resource; first run up without this change (and without a `protect` option on its parents)";
+
+const emptyDeployment = (): Deployment => ({ services: [], items: [], reservations: [] });
+
+/** Components add what they register, so that those beside a `MesosSite` count too. */
+export const declaredDeployment = oncePerRun(emptyDeployment);
+
+const currentRun = oncePerRun(() => ({ isGuarded: false }));
+
+/** Where nothing checks the run, resources with volumes need Pulumi's protection. */
+export const areVolumesGuarded = (): boolean => currentRun().isGuarded;
+
+function findRisks(resources: readonly RecordedResource[], plan: SitePlan, failed: readonly string[]): VolumeRisk[] {
+    if (process.env[REPAIR_VARIABLE]) return [];
+    const before = readDeployment(resources);
+    const resize = process.env[RESIZE_VARIABLE];
+    if (!resize)
+        return findVolumeRisks(before, declaredDeployment(), findReplacedMachines(resources, plan.openstack, failed));
+    // The autoscaler applies no other pending changes.
+    const { remove } = JSON.parse(resize) as Resize;
+    const services = before.services.filter(({ host }) => remove.includes(host));
+    return findVolumeRisks({ ...emptyDeployment(), services }, emptyDeployment());
+}
+
+function readAccess(resources: readonly RecordedResource[]): VolumeAccess {
+    const revealed = exportOwnState("--show-secrets");
+    if (!(revealed instanceof Error)) return readVolumeAccess(revealed);
+    // For example, the passphrase was typed at the engine's prompt. The agents' disks can still be read.
+    void pulumi.log.info(`the masters cannot be asked for persistent volumes: ${revealed.message}`);
+    return { ...readVolumeAccess(resources), masters: undefined };
+}
+
+async function checkRun(
+    resources: readonly RecordedResource[],
+    plan: SitePlan,
+    failed: readonly string[],
+): Promise<void> {
+    // Lets the program declare the rest.
+    await setImmediate();
+    const { cluster, confirm } = plan;
+    const risks = findRisks(resources, plan, failed);
+    // A confirmation is never meant for the autoscaler.
+    const isConfirmed = !process.env[RESIZE_VARIABLE] && isLossConfirmed({ cluster, confirmed: confirm === cluster });
+    const args: CheckVolumesArgs = {
+        isConfirmed,
+        risks,
+        expected: listExpectedVolumes(readDeployment(resources)),
+        access: risks.length === 0 ? readVolumeAccess([]) : readAccess(resources),
+    };
+    const { losses = [], problems = [] } = (await pulumi.runtime.invoke(
+        "mesos:index:checkVolumes",
+        args,
+    )) as CheckVolumesResult;
+    if (losses.length === 0) return;
+    const isProtected = losses.some((loss) => loss.isProtected);
+    if (isConfirmed && !isProtected) return pulumi.log.warn(formatConfirmedLoss(losses));
+    const fix = isProtected
+        ? `${PROTECTED_FIX}, then make the change with \`confirm: ${cluster}\``
+        : fixByConfirm(cluster);
+    const notes = problems.slice(0, MAX_PROBLEMS).map((problem) => `not checked: ${problem}`);
+    throw new pulumi.RunError(formatRefusal(losses, ...notes, "nothing was changed", fix));
+}
+
+/**
+ * Checks the run. No resource may be registered before it resolves.
+ *
+ * @param failed hosts whose virtual machine has failed, and is therefore replaced
+ * @throws {pulumi.RunError} if volumes would be lost without a confirmation
+ */
+export type VolumeCheck = (failed: readonly string[]) => Promise<void>;
+
+/** @returns undefined where there is nothing to compare with */
+export function guardVolumes(plan: SitePlan): VolumeCheck | undefined {
+    const resources = readOwnResources();
+    if (resources instanceof Error) {
+        if (hasEngine())
+            void pulumi.log.warn(
+                `persistent volumes are checked at each step only, not before the run: ${resources.message}`,
+            );
+        return undefined;
+    }
+    currentRun().isGuarded = true;
+    return resources.some(({ type }) => type.startsWith("mesos:"))
+        ? (failed) => checkRun(resources, plan, failed)
+        : undefined;
+}

@@ -1,0 +1,43 @@
+/** Tells a program which persistent volumes its changes would end. Changes nothing. */
+import type { ExpectedVolume } from "../../site/change/volumes/deployment";
+import { findLoss, type VolumeLoss } from "../../site/change/volumes/losses";
+import type { VolumeRisk } from "../../site/change/volumes/risks";
+import type { PluginFunction } from "../resources/resource";
+import type { VolumeAccess } from "../volumes/access";
+import { setVerdict } from "../volumes/consent";
+import { takeInventory, type VolumeSources } from "../volumes/inventory";
+import type { Properties } from "../wire";
+
+export interface CheckVolumesArgs {
+    /** Holds for all deletions of this run. */
+    readonly isConfirmed: boolean;
+    readonly risks: readonly VolumeRisk[];
+    readonly expected: readonly ExpectedVolume[];
+    readonly access: VolumeAccess;
+}
+
+export interface CheckVolumesResult {
+    readonly losses?: readonly VolumeLoss[];
+    /** Why masters and hosts could not be read. */
+    readonly problems?: readonly string[];
+}
+
+export const checkVolumes =
+    (sources: VolumeSources): PluginFunction =>
+    async (args) => {
+        const { isConfirmed, risks, expected, access } = args as unknown as CheckVolumesArgs;
+        const inventory = await takeInventory(
+            sources,
+            access,
+            risks.map(({ scope }) => scope),
+        );
+        const losses: VolumeLoss[] = [];
+        const emptyApps: string[] = [];
+        for (const risk of risks) {
+            const loss = findLoss(risk, inventory, expected);
+            if (loss !== undefined) losses.push(loss);
+            else if (risk.scope.app !== undefined) emptyApps.push(risk.scope.app);
+        }
+        setVerdict({ isConfirmed, emptyApps });
+        return { losses, problems: inventory.problems } as unknown as Properties;
+    };

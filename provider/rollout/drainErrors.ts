@@ -1,0 +1,31 @@
+/** Errors of drains, with their fixes. */
+import { HostError } from "../../clients/errors";
+import type { HeldTask } from "../../clients/mesos/client";
+import type { PreparedHost } from "./strategy";
+
+const MAX_NAMED_TASKS = 5;
+
+export function drainError(host: string, agentId: string, timeoutSec: number, tasks: readonly HeldTask[]): HostError {
+    const [first] = tasks;
+    if (first === undefined)
+        return new HostError(
+            host,
+            "drain",
+            `agent ${agentId} still has tasks after ${timeoutSec} s`,
+            "a framework that is gone may not have acknowledged a task's end; look at the agent's tasks in the master's UI, then run again",
+        );
+    const named = tasks.slice(0, MAX_NAMED_TASKS).map(({ id, framework, state }) => `${id} of ${framework} (${state})`);
+    const more = tasks.length > MAX_NAMED_TASKS ? `, and ${tasks.length - MAX_NAMED_TASKS} more` : "";
+    return new HostError(
+        host,
+        "drain",
+        `agent ${agentId} still has ${tasks.length} task${tasks.length === 1 ? "" : "s"} after ${timeoutSec} s: ${named.join(", ")}${more}`,
+        `see that ${first.framework} ends them, or acknowledges their end, then run again; if the framework is gone for good: TEARDOWN of its id`,
+    );
+}
+
+export function removalError({ host, config }: PreparedHost, error: Error): Error {
+    if (error instanceof HostError) return error;
+    const fix = `to remove the agent without draining it, run with PULUMI_MESOS_CONFIRM=${config.cluster}`;
+    return new HostError(host, "drain", error.message, fix);
+}

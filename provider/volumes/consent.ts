@@ -1,0 +1,41 @@
+/**
+ * Whether this run may lose volumes. A deletion gets only the inputs of the last run, whose `confirmed` may be out of date either
+ * way, so the program's check leaves its verdict here.
+ */
+import { UserError } from "../../clients/errors";
+import { formatVolume, type PersistentVolume } from "../../clients/mesos/volumes";
+import { fixByEnvironment, formatRefusal } from "../../site/change/volumes/losses";
+import { isLossConfirmed } from "../resources/resource";
+
+interface Verdict {
+    readonly isConfirmed: boolean;
+    /** Apps and pods that declare volumes, but have none on any agent. */
+    readonly emptyApps: readonly string[];
+}
+
+/** Undefined in a `destroy`, and for programs without a `MesosSite`. */
+let verdict: Verdict | undefined;
+
+export function setVerdict(given: Verdict | undefined): void {
+    verdict = given;
+}
+
+interface Confirmation {
+    readonly confirmed: boolean;
+    readonly cluster: string;
+}
+
+/** For a resource that is being deleted. @param recorded its inputs of the last run */
+export const mayDeleteVolumes = (recorded: Confirmation): boolean => verdict?.isConfirmed ?? isLossConfirmed(recorded);
+
+export const isEmptyApp = (id: string): boolean => verdict?.emptyApps.includes(id) === true;
+
+/** The refusal of a single step, for what the program's check cannot foresee. @returns undefined without volumes */
+export function refuseLoss(
+    cause: string,
+    volumes: readonly PersistentVolume[],
+    cluster: string,
+): UserError | undefined {
+    if (volumes.length === 0) return undefined;
+    return new UserError(formatRefusal([{ cause, volumes: volumes.map(formatVolume) }], fixByEnvironment(cluster)));
+}

@@ -1,0 +1,85 @@
+/** The parts of a site that persistent volumes depend on, in one form for the state and for the program. */
+import { asNumber, asObject, asString, type JsonObject } from "../../../clients/json";
+import { instancesOf } from "../../../clients/marathon/definitions/change";
+import { volumesOf } from "../../../clients/marathon/definitions/defaults";
+import type { PersistentVolume } from "../../../clients/mesos/volumes";
+import type { RecordedResource } from "../../../clients/pulumiState";
+import type { ReservationPlan } from "../../plan/reservations";
+import type { HostSpec } from "../../plan/types";
+
+/** Set for the runs of a restore that target single resources: the other differences from the state are not applied, so not checked. */
+export const REPAIR_VARIABLE = "PULUMI_MESOS_REPAIR";
+
+export interface DeployedService extends Pick<HostSpec, "host" | "service" | "mount"> {
+    /** In the state, the content of a file with secrets is not a string. */
+    readonly files: Readonly<Record<string, { readonly content: unknown }>>;
+}
+
+export interface DeployedItem {
+    readonly kind: "app" | "pod";
+    /** The normal form; without a role where only the server knows it. */
+    readonly definition: JsonObject;
+    /** The engine refuses to delete it. */
+    readonly isProtected?: boolean;
+}
+
+export interface DeployedReservation
+    extends Pick<ReservationPlan, "hostname" | "role">, Partial<Pick<ReservationPlan, "labels" | "volumes">> {
+    readonly operator?: { readonly principal: string };
+    /** The engine refuses to delete it. */
+    readonly isProtected?: boolean;
+}
+
+export interface Deployment {
+    readonly services: DeployedService[];
+    readonly items: DeployedItem[];
+    readonly reservations: DeployedReservation[];
+}
+
+/** Only children of this package's components: nothing tells whether a program still registers its other resources. */
+export function readDeployment(resources: readonly RecordedResource[]): Deployment {
+    const deployment: Deployment = { services: [], items: [], reservations: [] };
+    for (const { urn, inputs = {}, protect: isProtected } of resources) {
+        const type = /pulumi-mesos:\w+:\w+\$mesos:index:(\w+)::/.exec(urn)?.[1];
+        const definition = asObject(inputs["definition"]);
+        const mount = asString(asObject(inputs["volume"])["mount"]) || undefined;
+        if (type === "HostConfig") deployment.services.push({ ...(inputs as unknown as DeployedService), mount });
+        else if (type === "MarathonApp") deployment.items.push({ kind: "app", definition, isProtected });
+        else if (type === "MarathonPod") deployment.items.push({ kind: "pod", definition, isProtected });
+        else if (type === "MesosReservation")
+            deployment.reservations.push({ ...(inputs as unknown as DeployedReservation), isProtected });
+    }
+    return deployment;
+}
+
+/** A volume that should exist. */
+export interface ExpectedVolume extends PersistentVolume {
+    /** One for each instance of an app, and at least one: a suspended app keeps its volumes. */
+    readonly count: number;
+}
+
+export const listItemVolumes = (definition: JsonObject): ExpectedVolume[] =>
+    volumesOf(definition)
+        .filter(({ persistent }) => persistent !== undefined)
+        .map(({ persistent, name, containerPath }) => ({
+            id: "",
+            app: asString(definition["id"]),
+            role: asString(definition["role"]),
+            path: asString(name ?? containerPath),
+            sizeMiB: asNumber(asObject(persistent)["size"]),
+            count: Math.max(1, instancesOf(definition)),
+        }));
+
+export const listExpectedVolumes = ({ items, reservations }: Deployment): ExpectedVolume[] => [
+    ...items.flatMap(({ definition }) => listItemVolumes(definition)),
+    ...reservations.flatMap(({ hostname, role, volumes = {} }) =>
+        Object.entries(volumes).map(([id, { containerPath: path, sizeMiB }]) => ({
+            id,
+            hostname,
+            role,
+            path,
+            sizeMiB,
+            count: 1,
+        })),
+    ),
+];

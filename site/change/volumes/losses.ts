@@ -1,0 +1,85 @@
+/** Matches risky changes with the volumes that exist, and words the result. */
+import { formatVolume, type PersistentVolume } from "../../../clients/mesos/volumes";
+import type { ExpectedVolume } from "./deployment";
+import type { VolumeRisk, VolumeScope } from "./risks";
+
+export interface Inventory {
+    readonly volumes: readonly PersistentVolume[];
+    /** Host names of the agents whose volumes are known. */
+    readonly checked: ReadonlySet<string>;
+    /** Whether these are all agents of the cluster. */
+    readonly isComplete: boolean;
+}
+
+export interface VolumeLoss extends Omit<VolumeRisk, "scope"> {
+    /** One line each. */
+    readonly volumes: readonly string[];
+}
+
+/** What is unknown about a volume does not take it out of the scope. */
+export function isInScope(volume: PersistentVolume, scope: VolumeScope): boolean {
+    const { app = volume.app, isOfMarathon = volume.app !== undefined } = scope;
+    if (app !== volume.app || isOfMarathon !== (volume.app !== undefined)) return false;
+    return (["id", "hostname", "role", "principal"] as const).every(
+        (key) => !scope[key] || !volume[key] || scope[key] === volume[key],
+    );
+}
+
+const isInstanceOf = (volume: PersistentVolume, { app, path, id, hostname }: ExpectedVolume): boolean =>
+    app === undefined ? volume.id === id && volume.hostname === hostname : volume.app === app && volume.path === path;
+
+/** A declared volume that was found nowhere may be on any agent that could not be checked. */
+export function findLoss(
+    { scope, ...risk }: VolumeRisk,
+    { volumes, checked, isComplete }: Inventory,
+    expected: readonly ExpectedVolume[],
+): VolumeLoss | undefined {
+    const found = volumes
+        .filter((volume) => isInScope(volume, scope))
+        // A directory has no size, but the declaration has.
+        .map((volume) => formatVolume({ ...expected.find((one) => isInstanceOf(volume, one)), ...volume }));
+    const possible = expected
+        .filter((one) => isInScope(one, scope))
+        .filter(({ hostname = scope.hostname }) => (hostname === undefined ? !isComplete : !checked.has(hostname)))
+        .filter((one) => volumes.filter((volume) => isInstanceOf(volume, one)).length < one.count)
+        .map(
+            (one) =>
+                `${formatVolume(one)} (declared; ${one.hostname ?? scope.hostname ?? "its host"} could not be checked)`,
+        );
+    const lines = [...found.sort(), ...possible];
+    return lines.length === 0 ? undefined : { ...risk, volumes: lines };
+}
+
+const REFUSED = "persistent volumes would be lost";
+const CONFIRMED = "the loss of these persistent volumes is confirmed";
+
+const formatLosses = (losses: readonly VolumeLoss[]): string[] =>
+    losses.flatMap(({ cause, volumes }) => [`  because ${cause}:`, ...volumes.map((volume) => `    - ${volume}`)]);
+
+/** Reads the messages below, for the report. */
+export function parseLosses(message: string): VolumeLoss[] {
+    if (!message.includes(REFUSED) && !message.includes(CONFIRMED)) return [];
+    return Array.from(message.matchAll(/^ +because (.+):((?:\n +- .+)+)/gm), ([, cause = "", list = ""]) => ({
+        cause,
+        volumes: list.split(/\n +- /).slice(1),
+    }));
+}
+
+/** @param notes further lines, the fix last */
+export const formatRefusal = (losses: readonly VolumeLoss[], ...notes: readonly string[]): string =>
+    [REFUSED, ...formatLosses(losses), ...notes.map((note) => `  ${note}`)].join("\n");
+
+export const formatConfirmedLoss = (losses: readonly VolumeLoss[]): string =>
+    [
+        CONFIRMED,
+        ...formatLosses(losses),
+        "  for an app that then waits for its volume, see docs/runbooks/storage.md",
+    ].join("\n");
+
+/** For runs of the program, which reads the stack file. */
+export const fixByConfirm = (cluster: string): string =>
+    `fix: undo the change, or first move the data (docs/runbooks/storage.md); to lose it, set \`confirm: ${cluster}\` for this run`;
+
+/** Works in every run, also in a `destroy`. */
+export const fixByEnvironment = (cluster: string): string =>
+    `fix: first move the data (docs/runbooks/storage.md); to lose it, run with PULUMI_MESOS_CONFIRM=${cluster}`;

@@ -1,0 +1,178 @@
+/** The changes that can end persistent volumes, if there are any where they apply. docs/runbooks/storage.md lists them. */
+import { stableText } from "../../../clients/definitions/compare";
+import { asObject, asString, objectsIn } from "../../../clients/json";
+import { classifyChange } from "../../../clients/marathon/definitions/change";
+import { isResident } from "../../../clients/marathon/definitions/defaults";
+import type { App } from "../../../clients/marathon/definitions/normalizeApp";
+import { type PersistentVolume, volumesDirectory } from "../../../clients/mesos/volumes";
+import { agentPaths, masterPaths } from "../../plan/paths";
+import type { AgentService, SchedulerService } from "../../plan/types";
+import { classifyAgentChange } from "../agentChange";
+import type { DeployedReservation, DeployedService, Deployment } from "./deployment";
+
+/** Selects the volumes that have all of these values. */
+export interface VolumeScope extends Partial<Pick<PersistentVolume, "id" | "hostname" | "role" | "principal" | "app">> {
+    /** Whether Marathon created them. */
+    readonly isOfMarathon?: boolean;
+}
+
+export interface VolumeRisk {
+    /** E.g. "the agent on bm4 is removed". */
+    readonly cause: string;
+    readonly scope: VolumeScope;
+    /** The change deletes a resource that the engine protects. */
+    readonly isProtected?: boolean;
+}
+
+const readFile = ({ files }: DeployedService, path: string): string => asString(files[path]?.content);
+
+/** @returns undefined if the variable stays the same, or if a refresh has found one of the files missing */
+function compareVariable(before: DeployedService, after: DeployedService, path: string, name: string) {
+    const pattern = new RegExp(`^${name}="?(.*?)"?$`, "m");
+    const [from, to] = [before, after].map((service) => pattern.exec(readFile(service, path))?.[1]);
+    return from === undefined || to === undefined || from === to ? undefined : { from, to };
+}
+
+/** The mount point of the data volume, if the agent's persistent volumes are on it. */
+function findVolumesMount({ service, mount }: DeployedService): string | undefined {
+    const directory = `${volumesDirectory((service as AgentService).workDir)}/`;
+    return mount !== undefined && directory.startsWith(mount.replace(/\/*$/, "/")) ? mount : undefined;
+}
+
+/** @returns why a change of an agent's settings endangers its volumes; undefined if it does not */
+export function findAgentCause(before: DeployedService, after: DeployedService): string | undefined {
+    const agent = `the agent on ${before.host}`;
+    if (findVolumesMount(before) !== findVolumesMount(after))
+        return `the work directory of ${agent} moves to another disk`;
+    const flags = readFile(before, agentPaths.env);
+    // Also true where a refresh has found the change made, as after a restore of an older state.
+    if (flags !== "" && flags === readFile(after, agentPaths.env)) return undefined;
+    const { kind, reasons } = classifyAgentChange(before.service as AgentService, after.service as AgentService);
+    if (kind === "newAgentId" || kind === "replaceHost") return `${agent} gets a new id (${reasons.join("; ")})`;
+    // A master shuts down an agent that returns with another address (src/master/master.cpp of Mesos).
+    const address = compareVariable(before, after, agentPaths.env, "MESOS_IP");
+    return address && `${agent} moves from ${address.from} to ${address.to}`;
+}
+
+const selectServices = ({ services }: Deployment, kind: DeployedService["service"]["kind"]): DeployedService[] =>
+    services.filter(({ service }) => service.kind === kind);
+
+function findAgentRisks(before: Deployment, after: Deployment, replaced: ReadonlyMap<string, string>): VolumeRisk[] {
+    const remaining = new Map(selectServices(after, "mesosAgent").map((agent) => [agent.host, agent]));
+    const findCause = (agent: DeployedService): string | undefined => {
+        const [next, reason] = [remaining.get(agent.host), replaced.get(agent.host)];
+        if (next === undefined) return `the agent on ${agent.host} is removed`;
+        return reason === undefined
+            ? findAgentCause(agent, next)
+            : `the machine of ${agent.host} is replaced (${reason})`;
+    };
+    return selectServices(before, "mesosAgent").flatMap((agent) => {
+        const cause = findCause(agent);
+        return cause === undefined ? [] : { cause, scope: { hostname: (agent.service as AgentService).hostname } };
+    });
+}
+
+/** Marathon uses only reservations that carry its framework id, which it keeps in ZooKeeper (TaskLabels.scala of Marathon). */
+function findMarathonRisks(before: Deployment, after: Deployment): VolumeRisk[] {
+    const [servers, remaining] = [selectServices(before, "marathon"), selectServices(after, "marathon")];
+    const kept = remaining.find(({ host }) => servers.some((server) => server.host === host));
+    const server = servers.find(({ host }) => kept === undefined || host === kept.host);
+    if (server === undefined) return [];
+    const old = server.service as SchedulerService;
+    const scope = { principal: old.principal, isOfMarathon: true };
+    if (kept === undefined) return [{ cause: "Marathon is removed from all of its present hosts", scope }];
+    const next = kept.service as SchedulerService;
+    const settings = [
+        ["principal", old.principal, next.principal],
+        ["user", old.user, next.user],
+        ["zkPath", old.zookeeper.path, next.zookeeper.path],
+    ] as const;
+    const risks: VolumeRisk[] = settings
+        .filter(([, from, to]) => from !== to)
+        .map(([name, from, to]) => ({ cause: `Marathon's ${name} changes from ${from} to ${to}`, scope }));
+    const addresses = ({ zookeeper }: SchedulerService): string[] =>
+        zookeeper.servers.map((one) => one.replace(/:\d+$/, ""));
+    if (!addresses(old).some((address) => addresses(next).includes(address)))
+        risks.push({ cause: "Marathon moves to another ZooKeeper", scope });
+    const role = compareVariable(server, kept, "/etc/marathon/marathon.env", "MARATHON_MESOS_ROLE");
+    if (role !== undefined)
+        risks.push({
+            cause: `Marathon's role changes from ${role.from} to ${role.to}`,
+            scope: { ...scope, role: role.from },
+        });
+    return risks;
+}
+
+/** @returns the roles that each principal may register with; undefined if that is unknown or unlimited */
+function readRegistrationRights(deployment: Deployment): { principal: string; role: string }[] | undefined {
+    const [master] = selectServices(deployment, "mesosMaster");
+    const valuesOf = (entity: unknown): string[] => (asObject(entity)["values"] ?? []) as string[];
+    let acls: unknown;
+    try {
+        acls = JSON.parse(master === undefined ? "" : readFile(master, masterPaths.acls));
+    } catch {
+        return undefined;
+    }
+    const rules = objectsIn(asObject(acls)["register_frameworks"]);
+    if (
+        rules.some(({ principals, roles }) => [principals, roles].every((entity) => asObject(entity)["type"] === "ANY"))
+    )
+        return undefined;
+    return rules.flatMap(({ principals, roles }) =>
+        valuesOf(principals).flatMap((principal) => valuesOf(roles).map((role) => ({ principal, role }))),
+    );
+}
+
+/** A volume is offered only to frameworks with its role. */
+function findRoleRisks(before: Deployment, after: Deployment): VolumeRisk[] {
+    const remaining = readRegistrationRights(after);
+    if (remaining === undefined) return [];
+    return (readRegistrationRights(before) ?? [])
+        .filter((old) => !remaining.some(({ principal, role }) => principal === old.principal && role === old.role))
+        .map((scope) => ({ cause: `the principal ${scope.principal} loses the role ${scope.role}`, scope }));
+}
+
+function findItemRisks(before: Deployment, after: Deployment): VolumeRisk[] {
+    return before.items.flatMap(({ kind, definition, isProtected }): VolumeRisk[] => {
+        if (!isResident(definition)) return [];
+        const { id: app, role } = definition as App;
+        const next = after.items.find((item) => item.kind === kind && item.definition["id"] === app);
+        if (next === undefined)
+            return [{ cause: `the ${kind} ${app} is removed or renamed`, scope: { app }, isProtected }];
+        const change = classifyChange(definition as App, { role, ...next.definition } as unknown as App);
+        const cause = `Marathon must delete and recreate the ${kind} ${app} (${change.causes.join(", ")})`;
+        return change.kind === "replace" ? [{ cause, scope: { app }, isProtected }] : [];
+    });
+}
+
+function findReservationRisks(before: Deployment, after: Deployment): VolumeRisk[] {
+    const keyOf = ({ hostname, role, labels = {} }: DeployedReservation): string =>
+        stableText({ hostname, role, labels });
+    const remaining = new Map(after.reservations.map((reservation) => [keyOf(reservation), reservation]));
+    return before.reservations.flatMap((reservation): VolumeRisk[] => {
+        const { hostname, role, operator, volumes = {}, isProtected } = reservation;
+        const title = `the reservation for ${role} on ${hostname}`;
+        const scope = { hostname, role, principal: operator?.principal, isOfMarathon: false };
+        const next = remaining.get(keyOf(reservation));
+        if (next === undefined) return [{ cause: `${title} is removed or gets other labels`, scope, isProtected }];
+        return Object.entries(volumes)
+            .filter(([id, { containerPath }]) => next.volumes?.[id]?.containerPath !== containerPath)
+            .map(([id]) => ({
+                cause: `a volume of ${title} is removed or gets another path`,
+                scope: { ...scope, id },
+            }));
+    });
+}
+
+/** @param replaced by host, why its machine is replaced */
+export const findVolumeRisks = (
+    before: Deployment,
+    after: Deployment,
+    replaced: ReadonlyMap<string, string> = new Map(),
+): VolumeRisk[] => [
+    ...findAgentRisks(before, after, replaced),
+    ...findMarathonRisks(before, after),
+    ...findRoleRisks(before, after),
+    ...findItemRisks(before, after),
+    ...findReservationRisks(before, after),
+];

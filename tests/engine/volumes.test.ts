@@ -1,0 +1,94 @@
+/** Changes that lose persistent volumes, by the real engine: refused before anything is touched, and possible with the printed fix. */
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Report } from "../../cli/report/report";
+import { appWithVolume, resourcesWithVolume } from "../fakes/volumes";
+import { changed } from "../unit/site/sites";
+import { type Services, startServices } from "./services";
+import { type Result, type Site, siteOf, Stack } from "./stack";
+
+const VOLUME = "/shop/db: data, 10 MiB, on bm4";
+const LESS_MEMORY = { "pools build resources memMiB": 500 };
+
+let stack: Stack;
+let services: Services;
+let site: Site;
+
+const declare = (changes: Site = {}): void => stack.declare(changed(changes, structuredClone(site)));
+const appFile = (): string => join(stack.dir, "apps", "db.json");
+
+async function isDeployed(): Promise<boolean> {
+    return (await fetch(`${services.marathon}/v2/apps/shop/db`, { headers: { Connection: "close" } })).ok;
+}
+
+function expectRefusal({ ok, text }: Result, ...parts: string[]): void {
+    for (const part of ["persistent volumes would be lost", ...parts]) expect(text).toContain(part);
+    expect(text).not.toContain("unprotect");
+    expect(ok).toBe(false);
+}
+
+beforeAll(async () => {
+    services = await startServices("services");
+    const marathon = { existing: { urls: [services.marathon] }, role: "services" };
+    site = { ...siteOf("lab/Pulumi.lab.yaml"), marathon, apps: ["apps"] };
+    stack = new Stack(site);
+    mkdirSync(join(stack.dir, "apps"));
+    writeFileSync(appFile(), JSON.stringify(appWithVolume("/shop/db")));
+    writeFileSync(join(stack.dir, "apps", "web.json"), JSON.stringify({ id: "/web", cmd: "serve", cpus: 0.1 }));
+    const { ok, text } = stack.up();
+    if (!ok) throw new Error(text);
+    writeFileSync(join(stack.hosts, "bm4.json.resources"), JSON.stringify(resourcesWithVolume("/shop/db")));
+});
+beforeEach(() => void stack.done());
+afterAll(() => {
+    services.stop();
+    stack.remove();
+});
+
+test("a removed host stops an up without a preview before its other changes", () => {
+    declare({ "pools build hosts": ["bm5"], "zookeeper heapMiB": 256 });
+    const result = stack.up("--continue-on-error");
+    expectRefusal(result, "the agent on bm4 is removed", VOLUME, "`confirm: lab`");
+    expect(result.text.split(VOLUME)).toHaveLength(2);
+    expect(stack.done()).toEqual([]);
+});
+
+test("the report of less memory names the volume", () => {
+    declare(LESS_MEMORY);
+    const json = join(stack.dir, "report.json");
+    expect(stack.tool("report", "--look", "no", "--json", json, "--markdown", "/dev/null").status).toBe(1);
+    expect((JSON.parse(readFileSync(json, "utf8")) as Report).dangers).toContainEqual({
+        kind: "data",
+        text: `persistent volumes would be lost, because the agent on bm4 gets a new id (mem decreases from 512 to 500): ${VOLUME}`,
+    });
+});
+
+test("deletions that the program does not see are refused at their step", async () => {
+    declare();
+    const targets = ["--target", "**::shop/db", "--target", "**::agent-bm4", "--continue-on-error"];
+    const result = stack.pulumi("destroy", "-s", "test", "--yes", "--skip-preview", ...targets);
+    expectRefusal(result, "/shop/db is deleted", VOLUME, "PULUMI_MESOS_CONFIRM=lab");
+    expect(stack.done()).toEqual([]);
+    expect(await isDeployed()).toBe(true);
+});
+
+test("a confirmed change names the volume, and does not confirm the next run", async () => {
+    declare({ ...LESS_MEMORY, confirm: "lab" });
+    expect(stack.up()).toEqual({ ok: true, text: expect.stringContaining(VOLUME) as unknown });
+    expect(stack.done()).toContain("drain S-bm4");
+    declare(LESS_MEMORY);
+    rmSync(appFile());
+    expectRefusal(stack.up(), "the app /shop/db is removed or renamed", VOLUME);
+    expect(await isDeployed()).toBe(true);
+});
+
+test("an agent without volumes leaves unasked, and one run with `confirm` removes app and host", async () => {
+    writeFileSync(appFile(), JSON.stringify(appWithVolume("/shop/db")));
+    declare({ ...LESS_MEMORY, "pools build hosts": ["bm4"] });
+    expect(stack.up()).toMatchObject({ ok: true });
+    rmSync(appFile());
+    declare({ "pools build": undefined, confirm: "lab" });
+    expect(stack.up()).toMatchObject({ ok: true });
+    expect(stack.done()).toEqual(expect.arrayContaining(["gone S-bm5", "gone S-bm4"]));
+    expect(await isDeployed()).toBe(false);
+});

@@ -1,0 +1,132 @@
+/** Finding the volumes that a run would lose, while masters and agents may be down. */
+import { execFileSync } from "node:child_process";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { checkDestroy } from "../../../cli/destroyCheck";
+import type { JsonObject } from "../../../clients/json";
+import type { Agent } from "../../../clients/mesos/client";
+import { checkVolumes, type CheckVolumesResult } from "../../../provider/functions/checkVolumes";
+import { readVolumeAccess } from "../../../provider/volumes/access";
+import { isEmptyApp, mayDeleteVolumes, setVerdict } from "../../../provider/volumes/consent";
+import type { VolumeSources } from "../../../provider/volumes/inventory";
+import type { Properties } from "../../../provider/wire";
+import { listExpectedVolumes, readDeployment } from "../../../site/change/volumes/deployment";
+import type { VolumeScope } from "../../../site/change/volumes/risks";
+import { agentService, hostConfig, masterService } from "../../fakes/host";
+import { appWithVolume, marathonVolumeId, resourcesWithVolume, volumeResource } from "../../fakes/volumes";
+import { changed } from "../site/sites";
+
+const folder = mkdtempSync(join(tmpdir(), "pulumi-mesos volumes-"));
+const VOLUME = "/shop/db: data, 10 MiB, on a1";
+const held = resourcesWithVolume("/shop/db");
+
+const record = (type: string, inputs: object) => ({
+    urn: `urn:pulumi:s::p::pulumi-mesos:mesos:Part$mesos:index:${type}::name`,
+    type: `mesos:index:${type}`,
+    inputs: { ...inputs, cluster: "small", confirmed: true },
+});
+
+const state = [
+    record("HostConfig", hostConfig("m1", masterService)),
+    ...["a1", "a2"].map((hostname) =>
+        record("HostConfig", hostConfig(hostname, { ...agentService, hostname, workDir: join(folder, hostname) })),
+    ),
+    record("MarathonApp", { definition: { ...appWithVolume("/shop/db"), role: "services", instances: 0 } }),
+];
+
+/** @param listed resources by agent; undefined while no master leads */
+const sourcesOf = (listed: Record<string, JsonObject[]> | undefined, down: readonly string[] = []): VolumeSources => ({
+    listAgents: () =>
+        listed === undefined
+            ? Promise.reject(new Error("no Mesos master leads"))
+            : Promise.resolve(
+                  Object.entries(listed).map(([hostname, resources]) => ({ hostname, resources }) as unknown as Agent),
+              ),
+    ssh: {
+        runCommand: (host, _connection, command, { stdin: input }) =>
+            down.includes(host)
+                ? Promise.reject(new Error(`cannot reach ${host}`))
+                : Promise.resolve(execFileSync(command, { input, encoding: "utf8" })),
+    },
+});
+
+async function findVolumes(sources: VolumeSources, scope: VolumeScope, isConfirmed = false): Promise<string[]> {
+    const expected = listExpectedVolumes(readDeployment(state));
+    const args = { isConfirmed, risks: [{ cause: "", scope }], expected, access: readVolumeAccess(state) };
+    const { losses = [] }: CheckVolumesResult = await checkVolumes(sources)(args as unknown as Properties);
+    return losses.flatMap(({ volumes }) => volumes);
+}
+
+beforeAll(
+    () =>
+        void mkdirSync(join(folder, "a1/volumes/roles/services", marathonVolumeId("/shop/db"), "tables"), {
+            recursive: true,
+        }),
+);
+afterEach(() => setVerdict(undefined));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+test("the masters report the volumes of suspended apps and of other frameworks", async () => {
+    const sources = sourcesOf({ a1: [...held, volumeResource("kafka-0", "kafka", "logs")], a2: [] }, ["a1", "a2"]);
+    expect(await findVolumes(sources, { hostname: "a1" })).toEqual([
+        VOLUME,
+        "volume kafka-0 of role logs: data, 10 MiB, on a1",
+    ]);
+    expect(await findVolumes(sources, { app: "/shop/db" })).toEqual([VOLUME]);
+    expect(await findVolumes(sources, { hostname: "a2" })).toEqual([]);
+});
+
+test.each([
+    ["the masters are down", undefined],
+    ["the agents are not registered", {}],
+])("the disks are read when %s", async (_, listed) => {
+    expect(await findVolumes(sourcesOf(listed), { hostname: "a1" })).toEqual([VOLUME]);
+    expect(await findVolumes(sourcesOf(listed), { principal: "marathon", isOfMarathon: true })).toEqual([VOLUME]);
+    expect(await findVolumes(sourcesOf(listed), { hostname: "a2" })).toEqual([]);
+});
+
+test("a host that is down may have the declared volumes that are found nowhere else", async () => {
+    expect(await findVolumes(sourcesOf({ a2: [] }, ["a1"]), { hostname: "a1" })).toEqual([
+        "/shop/db: data, 10 MiB (declared; a1 could not be checked)",
+    ]);
+    expect(await findVolumes(sourcesOf({ a1: held }, ["a2"]), { hostname: "a2" })).toEqual([]);
+});
+
+test("an app is known to have no volumes only when all agents were checked", async () => {
+    expect(await findVolumes(sourcesOf({ a2: [] }, ["a1"]), { app: "/shop/db" })).toHaveLength(1);
+    expect(isEmptyApp("/shop/db")).toBe(false);
+    expect(await findVolumes(sourcesOf({ a1: [], a2: [] }), { app: "/shop/db" })).toEqual([]);
+    expect(isEmptyApp("/shop/db")).toBe(true);
+});
+
+test.each([true, false])("deletions follow this run's confirmation, %s, not the last one's", async (isConfirmed) => {
+    await findVolumes(sourcesOf({}), { hostname: "a2" }, isConfirmed);
+    expect(mayDeleteVolumes({ cluster: "small", confirmed: !isConfirmed })).toBe(isConfirmed);
+});
+
+describe("destroy", () => {
+    function destroy(resources: JsonObject[], confirm?: string): Promise<NodeJS.ProcessEnv> {
+        const [engine, file] = [join(folder, "engine.js"), join(folder, "Pulumi.s.yaml")];
+        writeFileSync(engine, `console.log(JSON.stringify(${JSON.stringify({ deployment: { resources: state } })}))`);
+        writeFileSync(file, JSON.stringify({ config: { "pulumi-mesos:site": changed({ confirm }) } }));
+        return checkDestroy(engine, { stack: "s", folder, file }, sourcesOf({ a1: resources, a2: [] }));
+    }
+
+    test("is refused when only the last run was confirmed", async () => {
+        await expect(destroy(held)).rejects.toThrow(
+            `because the stack is destroyed:\n    - ${VOLUME}\n  nothing was changed`,
+        );
+    });
+
+    test("passes the stack file's confirmation on to the plugin", async () => {
+        const write = jest.spyOn(process.stderr, "write").mockReturnValue(true);
+        expect(await destroy(held, "small")).toEqual({ PULUMI_MESOS_CONFIRM: "small" });
+        expect(write).toHaveBeenCalledWith(expect.stringContaining(VOLUME));
+        write.mockRestore();
+    });
+
+    test("asks for a declared volume that was not found, because the app's own step would", async () => {
+        await expect(destroy([])).rejects.toThrow("/shop/db: data, 10 MiB (declared");
+    });
+});
