@@ -9,6 +9,7 @@ import { findPulumiProject, stackFileOf } from "../../clients/pulumiProject";
 import { parseExport, type RecordedResource } from "../../clients/pulumiState";
 import { ADOPTING } from "../../provider/functions/clearLeftovers";
 import { nameOf } from "../../provider/urn";
+import { REPAIR_VARIABLE } from "../../site/change/volumes/deployment";
 import { type EngineEvent, parseEvents } from "../report/events";
 import { inScratchProject } from "./scratchProject";
 
@@ -37,7 +38,7 @@ const MACHINE_TARGETS = ["--target", "**:openstack:Project**"];
 const UNATTENDED = ["--yes", "--non-interactive", "--skip-preview", "--suppress-outputs"];
 const READING_COMMANDS = ["pulumi stack export", "pulumi stack output", "pulumi config get"];
 /** These runs change no app and no agent, so the check of persistent volumes is left to the last one. */
-const REPAIR = { showOutput: true, env: { PULUMI_MESOS_REPAIR: "true" } };
+const REPAIR = { showOutput: true, env: { [REPAIR_VARIABLE]: "true" } };
 const COMMAND_SEC = 120;
 const DEPLOYMENT_SEC = 4 * 3600;
 

@@ -1,5 +1,6 @@
 /** Persistent volumes, as the masters report them and as they lie on an agent's disk. */
 import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../json";
+import { parseVolumeId } from "../marathon/storage/ids";
 
 export interface PersistentVolume {
     readonly id: string;
@@ -16,10 +17,9 @@ export interface PersistentVolume {
     readonly sizeMiB?: number;
 }
 
-/** Marathon's ids are `APP#PATH#UUID`, with `_` for each slash in the app's id (LocalVolume.scala of Marathon). */
-function parseVolumeId(id: string): Pick<PersistentVolume, "id" | "app" | "path"> {
-    const [, app, path] = /^([^#]+)#([^#]+)#[^#]+$/.exec(id) ?? [];
-    return app === undefined ? { id } : { id, app: `/${app.replaceAll("_", "/")}`, path };
+function readId(id: string): Pick<PersistentVolume, "id" | "app" | "path"> {
+    const { owner, name, uuid } = parseVolumeId(id);
+    return uuid === "" ? { id } : { id, app: owner, path: name };
 }
 
 /** @param resources all resources of an agent, which include the volumes that no task uses */
@@ -31,7 +31,7 @@ export function volumesIn(resources: readonly JsonObject[], hostname: string): P
         const { role, principal = creator } = asObject(objectsIn(reservations).at(-1));
         return {
             path: asString(asObject(volume)["container_path"]),
-            ...parseVolumeId(asString(id)),
+            ...readId(asString(id)),
             hostname,
             role: asString(role),
             principal: asString(principal) || undefined,
@@ -46,7 +46,7 @@ export const volumesDirectory = (workDir: string): string => `${workDir}/volumes
 /** @param listing a line `ROLE/ID` for each volume; on disk, the slashes of a role are spaces */
 export function parseVolumeListing(listing: string, hostname: string): PersistentVolume[] {
     return Array.from(listing.matchAll(/^([^/\n]+)\/([^/\n]+)$/gm), ([, role = "", id = ""]) => ({
-        ...parseVolumeId(id),
+        ...readId(id),
         hostname,
         role: role.replaceAll(" ", "/"),
     }));

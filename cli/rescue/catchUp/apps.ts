@@ -1,13 +1,14 @@
 /** Decides which definition and which instances each app and pod has when Marathon registers again. */
 import { groupBy } from "../../../clients/groupBy";
-import { asNumber, asObject, asString, type JsonObject } from "../../../clients/json";
+import { asString, type JsonObject } from "../../../clients/json";
 import type { DefinitionKind } from "../../../clients/marathon/client";
 import { factsFromFlags, instancesOf } from "../../../clients/marathon/definitions";
-import { isResident, volumesOf } from "../../../clients/marathon/definitions/defaults";
+import { isResident } from "../../../clients/marathon/definitions/defaults";
 import { parseVolumeId } from "../../../clients/marathon/storage/ids";
 import type { InstanceRecord } from "../../../clients/marathon/storage/instances";
 import { readDefinitions, readInstances, type StoredDefinition } from "../../../clients/marathon/storage/layout";
 import type { RecordedResource } from "../../../clients/pulumiState";
+import { listItemVolumes } from "../../../site/change/volumes/deployment";
 import { recordedDefinition } from "../../../site/deployed/state";
 import type { WorkItem } from "../../../site/plan/work";
 import { formatCount, formatNames } from "../../text";
@@ -74,17 +75,12 @@ function isStateCurrent(subject: Subject): boolean {
 
 /** Marathon cannot change the volumes of an instance. */
 function fitsVolumes(definition: JsonObject, found: readonly FoundInstance[]): boolean {
-    const wanted = volumesOf(definition)
-        .filter(({ persistent }) => persistent !== undefined)
-        .map(({ name, containerPath, persistent }) => ({
-            name: asString(name ?? containerPath),
-            sizeMiB: asNumber(asObject(persistent)["size"]),
-        }));
+    const wanted = listItemVolumes(definition);
     // A volume on a mounted disk takes all of it.
     const fits = ({ volumes }: FoundInstance): boolean =>
         volumes.length === wanted.length &&
         volumes.every(({ id, sizeMiB }) =>
-            wanted.some((volume) => volume.name === parseVolumeId(id).name && volume.sizeMiB <= sizeMiB),
+            wanted.some((volume) => volume.path === parseVolumeId(id).name && (volume.sizeMiB ?? 0) <= sizeMiB),
         );
     return found.filter(hasVolumes).every(fits);
 }

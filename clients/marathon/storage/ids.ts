@@ -32,7 +32,7 @@ export function parseTaskId(id: string): TaskIdParts | undefined {
     return { owner: fromSafePath(path), instanceId, attempt: Number(attempt) };
 }
 
-/** @returns `name`: the path of the volume in an app, its name in a pod */
+/** Reads `APP#NAME#UUID` (`LocalVolume.scala`). The name is the path of the volume in an app, and its name in a pod. */
 export function parseVolumeId(id: string): { owner: string; name: string; uuid: string } {
     const [path = "", name = "", uuid = ""] = id.split("#");
     return { owner: fromSafePath(path), name, uuid };
