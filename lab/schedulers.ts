@@ -13,10 +13,14 @@ export interface SchedulerSource {
     readonly program?: string;
     readonly heapMiB?: number;
     readonly javaOptions?: readonly string[];
+    readonly settings?: Readonly<Record<string, number>>;
 }
 
 /** All servers share the processors and the memory of one machine. */
 const smallJvm = { heapMiB: 384, javaOptions: ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"] };
+
+/** Milliseconds. With its defaults, a Marathon on a busy machine repeats a slow launch and ends up with too many instances. */
+const patience = { launch_queue_request_timeout: 30_000, leader_proxy_read_timeout: 30_000 };
 
 /** The file that the user has named, which lab/settings.mjs checks; undefined for the stand-in. */
 export function realPackage(kind: Kind, env = process.env): string | undefined {
@@ -27,21 +31,22 @@ export function realPackage(kind: Kind, env = process.env): string | undefined {
 /** The lab's repository serves the file. */
 function debianSource(kind: Kind, file: string): SchedulerSource {
     const name = execFileSync("dpkg-deb", ["--field", file, "Package"], { encoding: "utf8" }).trim();
-    if (kind === "marathon") return { package: { name }, ...smallJvm };
+    if (kind === "marathon") return { package: { name } };
     // Metronome has no official package, so the product assumes neither its layout nor its version of Java.
     const contents = execFileSync("dpkg-deb", ["--contents", file], { encoding: "utf8" });
     const program = / \.(\/\S*bin\/metronome)$/m.exec(contents)?.[1];
     const javaOptions = [...smallJvm.javaOptions, "--add-opens=java.base/java.lang=ALL-UNNAMED"];
-    return { package: { name }, program, ...smallJvm, javaOptions };
+    return { package: { name }, program, javaOptions };
 }
 
 /** How the lab's hosts install and start the server. */
 export function schedulerSource(kind: Kind, env = process.env): SchedulerSource {
     const file = realPackage(kind, env);
     if (file === undefined) return { package: { name: `${kind}-stand-in` }, program: `/usr/bin/${kind}-stand-in` };
-    if (file.endsWith(".deb")) return debianSource(kind, file);
+    const tuning = kind === "marathon" ? { ...smallJvm, settings: patience } : smallJvm;
+    if (file.endsWith(".deb")) return { ...tuning, ...debianSource(kind, file) };
     const sha256 = createHash("sha256").update(readFileSync(file)).digest("hex");
-    return { tarball: { source: file, sha256 }, ...smallJvm };
+    return { tarball: { source: file, sha256 }, ...tuning };
 }
 
 /**

@@ -36,15 +36,16 @@ export function declareServices(
     { settings = {}, timeoutSec = 180 }: { readonly settings?: object; readonly timeoutSec?: number } = {},
     change: (site: Site) => void = () => undefined,
 ): void {
+    const marathon = schedulerSource("marathon");
     declare((site) => {
         Object.assign(site, {
             marathon: {
                 members: [...SERVERS],
-                ...schedulerSource("marathon"),
+                ...marathon,
                 port: MARATHON_PORT,
                 timeoutSec,
                 onFailure: "rollBack",
-                settings,
+                settings: { ...marathon.settings, ...settings },
             },
             metronome: {
                 members: [METRONOME_HOST],
