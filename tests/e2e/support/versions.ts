@@ -18,12 +18,13 @@ const STATUS: Readonly<Record<string, string>> = {
 
 /**
  * Answers with its version; as services should, it goes on serving for a while after it was told to end, for those who have not
- * yet heard.
+ * yet heard. A response is written in one piece, so that the exit cannot cut it off: the real Marathon lists a task until it has ended.
  */
 const program = (version: string): string =>
     `import http.server as h, os, signal, threading
 class H(h.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
+    wbufsize = -1
     def do_GET(self):
         body = b"${version}"
         self.send_response(${STATUS[version] ?? "200"}); self.send_header("Content-Length", str(len(body))); self.end_headers(); self.wfile.write(body)

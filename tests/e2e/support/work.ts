@@ -133,7 +133,8 @@ async function inTurn(
                 return undefined;
             }
         },
-        { timeoutSec: 60 },
+        // The real servers restart when ZooKeeper or the leading master does.
+        { timeoutSec: 180 },
         () => `(${last})`,
     );
 }
