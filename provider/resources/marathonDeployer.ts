@@ -292,7 +292,9 @@ export class MarathonDeployer {
     }
 
     /** Scales the app or pod down, and updates it when the other instances have ended. Their volumes are used again. */
-    private async stopFirst(kept: number, definition: App, found: Survey): Promise<Outcome> {
+    private async stopFirst(most: number, definition: App, found: Survey): Promise<Outcome> {
+        // A scaling to the same number would not end the excess of an unfinished update.
+        const kept = most === found.status.instances ? Math.max(0, most - 1) : most;
         const { timeoutSec, log } = this.options;
         const { watch } = this.connection;
         log(
@@ -300,7 +302,8 @@ export class MarathonDeployer {
         );
         const { deploymentId } = await this.put(withInstances(found.definition, kept), found);
         const hasStopped = async (): Promise<boolean> =>
-            (await this.survey()).listed.every(({ state }) => state !== "ending");
+            (await this.survey()).listed.filter(({ state }) => state !== "ended" && state !== "unreachable").length <=
+            kept;
         if (!(await watch.waitUntilGone(deploymentId, timeoutSec)) || !(await watch.waitUntil(hasStopped, timeoutSec)))
             throw new UserError(
                 `${definition.id}: its old instances have not ended after ${timeoutSec} s; it is scaled to ${kept}\n  fix: run up again`,

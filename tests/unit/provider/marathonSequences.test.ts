@@ -222,6 +222,13 @@ test.each<[Shape, Step["version"], number]>([
     }),
 );
 
+test("a correction ends although Marathon has added an instance of its own that finds no agent", () =>
+    withTrial({ ...http, check: "MESOS_HTTP", strategy: [0.5, 0], isUnique: true }, 1, async (trial) => {
+        await trial.up({ version: "huge", instances: 1 });
+        expect(await trial.up({ version: "v2", instances: 2 })).toBe("");
+        trial.expectDeployed({ version: "v2", instances: 2 });
+    }));
+
 test("scaling a version that never became healthy does not count as deploying it", () =>
     withTrial(http, 2, async (trial) => {
         await trial.up({ version: "sick", instances: 2 });
