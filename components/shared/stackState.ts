@@ -1,5 +1,6 @@
 /** The stack's state for the planner. */
 import * as pulumi from "@pulumi/pulumi";
+import { REPAIR_VARIABLE } from "../../site/change/volumes/deployment";
 import type { RecordedResource } from "../../clients/pulumiState";
 import type { ReadResources, StackState } from "../../site/deployed/state";
 import { exportOwnState, hasEngine, oncePerRun, readOwnResources } from "./ownState";
@@ -23,5 +24,6 @@ function readOrWarn(read: () => readonly RecordedResource[] | Error): ReadResour
 export const stackState: StackState = {
     resources: readOrWarn(readOwnResources),
     revealed: readOrWarn(() => exportOwnState("--show-secrets")),
+    isOutdated: Boolean(process.env[REPAIR_VARIABLE]),
     secret: readStackValue,
 };

@@ -1,11 +1,11 @@
 /** Agents, quotas, weights and maintenance windows that differ from the masters' registry in a backup. */
 import { isDeepStrictEqual } from "node:util";
-import { asObject, asString } from "../../../clients/json";
+import { asObject, asString, type JsonObject } from "../../../clients/json";
 import type { OperatorApi } from "../../../clients/mesos/client";
+import { isActive } from "../../../clients/mesos/inventory";
 import type { RecordedResource } from "../../../clients/pulumiState";
 import { mesosMaintenanceType } from "../../../provider/resources/mesosMaintenance";
-import { mesosQuotaType, mesosWeightType } from "../../../provider/resources/mesosOperator";
-import type { OperatorDependencies } from "../../../provider/resources/mesosOperator";
+import { mesosQuotaType, mesosWeightType, type OperatorDependencies } from "../../../provider/resources/mesosOperator";
 import type { SitePlan } from "../../../site";
 import type { RegistryFacts } from "../manifest";
 import { type Difference, type Evidence, resourcesOf } from "./evidence";
@@ -26,6 +26,9 @@ function findRemoved({ former, resources }: States, type: string): RecordedResou
     return resourcesOf(former.resources, type).filter(({ id }) => !ids.has(id));
 }
 
+const servicesOf = (resources: readonly RecordedResource[]): JsonObject[] =>
+    resourcesOf(resources, "HostConfig").map(({ inputs }) => asObject(inputs?.["service"]));
+
 /** @returns host names of the agents that the stack has removed since the backup */
 export function findRemovedAgents({ former, resources }: States, { pools }: SitePlan): string[] {
     const hostnamesOf = (services: readonly unknown[]): string[] =>
@@ -33,11 +36,9 @@ export function findRemovedAgents({ former, resources }: States, { pools }: Site
             .map(asObject)
             .filter(({ kind }) => kind === "mesosAgent")
             .map(({ hostname }) => asString(hostname));
-    const recordedIn = (state: readonly RecordedResource[]): string[] =>
-        hostnamesOf(resourcesOf(state, "HostConfig").map(({ inputs }) => inputs?.["service"]));
     const declared = hostnamesOf(pools.flatMap(({ agents }) => agents.map(({ service }) => service)));
-    const current = new Set([...declared, ...recordedIn(resources)]);
-    return recordedIn(former.resources).filter((hostname) => !current.has(hostname));
+    const current = new Set([...declared, ...hostnamesOf(servicesOf(resources))]);
+    return hostnamesOf(servicesOf(former.resources)).filter((hostname) => !current.has(hostname));
 }
 
 export async function removeSettings(mesos: OperatorApi, states: States): Promise<void> {
@@ -47,11 +48,19 @@ export async function removeSettings(mesos: OperatorApi, states: States): Promis
             await open(dependencies).delete?.(id, inputs, {}, { urn, name: id, log: () => undefined });
 }
 
-function describeAgents(facts: RegistryFacts, { agents }: Evidence): string[] {
+function describeAgents(facts: RegistryFacts, { agents, former }: Evidence): string[] {
     const known = new Set([...facts.agents.map(({ id }) => id), ...facts.unreachable]);
     const added = agents.found.map(({ agent }) => agent).filter(({ id }) => !known.has(id));
     const gone = facts.agents.filter(({ hostname }) => agents.empty.includes(hostname));
+    const drained = servicesOf(former.resources).flatMap((service) =>
+        service["drained"] === true ? asString(service["hostname"]) : [],
+    );
+    const busy = agents.found.filter(({ agent, tasks }) => drained.includes(agent.hostname) && tasks.some(isActive));
     return [
+        ...busy.map(
+            ({ agent }) =>
+                `agent ${agent.hostname}: drained at the time of the backup; the masters may end its tasks, but its volumes stay`,
+        ),
         ...added.map(({ hostname }) => `agent ${hostname}: new since the backup; it registers with its tasks`),
         ...gone.map(({ hostname }) => `agent ${hostname}: reinstalled or removed; its old id is marked as gone`),
     ].sort();

@@ -3,12 +3,14 @@ import type { Evidence } from "../../../../cli/rescue/catchUp/evidence";
 import { type Framework, identifyFramework } from "../../../../cli/rescue/catchUp/frameworks";
 import { recordInstances } from "../../../../cli/rescue/catchUp/instances";
 import { planJobs } from "../../../../cli/rescue/catchUp/jobs";
+import { compareRegistry, findRemovedAgents } from "../../../../cli/rescue/catchUp/registry";
+import type { RegistryFacts } from "../../../../cli/rescue/manifest";
 import type { JsonObject } from "../../../../clients/json";
 import { formatInstance } from "../../../../clients/marathon/storage/instances";
 import { definitionPath, recordPath } from "../../../../clients/marathon/storage/layout";
 import type { FoundTask, Inventory } from "../../../../clients/mesos/inventory";
 import { jobPath, runPath } from "../../../../clients/metronome/storage";
-import type { WorkPlan } from "../../../../site";
+import type { SitePlan, WorkPlan } from "../../../../site";
 
 const ROOT = "/scheduler";
 const FRAMEWORK = { id: "F1", path: ROOT };
@@ -78,6 +80,8 @@ interface Given extends Partial<Omit<Evidence, "agents" | "work">>, Partial<Evid
 
 function evidence({ declared, jobs = [], found = [], empty = [], silent = [], ...rest }: Given): Evidence {
     const work = {
+        quotas: [],
+        weights: [],
         items: declared === undefined ? [] : [{ name: "db", kind: "app", id: "/db", definition: declared, after: [] }],
         jobs: jobs.map((name) => ({ name, definition: { id: name }, after: [] })),
     } as unknown as WorkPlan;
@@ -213,4 +217,29 @@ describe("a framework", () => {
     test("names the DDS sessions that end", () => {
         expect(identifyFramework(dds, evidence({ found })).differences.at(-1)?.text).toMatch(/^DDS session r-4: /);
     });
+});
+
+test("agents that were added, removed or drained are named", () => {
+    const recorded = (hostname: string, drained = false) => ({
+        urn: "",
+        type: "mesos:index:HostConfig",
+        inputs: { service: { kind: "mesosAgent", hostname, drained } },
+    });
+    const states = {
+        former: { resources: [recorded("bm1", true), recorded("bm2")], isComplete: true },
+        resources: [recorded("bm1")],
+    };
+    const empty = findRemovedAgents(states, { pools: [] } as unknown as SitePlan);
+    const facts = {
+        agents: [agent(1), agent(2)],
+        unreachable: [],
+        quotas: [],
+        weights: {},
+    } as unknown as RegistryFacts;
+    const differences = compareRegistry(facts, evidence({ ...states, empty, found: [holding(1, 1), idle(3)] }));
+    expect(differences.map(({ text }) => text.split(";")[0])).toEqual([
+        "agent bm1: drained at the time of the backup",
+        "agent bm2: reinstalled or removed",
+        "agent bm3: new since the backup",
+    ]);
 });
