@@ -73,11 +73,15 @@ async function startSchedulers(
     const frameworks = parts.get("zookeeper")?.copyId === undefined ? [] : await catchUp.planFrameworks(agents);
     const servers = [...site.plan.schedulers.flatMap(({ members }) => members), ...(site.plan.firewalls ?? [])];
     const names = servers.map((spec) => `${resourcePrefix(spec)}-${spec.host}`);
-    await progress.runStep(
-        "schedulers, detached from Mesos",
-        () => stack.repairResources(urns.filter((urn) => names.includes(nameOf(urn)))),
-        describeChanges,
-    );
+    const startDetached = async (): Promise<number> => {
+        // All at once: `up` would start those that are still installed one after the other.
+        await controlHolds(
+            holds.reachable.filter(({ mode }) => mode === "detached"),
+            "start",
+        );
+        return stack.repairResources(urns.filter((urn) => names.includes(nameOf(urn))));
+    };
+    await progress.runStep("schedulers, detached from Mesos", startDetached, describeChanges);
     for (const framework of frameworks)
         await progress.runStep(`state of ${framework.title} updated`, () => catchUp.update(framework, holds.reachable));
     await progress.runStep("schedulers attached to Mesos", async () => {

@@ -1,7 +1,7 @@
 /** The stack's state for the planner. */
 import * as pulumi from "@pulumi/pulumi";
-import { REPAIR_VARIABLE } from "../../site/change/volumes/deployment";
 import type { RecordedResource } from "../../clients/pulumiState";
+import { REPAIR_VARIABLE } from "../../site/change/volumes/deployment";
 import type { ReadResources, StackState } from "../../site/deployed/state";
 import { exportOwnState, hasEngine, oncePerRun, readOwnResources } from "./ownState";
 import { readStackValue } from "./stackConfig";

@@ -24,6 +24,8 @@ export interface Service {
     readonly starting?: readonly Task[];
 }
 
+const MAX_EARLY_FAILURES = 3;
+
 function readServicePorts(app: JsonObject): number[] {
     const mappings = portMappingsOf(app);
     return mappings.length > 0
@@ -55,6 +57,19 @@ function isAlive(task: JsonObject): boolean {
 const isChecked = (task: JsonObject, checkCount: number, readyBefore: ReadonlySet<string>): boolean =>
     healthResultsOf(task).length >= checkCount || readyBefore.has(asString(task["id"]));
 
+/**
+ * The first checks of a Marathon that has just started may time out for all tasks. HAProxy runs the same HTTP check, so it can judge
+ * the tasks that this leader has not seen healthy yet.
+ */
+function listDoubtful({ healthChecks, tasks }: JsonObject): JsonObject[] {
+    if (!objectsIn(healthChecks).every(({ protocol, port }) => protocol === "HTTP" && port === undefined)) return [];
+    const isEarlyFailure = ({ firstSuccess, consecutiveFailures }: JsonObject): boolean =>
+        typeof firstSuccess !== "string" && asNumber(consecutiveFailures) <= MAX_EARLY_FAILURES;
+    return objectsIn(tasks).filter(
+        (task) => task["state"] === "TASK_RUNNING" && healthResultsOf(task).every(isEarlyFailure),
+    );
+}
+
 function readTasks(
     app: JsonObject,
     readyBefore: ReadonlySet<string>,
@@ -69,7 +84,8 @@ function readTasks(
                 return endpoints === undefined ? [] : [{ id: asString(task["id"]), ...endpoints }];
             })
             .sort((a, b) => (a.id < b.id ? -1 : 1));
-    const starting = parseTasks(alive.filter((task) => !isChecked(task, checkCount, readyBefore)));
+    const unchecked = alive.filter((task) => !isChecked(task, checkCount, readyBefore));
+    const starting = parseTasks(alive.length > 0 ? unchecked : listDoubtful(app));
     return {
         tasks: parseTasks(alive.filter((task) => isChecked(task, checkCount, readyBefore))),
         starting: starting.length === 0 ? undefined : starting,

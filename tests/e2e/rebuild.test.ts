@@ -161,7 +161,6 @@ test(
         } finally {
             tell(`load: ${JSON.stringify(await requests.stop())}`);
         }
-        expect((await requests.stop()).failed).toEqual({});
         await volumesHave("crashed: v1 v2 v2", "db: v1 v2", "late: v1", "manual: v1 v2");
         expect((await runningTasks()).filter(isUndisturbed)).toEqual(tasks);
         expect([await podInstances(), await servicePorts()]).toEqual([pods, ports]);
@@ -170,6 +169,7 @@ test(
         const { body } = await ask((await leadingMaster()) ?? FIRST, 5050, "/weights", { auth: await operatorAuth() });
         const weights = (JSON.parse(body) as { weight: number }[]).filter(({ weight }) => weight !== 1);
         expect(weights).toEqual([{ role: "services", weight: 3 }]);
+        expect((await requests.stop()).failed).toEqual({});
         await up("--refresh", "--expect-no-changes");
     },
     TIMEOUT_MS,

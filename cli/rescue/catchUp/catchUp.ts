@@ -110,11 +110,10 @@ export class CatchUp {
         else await writeNode(session, frameworkIdPath(plan.path), encodeMessage("Text", { value: plan.id }));
     }
 
-    /** Leaves the framework stopped. Marathon and Metronome must be installed. */
+    /** Leaves the framework stopped. Marathon and Metronome must be running, detached. */
     public async update(plan: FrameworkPlan, holds: readonly Hold[]): Promise<void> {
         const servers = holds.filter(({ spec, mode }) => mode === "detached" && spec.service.kind === plan.kind);
         await this.asOwner(plan, (session) => this.writeId(plan, session));
-        await controlHolds(servers, "start");
         const rewrite = await this.updateDefinitions(plan);
         await controlHolds(servers, "stop");
         if (rewrite === undefined) return;

@@ -45,7 +45,7 @@ export async function removeSettings(mesos: OperatorApi, states: States): Promis
     const dependencies: OperatorDependencies = { connectMasters: () => mesos, runExclusively: (_, work) => work() };
     for (const { type, open } of SETTINGS)
         for (const { urn, id = "", inputs = {} } of findRemoved(states, type))
-            await open(dependencies).delete?.(id, inputs, {}, { urn, name: id, log: () => undefined });
+            await open(dependencies).delete(id, inputs, {}, { urn, name: id, log: () => undefined });
 }
 
 function describeAgents(facts: RegistryFacts, { agents, former }: Evidence): string[] {

@@ -127,3 +127,15 @@ test.each([
     expect(service?.tasks).toHaveLength(ready);
     expect(service?.starting ?? []).toHaveLength(starting);
 });
+
+test.each([
+    ["stays a backup server if a new leader's first HTTP check fails", "HTTP", {}, ["web.1"]],
+    ["is dropped if it keeps failing", "HTTP", { consecutiveFailures: 4 }, undefined],
+    ["is dropped if this leader has seen it healthy", "HTTP", { firstSuccess: "2027-01-01T00:00:00.000Z" }, undefined],
+    ["is dropped if HAProxy cannot repeat the check", "COMMAND", {}, undefined],
+])("an app's only task %s", (_, protocol, result, expected) => {
+    const healthCheckResults = [{ alive: false, consecutiveFailures: 1, ...result }];
+    const tasks = [{ id: "web.1", host: "bm4", ports: [31000], state: "TASK_RUNNING", healthCheckResults }];
+    const [service] = parseServices({ apps: [{ id: "/web", healthChecks: [{ protocol }], tasks }] });
+    expect([service?.tasks, service?.starting?.map(({ id }) => id)]).toEqual([[], expected]);
+});
