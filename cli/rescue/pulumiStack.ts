@@ -1,5 +1,5 @@
 /** Pulumi's commands for one stack, run with the project's own engine. */
-import { copyFileSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { UserError } from "../../clients/errors";
@@ -66,6 +66,17 @@ const UNCHANGED: readonly string[] = ["same", "read", "read-replacement", "disca
 export function countChanges(events: readonly EngineEvent[]): number {
     const counts = events.flatMap(({ summaryEvent }) => Object.entries(summaryEvent?.resourceChanges ?? {}));
     return counts.reduce((sum, [operation, count]) => (UNCHANGED.includes(operation) ? sum : sum + count), 0);
+}
+
+/** The engine's error for a resource that depends on a target and is no longer declared (`GenerateDeletes` of Pulumi). */
+const UNTARGETED_DELETION = "will be destroyed but was not specified in --target list";
+
+/** Whether a run has updated its targets, and failed only because it must not delete other resources, which comes last. */
+export function hasOnlyDeferredDeletions(events: readonly EngineEvent[]): boolean {
+    const errors = events
+        .flatMap(({ diagnosticEvent }) => (diagnosticEvent?.severity === "error" ? diagnosticEvent.message : []))
+        .filter((message) => !/^(<\{%\w+%\}>)?update failed(<\{%\w+%\}>|\s)*$/.test(message));
+    return errors.length > 0 && errors.every((message) => message.includes(UNTARGETED_DELETION));
 }
 
 const isUnknownStack = ({ code, stderr }: ProcessResult): boolean => code !== 0 && /no stack named/.test(stderr);
@@ -158,6 +169,8 @@ export class PulumiStack {
         const dir = mkdtempSync(join(tmpdir(), "pulumi-mesos-rescue-"));
         try {
             const log = join(dir, "events.json");
+            const readEvents = (): readonly EngineEvent[] =>
+                existsSync(log) ? parseEvents(readFileSync(log, "utf8")) : [];
             await this.runCommand(
                 ["up", ...UNATTENDED, "--suppress-permalink=true", "--event-log", log, ...args],
                 // The event log is an option for developers of the engine.
@@ -166,8 +179,11 @@ export class PulumiStack {
                     env: { ...process.env, ...options.env, PULUMI_DEBUG_COMMANDS: "true" },
                     timeoutSec: DEPLOYMENT_SEC,
                 },
-            );
-            return countChanges(parseEvents(readFileSync(log, "utf8")));
+            ).catch((error: unknown) => {
+                if (!hasOnlyDeferredDeletions(readEvents())) throw error;
+                process.stderr.write("These errors are expected: a later step removes what is no longer declared.\n");
+            });
+            return countChanges(readEvents());
         } finally {
             rmSync(dir, { recursive: true, force: true });
         }

@@ -12,12 +12,13 @@ import { controlHolds } from "./catchUp/holds";
 import { removeSettings, settingTypes } from "./catchUp/registry";
 import { connectToMasters, forgetMasters, removeLostAgents } from "./masters";
 import { reclaimPaths } from "./owners";
-import type { StackState } from "./pulumiStack";
+import { findResource, type StackState } from "./pulumiStack";
 import { findReachableServices } from "./reachable";
 import { hasCopies, type RestorePlan } from "./restorePlan";
 import type { RescueContext } from "./site";
 import { findMissingSettings } from "./verify";
 
+const SECRET = "mesos:index:GeneratedSecret";
 const WORK_TYPES = ["MarathonApp", "MarathonPod", "MarathonGroup", "MetronomeJob", "MetronomeSchedule"];
 
 const describeChanges = (changes: number): string => `${changes} resources changed`;
@@ -26,15 +27,19 @@ const describeChanges = (changes: number): string => `${changes} resources chang
 async function startQuorum(
     context: RescueContext,
     plan: RestorePlan,
+    state: StackState,
     urns: readonly string[],
     removedAgents: readonly string[],
 ): Promise<void> {
     const { site, stack, progress } = context;
     const [zookeeper, registry] = [plan.parts.get("zookeeper"), plan.parts.get("registry")];
-    const deployKind = (kind: string): Promise<number> =>
-        stack.repairResources(urns.filter((urn) => urn.includes(`::${kind}-`)));
+    const urnsOf = (kind: string): string[] => urns.filter((urn) => urn.includes(`::${kind}-`));
+    // The masters have a credential for each principal, also for those that are newer than Pulumi's state.
+    const newSecrets = site.plan.secrets
+        .filter(({ name }) => findResource(state.resources, SECRET, name) === undefined)
+        .map(({ name }) => `**${SECRET}::${name}`);
     if (hasCopies(plan) || zookeeper?.isStarting === true)
-        await progress.runStep("ZooKeeper", () => deployKind("zookeeper"), describeChanges);
+        await progress.runStep("ZooKeeper", () => stack.repairResources(urnsOf("zookeeper")), describeChanges);
     if (zookeeper?.isStarting === true)
         await progress.runStep(
             "owners in ZooKeeper",
@@ -43,7 +48,11 @@ async function startQuorum(
         );
     if (hasCopies(plan) || registry?.isStopped === true) {
         await progress.runStep("previous masters removed from ZooKeeper", () => forgetMasters(context));
-        await progress.runStep("masters", () => deployKind("master"), describeChanges);
+        await progress.runStep(
+            "masters",
+            () => stack.repairResources([...urnsOf("master"), ...newSecrets]),
+            describeChanges,
+        );
     }
     if (registry?.isStarting === true)
         await progress.runStep(
@@ -107,7 +116,7 @@ export async function startServices(
     const problems: string[] = [];
     try {
         await progress.runStep("services refreshed", () => stack.refreshResources(urns));
-        await startQuorum(context, plan, urns, comparison?.removedAgents ?? []);
+        await startQuorum(context, plan, state, urns, comparison?.removedAgents ?? []);
         if (comparison !== undefined) problems.push(...(await startSchedulers(context, plan, urns, comparison)));
     } catch (error) {
         if (comparison === undefined || plan.holds.reachable.length === 0 || !(error instanceof UserError)) throw error;

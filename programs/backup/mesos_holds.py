@@ -35,7 +35,7 @@ def write_file(path: str, text: str) -> None:
 
 def control(verb: str, unit: str) -> None:
     """Does nothing if the unit is not installed."""
-    if subprocess.call(["systemctl", "cat", unit], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) == 0:
+    if subprocess.run(["systemctl", "cat", unit], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL).returncode == 0:
         subprocess.run(["systemctl", verb, unit], check=True)
 
 

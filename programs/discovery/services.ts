@@ -59,7 +59,7 @@ const isChecked = (task: JsonObject, checkCount: number, readyBefore: ReadonlySe
 
 /**
  * The first checks of a Marathon that has just started may time out for all tasks. HAProxy runs the same HTTP check, so it can judge
- * the tasks that this leader has not seen healthy yet.
+ * the tasks that it already has, and that this leader has not seen healthy yet.
  */
 function listDoubtful({ healthChecks, tasks }: JsonObject): JsonObject[] {
     if (!objectsIn(healthChecks).every(({ protocol, port }) => protocol === "HTTP" && port === undefined)) return [];
@@ -73,6 +73,7 @@ function listDoubtful({ healthChecks, tasks }: JsonObject): JsonObject[] {
 function readTasks(
     app: JsonObject,
     readyBefore: ReadonlySet<string>,
+    startingBefore: ReadonlySet<string>,
     agents: Readonly<Record<string, string>>,
 ): Pick<Service, "tasks" | "starting"> {
     const checkCount = objectsIn(app["healthChecks"]).length;
@@ -85,7 +86,8 @@ function readTasks(
             })
             .sort((a, b) => (a.id < b.id ? -1 : 1));
     const unchecked = alive.filter((task) => !isChecked(task, checkCount, readyBefore));
-    const starting = parseTasks(alive.length > 0 ? unchecked : listDoubtful(app));
+    const isKnown = ({ id }: JsonObject): boolean => readyBefore.has(asString(id)) || startingBefore.has(asString(id));
+    const starting = parseTasks(alive.length > 0 ? unchecked : listDoubtful(app).filter(isKnown));
     return {
         tasks: parseTasks(alive.filter((task) => isChecked(task, checkCount, readyBefore))),
         starting: starting.length === 0 ? undefined : starting,
@@ -105,6 +107,7 @@ export function parseServices(
 ): Service[] {
     if (!isObject(answer) || !Array.isArray(answer["apps"])) throw new Error("Marathon's answer has no apps");
     const readyBefore = new Set(previous.flatMap(({ tasks }) => tasks.map(({ id }) => id)));
+    const startingBefore = new Set(previous.flatMap(({ starting = [] }) => starting.map(({ id }) => id)));
     return objectsIn(answer["apps"])
         .map((app) => {
             const servicePorts = readServicePorts(app);
@@ -114,7 +117,7 @@ export function parseServices(
                 labels: Object.fromEntries(labels.map(([name, value]) => [name, asString(value)])),
                 servicePorts,
                 checks: readCheckPaths(app, servicePorts.length),
-                ...readTasks(app, readyBefore, agents),
+                ...readTasks(app, readyBefore, startingBefore, agents),
             };
         })
         .sort((a, b) => (a.app < b.app ? -1 : 1));

@@ -41,9 +41,10 @@ const TIMEOUT_MS = 1_200_000;
 let backup: object;
 
 /** One server of Marathon and the load balancer outlive the masters. */
-function declareSite(weights: object): void {
+function declareSite(weights: object, frameworks: object = {}): void {
     declareServices({}, (site) => {
         Object.assign(site["marathon"] as object, { members: [FIRST, SURVIVOR] });
+        Object.assign(site["frameworks"] as object, frameworks);
         Object.assign(site, { backup, weights, loadBalancer: { hosts: [SURVIVOR], httpPort: HTTP_PORT } });
     });
 }

@@ -78,7 +78,9 @@ function describeSettings(facts: RegistryFacts, evidence: Evidence): string[] {
         const recorded = resourcesOf([...former.resources, ...resources], type).map(({ id }) => id);
         const added = roles.filter((role) => !stored.includes(role));
         const others = stored.filter((role) => !roles.includes(role) && !recorded.includes(role));
+        const leaving = resourcesOf(resources, type).filter(({ id = "" }) => !roles.includes(id));
         return [
+            ...leaving.map(({ id = "" }) => `${title} of ${id}: not in the repository; the final \`up\` removes it`),
             ...added.map((role) => `${title} of ${role}: new or changed since the backup; it is set as declared`),
             ...others.map((role) => `${title} of ${role}: not declared; it is restored from the backup`),
         ];

@@ -38,3 +38,12 @@ test("a state is imported into a stack that is created if necessary", async () =
 test("a failed command is reported with its messages", async () => {
     await expect(stack.refreshResources([])).rejects.toThrow(/^pulumi refresh: exit status 255: error: locked$/);
 });
+
+test("a targeted run counts as done only if the engine objects to nothing but other resources' deletions", () => {
+    const errors = (...messages: string[]) =>
+        messages.map((message) => ({ diagnosticEvent: { severity: "error" as const, message } }));
+    const deletion = "Resource 'gone' will be destroyed but was not specified in --target list.\n";
+    expect(hasOnlyDeferredDeletions(errors(deletion, "update failed\n"))).toBe(true);
+    expect(hasOnlyDeferredDeletions(errors(deletion, "bm1: apt update failed\n"))).toBe(false);
+    expect(hasOnlyDeferredDeletions(errors("update failed\n"))).toBe(false);
+});

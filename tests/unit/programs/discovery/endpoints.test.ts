@@ -134,8 +134,13 @@ test.each([
     ["is dropped if this leader has seen it healthy", "HTTP", { firstSuccess: "2027-01-01T00:00:00.000Z" }, undefined],
     ["is dropped if HAProxy cannot repeat the check", "COMMAND", {}, undefined],
 ])("an app's only task %s", (_, protocol, result, expected) => {
-    const healthCheckResults = [{ alive: false, consecutiveFailures: 1, ...result }];
-    const tasks = [{ id: "web.1", host: "bm4", ports: [31000], state: "TASK_RUNNING", healthCheckResults }];
-    const [service] = parseServices({ apps: [{ id: "/web", healthChecks: [{ protocol }], tasks }] });
+    const answer = (...healthCheckResults: object[]) => {
+        const tasks = [{ id: "web.1", host: "bm4", ports: [31000], state: "TASK_RUNNING", healthCheckResults }];
+        return { apps: [{ id: "/web", healthChecks: [{ protocol }], tasks }] };
+    };
+    const [service] = parseServices(
+        answer({ alive: false, consecutiveFailures: 1, ...result }),
+        parseServices(answer()),
+    );
     expect([service?.tasks, service?.starting?.map(({ id }) => id)]).toEqual([[], expected]);
 });
