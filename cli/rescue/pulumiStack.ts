@@ -75,7 +75,7 @@ const UNTARGETED_DELETION = "will be destroyed but was not specified in --target
 export function hasOnlyDeferredDeletions(events: readonly EngineEvent[]): boolean {
     const errors = events
         .flatMap(({ diagnosticEvent }) => (diagnosticEvent?.severity === "error" ? diagnosticEvent.message : []))
-        .filter((message) => !/^(<\{%\w+%\}>)?update failed(<\{%\w+%\}>|\s)*$/.test(message));
+        .filter((message) => message.trim() !== "update failed");
     return errors.length > 0 && errors.every((message) => message.includes(UNTARGETED_DELETION));
 }
 

@@ -189,6 +189,7 @@ test(
     async () => {
         removeDefinition("apps", "pod");
         await up();
+        declareSite({ services: 3 }, { newcomer: { roles: ["tests"], users: ["nobody"] } });
         await lose(...QUORUM);
         await forgetStack();
         await lab("power-cut", LATE_HOST);

@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { PulumiStack } from "../../../../cli/rescue/pulumiStack";
+import { hasOnlyDeferredDeletions, PulumiStack } from "../../../../cli/rescue/pulumiStack";
 
 const root = mkdtempSync(join(tmpdir(), "pulumi-mesos-stack-"));
 afterAll(() => rmSync(root, { recursive: true, force: true }));
