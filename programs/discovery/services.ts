@@ -61,12 +61,12 @@ const isChecked = (task: JsonObject, checkCount: number, readyBefore: ReadonlySe
  * The first checks of a Marathon that has just started may time out for all tasks. HAProxy runs the same HTTP check, so it can judge
  * the tasks that it already has, and that this leader has not seen healthy yet.
  */
-function listDoubtful({ healthChecks, tasks }: JsonObject): JsonObject[] {
+function listDoubtful({ healthChecks, tasks }: JsonObject, maxFailures: number): JsonObject[] {
     if (!objectsIn(healthChecks).every(({ protocol, port }) => protocol === "HTTP" && port === undefined)) return [];
     const isEarlyFailure = ({ firstSuccess, consecutiveFailures }: JsonObject): boolean =>
-        typeof firstSuccess !== "string" && asNumber(consecutiveFailures) <= MAX_EARLY_FAILURES;
+        typeof firstSuccess !== "string" && asNumber(consecutiveFailures) <= maxFailures;
     return objectsIn(tasks).filter(
-        (task) => task["state"] === "TASK_RUNNING" && healthResultsOf(task).every(isEarlyFailure),
+        (task) => task["state"] === "TASK_RUNNING" && !isAlive(task) && healthResultsOf(task).every(isEarlyFailure),
     );
 }
 
@@ -87,7 +87,9 @@ function readTasks(
             .sort((a, b) => (a.id < b.id ? -1 : 1));
     const unchecked = alive.filter((task) => !isChecked(task, checkCount, readyBefore));
     const isKnown = ({ id }: JsonObject): boolean => readyBefore.has(asString(id)) || startingBefore.has(asString(id));
-    const starting = parseTasks(alive.length > 0 ? unchecked : listDoubtful(app).filter(isKnown));
+    // A new task that outlasts its grace period may still replace those that serve.
+    const doubtful = listDoubtful(app, alive.length > 0 ? Infinity : MAX_EARLY_FAILURES);
+    const starting = parseTasks([...unchecked, ...doubtful.filter(isKnown)]);
     return {
         tasks: parseTasks(alive.filter((task) => isChecked(task, checkCount, readyBefore))),
         starting: starting.length === 0 ? undefined : starting,

@@ -144,3 +144,15 @@ test.each([
     );
     expect([service?.tasks, service?.starting?.map(({ id }) => id)]).toEqual([[], expected]);
 });
+
+test("a new task that outlasts its grace period stays a backup server for the old one", () => {
+    const running = { host: "bm4", ports: [31000], state: "TASK_RUNNING" };
+    const tasks = [
+        { ...running, id: "old", healthCheckResults: [{ alive: true }] },
+        { ...running, id: "new", healthCheckResults: [{ alive: false, consecutiveFailures: 20 }] },
+    ];
+    const app = { id: "/web", healthChecks: [{ protocol: "HTTP" }] };
+    const before = parseServices({ apps: [{ ...app, tasks: [{ ...running, id: "new" }] }] });
+    const [service] = parseServices({ apps: [{ ...app, tasks }] }, before);
+    expect(service).toMatchObject({ tasks: [{ id: "old" }], starting: [{ id: "new" }] });
+});
