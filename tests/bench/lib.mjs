@@ -97,6 +97,7 @@ export async function project(name, stackFiles, { main: program, plugins = progr
     if (program === undefined) {
         cpSync(join(projectDir, "bin"), join(dir, "bin"), { recursive: true });
         cpSync(join(projectDir, "ansible-templates"), join(dir, "ansible-templates"), { recursive: true });
+        cpSync(join(projectDir, "programs/driver"), join(dir, "programs/driver"), { recursive: true });
         cpSync(join(projectDir, "package.json"), join(dir, "package.json"));
     } else {
         mkdirSync(join(dir, "bin"));

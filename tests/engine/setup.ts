@@ -32,7 +32,7 @@ export default async function setup(): Promise<void> {
         outdir: dir,
     });
     // The plugin reads them beside itself.
-    symlinkSync(join(root, "ansible-templates"), join(dir, "ansible-templates"));
+    for (const name of ["ansible-templates", "programs"]) symlinkSync(join(root, name), join(dir, name));
     const begun = join(dir, "begun");
     mkdirSync(join(begun, "state"), { recursive: true });
     const backend = { PULUMI_BACKEND_URL: `file://${join(begun, "state")}` };

@@ -40,7 +40,14 @@ export async function prepareAutoscalerHost(
 ): Promise<void> {
     await on(AUTOSCALER, "id autoscaler || useradd --create-home autoscaler");
     const playbook = await copyTools();
-    const installed = ["ansible-templates", "bin", "cli/pulumi-mesos.mjs", "package.json", "toolchain"];
+    const installed = [
+        "ansible-templates",
+        "bin",
+        "cli/pulumi-mesos.mjs",
+        "package.json",
+        "programs/driver",
+        "toolchain",
+    ];
     await copyTo(CHECKOUT, copyDir(), [...installed, "node_modules/@pulumi/pulumi", "Pulumi.yaml", stackFile]);
     await copyTo(HYBRID, HYBRID, ["id_ed25519", "id_ed25519.pub", "known_hosts"]);
     await copyTo(`${HOME}/.config/openstack`, dirname(CLOUDS_FILE), [basename(CLOUDS_FILE)]);
