@@ -9,7 +9,7 @@ import { ensurePackages } from "../toolchain/debian.mjs";
 import { ensureEngine, hasEngine } from "../toolchain/engine.mjs";
 import { cacheDir, findSiteDir, isCheckout, projectDir } from "../toolchain/places.mjs";
 import { checkNode, ensureBundle, ensureModules } from "../toolchain/project.mjs";
-import { ensureAnsible, venvPackages } from "../toolchain/python.mjs";
+import { venvPackages } from "../toolchain/python.mjs";
 import { chooseBackend, clearDeadLocks, preparePulumi, pulumi } from "../toolchain/pulumi.mjs";
 import { Failure, run, say, step, stopChildren } from "../toolchain/steps.mjs";
 import { checkMachine, down as hostsDown, outerPackages, up as hostsUp } from "./hosts.mjs";
@@ -37,7 +37,6 @@ async function up() {
     // Plugins are prepared when a stack needs them. The lab's own stack file needs none.
     ensureEngine({ needed: [] }),
     ensureModules().then(() => ensureBundle()),
-    ensureAnsible(),
   ]);
   const prepared = await preparePulumi({ cwd: siteDir, needed: [] });
   if (findSiteDir() === undefined && !isCheckout) await run(process.execPath, [join(projectDir, "bin", "init.js")], { cwd: siteDir });

@@ -3,7 +3,7 @@ import { statSync } from "node:fs";
 import { isAbsolute, join } from "node:path";
 import { Failure } from "../toolchain/steps.mjs";
 
-/** Installed on every host from the start: init, sshd, and the Python that Ansible needs. */
+/** Installed on every host from the start: init, sshd, and Python. */
 const basePackages = [
   "systemd-sysv", "dbus", "libpam-systemd", "openssh-server", "openssh-sftp-server", "iproute2", "iputils-ping",
   "procps", "python3", "python3-apt", "ca-certificates", "curl", "sudo", "less", "netcat-openbsd",

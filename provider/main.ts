@@ -1,19 +1,18 @@
 /** The plugin `mesos`: prints its port, and serves until the engine ends it. */
-import { endPlaybooks } from "../clients/ansible";
 import { omitUndefined } from "../clients/json";
 import { HttpMesosClient } from "../clients/mesos/client";
 import { HttpOpenStack, type OpenStack } from "../clients/openstack/client";
 import type { CloudRef } from "../clients/openstack/credentials";
 import { probeClient } from "../clients/probe";
 import { schedulerClient } from "../clients/schedulerHealth";
-import { openSsh } from "../clients/ssh/ssh";
+import { endSshCommands, openSsh } from "../clients/ssh/ssh";
 import { zookeeperClient } from "../clients/zookeeper/client";
 import { rootClient } from "../clients/zookeeper/root";
 import { checkCloud, serverFault } from "./functions/checkCloud";
 import { checkVolumes } from "./functions/checkVolumes";
 import { clearLeftovers } from "./functions/clearLeftovers";
+import { createHostChanger } from "./host/change";
 import { type HostConfigInputs, resolveMastersTls } from "./host/config";
-import { ansiblePlaybook } from "./host/playbook";
 import { certificateType } from "./resources/certificate";
 import { certificateAuthorityType } from "./resources/certificateAuthority";
 import { cloudProjectType } from "./resources/cloudProject";
@@ -55,7 +54,7 @@ function connectMesos(config: HostConfigInputs): HttpMesosClient {
 
 const clients: Clients = {
     ssh: openSsh,
-    ansible: ansiblePlaybook,
+    changer: createHostChanger(openSsh),
     zookeeper: zookeeperClient,
     schedulers: schedulerClient,
     access: probeClient,
@@ -72,7 +71,7 @@ const openSession = (cloud: CloudRef): OpenStack =>
 const ORPHAN_CHECK_MS = 1000;
 
 function exitPlugin(code: number): void {
-    endPlaybooks();
+    endSshCommands();
     process.exit(code);
 }
 

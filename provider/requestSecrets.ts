@@ -1,4 +1,4 @@
-/** Keeps a resource's secret inputs out of its messages, which quote Ansible, journals and the answers of servers. */
+/** Keeps a resource's secret inputs out of its messages, which quote commands on hosts, journals and the answers of servers. */
 import type { Struct } from "google-protobuf/google/protobuf/struct_pb";
 import { isObject, type Json } from "../clients/json";
 import { maskSecrets, passwordsIn } from "../clients/masking";

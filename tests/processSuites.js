@@ -21,7 +21,6 @@ module.exports = [
     "unit/provider/certificates",
     "unit/provider/schema/packageReader",
     "unit/site/launchers",
-    "unit/clients/ansible",
     "unit/clients/formats/readers",
     "unit/clients/http/https",
     "unit/clients/knownHosts",

@@ -17,7 +17,7 @@ export function findSiteDir(folder = process.cwd()) {
   return dirname(folder) === folder ? undefined : findSiteDir(dirname(folder));
 }
 
-/** Build results: the engine, the Ansible environment, the Mesos package. */
+/** Build results: the engine, Python environments, the Mesos package. */
 export function cacheDir(env = process.env) {
   return env.PULUMI_MESOS_CACHE || join(env.XDG_CACHE_HOME || join(homedir(), ".cache"), "pulumi-mesos");
 }

@@ -9,9 +9,8 @@ import { deploying, findOption, subcommand, writing } from "./arguments.mjs";
 import { findNeededPlugins, findProject, findStack } from "./commandStack.mjs";
 import { ensureEngine, ensurePlugins, environment } from "./engine.mjs";
 import { cacheDir } from "./places.mjs";
-import { commandLine } from "./processes.mjs";
+import { commandLine, hasProc, isRunning } from "./processes.mjs";
 import { checkNode, ensureBundle } from "./project.mjs";
-import { ensureAnsible } from "./python.mjs";
 import { checkBackend, findStateFile, remember } from "./stacks.mjs";
 import { main, say } from "./steps.mjs";
 
@@ -28,8 +27,7 @@ export async function preparePulumi({ log = say, args = [], cwd, needed } = {}) 
   checkNode();
   await ensureBundle({ log });
   const engine = await ensureEngine({ log, needed, projectBackend: findProject(args, cwd)?.backend });
-  const ansible = await ensureAnsible({ log });
-  const env = { NODE_COMPILE_CACHE: join(cacheDir(), "node"), ...process.env, ...engine.env, ...ansible.env };
+  const env = { NODE_COMPILE_CACHE: join(cacheDir(), "node"), ...process.env, ...engine.env };
   clearDeadLocks(env.PULUMI_BACKEND_URL, { log });
   return { pulumi: engine.pulumi, env };
 }
@@ -77,7 +75,7 @@ export function clearDeadLocks(backend, { log = say } = {}) {
     const file = join(top, name);
     try {
       const { pid, hostname: host } = JSON.parse(readFileSync(file, "utf8"));
-      if (host !== hostname() || commandLine(pid).includes("pulumi")) continue;
+      if (host !== hostname() || (hasProc ? commandLine(pid).includes("pulumi") : isRunning(pid))) continue;
       rmSync(file);
       log(`removed the lock of a killed run (process ${pid}): ${file}`);
     } catch {

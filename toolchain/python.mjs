@@ -59,19 +59,18 @@ export function venvPackages() {
   ];
 }
 
-/** @returns {Promise<{ansiblePlaybook: string, env: Record<string, string>}>} */
+/** For the tests of exported playbooks, and the benchmark. @returns {Promise<string>} the path of ansible-playbook */
 export async function ensureAnsible({ log = say } = {}) {
   const given = process.env.PULUMI_MESOS_ANSIBLE_PLAYBOOK;
   if (given) {
     if (!existsSync(given)) throw new Failure(`PULUMI_MESOS_ANSIBLE_PLAYBOOK is ${given}, and there is no such file`);
-    return { ansiblePlaybook: given, env: { PULUMI_MESOS_ANSIBLE_PLAYBOOK: given } };
+    return given;
   }
   const hashes = /--hash=/.test(readFileSync(requirements, "utf8")) ? ["--require-hashes"] : [];
   const dir = await ensureVenv("ansible", ["--only-binary", ":all:", ...hashes, "-r", requirements], { what: "Ansible", log, inputs: [requirements] });
-  const ansiblePlaybook = join(dir, "bin", "ansible-playbook");
-  return { ansiblePlaybook, env: { PULUMI_MESOS_ANSIBLE_PLAYBOOK: ansiblePlaybook } };
+  return join(dir, "bin", "ansible-playbook");
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  await main(async () => console.log((await ensureAnsible()).ansiblePlaybook));
+  await main(async () => console.log(await ensureAnsible()));
 }

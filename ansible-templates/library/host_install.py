@@ -125,9 +125,9 @@ def fetch_key(key):
 
 
 def save_checked(artifact, upload, path):
-    """Copies the uploaded file, or downloads the artifact."""
+    """Copies `upload`, an open file, or downloads the artifact."""
     digest = hashlib.sha256()
-    with open(upload, "rb") if upload else open_url(artifact["source"]) as source, open(path, "wb") as target:
+    with upload or open_url(artifact["source"]) as source, open(path, "wb") as target:
         for part in iter(lambda: source.read(1 << 20), b""):
             digest.update(part)
             target.write(part)
@@ -206,3 +206,11 @@ def install_node(artifact, upload=None):
     if not has_node():
         raise RuntimeError(fix)
     return changes
+
+
+def report_changes(function, **arguments):
+    """Calls a function that changes the host, and prints its changes or its error as JSON."""
+    try:
+        print(json.dumps({"changes": function(**arguments)}))
+    except (OSError, KeyError, RuntimeError, tarfile.TarError) as error:
+        print(json.dumps({"error": str(error)}))

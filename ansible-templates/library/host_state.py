@@ -1,9 +1,7 @@
 """Reads the state of a host and changes it to the planned one: users, directories, files, units and the data volume.
 
-Two callers send it, with the files that it imports, to ``python3 -`` on the host, so that both compare in the same way:
-
-* the plugin calls ``inspect``;
-* Ansible's action ``host_state`` calls ``converge``, which changes what differs.
+The plugin sends it, with the files that it imports, to ``python3 -`` on the host, and so do exported playbooks.
+``inspect`` reads the state, and ``converge`` changes what differs.
 
 The files of this folder need only the standard library of Python 3.6, which EL 8 has.
 The request says what should be on the host. The plugin decides which host is changed when.

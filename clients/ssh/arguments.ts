@@ -35,7 +35,7 @@ export function sshArguments(connection: Connection): string[] {
     return [...sshOptions(connection), "-p", String(port), "-l", loginUser(connection), address];
 }
 
-/** The options without port, user and address, which Ansible adds itself. */
+/** The options without port, user and address, for callers that name these themselves. */
 export function sshOptions(connection: Connection): string[] {
     const { privateKeyFile } = connection;
     const options = [...STRICT_OPTIONS, ...knownHostsOptions(connection)];

@@ -1,7 +1,7 @@
 /** Commands on hosts, through OpenSSH's client. */
-import { spawn } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { existsSync, readFileSync, rmSync } from "node:fs";
+import { createReadStream, existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { HostError } from "../errors";
 import { endGroup } from "../process";
@@ -29,6 +29,8 @@ export interface RunOptions {
     /** The action, for error messages. */
     readonly step: string;
     readonly stdin: string;
+    /** A file on this machine, whose content follows `stdin`. @default - none */
+    readonly upload?: string;
     /** For the connection and the command. */
     readonly timeoutSec: number;
 }
@@ -40,10 +42,19 @@ interface SshResult {
     readonly isOverdue: boolean;
 }
 
-/** @throws {HostError} when ssh cannot be started */
-function runSsh(host: string, args: readonly string[], { step, stdin, timeoutSec }: RunOptions): Promise<SshResult> {
+const running = new Set<ChildProcess>();
+
+/** Ends all connections. They have process groups of their own, so they would outlive this process. */
+export function endSshCommands(): void {
+    for (const { pid } of running) endGroup(pid);
+}
+
+/** @throws {HostError} when ssh cannot be started, or the file to upload cannot be read */
+function runSsh(host: string, args: readonly string[], options: RunOptions): Promise<SshResult> {
+    const { step, stdin, upload, timeoutSec } = options;
     return new Promise((resolve, reject) => {
         const child = spawn("ssh", args, { detached: true });
+        running.add(child);
         let stdout = "";
         let stderr = "";
         let isOverdue = false;
@@ -55,13 +66,23 @@ function runSsh(host: string, args: readonly string[], { step, stdin, timeoutSec
         child.stderr.setEncoding("utf8").on("data", (text: string) => (stderr += text));
         // ssh may end before it has read everything: its exit status reports that.
         child.stdin.on("error", () => undefined);
-        child.stdin.end(stdin);
+        child.stdin.write(stdin);
+        const file = upload === undefined ? undefined : createReadStream(upload);
+        if (file === undefined) child.stdin.end();
+        else file.pipe(child.stdin);
+        file?.on("error", ({ message }) => {
+            const fix = "put the file on this machine, or declare a URL as its source";
+            reject(new HostError(host, step, `cannot read the file to upload (${message})`, fix));
+            endGroup(child.pid);
+        });
         child.on("error", ({ message }) => {
             clearTimeout(timer);
             reject(new HostError(host, step, `cannot start ssh: ${message}`, "install the OpenSSH client"));
         });
         child.on("close", (code) => {
             clearTimeout(timer);
+            running.delete(child);
+            file?.destroy();
             resolve({ code, stdout, stderr, isOverdue });
         });
     });

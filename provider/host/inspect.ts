@@ -80,7 +80,7 @@ export interface Obsolete {
     readonly files: readonly string[];
 }
 
-/** The request that `host_state.py` takes, here and through Ansible. It contains digests, never contents. */
+/** The request that `host_state.py` takes. It contains digests, never contents. */
 export interface HostRequest {
     readonly files: Readonly<Record<string, FileState>>;
     readonly directories: HostConfigInputs["directories"];

@@ -1,4 +1,4 @@
-/** Runs the Python code of ansible-templates/library on a host, without Ansible. */
+/** Runs the Python code of ansible-templates/library on a host. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { HostError } from "../../clients/errors";
@@ -7,9 +7,11 @@ import type { Connection } from "../../clients/ssh/connection";
 import { pythonCommand } from "../../clients/ssh/python";
 import type { RunOptions, Ssh } from "../../clients/ssh/ssh";
 
+type Module = "host_install" | "host_repair" | "host_survey";
+
 export interface HostProgram extends Omit<RunOptions, "stdin"> {
     /** Besides host_state.py and what it imports. @default - none */
-    readonly modules?: readonly ("host_install" | "host_survey")[];
+    readonly modules?: readonly Module[];
     /** Prints one JSON value. */
     readonly code: string;
 }
@@ -25,6 +27,17 @@ function readModule(name: string): string {
     return text;
 }
 
+/** The library as one program, to which a call can be appended. */
+export function readLibrary(modules: readonly Module[]): string {
+    const names = [...CORE, ...modules];
+    // The modules arrive as one text, so they import from the program itself.
+    const prelude = `import sys\nsys.modules.update(dict.fromkeys(${JSON.stringify(names)}, sys.modules[__name__]))`;
+    return [prelude, ...names.map(readModule)].join("\n");
+}
+
+/** Runs the program in the first line of standard input, and leaves the rest to that program. */
+const RUN_FIRST_LINE = "-c 'import json, sys; exec(json.loads(sys.stdin.buffer.readline()))'";
+
 /** A Python expression for a JSON value. */
 export const toPython = (value: unknown): string => `json.loads(${JSON.stringify(JSON.stringify(value))})`;
 
@@ -33,13 +46,13 @@ export async function runOnHost(
     ssh: Ssh,
     host: string,
     connection: Connection,
-    { modules = [], code, step, timeoutSec }: HostProgram,
+    { modules = [], code, upload, step, timeoutSec }: HostProgram,
 ): Promise<unknown> {
-    // The modules arrive as one text, so they import from the program itself.
-    const prelude = `import sys\nsys.modules.update(dict.fromkeys(${JSON.stringify(CORE)}, sys.modules[__name__]))`;
-    const stdin = [prelude, ...[...CORE, ...modules].map(readModule), `${code}\n`].join("\n");
+    // On standard input, secrets reach neither the host's disk nor its process list.
+    const program = `${readLibrary(modules)}\n${code}\n`;
+    const [args, stdin] = upload === undefined ? ["-", program] : [RUN_FIRST_LINE, `${JSON.stringify(program)}\n`];
     const output = await ssh
-        .runCommand(host, connection, `${pythonCommand} -`, { step, stdin, timeoutSec })
+        .runCommand(host, connection, `${pythonCommand} ${args}`, { step, stdin, upload, timeoutSec })
         .catch((error: unknown) => {
             if (!(error instanceof HostError && /python3.*not found/.test(error.message))) throw error;
             const fix = "install python3 on the host (apt-get install python3, or dnf install python3)";

@@ -23,7 +23,7 @@ function independentStrategy(
     };
 }
 
-/** A timer is never out of service, and Ansible has already checked its unit. */
+/** A timer is never out of service, and its unit is checked after the change. */
 export const timerStrategy = (): Strategy =>
     independentStrategy(
         () => Promise.resolve(true),

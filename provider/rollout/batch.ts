@@ -1,9 +1,9 @@
-/** Requests that the engine sends for one tier at the same time, and how Ansible works on their hosts. */
+/** Requests that the engine sends for one tier at the same time, and the work on their hosts. */
 import type { HostError } from "../../clients/errors";
 import type { Ssh } from "../../clients/ssh/ssh";
+import type { HostChanger, HostJob } from "../host/change";
 import type { HostConfigInputs } from "../host/config";
 import type { Observation } from "../host/inspect";
-import type { Ansible, HostJob } from "../host/playbook";
 import type { PreparedHost } from "./strategy";
 
 export interface Request {
@@ -25,17 +25,17 @@ export interface PendingRequest extends Request {
 
 export interface Tools {
     readonly ssh: Ssh;
-    readonly ansible: Ansible;
+    readonly changer: HostChanger;
 }
 
 /** Runs all jobs at the same time, and logs each change. @returns the errors of the hosts that failed */
 export async function runJobs(
-    { ansible }: Tools,
+    { changer }: Tools,
     jobs: ReadonlyMap<PreparedHost, HostJob>,
 ): Promise<ReadonlyMap<PreparedHost, HostError>> {
     if (jobs.size === 0) return new Map();
     const hosts = [...jobs.keys()];
-    const results = await ansible.runJobs([...jobs.values()], (name, changes) =>
+    const results = await changer.runJobs([...jobs.values()], (name, changes) =>
         hosts.find(({ host }) => host === name)?.info(changes.join(", ")),
     );
     return new Map(

@@ -15,7 +15,7 @@ import {
     surveyHost,
 } from "../host/inspect";
 import { isStateLost, lostStateError } from "../host/lostState";
-import type { HostJob } from "../host/playbook";
+import type { HostJob } from "../host/change";
 import { findPreflightFaults, findPreflightWarnings } from "../host/preflight";
 import { refuseCollisions } from "../host/takeOver";
 import { type PendingRequest, runJobs, type Tools } from "./batch";

@@ -154,7 +154,7 @@ async function ours() {
 async function plain(kind) {
     const dir = scratch(kind);
     const secrets = makeSecrets(planOf(stackText(10), dir));
-    const { ansiblePlaybook } = await ensureAnsible();
+    const ansiblePlaybook = await ensureAnsible();
     let plan;
     const write = (limit) => {
         plan = planOf(stackText(limit), dir);

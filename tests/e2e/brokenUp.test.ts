@@ -1,16 +1,13 @@
 /** An `up` whose engine is killed in the middle is simply run again. */
-import { readdirSync } from "node:fs";
 import { agentIds, agents, leaderBy, zookeeperMode } from "./support/endpoints";
 import { HOSTS, on, QUORUM, tryOn } from "./support/hosts";
-import { copyDir } from "./support/places";
+import { copyDir, LAB } from "./support/places";
 import { parentOf, processesLike } from "./support/processes";
 import { AGENTS, healthy, onTheLab } from "./support/site";
 import { declare, exportState, startUp, up } from "./support/stack";
 import { eventually, tell } from "./support/steps";
 
 onTheLab();
-
-const leftovers = (): string[] => readdirSync("/dev/shm").filter((name) => name.startsWith("pulumi-mesos-plugin-"));
 
 test("the engine is killed during a rolling change: all stops with it, and the next up finishes the work", async () => {
     await healthy();
@@ -23,22 +20,20 @@ test("the engine is killed during a rolling change: all stops with it, and the n
     const plugin = processesLike(new RegExp(`${copyDir()}/bin/plugin/plugin\\.js`));
     expect(plugin).toHaveLength(1);
     const engine = parentOf(plugin[0] ?? 0) ?? 0;
-    const scratch = `pulumi-mesos-plugin-${plugin[0] ?? 0}-`;
-    expect(leftovers().filter((name) => name.startsWith(scratch))).toHaveLength(1);
     const began = Date.now();
     process.kill(engine, "SIGKILL");
     await eventually(
-        "plugin and Ansible have stopped",
+        "the plugin and its SSH commands have stopped",
         () => {
             const left = [
                 ...processesLike(new RegExp(`${copyDir()}/bin/plugin`)),
-                ...processesLike(new RegExp(`ansible-playbook.*${scratch}`)),
+                ...processesLike(new RegExp(`^ssh .*${LAB}/id_ed25519.* python3 `)),
             ];
             return left.length === 0 ? true : undefined;
         },
         { timeoutSec: 10 },
     );
-    tell(`plugin and Ansible stopped within ${Date.now() - began} ms`);
+    tell(`they stopped within ${Date.now() - began} ms`);
     await running.ended;
     const done = await Promise.all(
         QUORUM.map((host) => tryOn(host, "grep -c '_FRAMEWORKS=.*44' /etc/mesos/master.env")),
@@ -80,6 +75,5 @@ test("the engine is killed during a rolling change: all stops with it, and the n
         ).sort(),
     );
     await up("--expect-no-changes", "--refresh");
-    expect(leftovers().filter((name) => name.startsWith(scratch))).toEqual([]);
     expect(await Promise.all(QUORUM.map(zookeeperMode))).not.toContain(undefined);
 });

@@ -4,7 +4,7 @@
  */
 import { appendFileSync, existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { HostJob } from "../../provider/host/playbook";
+import type { HostJob } from "../../provider/host/change";
 import type { Agent, Framework } from "../../clients/mesos/client";
 import type { OpenStack } from "../../clients/openstack/client";
 import { sha256Of, type FileState, type HostRequest, type Observation } from "../../provider/host/inspect";
@@ -151,7 +151,7 @@ const clients: Clients = {
             );
         },
     },
-    ansible: {
+    changer: {
         runJobs(jobs) {
             jobs.forEach(converge);
             return Promise.resolve(jobs.map(() => ({ changes: ["converged"] })));

@@ -1,6 +1,6 @@
 /** Prepares a registered host as docs/autoscaling.md describes. It has no network, so the tools are copied from this machine. */
 import { realpathSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { basename, dirname } from "node:path";
 import { copyDir, ROOT } from "../../e2e/support/places";
 import { must } from "../../e2e/support/processes";
 import { addressOf, on } from "./site";
@@ -16,21 +16,15 @@ async function copyTo(target: string, source: string, names: readonly string[]):
     await must("bash", ["-c", script, "copy", source, ...names], { timeoutSec: 600 });
 }
 
-/** @returns the path of ansible-playbook on the host */
-async function copyTools(): Promise<string> {
+async function copyTools(): Promise<void> {
     const program = `
         import { ensureBuilt } from "./toolchain/engine/build.mjs";
-        import { ensureAnsible } from "./toolchain/python.mjs";
         const options = { log: console.error };
-        console.log((await ensureAnsible(options)).ansiblePlaybook);
         for (const name of ["engine", "openstack", "command"]) console.log(await ensureBuilt(name, options));`;
     const output = await must(process.execPath, ["--input-type=module", "-e", program], { cwd: ROOT, timeoutSec: 900 });
-    const [playbook = "", ...built] = output.trim().split("\n");
+    const built = output.trim().split("\n");
     for (const folder of built) await copyTo(`${HOME}/.cache/pulumi-mesos/engine`, dirname(folder), [basename(folder)]);
     await copyTo("/usr/local/bin", dirname(realpathSync(process.execPath)), ["node"]);
-    await copyTo("/opt/ansible", join(playbook, "..", ".."), ["."]);
-    await on(AUTOSCALER, "sed -i '1s|.*|#!/opt/ansible/bin/python3|' /opt/ansible/bin/ansible-playbook");
-    return "/opt/ansible/bin/ansible-playbook";
 }
 
 /** @param variables for the backend and the passphrase */
@@ -39,7 +33,7 @@ export async function prepareAutoscalerHost(
     variables: Readonly<Record<string, string>>,
 ): Promise<void> {
     await on(AUTOSCALER, "id autoscaler || useradd --create-home autoscaler");
-    const playbook = await copyTools();
+    await copyTools();
     const installed = [
         "ansible-templates",
         "bin",
@@ -51,7 +45,7 @@ export async function prepareAutoscalerHost(
     await copyTo(CHECKOUT, copyDir(), [...installed, "node_modules/@pulumi/pulumi", "Pulumi.yaml", stackFile]);
     await copyTo(HYBRID, HYBRID, ["id_ed25519", "id_ed25519.pub", "known_hosts"]);
     await copyTo(`${HOME}/.config/openstack`, dirname(CLOUDS_FILE), [basename(CLOUDS_FILE)]);
-    const all = { ...variables, PULUMI_MESOS_ENGINE: "build", PULUMI_MESOS_ANSIBLE_PLAYBOOK: playbook };
+    const all = { ...variables, PULUMI_MESOS_ENGINE: "build" };
     const lines = Object.entries(all).map(([name, value]) => `${name}=${value}\n`);
     await on(AUTOSCALER, `umask 077; cat >/etc/pulumi-mesos-autoscaler.env <<'END'\n${lines.join("")}END`);
     await on(
@@ -68,6 +62,6 @@ export async function publishStackFile(stackFile: string): Promise<void> {
 
 /** Also ends an autoscaler that a failed test has left. */
 export async function cleanAutoscalerHost(): Promise<void> {
-    const paths = `${HOME} ${CHECKOUT} ${HYBRID} /opt/ansible /usr/local/bin/node /etc/pulumi-mesos-autoscaler.env`;
+    const paths = `${HOME} ${CHECKOUT} ${HYBRID} /usr/local/bin/node /etc/pulumi-mesos-autoscaler.env`;
     await on(AUTOSCALER, `systemctl disable --now pulumi-mesos-autoscaler; rm -rf ${paths}`);
 }

@@ -32,8 +32,13 @@ for (const [name, script] of Object.entries(standIns))
 const env = { PATH: `${dir}/bin:${process.env["PATH"] ?? ""}:/usr/sbin`, LC_ALL: "C" };
 const owner = { owner: userInfo().username, group: execFileSync("id", ["-gn"]).toString().trim() };
 const ssh: Ssh = {
-    runCommand: (_host, _connection, command, { stdin }) =>
-        Promise.resolve(execFileSync("sh", ["-c", command], { input: stdin, cwd: dir, env }).toString()),
+    runCommand: (_host, _connection, command, { stdin, upload }) => {
+        const input = Buffer.concat([
+            Buffer.from(stdin),
+            upload === undefined ? Buffer.alloc(0) : readFileSync(upload),
+        ]);
+        return Promise.resolve(execFileSync("sh", ["-c", command], { input, cwd: dir, env }).toString());
+    },
     fetchHostKeys: () => Promise.reject(new Error("not expected")),
 };
 
@@ -106,6 +111,14 @@ test.each([
     const artifact = { kind: "package", source: `file://${dir}/tool`, sha256: sha256Of(manager) };
     expect(await evaluate(`install_artifact(${toPython(artifact)})`, setup)).toEqual(["installed tool"]);
     expect(readFileSync(join(dir, "artifacts", artifact.sha256), "utf8")).toContain('"version": "1.0"');
+});
+
+test("an upload follows the program on standard input", async () => {
+    const upload = join(dir, "upload");
+    writeFileSync(upload, Buffer.from([0, 10, 255]));
+    const code = 'report_changes(lambda upload, name: [name, *upload.read()], upload=sys.stdin.buffer, name="é")';
+    const program = { modules: ["host_install", "host_repair"], code, upload, step: "test", timeoutSec: 60 } as const;
+    expect(await runOnHost(ssh, "bm1", { address: "bm1" }, program)).toEqual({ changes: ["é", 0, 10, 255] });
 });
 
 test("the key of a repository is written once", async () => {

@@ -1,4 +1,4 @@
-import type { Ansible, HostJob } from "../../../provider/host/playbook";
+import type { HostChanger, HostJob } from "../../../provider/host/change";
 import type { Ssh } from "../../../clients/ssh/ssh";
 import type { HostConfigInputs } from "../../../provider/host/config";
 import { HostError } from "../../../clients/errors";
@@ -15,7 +15,7 @@ class World {
     public readonly events: string[] = [];
     public readonly roles = new Map<string, Role>();
     public readonly seen = new Map<string, Partial<Observation> | HostError>();
-    public failAnsible: string | undefined;
+    public failChange: string | undefined;
     public failHealth: string | undefined;
     /** Called when a host is healthy again. */
     public onHealthy: (host: string) => void = () => undefined;
@@ -40,13 +40,13 @@ class World {
         },
     };
 
-    public readonly ansible: Ansible = {
+    public readonly changer: HostChanger = {
         runJobs: (jobs: readonly HostJob[]) => {
             const hosts = jobs.map(({ config, remove }) => `${config.host}${remove === true ? " removed" : ""}`);
-            this.events.push(`ansible ${hosts.join(" ")}`);
+            this.events.push(`change ${hosts.join(" ")}`);
             return Promise.resolve(
                 jobs.map(({ config: { host } }) =>
-                    host === this.failAnsible
+                    host === this.failChange
                         ? { error: new HostError(host, "files", "no space left") }
                         : { changes: ["file"] },
                 ),
@@ -136,7 +136,7 @@ describe("a quorum tier", () => {
     test("changes one host after another, each healthy before the next", async () => {
         const world = quorum();
         expect(await world.roll("converge", three)).toEqual({ m1: "done", m2: "done", m3: "done" });
-        const step = (host: string) => [`before ${host}`, `ansible ${host}`, `healthy ${host}`];
+        const step = (host: string) => [`before ${host}`, `change ${host}`, `healthy ${host}`];
         expect(world.events).toEqual([...step("m1"), ...step("m3"), ...step("m2")]);
     });
 
@@ -147,8 +147,8 @@ describe("a quorum tier", () => {
             if (host === "m1") world.roles.set("m2", "follower").set("m3", "leader");
         };
         await world.roll("converge", ["m1", "m2", "m3", "m4"]);
-        expect(world.events.filter((event) => event.startsWith("ansible"))).toEqual(
-            ["m1", "m4", "m2", "m3"].map((host) => `ansible ${host}`),
+        expect(world.events.filter((event) => event.startsWith("change"))).toEqual(
+            ["m1", "m4", "m2", "m3"].map((host) => `change ${host}`),
         );
     });
 
@@ -160,7 +160,7 @@ describe("a quorum tier", () => {
             m2: "m2: not changed: the rollout of zookeeper stopped at m1 (health)",
             m3: "m3: not changed: the rollout of zookeeper stopped at m1 (health)",
         });
-        expect(world.events).toEqual(["before m1", "ansible m1", "healthy m1"]);
+        expect(world.events).toEqual(["before m1", "change m1", "healthy m1"]);
     });
 
     test("changes nothing when one host fails its preflight", async () => {
@@ -219,14 +219,14 @@ describe("a quorum tier", () => {
         });
     });
 
-    test("runs Ansible only where something differs", async () => {
+    test("changes a host only where something differs", async () => {
         const world = quorum();
         three.forEach((host) => world.seen.set(host, {}));
         world.seen.set("m3", {
             units: { "thing.service": { enabled: true, active: false, state: "failed", stale: false } },
         });
         expect(await world.roll("converge", three)).toEqual({ m1: "done", m2: "done", m3: "done" });
-        expect(world.events.filter((event) => event.startsWith("ansible"))).toEqual(["ansible m3"]);
+        expect(world.events.filter((event) => event.startsWith("change"))).toEqual(["change m3"]);
     });
 });
 
@@ -236,12 +236,12 @@ describe("a pool", () => {
         world.seen.set("a2", new HostError("a2", "preflight", "cannot reach root@a2:22"));
         const result = await world.roll("converge", ["a1", "a2", "a3", "a4"]);
         expect(result).toEqual({ a1: "done", a2: "a2: preflight: cannot reach root@a2:22", a3: "done", a4: "done" });
-        expect(world.events.filter((event) => event.startsWith("ansible"))).toEqual(["ansible a1 a3", "ansible a4"]);
+        expect(world.events.filter((event) => event.startsWith("change"))).toEqual(["change a1 a3", "change a4"]);
     });
 
     test("stops after the wave in which a host fails", async () => {
         const world = new World(false);
-        world.failAnsible = "a1";
+        world.failChange = "a1";
         const result = await world.roll("converge", ["a1", "a2", "a3"]);
         expect(result).toEqual({
             a1: "a1: files: no space left",
@@ -255,7 +255,7 @@ describe("removal", () => {
     test("drains the hosts, removes the service, then informs the master", async () => {
         const world = new World(false);
         expect(await world.roll("remove", ["a1", "a2"])).toEqual({ a1: "done", a2: "done" });
-        expect(world.events).toEqual(["empty a1 a2", "ansible a1 removed a2 removed", "gone a1", "gone a2"]);
+        expect(world.events).toEqual(["empty a1 a2", "change a1 removed a2 removed", "gone a1", "gone a2"]);
     });
 
     test.each([
@@ -280,6 +280,6 @@ describe("removal", () => {
         const world = new World(false);
         world.seen.set("a1", new HostError("a1", "preflight", "strange", undefined, true));
         expect((await world.roll("remove", ["a1"], false, machine))["a1"]).toMatch(expected);
-        expect(world.events.filter((event) => event.startsWith("ansible"))).toEqual([]);
+        expect(world.events.filter((event) => event.startsWith("change"))).toEqual([]);
     });
 });

@@ -39,7 +39,7 @@ function makeRelease(version) {
     return { kind: "tarball", source, prefix, hasTopFolder: 1, sha256: createHash("sha256").update(readFileSync(source)).digest("hex") };
 }
 
-const install = (artifact) => evaluate(`install.install_artifact(${JSON.stringify(artifact)}, ${JSON.stringify(artifact.source)})`);
+const install = (artifact) => evaluate(`install.install_artifact(${JSON.stringify(artifact)}, open(${JSON.stringify(artifact.source)}, "rb"))`);
 const isInstalled = ({ sha256 }) => evaluate(`packages.is_artifact_installed("${sha256}")`);
 
 test("a tarball replaces the one before it, and is installed while all its files exist", () => {

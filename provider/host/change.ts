@@ -1,0 +1,153 @@
+/** Brings hosts to their plan over SSH: files, packages and units. */
+import { HostError } from "../../clients/errors";
+import { ConcurrencyLimit } from "../../clients/http/concurrencyLimit";
+import type { Ssh } from "../../clients/ssh/ssh";
+import type { Artifact } from "../../site/plan/types";
+import type { HostConfigInputs } from "./config";
+import {
+    buildHostRequest,
+    missingArtifacts,
+    missingPackages,
+    type Observation,
+    type Obsolete,
+    sha256Of,
+} from "./inspect";
+import { runOnHost, toPython } from "./library";
+import { officialNode, withOtherNames } from "./packages";
+import { driverFiles } from "./schedulerDriver";
+import { planTakeOver } from "./takeOver";
+
+export interface HostJob {
+    readonly config: HostConfigInputs;
+    readonly seen: Observation;
+    readonly remove?: boolean;
+    /** Paths to remove while the units are stopped. */
+    readonly forget?: readonly string[];
+    readonly left?: Obsolete | undefined;
+}
+
+/** What was changed on the host, or why it was not. */
+export type HostResult = { readonly changes: readonly string[] } | { readonly error: HostError };
+
+export interface HostChanger {
+    /**
+     * @param onChange called after each step that has changed something
+     * @returns one result per host, in the order of the jobs
+     */
+    runJobs(
+        jobs: readonly HostJob[],
+        onChange: (host: string, changes: readonly string[]) => void,
+    ): Promise<HostResult[]>;
+}
+
+/** One call of a function in ansible-templates/library. */
+export interface HostStep {
+    /** For error messages. */
+    readonly title: string;
+    readonly call: "converge" | "fetch_key" | "install_artifact" | "install_node" | "install_packages";
+    readonly args: Readonly<Record<string, unknown>>;
+    /** A file on this machine, which the function gets as `upload`. @default - none */
+    readonly upload?: string;
+}
+
+/** The first installation on a host downloads some hundred MB. */
+const STEP_TIMEOUT_SEC = 1800;
+const MAX_HOSTS_AT_ONCE = 32;
+
+/** The request with the contents of the files, and with what the inspection has found: each step is a process of its own. */
+function completeRequest({ config, seen, forget, left, remove }: HostJob): object {
+    const request = buildHostRequest(config, forget, left);
+    const texts = Object.entries(config.files).map(([path, { content }]) => [path, Buffer.from(content)] as const);
+    const files = remove === true ? [] : [...texts, ...driverFiles(config)];
+    return {
+        ...request,
+        contents: Object.fromEntries(files.map(([path, content]) => [path, content.toString("base64")])),
+        written: Object.keys(request.files).filter((path) => seen.files[path]?.sha256 !== request.files[path]?.sha256),
+        crashing: Object.keys(config.units).filter((name) => seen.units[name]?.crashLoop === true),
+        takeOver: planTakeOver(config, seen),
+    };
+}
+
+/** Other changes must not depend on the server that has the key. */
+const changesSources = ({ config, seen }: HostJob): boolean =>
+    Object.entries(config.files).some(
+        ([path, { content }]) => path.startsWith("/etc/apt/") && seen.files[path]?.sha256 !== sha256Of(content),
+    );
+
+function artifactStep(title: string, call: HostStep["call"], artifact: Artifact | undefined): HostStep {
+    const upload = artifact?.source.includes("://") === false ? artifact.source : undefined;
+    return { title, call, args: { artifact: artifact ?? null }, upload };
+}
+
+function planInstallation({ config, seen }: HostJob): HostStep[] {
+    const packages = missingPackages(config, seen).map(withOtherNames);
+    const steps = missingArtifacts(config, seen).map((artifact) =>
+        artifactStep("install package files and tarballs", "install_artifact", artifact),
+    );
+    if (packages.length > 0) steps.unshift({ title: "install packages", call: "install_packages", args: { packages } });
+    if (seen.lacksNode === true)
+        steps.push(artifactStep("install Node.js", "install_node", config.nodejs ?? officialNode(seen.architecture)));
+    return steps;
+}
+
+/** The role in ansible-templates/roles has the same order. */
+export function planSteps(job: HostJob): HostStep[] {
+    const { config, seen } = job;
+    const request = completeRequest(job);
+    const converge = (title: string, phase: string): HostStep => ({
+        title,
+        call: "converge",
+        args: { request, phase },
+    });
+    if (job.remove === true) return [converge("remove the service", "remove")];
+    const installation = planInstallation(job);
+    const steps: HostStep[] = [];
+    // Before the package source that names it: apt refuses to work while the key of one of its sources is missing.
+    if (config.repositoryKey !== undefined && (installation.length > 0 || changesSources(job)))
+        steps.push({ title: "fetch the repository's key", call: "fetch_key", args: { key: config.repositoryKey } });
+    if (installation.length === 0) return [...steps, converge("files, then units", "all")];
+    // A blank data volume is formatted before the files are written. The site's package source is one of these files, so the tools
+    // come from the system's own sources.
+    const packages = missingPackages(config, seen).filter(({ name }) => name === "xfsprogs");
+    if (packages.length > 0)
+        steps.push({ title: "install the file system's tools", call: "install_packages", args: { packages } });
+    // Packages may need a package source from the files, and may start their service immediately.
+    return [...steps, converge("files", "files"), ...installation, converge("units", "units")];
+}
+
+/**
+ * @returns what the step has changed
+ * @throws {HostError} when the host is out of reach or the step fails
+ */
+async function runStep(ssh: Ssh, { host, connection }: HostConfigInputs, step: HostStep): Promise<string[]> {
+    const { title, call, args, upload } = step;
+    const code = `report_changes(${call}, ${upload === undefined ? "" : "upload=sys.stdin.buffer, "}**${toPython(args)})`;
+    const program = { modules: ["host_install"], code, upload, step: title, timeoutSec: STEP_TIMEOUT_SEC } as const;
+    const result = (await runOnHost(ssh, host, connection, program)) as { changes: string[] } | { error: string };
+    if ("changes" in result) return result.changes;
+    const isFull = /no space left on device/i.test(result.error);
+    throw new HostError(host, title, result.error, isFull ? "free some space on the host, then run again" : undefined);
+}
+
+export function createHostChanger(ssh: Ssh): HostChanger {
+    return {
+        runJobs(jobs, onChange) {
+            const limit = new ConcurrencyLimit(MAX_HOSTS_AT_ONCE);
+            const runJob = async (job: HostJob): Promise<HostResult> => {
+                const changes: string[] = [];
+                try {
+                    for (const step of planSteps(job)) {
+                        const added = await runStep(ssh, job.config, step);
+                        if (added.length > 0) onChange(job.config.host, added);
+                        changes.push(...added);
+                    }
+                    return { changes };
+                } catch (error) {
+                    if (error instanceof HostError) return { error };
+                    throw error;
+                }
+            };
+            return Promise.all(jobs.map((job) => limit.run(() => runJob(job))));
+        },
+    };
+}
