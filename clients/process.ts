@@ -71,3 +71,13 @@ export function endGroup(pid: number | undefined): void {
         // It has ended already.
     }
 }
+
+/** Whether any process has this id, also one of another user. */
+export function isRunning(pid: number): boolean {
+    try {
+        process.kill(pid, 0);
+        return true;
+    } catch (error) {
+        return (error as NodeJS.ErrnoException).code === "EPERM";
+    }
+}

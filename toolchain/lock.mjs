@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { processBegan } from "./processes.mjs";
+import { hasProc, isRunning, processBegan } from "./processes.mjs";
 
 export async function withLock(path, work, { log } = {}) {
   mkdirSync(dirname(path), { recursive: true });
@@ -45,7 +45,7 @@ function isStale(path) {
   const found = readHolder(path);
   if (found) {
     nameless.delete(path);
-    return processBegan(found.pid) !== found.began;
+    return hasProc && found.began ? processBegan(found.pid) !== found.began : !isRunning(found.pid);
   }
   const since = nameless.get(path) ?? Date.now();
   nameless.set(path, since);

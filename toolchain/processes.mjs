@@ -1,5 +1,17 @@
 // Processes by pid. A pid that was read from a file may belong to another process by now, so each is verified.
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
+
+/** Without it, as on macOS, `processBegan` and `commandLine` know no process, and only `isRunning` works. */
+export const hasProc = existsSync("/proc/self/stat");
+
+/** Whether any process has this pid, also one of another user. */
+export function isRunning(pid) {
+  try {
+    return signal(pid, 0);
+  } catch (error) {
+    return error.code === "EPERM";
+  }
+}
 
 /** The start time of a process in clock ticks since boot, with the boot's id; "" if it does not run. */
 export function processBegan(pid) {

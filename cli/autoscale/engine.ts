@@ -2,7 +2,7 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
-import { runProcess } from "../../clients/process";
+import { isRunning, runProcess } from "../../clients/process";
 import { PROJECT_DIR } from "../../clients/project";
 import { nameOf } from "../../provider/urn";
 import type { SitePlan } from "../../site";
@@ -34,6 +34,7 @@ const findReason = (output: string): string | undefined =>
     (/(\S+ Nova reports: .*)/.exec(output) ?? /error: +(.*)/.exec(output))?.[1];
 
 function isEngineRunning(pid: string): boolean {
+    if (!existsSync("/proc/self")) return isRunning(Number(pid));
     const file = `/proc/${pid}/cmdline`;
     return existsSync(file) && /^([^\0]*\/)?pulumi\0/.test(readFileSync(file, "utf8"));
 }
@@ -42,9 +43,9 @@ function isEngineRunning(pid: string): boolean {
  * Whether all locks are those of ended processes of this host.
  * @param message of the engine (pkg/backend/diy/lock.go of Pulumi)
  */
-export function areLocksStale(message: string, ownHost = hostname(), isRunning = isEngineRunning): boolean {
+export function areLocksStale(message: string, ownHost = hostname(), isEngine = isEngineRunning): boolean {
     const locks = [...message.matchAll(/created by .*@(\S+) \(pid (\d+)\)/g)];
-    return locks.length > 0 && locks.every(([, host, pid = ""]) => host === ownHost && !isRunning(pid));
+    return locks.length > 0 && locks.every(([, host, pid = ""]) => host === ownHost && !isEngine(pid));
 }
 
 export class ResizeEngine {

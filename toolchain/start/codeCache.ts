@@ -23,7 +23,8 @@ export function requireCached(file: string): unknown {
     const script = new vm.Script(Module.wrap(readFileSync(file, "utf8")), {
         filename: file,
         ...(cachedData !== undefined && { cachedData }),
-        importModuleDynamically: vm.constants.USE_MAIN_CONTEXT_DEFAULT_LOADER,
+        // Node.js has it since 20.12. Before that, only a dynamic import would fail, and no run makes one.
+        importModuleDynamically: (vm as Partial<typeof vm>).constants?.USE_MAIN_CONTEXT_DEFAULT_LOADER,
     });
     if (cachedData === undefined || script.cachedDataRejected === true) {
         process.once("exit", () => write(cacheFile, script));
