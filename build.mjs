@@ -16,6 +16,7 @@
 //   bin/why.js                          why something does not run
 //   bin/autoscale.js                    the autoscaler of elastic pools
 //   bin/build-now.js                    a release build at once
+//   bin/export.js                       the site as an inventory and a playbook for Ansible
 //   bin/setup.js                        runs a script of `setup` on a host; the plugin `command` starts it
 //   bin/policy.js                       the policy pack
 //   bin/programs/*.js                   the project's programs for a site's hosts (npm run packages); they run on Debian 12's Node.js
@@ -74,6 +75,7 @@ export const bundles = {
     "bin/why.js": { entry: "cli/why/cli.ts", ...lean },
     "bin/autoscale.js": { entry: "cli/autoscale/cli.ts", ...lean },
     "bin/build-now.js": { entry: "cli/build/cli.ts", ...lean },
+    "bin/export.js": { entry: "cli/export/cli.ts", ...lean },
     "bin/setup.js": { entry: "clients/setup/main.ts", ...lean },
     "bin/policy.js": {
         entry: "policy/index.ts",

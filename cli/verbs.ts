@@ -55,6 +55,10 @@ export const verbGroups: Readonly<Record<string, Readonly<Record<string, Verb>>>
             subverbs: { state: rescue("state") },
         },
         adopt: { summary: "create a stack for a running site whose state is lost", program: rescue("adopt") },
+        export: {
+            summary: "write an inventory, the hosts' files and a playbook: export ansible DIR",
+            program: { file: "bin/export.js" },
+        },
     },
     "Pulumi's own commands": {
         preview: pulumi("show the changes to a stack's resources", "preview"),

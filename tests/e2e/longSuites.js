@@ -15,6 +15,7 @@ module.exports = {
     drains: "every agent is emptied under load",
     drift: "an agent that a killed run has left drained: rare",
     ensembleTls: "TLS is turned on step by step, once",
+    exportedPlaybook: "an emergency without Pulumi; installs Ansible",
     failedChanges: "changes that fail, each after its time-out",
     fiveServers: "a quorum grows to five, once",
     growth: "a site of one server grows to three, once",

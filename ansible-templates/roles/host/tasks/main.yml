@@ -1,39 +1,40 @@
-# As few tasks as possible, because each one starts Python on every host. `call` names a function in library/.
-# The plugin sets `phase`: "all" if no package is missing, "install" if some are, "remove" to remove the service.
+# `call` names a function of the program in files/. The order is that of `pulumi-mesos up`.
+- name: Compare the host with the export
+  host_state: {call: find_differences}
+  register: mesos_found
 
-# Before the package source that names it: apt refuses to work while the key of one of its sources is missing.
-- name: Fetch the repository's key
-  host_state: {call: fetch_key, key: "{{ repository_key }}"}
-  when: repository_key is defined
-
-- name: Files, then units
-  host_state: {call: converge, request: "{{ request | combine({'contents': contents}) }}", phase: "{{ phase }}"}
-  when: phase != "install"
-
-- name: Packages
-  when: phase == "install"
+- name: Repair the service
+  when:
+    - mesos_found.differences | length > 0
+    - not (mesos_only_if_down and mesos_found.serving)
   block:
-    # Needed to format a blank data volume, which is mounted before the files are written. The site's package source is one of
-    # these files, so the tools come from the system's own sources.
-    - name: Install the file system's tools
-      host_state: {call: install_packages, packages: [{name: xfsprogs}]}
-      when: "'xfsprogs' in install | map(attribute='name')"
+    - name: Keep the quorum
+      when: mesos_found.serving and mesos_found.restarts and mesos_found.othersNeeded > 0
+      block:
+        - name: Ask the other members
+          host_state: {call: probe, member: "{{ item }}"}
+          delegate_to: "{{ item }}"
+          loop: "{{ mesos_found.otherMembers }}"
+          ignore_unreachable: true
+          register: mesos_others
 
-    # Before the packages: they may need a package source from these files, and may start their service immediately.
-    - name: Files
-      host_state: {call: converge, request: "{{ request | combine({'contents': contents}) }}", phase: files}
+        - name: Check that the quorum survives a restart
+          ansible.builtin.assert:
+            that: mesos_others.results | selectattr('serving', 'defined') | selectattr('serving') | list | length >= mesos_found.othersNeeded
+            fail_msg: A restart on {{ inventory_hostname }} would lose the quorum. Bring the other members back first.
+            quiet: true
 
-    - name: Install packages
-      host_state: {call: install_packages, packages: "{{ install }}"}
-      when: install | length > 0
+    - name: Write the files and install packages
+      host_state: {call: prepare_repair}
 
     - name: Install package files and tarballs
       host_state: {call: install_artifact, artifact: "{{ item }}"}
-      loop: "{{ artifacts }}"
+      loop: "{{ mesos_found.artifacts }}"
+      loop_control: {label: "{{ item.source | basename }}"}
 
     - name: Install Node.js
-      host_state: {call: install_node, artifact: "{{ nodejs }}"}
-      when: nodejs is defined
+      host_state: {call: install_node, artifact: "{{ mesos_found.nodejs }}"}
+      when: mesos_found.lacksNode
 
-    - name: Units
-      host_state: {call: converge, request: "{{ request | combine({'contents': contents}) }}", phase: units}
+    - name: Start or restart the units, and wait until they serve
+      host_state: {call: finish_repair, written: "{{ mesos_found.written }}", crashing: "{{ mesos_found.crashing }}"}

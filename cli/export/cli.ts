@@ -1,0 +1,81 @@
+/** `pulumi-mesos export ansible`. Exit status 0: written; 1: refused; 2: wrong usage. */
+import { readFileSync, statSync } from "node:fs";
+import { resolve } from "node:path";
+import { UserError } from "../../clients/errors";
+import { runCommand, UsageError } from "../commandLine";
+import { runPreview } from "../report/runPreview";
+import { PulumiStack } from "../rescue/pulumiStack";
+import { locateStack, type StackLocation, stackOptions } from "../stack";
+import { formatCount, formatNames } from "../text";
+import { checkFolder, writeExport } from "./folder";
+import { readServices } from "./services";
+
+const usage = `usage: pulumi-mesos export ansible DIR [options]
+
+Writes an inventory, the files of all hosts and a playbook that repairs them, as the last up has left them.
+
+  -s, --stack NAME             the stack; default: the selected one
+  -C, --cwd DIR                a folder of the project
+  --vault-password-file FILE   also writes the files with secrets, encrypted for Ansible Vault with the password in FILE
+
+Exit status: 0 written, 1 refused or failed, 2 wrong usage.
+`;
+
+const options = { ...stackOptions, "vault-password-file": { type: "string" } } as const;
+
+function readPassword(file: string): string {
+    const stats = statSync(file, { throwIfNoEntry: false });
+    const subject = `--vault-password-file is "${file}"`;
+    if (stats === undefined || stats.isDirectory()) throw new UsageError(`${subject}: there is no such file`);
+    if (stats.isFile() && (stats.mode & 0o111) !== 0)
+        throw new UsageError(`${subject}: Ansible would run it, because it is executable; fix: chmod 600 ${file}`);
+    // Ansible ignores the same characters around it.
+    const password = readFileSync(file, "utf8").replace(/^[ \t-\r]+|[ \t-\r]+$/g, "");
+    if (password === "") throw new UsageError(`${subject}: the file is empty, and must contain a password`);
+    return password;
+}
+
+/** After a refresh the state describes damaged hosts as they are, and only `up` knows how to apply a change safely. */
+async function requireDeployed({ stack, folder }: StackLocation): Promise<void> {
+    const { failed, errors, steps } = await runPreview({ stack, folder, look: "no" });
+    if (failed) throw new UserError(`the preview has failed; nothing was written\n${errors[0]?.message ?? ""}`);
+    const pending = steps.filter(({ type, change }) => type === "mesos:index:HostConfig" && change !== "same");
+    if (pending.length > 0)
+        throw new UserError(
+            `the stack's state differs from its declaration in ${formatNames(pending.map(({ name }) => name))}; nothing was written\n  fix: run pulumi-mesos up first, or check out the commit that was deployed`,
+        );
+}
+
+void runCommand({
+    usage,
+    options,
+    allowPositionals: true,
+    errorStatus: 1,
+    async run(values, [format, target, ...rest]) {
+        if (format !== "ansible" || !target || rest.length > 0)
+            throw new UsageError("give the format, which is ansible, and one folder");
+        const passwordFile = values["vault-password-file"];
+        const password = passwordFile === undefined ? undefined : readPassword(passwordFile);
+        const location = locateStack(values, false);
+        const folder = resolve(target);
+        checkFolder(folder);
+        const stack = new PulumiStack(location.folder, location.stack).readOnly();
+        const state = await stack.exportState();
+        const revealed = state === undefined || password === undefined ? [] : await stack.revealResources();
+        const services = readServices(state?.text ?? "{}", revealed);
+        if (services.length === 0)
+            throw new UserError(
+                `the stack ${location.stack} has no services on hosts\n  fix: run pulumi-mesos up first`,
+            );
+        await requireDeployed(location);
+        writeExport(folder, services, password);
+        const hosts = formatCount(new Set(services.map(({ config }) => config.host)).size, "host");
+        const secrets = password === undefined ? "without secrets" : "with encrypted secrets";
+        const vaultOption = password === undefined ? "" : " --ask-vault-pass";
+        process.stdout.write(
+            `Exported ${formatCount(services.length, "service")} on ${hosts} to ${folder}, ${secrets}.\n` +
+                `To see what differs, run this there: ansible-playbook site.yml --check -v${vaultOption}\n`,
+        );
+        return 0;
+    },
+});
