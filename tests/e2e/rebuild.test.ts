@@ -139,6 +139,9 @@ test(
         );
         expect(await on(FIRST, "ls -d /var/lib/zookeeper /var/lib/pulumi-mesos-holds 2>/dev/null; true")).toBe("");
         write("apps", "manual", database("manual", "v2", DB_HOST));
+        write("apps", "crashed", database("crashed", "v1", SURVIVOR));
+        expect(await refused(...restoreArguments())).toMatch(/app \/e2e\/crashed: .* would start on newer data/);
+        write("apps", "crashed", database("crashed", "v2", SURVIVOR));
         const check = await succeeds(...restoreArguments(), "--check");
         tell(check);
         for (const line of [

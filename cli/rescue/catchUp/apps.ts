@@ -63,9 +63,11 @@ function hasNewTasks({ found, before }: Subject): boolean {
     return found.some(({ tasks }) => tasks.some(({ id }) => !known.has(id)));
 }
 
+const deployedAtMs = (resource: RecordedResource | undefined): number =>
+    Date.parse(asString(resource?.outputs?.["version"]));
+
 /** Positive if Pulumi's state has a later version than the backup, 0 if it has the same. */
-const compareVersions = ({ deployed, stored }: Subject): number =>
-    Date.parse(asString(deployed?.outputs?.["version"])) - (stored?.changedMs ?? 0);
+const compareVersions = ({ deployed, stored }: Subject): number => deployedAtMs(deployed) - (stored?.changedMs ?? 0);
 
 /** Whether Pulumi's state has what runs. It does not if it was itself restored, and the app has changed since. */
 function isStateCurrent(subject: Subject): boolean {
@@ -94,13 +96,18 @@ function describeHistory(subject: Subject): string | undefined {
     return running < before.filter(isRunning).length ? "tasks have ended since the backup, and start again" : undefined;
 }
 
-function decideDeclared(subject: Subject, declared: WorkItem, { work }: Evidence): Decision {
+/** The fields in which the declaration differs from a definition in Pulumi's state. */
+function findChangedFields(declared: WorkItem, recorded: RecordedResource, { work }: Evidence): readonly string[] {
+    const facts = { ...factsFromFlags(work.marathon), enforcedGroups: work.marathon?.enforcedGroups };
+    return findDifferences(declared, recordedDefinition(recorded), facts);
+}
+
+function decideDeclared(subject: Subject, declared: WorkItem, evidence: Evidence): Decision {
     const { deployed, stored, found, unseen } = subject;
     const isKnown = deployed !== undefined || stored !== undefined || found.length + unseen.length > 0;
     if (deployed !== undefined && deployed.type.endsWith(TYPES[declared.kind])) {
         const definition = recordedDefinition(deployed);
-        const facts = { ...factsFromFlags(work.marathon), enforcedGroups: work.marathon?.enforcedGroups };
-        const isDeclared = findDifferences(declared, definition, facts).length === 0;
+        const isDeclared = findChangedFields(declared, deployed, evidence).length === 0;
         const isFinished = (deployed.initErrors ?? []).length === 0;
         if (isFinished && (isDeclared || isStateCurrent(subject)) && fitsVolumes(definition, found))
             return { action: { source: "state", definition }, summary: describeHistory(subject) };
@@ -175,6 +182,29 @@ function findUnaccounted(subject: Subject, action: AppAction, { agents }: Eviden
     ];
 }
 
+/** The final `up` applies the repository, which may be a checkout from the time of the backup. */
+function findUndeployed(subject: Subject, action: AppAction, evidence: Evidence): Difference[] {
+    const { id, kind, declared, deployed, found, unseen } = subject;
+    if (action.source !== "state" || declared === undefined || deployed === undefined) return [];
+    const fields = findChangedFields(declared, deployed, evidence);
+    if (fields.length === 0) return [];
+    const former = resourcesOf(evidence.former.resources, TYPES[kind]).find((resource) => resource.id === id);
+    const isOlder =
+        former !== undefined &&
+        deployedAtMs(former) < deployedAtMs(deployed) &&
+        findChangedFields(declared, former, evidence).length === 0;
+    const isScaling = fields.every((field) => /\binstances$/.test(field));
+    const text = `${kind} ${id}: the repository differs from what was deployed last, in ${fields.join(", ")}`;
+    if (!isOlder || isScaling || ![...found, ...unseen].some(hasVolumes))
+        return [{ text: `${text}; the final \`up\` applies that change` }];
+    return [
+        {
+            text: `${text}; it has the version of the backup, which would start on newer data`,
+            fix: "check out the commit that was deployed last; to go back to the old version, run up after the restore",
+        },
+    ];
+}
+
 function planApp(subject: Subject, evidence: Evidence): AppPlan {
     const { id, kind, found, unseen, lost, stoppedIds } = subject;
     const { action, summary, fix } = decide(subject, evidence);
@@ -190,6 +220,7 @@ function planApp(subject: Subject, evidence: Evidence): AppPlan {
         ...(summary === undefined ? [] : [{ text: `${kind} ${id}: ${summary}${fate}`, fix }]),
         ...(isKept ? notes.map((note) => ({ text: `${kind} ${id}: ${note}` })) : []),
         ...findUnaccounted(subject, action, evidence),
+        ...findUndeployed(subject, action, evidence),
     ];
     return { id, kind, action, differences, stoppedIds, found: isKept ? found : [], unseen: isKept ? unseen : [] };
 }

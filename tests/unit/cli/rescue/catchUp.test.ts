@@ -123,6 +123,21 @@ describe("a declared app", () => {
         },
     );
 
+    test("asks before a checkout from the time of the backup starts the old version on newer data", () => {
+        const former = { resources: deployed(db("v1"), OLD), isComplete: true };
+        const given = { former, resources: deployed(db("v2"), NEW), found: [holding(1, 2)] };
+        const stale = plan({ ...given, declared: db("v1") });
+        expect(losses(stale)).toEqual([expect.stringMatching(/in cmd; .* would start on newer data$/)]);
+        expect(stale.found).toHaveLength(1);
+
+        const newer = plan({ ...given, declared: db("v3") });
+        expect(newer.differences.at(-1)).toEqual({
+            text: "app /db: the repository differs from what was deployed last, in cmd; the final `up` applies that change",
+        });
+        const scaled = deployed(db("v1", { instances: 2 }), NEW);
+        expect(losses(plan({ ...given, resources: scaled, declared: db("v1") }))).toEqual([]);
+    });
+
     test("asks before it drops a volume that the declaration lacks", () => {
         expect(losses(plan({ declared: db("v2", {}, "other"), found: [holding(1, 2)] }))).toEqual([
             'app /db: declared with other volumes than it has; LOST: 1 running instance, volume "data" on bm1',
