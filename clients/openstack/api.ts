@@ -162,12 +162,14 @@ export class CloudApi {
     }
 
     private async authenticate(): Promise<Session> {
-        const { authUrl, request } = this.settings;
+        const { authUrl, request, loginAdvice } = this.settings;
         const options = { method: "POST", body: request } as const;
         const response = await this.send(`${authUrl}/auth/tokens`, options).catch((error: unknown) => {
             throw new CloudUnreachable(`cannot reach Keystone at ${authUrl}: ${(error as Error).message}`);
         });
         const token = response.headers["x-subject-token"];
+        if (response.status === 401 && loginAdvice !== undefined)
+            throw new CloudUnreachable(`Keystone at ${authUrl} refused the login; ${loginAdvice}`);
         if (response.status !== 201 || typeof token !== "string")
             throw new CloudUnreachable(`Keystone at ${authUrl} answered ${formatError(response)}`);
         const { token: details } = JSON.parse(response.body) as {

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { parse } from "yaml";
+import { type DocumentOptions, parse, type ParseOptions, type SchemaOptions, type ToJSOptions } from "yaml";
 import { UserError } from "../errors";
 import { asObject, isObject, type JsonObject, objectsIn } from "../json";
 
@@ -31,6 +31,18 @@ function mergeObjects(base: JsonObject, changes: JsonObject): JsonObject {
     return merged;
 }
 
+/**
+ * Every value but null keeps its text, as in gophercloud, which reads the file into strings: `password: 012389` is not a number. The
+ * parser's warnings would quote the file.
+ */
+const YAML_OPTIONS: ParseOptions & DocumentOptions & SchemaOptions & ToJSOptions = {
+    schema: "failsafe",
+    customTags: ["null"],
+    merge: true,
+    maxAliasCount: -1,
+    logLevel: "error",
+};
+
 interface CloudsFile {
     readonly path: string;
     readonly clouds: JsonObject;
@@ -49,7 +61,7 @@ function readClouds(name: string, given: string | undefined, key: string, enviro
         if (text === undefined) continue;
         let content: unknown;
         try {
-            content = parse(text, { merge: true, maxAliasCount: -1 });
+            content = parse(text, YAML_OPTIONS);
         } catch (error) {
             // The rest of the message quotes the file, which has passwords.
             throw new UserError(`${path} is not valid YAML: ${(error as Error).message.split(":\n")[0]}`);

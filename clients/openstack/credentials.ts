@@ -5,7 +5,7 @@
  * meant, because it creates the machines: a variable counts only where clouds.yaml has no value.
  */
 import { UserError } from "../errors";
-import { asObject, type JsonObject } from "../json";
+import { asObject, asString, type JsonObject } from "../json";
 import { currentEnvironment, type Environment, readCloud } from "./cloudFiles";
 
 /** A project in a region, without secrets, so that it can be in the state. */
@@ -31,6 +31,8 @@ export interface CloudSettings {
     readonly verify: boolean;
     /** The project that the OpenStack plugin uses. @default - the one of `request` */
     readonly pluginProject?: PluginProject;
+    /** What to add to the message if Keystone refuses the login. @default - nothing */
+    readonly loginAdvice?: string;
 }
 
 /** The plugin prefers an id to a name. */
@@ -73,9 +75,9 @@ const ALIASES: Readonly<Record<string, readonly string[]>> = {
 
 type Auth = Readonly<Partial<Record<string, string>>>;
 
-/** @returns undefined for a missing or empty value; ids and passwords may be numbers in YAML */
+/** @returns undefined for a missing or empty value */
 function textOrUndefined(value: unknown): string | undefined {
-    return ["string", "number"].includes(typeof value) && value !== "" ? String(value) : undefined;
+    return typeof value === "string" && value !== "" ? value : undefined;
 }
 
 /** openstacksdk also accepts these settings beside `auth`, where they win. */
@@ -169,6 +171,22 @@ function findPluginProject({ cloud: declared }: CloudRef, environment: Environme
     return { id, name: projectName ?? fillFromVariables(auth, env)["project_name"], ...(ofVariable ?? ofCloud) };
 }
 
+/** The values of `auth_type` that gophercloud implements. */
+const SUPPORTED_AUTH_TYPE = /^(v[23])?(password|token|applicationcredential)$/;
+
+/**
+ * Kerberos, OpenID Connect and other logins need a client that has them, which can issue a token. The advice is one line, because a
+ * preview shows no more.
+ */
+function adviseToken(cloud: JsonObject, auth: Auth, env: Environment["env"]): string | undefined {
+    const declared = textOrUndefined(cloud["auth_type"]);
+    const type = declared ?? textOrUndefined(env["OS_AUTH_TYPE"]);
+    if (type === undefined || SUPPORTED_AUTH_TYPE.test(type)) return undefined;
+    const setting = declared === undefined ? `OS_AUTH_TYPE=${type}` : `auth_type ${type} in clouds.yaml`;
+    const need = auth["token"] === undefined ? "a token" : "a token that has not expired";
+    return `${setting} needs ${need}: export OS_TOKEN="$(openstack token issue -f value -c id)"`;
+}
+
 /** Keystone's URL with its version. */
 const formatAuthUrl = (url: string): string => `${url.replace(/\/+$/, "").replace(/\/v3$/, "")}/v3`;
 
@@ -193,8 +211,10 @@ export function readCloudSettings(ref: CloudRef, environment = currentEnvironmen
     const authUrl = ref.authUrl ?? auth["auth_url"];
     if (authUrl === undefined)
         throw new UserError("the address of Keystone is missing: set auth_url in clouds.yaml, or OS_AUTH_URL");
+    // A password is tried whatever `auth_type` says, as the OpenStack plugin does.
+    const loginAdvice = adviseToken(cloud, auth, env);
     if ((auth["password"] ?? auth["application_credential_secret"] ?? auth["token"]) === undefined)
-        throw new UserError("there are no credentials, neither in clouds.yaml nor in variables OS_*");
+        throw new UserError(loginAdvice ?? "there are no credentials, neither in clouds.yaml nor in variables OS_*");
     const endpointType = cloud["interface"] ?? cloud["endpoint_type"] ?? env["OS_INTERFACE"] ?? env["OS_ENDPOINT_TYPE"];
     return {
         authUrl: formatAuthUrl(authUrl),
@@ -207,7 +227,8 @@ export function readCloudSettings(ref: CloudRef, environment = currentEnvironmen
         verify:
             cloud["verify"] === undefined
                 ? !/^(1|true|yes)$/i.test(env["OS_INSECURE"] ?? "")
-                : cloud["verify"] !== false,
+                : !/^(false|no?|off)$/i.test(asString(cloud["verify"])),
         pluginProject: findPluginProject(ref, environment),
+        loginAdvice,
     };
 }

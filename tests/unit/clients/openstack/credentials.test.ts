@@ -1,3 +1,7 @@
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { CloudApi } from "../../../../clients/openstack/api";
 import type { Environment } from "../../../../clients/openstack/cloudFiles";
 import { readCloudSettings } from "../../../../clients/openstack/credentials";
 
@@ -164,6 +168,48 @@ describe("credentials", () => {
         ],
     ])("are read from clouds.yaml: %s", (_, files, env, expected) => {
         expect(readCloudSettings({ cloud: "c" }, around(files, env))).toMatchObject(expected);
+    });
+
+    test.each(["012389", "0x1F", "1e3", "1.50", "12345678901234567890", "true", ".inf"])(
+        "keep the text %s",
+        (password) => {
+            const { request } = readCloudSettings(
+                { cloud: "c" },
+                around(entry(`auth: { ${login}, password: ${password} }`)),
+            );
+            expect(request).toMatchObject({ auth: { identity: { password: { user: { password } } } } });
+        },
+    );
+
+    test("treat null as missing, and `no` as false", () => {
+        const files = entry(`auth: { ${login}, password: null }, verify: no`);
+        expect(readCloudSettings({ cloud: "c" }, around(files, { OS_PASSWORD: "p" }))).toMatchObject({
+            request: passwordLogin(u({ id: "default" }), t({ id: "default" })),
+            verify: false,
+        });
+    });
+
+    test("of Kerberos and OpenID Connect are replaced by a token", () => {
+        const kerberos = entry(`auth_type: v3kerberos, auth: { ${login} }`);
+        expect(() => readCloudSettings({ cloud: "c" }, around(kerberos))).toThrow(
+            /^auth_type v3kerberos .*OS_TOKEN=.*openstack token issue/,
+        );
+        expect(() =>
+            readCloudSettings({ authUrl: "http://k" }, around({}, { OS_AUTH_TYPE: "v3oidcaccesstoken" })),
+        ).toThrow(/^OS_AUTH_TYPE=v3oidcaccesstoken .*OS_TOKEN/);
+        const { request } = readCloudSettings({ cloud: "c" }, around(kerberos, { OS_TOKEN: "x" }));
+        expect(request).toMatchObject({ auth: { identity: { token: { id: "x" } } } });
+    });
+
+    test("of an identity provider get the same advice when Keystone refuses them", async () => {
+        const keystone = createServer((_, response) => response.writeHead(401).end());
+        await once(keystone.listen(0, "127.0.0.1"), "listening");
+        const url = `http://127.0.0.1:${(keystone.address() as AddressInfo).port}`;
+        const files = entry(`auth_type: v3oidcpassword, auth: { auth_url: "${url}", username: u, password: p }`);
+        const project = new CloudApi(readCloudSettings({ cloud: "c" }, around(files))).getProject();
+        await expect(project.finally(() => keystone.close())).rejects.toThrow(
+            /refused the login; auth_type v3oidcpassword .*OS_TOKEN/,
+        );
     });
 
     test("are never quoted from a file with a mistake", () => {
