@@ -11,6 +11,7 @@ import { parseArgs } from "node:util";
 import { UserError } from "../clients/errors";
 import { PROJECT_DIR } from "../clients/project";
 import { findPulumiProject, findSelectedStack, shortStackName } from "../clients/pulumiProject";
+import { prepareCloudVariables } from "./cloudVariables";
 import { checkDestroy, DestroyRefused } from "./destroyCheck";
 import { locateStack, type StackLocation, stackOptions } from "./stack";
 
@@ -61,6 +62,11 @@ async function prepareArguments([command = "", ...rest]: readonly string[]): Pro
     // Pulumi selects existing stacks only, and notes them with organization and project.
     const exists = shortStackName(selected ?? "") === shortStackName(location.stack) || wasCreated(location.file);
     if (!exists && CREATING_COMMANDS.includes(command)) await createStack(location);
+    if (command !== "config")
+        Object.assign(
+            process.env,
+            prepareCloudVariables(location, ["preview", "pre"].includes(command) ? "preview" : "change"),
+        );
     // Of a part of the stack, the plugin checks each step.
     if (command === "destroy" && !rest.some((word) => /^(-t|-x|--target|--exclude(=|$))/.test(word)))
         Object.assign(process.env, await checkDestroy(ENGINE, location));

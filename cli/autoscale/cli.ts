@@ -5,6 +5,7 @@ import { failureReason, runProcess } from "../../clients/process";
 import { findStateFolder } from "../../clients/pulumiProject";
 import { startHttpServer } from "../../programs/service/httpServer";
 import { answerStatus } from "../../programs/service/statusServer";
+import { prepareCloudVariables } from "../cloudVariables";
 import { runCommand, UsageError } from "../commandLine";
 import { locateStack, planStack, type StackLocation, stackOptions } from "../stack";
 import { Autoscaler } from "./autoscaler";
@@ -85,6 +86,7 @@ void runCommand({
     async run(options) {
         if (options.serve && options.json) throw new UsageError("--serve excludes --json");
         const location = locateStack(options);
+        Object.assign(process.env, prepareCloudVariables(location, "change"));
         if (options.serve) return serve(location);
         const autoscaler = createAutoscaler(location);
         await autoscaler.assess();

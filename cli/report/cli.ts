@@ -3,6 +3,7 @@
  * 2: wrong usage; 3: the preview did not start.
  */
 import { appendFileSync, writeFileSync } from "node:fs";
+import { prepareCloudVariables } from "../cloudVariables";
 import { type OptionValues, runCommand, UsageError, warnOfUnusedOptions } from "../commandLine";
 import { shortStackName } from "../../clients/pulumiProject";
 import { openSsh } from "../../clients/ssh/ssh";
@@ -85,8 +86,10 @@ function preview(values: Values, { look }: Settings): Promise<Preview> | Preview
         warnOfUnusedOptions(Object.fromEntries(unused.map((name) => [name, values[name]])), "with --events");
         return readRecordedPreview(values.events);
     }
+    const location = locateStack(values, false);
+    Object.assign(process.env, prepareCloudVariables(location, "preview"));
     return runPreview({
-        ...locateStack(values, false),
+        ...location,
         look,
         policyPacks: values["policy-pack"],
         savePlan: values["save-plan"],

@@ -43,6 +43,9 @@ const YAML_OPTIONS: ParseOptions & DocumentOptions & SchemaOptions & ToJSOptions
     logLevel: "error",
 };
 
+/** The `auth_url` of an entry that only holds the place of a missing cloud. Names in `.invalid` never resolve (RFC 6761). */
+export const PLACEHOLDER_URL = "https://no-clouds-yaml.invalid/v3";
+
 interface CloudsFile {
     readonly path: string;
     readonly clouds: JsonObject;
@@ -83,6 +86,10 @@ function readProfile(cloud: JsonObject, environment: Environment): JsonObject {
     return profile;
 }
 
+/** The clouds.yaml in use; it has no clouds if there is none. */
+export const readCloudsFile = (environment: Environment): CloudsFile =>
+    readClouds("clouds", environment.env["OS_CLIENT_CONFIG_FILE"], "clouds", environment);
+
 /** Settings for one of the cloud's regions. */
 function readRegion(cloud: JsonObject, region: string | undefined): JsonObject {
     const found = objectsIn(cloud["regions"]).find(({ name }) => name === region);
@@ -95,11 +102,13 @@ function readRegion(cloud: JsonObject, region: string | undefined): JsonObject {
  */
 export function readCloud(name: string, region: string | undefined, environment: Environment): JsonObject {
     const { env } = environment;
-    const { path, clouds } = readClouds("clouds", env["OS_CLIENT_CONFIG_FILE"], "clouds", environment);
+    const { path, clouds } = readCloudsFile(environment);
     const secure = readClouds("secure", env["OS_CLIENT_SECURE_FILE"], "clouds", environment);
-    const names = Object.keys(clouds);
+    const names = Object.keys(clouds).filter(
+        (key) => asObject(asObject(clouds[key])["auth"])["auth_url"] !== PLACEHOLDER_URL,
+    );
     const cloud = clouds[name];
-    if (!isObject(cloud))
+    if (!isObject(cloud) || !names.includes(name))
         throw new UserError(
             names.length === 0
                 ? `no clouds.yaml has the cloud "${name}"`

@@ -171,6 +171,33 @@ function findPluginProject({ cloud: declared }: CloudRef, environment: Environme
     return { id, name: projectName ?? fillFromVariables(auth, env)["project_name"], ...(ofVariable ?? ofCloud) };
 }
 
+export interface DomainUse {
+    /** The login names a user or a project, but not its domain. */
+    readonly needsDefault: boolean;
+    /** gophercloud refuses a password with both a user's id and a domain. */
+    readonly refusesDefault: boolean;
+}
+
+/**
+ * How `OS_DEFAULT_DOMAIN` affects the OpenStack plugin's login to a cloud of clouds.yaml. Without that variable, it has no default
+ * domain (`setDomainIfNeeded` in gophercloud's clientconfig).
+ * @throws {UserError} when there is no such cloud
+ */
+export function findDomainUse(name: string, region: string | undefined, environment: Environment): DomainUse {
+    const auth = fillFromVariables(readAuth(readCloud(name, region, environment)), environment.env);
+    const has = (...settings: readonly string[]): boolean => settings.some((setting) => auth[setting] !== undefined);
+    if (has("domain_id", "domain_name", "default_domain")) return { needsDefault: false, refusesDefault: false };
+    const isUserLogin = !has("token", "application_credential_id");
+    const userNeeds = isUserLogin && has("username") && !has("user_domain_id", "user_domain_name");
+    const projectNeeds =
+        has("project_name") &&
+        !has("project_id", "project_domain_id", "project_domain_name", "application_credential_secret");
+    return {
+        needsDefault: userNeeds || projectNeeds,
+        refusesDefault: isUserLogin && has("user_id") && has("password"),
+    };
+}
+
 /** The values of `auth_type` that gophercloud implements. */
 const SUPPORTED_AUTH_TYPE = /^(v[23])?(password|token|applicationcredential)$/;
 
