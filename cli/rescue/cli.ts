@@ -2,6 +2,7 @@
 import { resolve } from "node:path";
 import type { BackupStore } from "../../clients/backups/store";
 import { UserError } from "../../clients/errors";
+import { prepareCloudVariables } from "../cloudVariables";
 import { type OptionValues, runCommand, UsageError, warnOfUnusedOptions } from "../commandLine";
 import { keepMembers } from "../../site/plan/elastic";
 import { recoverMembers } from "../autoscale/members";
@@ -205,7 +206,9 @@ void runCommand({
         if (command === undefined || rest.length > 0)
             throw new UsageError(`give one of these commands: ${[...commands.keys()].join(", ")}`);
         checkOptions(command, values);
-        const declared = readSite(locateStack(values));
+        const location = locateStack(values);
+        Object.assign(process.env, prepareCloudVariables(location, "change"));
+        const declared = readSite(location);
         const writable = new PulumiStack(declared.folder, declared.stack);
         const stack = command.changesStack && !values.check ? writable : writable.readOnly();
         const needsHosts = ["backup", "restore", "adopt"].includes(verb);
