@@ -1,11 +1,14 @@
 /** Requests to the REST APIs of GitHub and GitLab. */
-import { setTimeout as sleep } from "node:timers/promises";
+import { type Clock, realClock } from "../clock";
+import { isRateLimited, readWaitMs } from "./rateLimit";
 
 export class RequestError extends Error {
     public constructor(
         message: string,
-        /** HTTP status; 0 without an answer. */
+        /** HTTP status; 0 without an answer, and 429 for every rate limit. */
         public readonly status: number,
+        /** How long the server wants no requests. @default - it did not say */
+        public readonly waitMs?: number,
     ) {
         super(message);
     }
@@ -16,37 +19,46 @@ const maxAttempts = 3;
 const pageSize = 100;
 export const maxPages = 50;
 
-export interface Server {
-    readonly url: string;
-    readonly token: string;
+interface Patience {
     /** Pause before the second attempt, milliseconds. @default 2000 */
     readonly pauseMs?: number;
+    /** A request fails at once if the server asks for a longer wait. @default 120000 */
+    readonly maxWaitMs?: number;
+    /** @default realClock */
+    readonly clock?: Clock;
 }
 
-export interface Connection {
+export interface Server extends Patience {
+    readonly url: string;
+    readonly token: string;
+}
+
+export interface Connection extends Patience {
     readonly url: string;
     /** They contain the token, so no message may show them. */
     readonly headers: Readonly<Record<string, string>>;
-    readonly pauseMs?: number;
 }
 
-export const connectToGithub = ({ url, token, pauseMs }: Server): Connection => ({
-    url,
+export const connectToGithub = ({ token, ...server }: Server): Connection => ({
+    ...server,
     headers: {
         Accept: "application/vnd.github+json",
         Authorization: `Bearer ${token}`,
         "X-GitHub-Api-Version": "2022-11-28",
     },
-    pauseMs,
 });
 
-export const connectToGitlab = ({ url, token, pauseMs }: Server): Connection => ({
-    url,
+export const connectToGitlab = ({ token, ...server }: Server): Connection => ({
+    ...server,
     headers: { "PRIVATE-TOKEN": token },
-    pauseMs,
 });
 
-async function sendOnce({ url, headers }: Connection, method: string, path: string, body?: object): Promise<unknown> {
+async function sendOnce(
+    { url, headers, clock = realClock }: Connection,
+    method: string,
+    path: string,
+    body?: object,
+): Promise<unknown> {
     const request = `${method} ${url}${path}`;
     let response: Response;
     try {
@@ -61,9 +73,11 @@ async function sendOnce({ url, headers }: Connection, method: string, path: stri
         throw new RequestError(`${request}: ${cause?.code ?? message}`, 0);
     }
     const text = await response.text();
-    if (!response.ok)
-        throw new RequestError(`${request}: HTTP ${response.status} ${text.slice(0, 300)}`, response.status);
-    return text === "" ? undefined : JSON.parse(text);
+    if (response.ok) return text === "" ? undefined : JSON.parse(text);
+    const waitMs = readWaitMs(response, text, clock.now());
+    const advice = waitMs === undefined ? "" : `; try again in ${Math.ceil(waitMs / 1000)} s`;
+    const message = `${request}: HTTP ${response.status} ${text.slice(0, 300)}${advice}`;
+    throw new RequestError(message, isRateLimited(response, text) ? 429 : response.status, waitMs);
 }
 
 /** Repeats requests that may succeed later, but never one that may have created something. */
@@ -74,13 +88,15 @@ function canRetry(method: string, status: number): boolean {
 
 /** @throws {RequestError} */
 export async function send(connection: Connection, method: string, path: string, body?: object): Promise<unknown> {
+    const { pauseMs = 2000, maxWaitMs = 120_000, clock = realClock } = connection;
     for (let attempt = 1; ; attempt++)
         try {
             return await sendOnce(connection, method, path, body);
         } catch (error) {
             const status = error instanceof RequestError ? error.status : 0;
-            if (attempt === maxAttempts || !canRetry(method, status)) throw error;
-            await sleep(attempt * (connection.pauseMs ?? 2000));
+            const waitMs = error instanceof RequestError ? (error.waitMs ?? 0) : 0;
+            if (attempt === maxAttempts || !canRetry(method, status) || waitMs > maxWaitMs) throw error;
+            await clock.sleep(Math.max(waitMs, attempt * pauseMs));
         }
 }
 

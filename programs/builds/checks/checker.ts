@@ -41,7 +41,7 @@ export class Checker {
     private readonly errors = new Map<string, string>();
     /** Pull requests that had no approval, each with the time of its last change. */
     private readonly unapproved = new Set<string>();
-    private readonly dueMs = { pulls: 0, approvals: 0 };
+    private readonly dueMs = { pulls: 0, approvals: 0, forge: 0 };
 
     public constructor(private readonly options: CheckerOptions) {
         const { config, file, lostSec } = options;
@@ -77,13 +77,13 @@ export class Checker {
     public async advance(connectToMetronome: () => RunsClient): Promise<void> {
         const { config, runs, now } = this.options;
         this.queue.followRuns((name) => runs.findRun(name), now());
-        const isPolling = now() >= this.dueMs.pulls;
+        const isPolling = now() >= Math.max(this.dueMs.pulls, this.dueMs.forge);
         if (isPolling) {
             this.dueMs.pulls = now() + config.everySec * 1000;
             await this.attempt("read pull requests", () => this.readPulls());
         }
         // A forge that refuses requests may be limiting their rate.
-        if (isPolling || !this.errors.has("post a status"))
+        if (now() >= this.dueMs.forge && (isPolling || !this.errors.has("post a status")))
             await this.attempt("post a status", () => this.postStatuses());
         for (const [build, runners] of this.runners) {
             const count = Math.min(config.parallel, this.queue.countDemand(build, now()));
@@ -101,6 +101,8 @@ export class Checker {
             await action();
             this.errors.delete(step);
         } catch (error) {
+            if (error instanceof RequestError && error.waitMs !== undefined)
+                this.dueMs.forge = this.options.now() + error.waitMs;
             const trouble = `the check ${this.options.config.name} cannot ${step}: ${messageOf(error)}`;
             if (trouble !== this.errors.get(step)) this.options.log(trouble);
             this.errors.set(step, trouble);
@@ -120,7 +122,9 @@ export class Checker {
         const token = readFileSync(tokenFile, "utf8").trim();
         // The error for an invalid header would quote it.
         if (!/^[!-~]+$/.test(token)) throw new Error("the token must be one word of ASCII characters");
-        return (forge === "github" ? openGithubRepository : openGitlabRepository)({ url: api, token }, repository);
+        // Waiting within a request would hold up the builders; `dueMs.forge` keeps the wait instead.
+        const server = { url: api, token, maxWaitMs: 0 };
+        return (forge === "github" ? openGithubRepository : openGitlabRepository)(server, repository);
     }
 
     private async readPulls(): Promise<void> {

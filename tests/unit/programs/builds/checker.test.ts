@@ -174,3 +174,20 @@ test("a result outlasts an expired token, and no trouble shows a token", async (
     await advance();
     expect([forge.statusOf(commitOf(1))?.["state"], checker.troubles]).toEqual(["success", []]);
 });
+
+test("a forge that limits the rate gets no request until its time is over, and builders keep running", async () => {
+    forge.pulls = [pullOf(1)];
+    await advance();
+    begin("r1");
+    const refusal = new Response("", { status: 403, headers: { "retry-after": "600" } });
+    const requests = jest.spyOn(globalThis, "fetch").mockResolvedValueOnce(refusal);
+    expect(await advance()).toEqual(["r1"]);
+    end("r1", "passed");
+    await advance(599);
+    expect(requests).toHaveBeenCalledTimes(1);
+    expect(checker.troubles).toEqual([expect.stringContaining("try again in 600 s")]);
+    requests.mockRestore();
+    await advance(1);
+    expect(forge.statusOf(commitOf(1))?.["state"]).toBe("success");
+    expect(checker.troubles).toEqual([]);
+});
