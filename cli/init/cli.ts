@@ -3,6 +3,8 @@ import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { createInterface } from "node:readline/promises";
+import { quoteForShell } from "../../clients/formats/shell";
+import { PROJECT_DIR } from "../../clients/project";
 import { findPulumiProject, type PulumiProject, stackFileOf } from "../../clients/pulumiProject";
 import { runCommand, UsageError } from "../commandLine";
 import {
@@ -17,8 +19,7 @@ import {
 import { renderProposal, surveyHosts } from "./fromHosts";
 import { describeNewHost, findNewHosts, recordHosts } from "./hostKeys";
 import { pipelines } from "./pipelines";
-
-declare const PULUMI_MESOS_VERSION: string;
+import { findPackageSource } from "./source";
 
 const usage = `usage: pulumi-mesos init [NAME] [options]
 
@@ -91,7 +92,7 @@ function writeSharedFiles(folder: string, forge: string | undefined): readonly s
         "apps/.gitkeep": "",
         "jobs/.gitkeep": "",
         ".gitignore": gitignore,
-        "package.json": renderPackage(project.toLowerCase(), PULUMI_MESOS_VERSION),
+        "package.json": renderPackage(project.toLowerCase(), findPackageSource(PROJECT_DIR, folder)),
     };
     const pipeline = forge === undefined ? undefined : pipelines[forge];
     if (pipeline !== undefined) files[pipeline.file] = pipeline.text;
@@ -140,6 +141,16 @@ async function readRunningSite(answers: SiteAnswers): Promise<string> {
     return renderProposal(answers, await surveyHosts(answers));
 }
 
+/** Without the package, `npx` would look for its name in the registry. */
+function explainInstall(folder: string): string {
+    if (folder === PROJECT_DIR || existsSync(join(folder, "node_modules", "pulumi-mesos"))) return "";
+    const source = findPackageSource(PROJECT_DIR, folder);
+    const note = source.startsWith("file:")
+        ? "That path exists only on this machine. For colleagues and pipelines, install from a Git URL instead.\n"
+        : "";
+    return `\nInstall the package in ${folder} first:\n  npm install ${quoteForShell(`pulumi-mesos@${source}`)}\n${note}`;
+}
+
 async function explainNextSteps({ name, masters, agents, privateKeyFile, knownHostsFile }: SiteAnswers): Promise<void> {
     process.stdout.write(explainMissingKey(privateKeyFile));
     const examples = [...exampleAnswers.masters, ...exampleAnswers.agents];
@@ -183,6 +194,7 @@ void runCommand({
             writeFileSync(join(folder, `Pulumi.${answers.name}.yaml`), running ?? renderStack(answers));
         }
         process.stdout.write(written.length === 0 ? "all files exist\n" : `wrote ${written.join(", ")}\n`);
+        process.stdout.write(explainInstall(folder));
         if (answers !== undefined) await explainNextSteps(answers);
         return 0;
     },

@@ -111,8 +111,8 @@ ${hosts.join("")}    # Marathon runs the apps in the folder apps/, Metronome the
 ${renderPool(masterHosts, workers, agents)}`;
 }
 
-export const gitignore = "node_modules/\nbackups/\nreports/\n";
+export const gitignore = "node_modules/\nbackups/\nreports/\nclouds.yaml\nclouds.yml\nsecure.yaml\nsecure.yml\n";
 
 /** For a folder without one, so that everybody who clones the repository gets the same version. */
-export const renderPackage = (name: string, version: string): string =>
-    `${JSON.stringify({ name, private: true, dependencies: { "pulumi-mesos": `^${version}` } }, undefined, 2)}\n`;
+export const renderPackage = (name: string, source: string): string =>
+    `${JSON.stringify({ name, private: true, dependencies: { "pulumi-mesos": source } }, undefined, 2)}\n`;
