@@ -14,7 +14,7 @@ import { formatOpenPorts, listOpenPorts, type OpenPorts } from "../site/openPort
 import { drawSite, insertPicture } from "../site/picture";
 import { describePlan } from "../site/summary";
 import { runCommand, UsageError, warnOfUnusedOptions } from "./commandLine";
-import { locateStack, planStackFile, stackOptions } from "./stack";
+import { findProject, locateStack, planStackFile, stackOptions } from "./stack";
 
 const usage = `usage: pulumi-mesos check   [-s STACK] [--json]   list every error in a stack file, and the open ports
        pulumi-mesos plan    [-s STACK] [--json]   show what it declares, host by host
@@ -24,9 +24,11 @@ const usage = `usage: pulumi-mesos check   [-s STACK] [--json]   list every erro
 STACK is the name of a stack or the path of its file; default: the selected stack.
 `;
 
-/** @param options `stack`: a stack, or the path of a file. The lab's own file is found too. */
+/** @param options `stack`: a stack, or the path of a file. In this project's own checkout, the lab's files are found too. */
 function findStackFile({ stack, cwd }: { readonly stack?: string; readonly cwd?: string }): string {
-    const candidates = [join(PROJECT_DIR, "lab", `Pulumi.${stack ?? ""}.yaml`), resolve(cwd ?? ".", stack ?? "")];
+    const labFiles =
+        findProject(cwd)?.folder === PROJECT_DIR ? [join(PROJECT_DIR, "lab", `Pulumi.${stack ?? ""}.yaml`)] : [];
+    const candidates = [...labFiles, resolve(cwd ?? ".", stack ?? "")];
     const isFile = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isFile() === true;
     try {
         return locateStack({ stack, cwd }).file;

@@ -3,7 +3,13 @@ import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import { PROJECT_DIR } from "../clients/project";
-import { findPulumiProject, findSelectedStack, listStackFiles, stackFileOf } from "../clients/pulumiProject";
+import {
+    findPulumiProject,
+    findSelectedStack,
+    listStackFiles,
+    type PulumiProject,
+    stackFileOf,
+} from "../clients/pulumiProject";
 import { formatIssues, planSite, type PlanResult, type SitePlan } from "../site";
 import { type LoadedStack, loadStack } from "../site/load";
 import type { SiteConfig } from "../site/schema";
@@ -24,6 +30,11 @@ export interface StackLocation {
     readonly file: string;
 }
 
+/** The project of a folder; by default that of the current one, or of this package when that belongs to none. */
+export const findProject = (cwd: string | undefined): PulumiProject | undefined =>
+    findPulumiProject(resolve(process.cwd(), cwd ?? "")) ??
+    (cwd === undefined ? findPulumiProject(PROJECT_DIR) : undefined);
+
 /**
  * Finds the stack that a command is called for.
  *
@@ -37,7 +48,7 @@ export function locateStack(
     needsFile = true,
 ): StackLocation {
     const start = resolve(process.cwd(), cwd ?? "");
-    const project = findPulumiProject(start) ?? (cwd === undefined ? findPulumiProject(PROJECT_DIR) : undefined);
+    const project = findProject(cwd);
     if (project === undefined)
         throw new UsageError(
             `${start} has no Pulumi.yaml: run "pulumi-mesos init NAME" there, or give the folder with -C`,

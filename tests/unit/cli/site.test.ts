@@ -158,3 +158,11 @@ test.each([
     expect(stderr).toContain(message);
     expect(stderr).toContain("usage: pulumi-mesos check");
 });
+
+test("another project's stack `lab` is not the package's template", async () => {
+    mkdirSync(join(root, "other"));
+    writeFileSync(join(root, "other", "Pulumi.yaml"), "name: other\n");
+    const { status, stderr } = await site("check", "-s", "lab", "-C", "other");
+    expect(status).toBe(2);
+    expect(stderr).toContain(`there is no stack file Pulumi.lab.yaml in ${join(root, "other")}`);
+});
