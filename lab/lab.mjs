@@ -10,7 +10,7 @@ import { ensureEngine, hasEngine } from "../toolchain/engine.mjs";
 import { cacheDir, findSiteDir, isCheckout, projectDir } from "../toolchain/places.mjs";
 import { checkNode, ensureBundle, ensureModules } from "../toolchain/project.mjs";
 import { venvPackages } from "../toolchain/python.mjs";
-import { chooseBackend, clearDeadLocks, preparePulumi, pulumi } from "../toolchain/pulumi.mjs";
+import { chooseBackend, preparePulumi, pulumi } from "../toolchain/pulumi.mjs";
 import { Failure, run, say, step, stopChildren } from "../toolchain/steps.mjs";
 import { checkMachine, down as hostsDown, outerPackages, up as hostsUp } from "./hosts.mjs";
 import { mesosBuildPackages } from "./mesos.mjs";
@@ -128,8 +128,7 @@ async function down({ all }) {
   rmSync(join(settings.dir, "project.json"), { force: true });
   // Without an engine there is no stack, so none is built for this.
   if (await hasEngine()) {
-    const { pulumi: program, env } = await ensureEngine({ needed: [] });
-    clearDeadLocks(env.PULUMI_BACKEND_URL);
+    const { pulumi: program, env } = await preparePulumi({ cwd: siteDir, needed: [] });
     await step(`stack ${stack}: removed`, async () => {
       const { code, stderr } = await run(program, ["stack", "rm", stack, "--force", "--yes", "--preserve-config", "--non-interactive"], { cwd: siteDir, env, allowFailure: true });
       if (code !== 0 && !/no stack named|not found/.test(stderr)) throw new Failure(stderr.trim());
