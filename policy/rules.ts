@@ -4,6 +4,7 @@
  */
 import { escapePattern } from "../clients/formats/pattern";
 import { asNumber, asString, asObject, objectsIn } from "../clients/json";
+import { roundAmount } from "../clients/mesos/amounts";
 import { readFlags } from "../site/change/plannedFlags";
 
 /** A resource as the engine has it. Unknown values are left out. */
@@ -210,8 +211,8 @@ export function checkHeadroom(
     const total = [...zones.values()].reduce(addCapacity, noCapacity);
     return (["cpus", "mem"] as const).flatMap((resource) => {
         const [largest = "", lost = noCapacity] = [...zones].sort(([, a], [, b]) => b[resource] - a[resource])[0] ?? [];
-        const left = total[resource] - lost[resource];
-        const needed = Math.round(need[resource] * (1 + sparePercent / 100) * 1000) / 1000;
+        const left = roundAmount(total[resource] - lost[resource]);
+        const needed = roundAmount(need[resource] * (1 + sparePercent / 100));
         if (needed <= left) return [];
         const unit = resource === "cpus" ? "CPUs" : "MiB of memory";
         const message = `without zone ${largest || "?"} there are ${left} ${unit}, and ${needed} are needed (with ${sparePercent} % to spare)`;

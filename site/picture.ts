@@ -1,4 +1,5 @@
 /** Draws a site as a Mermaid flowchart. */
+import { roundAmount } from "../clients/mesos/amounts";
 import type { HostSpec, SitePlan } from "./plan/types";
 
 /** Larger pools are drawn as a single box. */
@@ -10,7 +11,7 @@ function drawPool(name: string, agents: readonly HostSpec[]): string[] {
     const services = agents.flatMap(({ service }) => (service.kind === "mesosAgent" ? service : []));
     const cpus = services.reduce((sum, { resources }) => sum + resources.cpus, 0);
     const attributes = Object.entries(services[0]?.attributes ?? {}).map(([key, value]) => `${key}:${value}`);
-    const title = [`pool ${name}: ${cpus} CPUs`, attributes.join(" ")].filter(Boolean).join(", ");
+    const title = [`pool ${name}: ${roundAmount(cpus)} CPUs`, attributes.join(" ")].filter(Boolean).join(", ");
     const first = agents[0]?.host ?? "";
     const last = agents.at(-1)?.host ?? "";
     return [

@@ -1,7 +1,8 @@
 /** Finds the empty agents that waiting tasks would use. */
 import { allowsAnother, type Capacity, type Demand, hasPorts } from "../../clients/marathon/definitions";
+import { roundAmount } from "../../clients/mesos/amounts";
 import { subtractRanges } from "../../clients/ranges";
-import { resourceKinds, roundAmount } from "../why/amounts";
+import { resourceKinds } from "../why/amounts";
 import type { Waiting } from "./demand";
 
 /** An agent without tasks, or one that could be created. */

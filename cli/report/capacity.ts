@@ -1,6 +1,7 @@
 /** The capacity of the agents before and after, and without one zone. */
 import { groupBy } from "../../clients/groupBy";
 import { asNumber } from "../../clients/json";
+import { roundAmount } from "../../clients/mesos/amounts";
 import { compareNames } from "../text";
 import { hostConfigType, knownInputs } from "./hostChanges";
 import type { Preview, Step } from "./steps";
@@ -32,15 +33,12 @@ type Side = "before" | "after";
 
 export const noCapacity: Amount = { agents: 0, cpus: 0, memMiB: 0 };
 
-/** Removes the rounding errors of sums of fractions. */
-export const roundCpus = (cpus: number): number => Math.round(cpus * 1000) / 1000;
-
 const sumAmounts = (amounts: readonly Amount[]): Amount =>
     amounts.reduce(
         (sum, { agents, cpus, memMiB }) => ({
             agents: sum.agents + agents,
-            cpus: roundCpus(sum.cpus + cpus),
-            memMiB: sum.memMiB + memMiB,
+            cpus: roundAmount(sum.cpus + cpus),
+            memMiB: roundAmount(sum.memMiB + memMiB),
         }),
         noCapacity,
     );
@@ -89,8 +87,8 @@ export function capacityOf({ steps, outputs }: Preview, side: Side): Capacity {
         zone,
         {
             agents: total.agents - lost.agents,
-            cpus: roundCpus(total.cpus - lost.cpus),
-            memMiB: total.memMiB - lost.memMiB,
+            cpus: roundAmount(total.cpus - lost.cpus),
+            memMiB: roundAmount(total.memMiB - lost.memMiB),
         },
     ]);
     const { cpus, memMiB } = sumAmounts(

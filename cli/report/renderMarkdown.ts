@@ -1,8 +1,9 @@
 /** The report as a Markdown page, for a comment on a pull request. */
+import { roundAmount } from "../../clients/mesos/amounts";
 import { formatCount, summarizeNames, toGiB } from "../text";
 import { describePool } from "../autoscale/status";
 import { formatBackup } from "./backups";
-import { type Amount, noCapacity, roundCpus, worstZones } from "./capacity";
+import { type Amount, noCapacity, worstZones } from "./capacity";
 import { securityRule } from "./cloudChanges";
 import type { DangerKind } from "./dangers";
 import { fitSections, type Piece, type Section } from "./fitSections";
@@ -134,7 +135,7 @@ const capacityCells = (name: string, before: Amount = noCapacity, after: Amount 
 function formatDemand({ total, without, declared }: NonNullable<Report["capacity"]>["after"]): string[] {
     if (declared.cpus + declared.memMiB === 0) return [];
     const zones = Object.values(without);
-    const cpus = roundCpus(Math.min(total.cpus, ...zones.map((left) => left.cpus)) - declared.cpus);
+    const cpus = roundAmount(Math.min(total.cpus, ...zones.map((left) => left.cpus)) - declared.cpus);
     const memMiB = Math.min(total.memMiB, ...zones.map((left) => left.memMiB)) - declared.memMiB;
     const spare = `; with any one zone lost, ${cpus} CPUs and ${toGiB(memMiB)} GiB remain free`;
     const isSpare = zones.length > 0 && cpus >= 0 && memMiB >= 0;

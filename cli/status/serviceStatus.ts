@@ -1,6 +1,7 @@
 /** The state of single services, from their endpoints. Every request has a time limit, because a dead host does not answer at all. */
 import type { Credential } from "../../clients/credential";
 import { asNumber } from "../../clients/json";
+import { roundAmount } from "../../clients/mesos/amounts";
 import { type MesosResponse, requestMesos } from "../../clients/mesos/request";
 import { probeClient } from "../../clients/probe";
 import { schedulerClient } from "../../clients/schedulerHealth";
@@ -31,8 +32,8 @@ export interface LeadingMaster {
 }
 
 const loadOf = ({ resources = {}, used_resources: used = {} }: RegisteredAgent): Load => ({
-    cpus: { used: asNumber(used["cpus"]), total: asNumber(resources["cpus"]) },
-    memMiB: { used: asNumber(used["mem"]), total: asNumber(resources["mem"]) },
+    cpus: { used: roundAmount(asNumber(used["cpus"])), total: roundAmount(asNumber(resources["cpus"])) },
+    memMiB: { used: roundAmount(asNumber(used["mem"])), total: roundAmount(asNumber(resources["mem"])) },
 });
 
 /** @param leader undefined when no leading master answered */

@@ -1,10 +1,8 @@
 /** How answers write amounts of resources, times and durations. */
 import type { Resources } from "../../clients/marathon/definitions/demand";
+import { roundAmount } from "../../clients/mesos/amounts";
 import { formatTime } from "../status/summary";
 import { toGiB } from "../text";
-
-/** Removes the rounding errors of sums; Mesos counts thousandths. */
-export const roundAmount = (amount: number): number => Math.round(amount * 1000) / 1000;
 
 export const formatMiB = (mib: number): string =>
     mib < 1024 ? `${Math.round(mib * 10) / 10} MiB` : `${toGiB(mib)} GiB`;

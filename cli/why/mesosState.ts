@@ -1,9 +1,9 @@
 /** What a leading Mesos master reports about agents, roles, frameworks and maintenance, in the terms of this site. */
 import { asNumber, asObject, asString, formatValue, isObject, type JsonObject, objectsIn } from "../../clients/json";
 import type { Capacity, Reserved } from "../../clients/marathon/definitions";
+import { roundAmount } from "../../clients/mesos/amounts";
 import { type NumberRange, parseRange, subtractRanges } from "../../clients/ranges";
 import type { LeadingMaster } from "../status/serviceStatus";
-import { roundAmount } from "./amounts";
 
 export interface AgentState {
     readonly id: string;
@@ -85,7 +85,7 @@ const parsePorts = (text: string): NumberRange[] => (text.match(/\d+-\d+/g) ?? [
 function parseAmounts(resources: unknown): Amounts {
     const { cpus, mem, disk, gpus, ports } = asObject(resources);
     return {
-        cpus: asNumber(cpus),
+        cpus: roundAmount(asNumber(cpus)),
         memMiB: asNumber(mem),
         diskMiB: asNumber(disk),
         gpus: asNumber(gpus),

@@ -1,6 +1,7 @@
 /** Whether the quota of a role leaves room for one more instance. */
 import type { Demand } from "../../../clients/marathon/definitions";
-import { joinWords, resourceKinds, roundAmount } from "../amounts";
+import { roundAmount } from "../../../clients/mesos/amounts";
+import { joinWords, resourceKinds } from "../amounts";
 import type { Reason } from "../answer";
 import type { MesosState, RoleState } from "../mesosState";
 

@@ -1,5 +1,6 @@
 /** The resources and the placement that apps, pods and jobs ask for. */
 import { asNumber, type Json, type JsonObject, asObject, objectsIn, formatValue } from "../../json";
+import { roundAmount } from "../../mesos/amounts";
 import { type Constraint, constraintsOf, type Operator } from "./constraints";
 import { isResident, volumesOf } from "./defaults";
 import type { App } from "./normalizeApp";
@@ -83,7 +84,7 @@ export function demandOfApp(app: App): Demand {
         instances,
         cpus: asNumber(app["cpus"]),
         memMiB: asNumber(app["mem"]),
-        diskMiB: volumesMiB.reduce((sum, size) => sum + size, asNumber(app["disk"])),
+        diskMiB: roundAmount(volumesMiB.reduce((sum, size) => sum + size, asNumber(app["disk"]))),
         gpus: asNumber(app["gpus"]),
         role: formatValue(app["role"] ?? "*"),
         acceptedRoles: acceptedRolesOf(app["acceptedResourceRoles"]),
@@ -99,7 +100,8 @@ export function demandOfApp(app: App): Demand {
 export function demandOfPod(pod: App): Demand {
     const containers = objectsIn(pod["containers"]);
     const parts = [asObject(pod["executorResources"]), ...containers.map(({ resources }) => asObject(resources))];
-    const sum = (resource: string): number => parts.reduce((total, part) => total + asNumber(part[resource]), 0);
+    const sum = (resource: string): number =>
+        roundAmount(parts.reduce((total, part) => total + asNumber(part[resource]), 0));
     const { placement, upgrade } = asObject(pod["scheduling"]);
     const { acceptedResourceRoles, constraints } = asObject(placement);
     const instances = asNumber(asObject(pod["scaling"])["instances"]);
