@@ -12,6 +12,7 @@ import { UserError } from "../clients/errors";
 import { PROJECT_DIR } from "../clients/project";
 import { findPulumiProject, findSelectedStack, shortStackName } from "../clients/pulumiProject";
 import { prepareCloudVariables } from "./cloudVariables";
+import { splitAtDashes } from "./commandLine";
 import { checkDestroy, DestroyRefused } from "./destroyCheck";
 import { locateStack, type StackLocation, stackOptions } from "./stack";
 
@@ -52,7 +53,8 @@ function createStack({ stack, folder }: StackLocation): Promise<void> {
 
 async function prepareArguments([command = "", ...rest]: readonly string[]): Promise<readonly string[]> {
     const args = [command, ...rest];
-    if (!STACK_COMMANDS.includes(command) || rest.includes("--help") || rest.includes("-h")) return args;
+    const [options, operands] = splitAtDashes(rest);
+    if (!STACK_COMMANDS.includes(command) || options.includes("--help") || options.includes("-h")) return args;
     const { values } = parseArgs({ args: rest, options: stackOptions, strict: false, allowPositionals: true });
     const { stack, cwd } = values as { stack?: string; cwd?: string };
     const location = tryLocateStack({ stack, cwd });
@@ -70,7 +72,9 @@ async function prepareArguments([command = "", ...rest]: readonly string[]): Pro
     // Of a part of the stack, the plugin checks each step.
     if (command === "destroy" && !rest.some((word) => /^(-t|-x|--target|--exclude(=|$))/.test(word)))
         Object.assign(process.env, await checkDestroy(ENGINE, location));
-    return stack === undefined && selected === undefined ? [...args, "--stack", location.stack] : args;
+    return stack === undefined && selected === undefined
+        ? [command, ...options, "--stack", location.stack, ...operands]
+        : args;
 }
 
 async function main(): Promise<void> {
