@@ -2,6 +2,7 @@
 import { readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { UserError } from "../../clients/errors";
+import { prepareCloudVariables } from "../cloudVariables";
 import { runCommand, UsageError } from "../commandLine";
 import { runPreview } from "../report/runPreview";
 import { PulumiStack } from "../rescue/pulumiStack";
@@ -36,8 +37,9 @@ function readPassword(file: string): string {
 }
 
 /** After a refresh the state describes damaged hosts as they are, and only `up` knows how to apply a change safely. */
-async function requireDeployed({ stack, folder }: StackLocation): Promise<void> {
-    const { failed, errors, steps } = await runPreview({ stack, folder, look: "no" });
+async function requireDeployed(location: StackLocation): Promise<void> {
+    Object.assign(process.env, prepareCloudVariables(location, "preview"));
+    const { failed, errors, steps } = await runPreview({ ...location, look: "no" });
     if (failed) throw new UserError(`the preview has failed; nothing was written\n${errors[0]?.message ?? ""}`);
     const pending = steps.filter(({ type, change }) => type === "mesos:index:HostConfig" && change !== "same");
     if (pending.length > 0)
