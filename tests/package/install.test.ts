@@ -73,6 +73,18 @@ const canMakeHosts = process.getuid?.() === 0 && spawnSync("unshare", ["--mount"
         const { status, stderr } = spawnSync(command, ["lab"], { cwd: other, encoding: "utf8" });
         expect({ status, stderr }).toEqual({ status: 1, stderr: expect.stringContaining(`in ${site}`) as string });
     });
+
+    test("lab down removes the stack from the user's own backend", () => {
+        const variables = [`PULUMI_BACKEND_URL=file://${makeFolder("backend")}`, "PULUMI_CONFIG_PASSPHRASE=own"];
+        const own = makeFolder("own");
+        writeFileSync(join(own, "Pulumi.yaml"), "name: own\nruntime: nodejs\n");
+        const command = join(site, "node_modules", ".bin", "pulumi-mesos");
+        const withBackend = (...args: string[]): string => run(own, "env", ...variables, command, ...args);
+        mesos(site, "lab", "down");
+        withBackend("stack", "init", "lab");
+        withBackend("lab", "down");
+        expect(JSON.parse(withBackend("stack", "ls", "--json"))).toEqual([]);
+    });
 });
 
 test("from Git: a new site is checked and previewed", () => {
