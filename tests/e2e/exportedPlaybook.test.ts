@@ -1,5 +1,6 @@
 /** Plain ansible-playbook repairs the site from an export, without Pulumi. The tests build on each other. */
-import { writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { agentIds } from "./support/endpoints";
 import { AGENTS, invocations, on, QUORUM } from "./support/hosts";
@@ -13,18 +14,20 @@ onTheLabThroughout();
 const [AGENT] = AGENTS;
 const CREDENTIALS = "/etc/mesos/agent-credential.json";
 const EDIT_ZOOKEEPER = "echo maxClientCnxns=7 >>/etc/zookeeper/conf/zoo.cfg";
-const folder = (): string => join(copyDir(), "exported site");
-const vaultOptions = (): string[] => ["--vault-password-file", join(copyDir(), "vault-password")];
+const scratch = mkdtempSync(join(tmpdir(), "pulumi-mesos-export-"));
+const folder = join(scratch, "exported site");
+const passwordFile = join(scratch, "vault-password");
+afterAll(() => rmSync(scratch, { recursive: true }));
 
 const exportSite = (...args: string[]): Promise<Result> =>
-    run(process.execPath, ["cli/pulumi-mesos.mjs", "export", "ansible", folder(), "-s", "lab", ...args], {
+    run(process.execPath, ["cli/pulumi-mesos.mjs", "export", "ansible", folder, "-s", "lab", ...args], {
         cwd: copyDir(),
     });
 
 async function play(...args: string[]): Promise<Result> {
     const program = (await must(process.execPath, ["toolchain/python.mjs"], { cwd: ROOT, timeoutSec: 600 })).trim();
     const env = { ...process.env, LC_ALL: "C.UTF-8" };
-    return run(program, ["site.yml", ...args], { cwd: folder(), env, timeoutSec: 540 });
+    return run(program, ["site.yml", ...args], { cwd: folder, env, timeoutSec: 540 });
 }
 
 test("--check names what differs and changes nothing; a missing secret needs an export with secrets", async () => {
@@ -56,12 +59,12 @@ test("a member is not restarted while the quorum needs it", async () => {
 });
 
 test("files, a secret, a package and stopped services are repaired; the preview is then empty", async () => {
-    writeFileSync(join(copyDir(), "vault-password"), "pässword\n", { mode: 0o600 });
-    expect(await exportSite(...vaultOptions())).toMatchObject({ code: 0 });
+    writeFileSync(passwordFile, "pässword\n", { mode: 0o600 });
+    expect(await exportSite("--vault-password-file", passwordFile)).toMatchObject({ code: 0 });
     const ids = await agentIds();
     await on(QUORUM[2], `${EDIT_ZOOKEEPER}; echo MESOS_CLUSTER=other >>/etc/mesos/master.env`);
     await on(AGENT, "systemctl disable --now mesos-agent; dpkg --remove mesos");
-    const result = await play("-vvv", ...vaultOptions());
+    const result = await play("-vvv", "--vault-password-file", passwordFile);
     expect(result).toMatchObject({ code: 0 });
     const { secret } = JSON.parse(await on(AGENT, `cat ${CREDENTIALS}`)) as { secret: string };
     expect(result.text).not.toContain(secret);
