@@ -84,11 +84,18 @@ function userSet({ connection }: Host, created: readonly ManagedUser[], declared
     return { name: "users", type: "uid", elements: [...known].map((name) => `"${name}"`), optional };
 }
 
+/** Without `tls`, Metronome also serves its API by HTTPS, with a certificate of its own, on the port in its application.conf. */
+const OWN_HTTPS_PORT = 9942;
+
+const formatPorts = ({ port, tls }: NonNullable<SiteConfig["metronome"]>): string =>
+    tls !== undefined || port === OWN_HTTPS_PORT ? String(port) : `{ ${port}, ${OWN_HTTPS_PORT} }`;
+
 /** @param services all others of the site */
 export function planFirewalls(context: PlanContext, services: readonly HostSpec[]): HostSpec[] {
     const { site, hosts } = context;
     if (site.metronome?.members === undefined || !site.metronome.access.restricted) return [];
-    const { port, access, healthTimeoutSec } = site.metronome;
+    const { access, healthTimeoutSec } = site.metronome;
+    const port = formatPorts(site.metronome);
     const hostsWith = (kind: ServiceKindName): string[] =>
         services.filter(({ service }) => service.kind === kind).map(({ host }) => host);
     const [servers, agents] = [hostsWith("metronome"), hostsWith("mesosAgent")];

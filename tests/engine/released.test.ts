@@ -14,10 +14,15 @@ interface Preview {
 
 const RELEASED = join(__dirname, "..", "released");
 
+/** Metronome's second port. No service restarts for it. */
+const firewallUpdates = ["bm2", "bm3"].map(
+    (host) => `update firewall-${host} files["/etc/pulumi-mesos/firewall.nft"].content`,
+);
+
 /** `changes` are all that an update to today's version makes, besides new versions of our own programs. */
 const releases = [
     { commit: "09ab702", project: "pulumi-mesos", zookeeperNodes: 13, changes: ["create zookeeper"] },
-    { commit: "52f782f", project: "site", zookeeperNodes: 50, changes: [] },
+    { commit: "52f782f", project: "site", zookeeperNodes: 50, changes: firewallUpdates },
 ];
 
 const isProgramUpdate = (paths: readonly string[]): boolean =>

@@ -122,6 +122,15 @@ describe("Metronome", () => {
         expect(planOf(grown).schedulers[1]).toEqual(planOf(example()).schedulers[1]);
     });
 
+    test.each([
+        [{}, "{ 9000, 9942 }"],
+        [{ "metronome tls": {} }, "9000"],
+    ])("the rules cover every port of its API: %j", (changes, ports) => {
+        const rules = planOf(example(changes)).firewalls?.map(({ files }) => files["/etc/pulumi-mesos/firewall.nft"]);
+        const guarded = rules?.flatMap((file) => file?.content.match(/(?<=tcp dport ).*(?= jump| reject)/g) ?? []);
+        expect(new Set(guarded)).toEqual(new Set([ports]));
+    });
+
     test("its security group admits the store's host, but not all hosts", () => {
         expect(remotesOf(inCloud())).toEqual(["builds-metronome", "10.0.0.21/32", "10.9.0.0/16", "10.9.0.0/24"]);
         const open = inCloud({ "metronome access": { restricted: false } });
