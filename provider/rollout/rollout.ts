@@ -220,7 +220,12 @@ export class Rollout {
         const command = `sh -c 'systemctl is-active ${units.join(" ")}; journalctl -n 8 -o cat --no-pager ${units.map((unit) => `-u ${unit}`).join(" ")}'`;
         const log = await this.tools.ssh
             .runCommand(config.host, config.connection, command, { step: "read the log", stdin: "", timeoutSec: 20 })
-            .catch((problem: unknown) => (problem as Error).message);
+            .catch((problem: unknown) => problem as HostError);
+        // The host itself is then the likelier cause.
+        if (typeof log !== "string") {
+            const reason = `${error.reason}, and its log cannot be read: ${log.reason}`;
+            return new HostError(error.host, error.step, reason, log.fix ?? error.fix);
+        }
         const reason = `${error.reason}\n  the service's last log lines: ${maskPasswords(log).trim().split("\n").join("\n    ")}`;
         return new HostError(error.host, error.step, reason, error.fix);
     }

@@ -30,11 +30,11 @@ class World {
         runCommand: (host, _connection, command) => {
             const config = this.configs.get(host);
             const seen = this.seen.get(host);
-            if (!command.startsWith("python3")) {
-                return Promise.resolve("failed\nthe last line of its log");
-            }
             if (seen instanceof HostError) {
                 return Promise.reject(seen);
+            }
+            if (!command.startsWith("python3")) {
+                return Promise.resolve("failed\nthe last line of its log");
             }
             return Promise.resolve(config === undefined ? "" : JSON.stringify(observation(config, seen)));
         },
@@ -161,6 +161,15 @@ describe("a quorum tier", () => {
             m3: "m3: not changed: the rollout of zookeeper stopped at m1 (health)",
         });
         expect(world.events).toEqual(["before m1", "change m1", "healthy m1"]);
+    });
+
+    test("says so when a host is lost while its service starts", async () => {
+        const world = quorum();
+        world.failHealth = "m1";
+        world.onHealthy = (host) => world.seen.set(host, new HostError(host, "log", "cannot reach it", "switch it on"));
+        expect((await world.roll("converge", three))["m1"]).toBe(
+            "m1: health: is ill, and its log cannot be read: cannot reach it\n  fix: switch it on",
+        );
     });
 
     test("changes nothing when one host fails its preflight", async () => {
