@@ -1,6 +1,6 @@
 # `call` names a function of the program in files/. The order is that of `pulumi-mesos up`.
 - name: Compare the host with the export
-  host_state: {call: find_differences}
+  mesos_host: {call: find_differences}
   register: mesos_found
 
 - name: Repair the service
@@ -12,7 +12,7 @@
       when: mesos_found.serving and mesos_found.restarts and mesos_found.othersNeeded > 0
       block:
         - name: Ask the other members
-          host_state: {call: probe, member: "{{ item }}"}
+          mesos_host: {call: probe, member: "{{ item }}"}
           delegate_to: "{{ item }}"
           loop: "{{ mesos_found.otherMembers }}"
           ignore_unreachable: true
@@ -25,16 +25,16 @@
             quiet: true
 
     - name: Write the files and install packages
-      host_state: {call: prepare_repair}
+      mesos_host: {call: prepare_repair}
 
     - name: Install package files and tarballs
-      host_state: {call: install_artifact, artifact: "{{ item }}"}
+      mesos_host: {call: install_artifact, artifact: "{{ item }}"}
       loop: "{{ mesos_found.artifacts }}"
       loop_control: {label: "{{ item.source | basename }}"}
 
     - name: Install Node.js
-      host_state: {call: install_node, artifact: "{{ mesos_found.nodejs }}"}
+      mesos_host: {call: install_node, artifact: "{{ mesos_found.nodejs }}"}
       when: mesos_found.lacksNode
 
     - name: Start or restart the units, and wait until they serve
-      host_state: {call: finish_repair, written: "{{ mesos_found.written }}", crashing: "{{ mesos_found.crashing }}"}
+      mesos_host: {call: finish_repair, written: "{{ mesos_found.written }}", crashing: "{{ mesos_found.crashing }}"}
