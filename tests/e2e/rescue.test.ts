@@ -14,6 +14,9 @@ import { declare, forgetOutputs, up } from "./support/stack";
 import { eventually, tell } from "./support/steps";
 import { type S3, startS3 } from "../support/s3";
 
+// A restore starts the real servers twice, which takes minutes on a busy machine.
+jest.setTimeout(1_200_000);
+
 const [M1, M2, M3, ...AGENT_HOSTS] = HOSTS;
 const MASTERS = [M1, M2, M3] as const;
 const INSTANCES = 3;
