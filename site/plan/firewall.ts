@@ -84,7 +84,7 @@ function userSet({ connection }: Host, created: readonly ManagedUser[], declared
     return { name: "users", type: "uid", elements: [...known].map((name) => `"${name}"`), optional };
 }
 
-/** Without `tls`, Metronome also serves its API by HTTPS, with a certificate of its own, on the port in its application.conf. */
+/** Without `tls`, Metronome still listens for HTTPS on the port in its application.conf, and tries to generate a certificate. */
 const OWN_HTTPS_PORT = 9942;
 
 const formatPorts = ({ port, tls }: NonNullable<SiteConfig["metronome"]>): string =>
