@@ -1,5 +1,5 @@
 /** Writes an export for Ansible into a folder. */
-import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { stringify } from "yaml";
 import { UserError } from "../../clients/errors";
@@ -22,7 +22,7 @@ const HEADER = "# Written by `pulumi-mesos export ansible`. The next export repl
 export function checkFolder(folder: string): void {
     if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() === false)
         throw new UserError(`${folder} is a file\n  fix: name a folder`);
-    if (!existsSync(folder) || readdirSync(folder).length === 0 || existsSync(join(folder, PROGRAM))) return;
+    if (existsSync(join(folder, PROGRAM))) return;
     const present = OWN_PATHS.filter((path) => existsSync(join(folder, path)));
     if (present.length > 0)
         throw new UserError(
