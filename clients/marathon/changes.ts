@@ -1,6 +1,7 @@
 /** Sends changes to Marathon. They wait for the deployments of others, and replace this stack's own unfinished ones. */
 import { quoteForShell } from "../formats/shell";
 import { asString, asObject } from "../json";
+import { ConcurrencyLimit } from "../http/concurrencyLimit";
 import { type Endpoint, HttpError, type HttpGroup, type HttpResponse } from "../http/group";
 import { formatReasons, refusalError } from "../http/refusal";
 import { listIds } from "./status";
@@ -41,6 +42,12 @@ interface Obstacle {
     readonly locks: readonly string[];
 }
 
+/**
+ * Marathon applies one change at a time (the work queue of GroupManagerImpl). More changes would only wait there, until the standby that
+ * forwards them gives up and they are sent again.
+ */
+const MAX_PARALLEL_CHANGES = 4;
+
 const TOO_MANY: Obstacle = {
     progress: "waits: Marathon runs as many deployments as it allows",
     error: "Marathon already runs as many deployments as it allows (--max_running_deployments)",
@@ -64,6 +71,8 @@ export function parseAccepted({ headers, body }: HttpResponse): Accepted {
 }
 
 export class ChangeSender {
+    private readonly limit = new ConcurrencyLimit(MAX_PARALLEL_CHANGES);
+
     public constructor(
         private readonly http: HttpGroup,
         private readonly endpoint: Endpoint,
@@ -73,10 +82,11 @@ export class ChangeSender {
     /** @returns undefined when Marathon does not know the object */
     public async sendChange(change: Change): Promise<Accepted | undefined> {
         const { action, method, path, body, log, own, findEffect } = change;
-        const deadline = Date.now() + this.patience.lockMs;
+        let deadline: number | undefined;
         let isForced = false;
         for (let isFirst = true; ; isFirst = false) {
-            const answer = await this.http.requestJson(method, addForce(path, isForced), body, findEffect);
+            const target = addForce(path, isForced);
+            const answer = await this.limit.run(() => this.http.requestJson(method, target, body, findEffect));
             if (answer.status === 404) return undefined;
             if (answer.status < 300) return parseAccepted(answer);
             const obstacle = this.findObstacle(answer);
@@ -89,6 +99,7 @@ export class ChangeSender {
             }
             isForced = false;
             if (isFirst) log?.(obstacle.progress);
+            deadline ??= Date.now() + this.patience.lockMs;
             if (Date.now() > deadline) throw new HttpError(answer.status, answer.body, `${action}: ${obstacle.error}`);
             await new Promise((resolve) => setTimeout(resolve, this.patience.retryMs));
         }

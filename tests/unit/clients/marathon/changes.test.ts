@@ -110,3 +110,20 @@ test("the suggested command has the user's name, never the password", async () =
     );
     expect(String(refusal)).not.toContain("geheim");
 });
+
+test("of many changes at once, four wait at the server and the others at the client", async () => {
+    let open = 0;
+    let mostOpen = 0;
+    fake.interrupt = async ({ method }) => {
+        if (method === "GET") return undefined;
+        mostOpen = Math.max(mostOpen, ++open);
+        await new Promise((resolve) => setTimeout(resolve, 20));
+        open--;
+        return undefined;
+    };
+    const ids = Array.from({ length: 40 }, (_, index) => `/web${index}`);
+    await Promise.all(ids.map((id) => client.create("app", { ...web, id })));
+    expect([...fake.marathon.specs.keys()].sort()).toEqual(ids.sort());
+    expect(mostOpen).toBeGreaterThan(1);
+    expect(mostOpen).toBeLessThanOrEqual(4);
+});
