@@ -1,4 +1,4 @@
-/** Marathon and Metronome over HTTPS, with a given certificate and with those of the site's own authority: the lab's stand-ins, on real hosts. */
+/** Marathon and Metronome over HTTPS, with a given certificate and with those of the site's own authority. */
 import { Resolver } from "node:dns/promises";
 import { join } from "node:path";
 import { HttpGroup } from "../../clients/http/group";
@@ -61,7 +61,7 @@ test("one up installs them with the site's certificate, and every client of ours
     const signed = sign();
     await declareSecure(signed, sign().key);
     const { code, text } = await pulumi(["preview", "--non-interactive"]);
-    expect([code === 0, text]).toEqual([false, expect.stringContaining("it is not the certificate's private key")]);
+    expect([code === 0, text]).toEqual([false, expect.stringContaining("it does not belong to the certificate")]);
 
     await declareSecure(signed, signed.key);
     await up();
