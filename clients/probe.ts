@@ -74,7 +74,7 @@ export const probeClient: ProbeClient = {
                 stream.destroy();
                 resolve(isHealthy);
             };
-            const timer = setTimeout(() => finish(false), timeoutVia(route, TIMEOUT_MS));
+            const timer = setTimeout(() => finish(false), timeoutVia(address, service.port, route, TIMEOUT_MS));
             stream.on("data", (data: Buffer) => {
                 received = Buffer.concat([received, data]);
                 if (isPassed(received)) finish(true);

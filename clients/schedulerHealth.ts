@@ -1,9 +1,8 @@
 /** Health of a server of Marathon, Metronome or one of the site's own frameworks, and the leader that it knows. */
 import { authorizationHeader, type Credential } from "./credential";
-import { readText, sendRequest } from "./http/request";
+import { readText, sendRequest, timeoutFor } from "./http/request";
 import { isObject } from "./json";
 import type { Route } from "./ssh/connection";
-import { timeoutVia } from "./ssh/dial";
 
 export type SchedulerKind = "marathon" | "metronome" | "workQueue" | "dds" | "analysis";
 
@@ -49,9 +48,9 @@ export function parseLeader(text: string): string | undefined {
 }
 
 export const schedulerClient: SchedulerClient = {
-    async getHealth({ kind, url, ca, route = {} }, credential) {
+    async getHealth({ kind, url, ca, route }, credential) {
         const headers = { Accept: "application/json", ...authorizationHeader(credential) };
-        const signal = AbortSignal.timeout(timeoutVia(route, TIMEOUT_MS));
+        const signal = AbortSignal.timeout(timeoutFor(url, route, TIMEOUT_MS));
         try {
             const response = await sendRequest(new URL(LEADER_PATHS[kind], url), { headers, ca, route, signal });
             const text = await readText(response);

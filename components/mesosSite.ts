@@ -1,8 +1,9 @@
 /** A whole site from one declaration. */
 import * as pulumi from "@pulumi/pulumi";
 import type { HostSetupPlan, SchedulerPlan, SitePlan } from "../site";
-import type { MastersArgs, ServerArgs } from "../provider/sdk";
+import type { MastersArgs, RouteArgs, ServerArgs } from "../provider/sdk";
 import { findAbsentHosts, keepMembers, listElasticPools } from "../site/plan/elastic";
+import { routeTo, routeToScheduler } from "../site/plan/routes";
 import { listServices } from "../site/plan/services";
 import type { WorkPlan } from "../site/plan/work";
 import { Autoscaler } from "./autoscale/autoscaler";
@@ -20,7 +21,7 @@ import { MetronomeService } from "./metronome/metronomeService";
 import { MetronomeWork } from "./metronome/metronomeWork";
 import { Monitoring } from "./monitoring/monitoring";
 import { SiteCertificates } from "./shared/certificates";
-import type { IHost } from "./shared/host";
+import { type IHost, routeArgs } from "./shared/host";
 import type { HostSetup, HostSetupArgs } from "./shared/hostSetup";
 import { waitWithoutDependency } from "./shared/outputs";
 import type { IScheduler } from "./shared/schedulerService";
@@ -114,6 +115,7 @@ export class MesosSite {
     private readonly options: pulumi.ComponentResourceOptions;
     private readonly plan: SitePlan;
     private readonly work: WorkPlan;
+    private readonly routes: Readonly<Record<"masters" | "marathon" | "metronome", RouteArgs | undefined>>;
     private readonly secrets: SiteSecrets;
     /** What further components of the site need, for example an {@link AgentPool}. */
     public readonly context: SiteContext;
@@ -146,6 +148,11 @@ export class MesosSite {
         this.secrets = new SiteSecrets("secrets", plan.secrets, readStackSecret, certificates?.values, this.options);
         const hosts = { plan, secrets: this.secrets, ...machines };
         this.context = { ...hosts, ...(declaredSetup.length > 0 && { setup: this.createSetup(setup, hosts) }) };
+        this.routes = {
+            masters: routeArgs(routeTo(site, plan.masters.members), machines.hosts),
+            marathon: routeArgs(routeToScheduler(site, "marathon"), machines.hosts),
+            metronome: routeArgs(routeToScheduler(site, "metronome"), machines.hosts),
+        };
         this.zookeeper = this.createZooKeeper();
         this.masters = this.createMasters();
         this.pools = this.createPools();
@@ -184,8 +191,8 @@ export class MesosSite {
     }
 
     private createPools(): ReadonlyMap<string, AgentPool> {
-        const { masters, context, work, options } = this;
-        const marathon = work.marathon && endpointArgs(work.marathon, this.readSecret);
+        const { masters, context, servers, options } = this;
+        const marathon = servers.marathon && endpointArgs(servers.marathon, this.readSecret);
         return new Map(
             this.plan.pools.map(({ name, agents }) => [
                 name,
@@ -206,12 +213,16 @@ export class MesosSite {
 
     /** Settings of the masters, schedulers with their apps and jobs, discovery, and the site's own frameworks. */
     private createWork(): WorkloadOutputs {
-        const { plan, work, options } = this;
+        const { plan, work, servers, options } = this;
         const settings = this.createOperatorSettings();
         const secret = this.readSecret;
-        const marathon = work.marathon && { server: work.marathon, secret, service: this.createScheduler("marathon") };
-        const metronome = work.metronome && {
-            server: work.metronome,
+        const marathon = servers.marathon && {
+            server: servers.marathon,
+            secret,
+            service: this.createScheduler("marathon"),
+        };
+        const metronome = servers.metronome && {
+            server: servers.metronome,
             secret,
             service: this.createScheduler("metronome"),
         };
@@ -294,10 +305,10 @@ export class MesosSite {
         if (deliveries !== undefined)
             new ReleaseDelivery("deliveries", { members: deliveries.members, site, after: this.quorum }, options);
         const password = workQueue?.password;
-        const { work, readSecret } = this;
+        const { servers, readSecret } = this;
         return {
-            ...(work.marathon && { marathon: endpointArgs(work.marathon, readSecret) }),
-            ...(work.metronome && { metronome: endpointArgs(work.metronome, readSecret) }),
+            ...(servers.marathon && { marathon: endpointArgs(servers.marathon, readSecret) }),
+            ...(servers.metronome && { metronome: endpointArgs(servers.metronome, readSecret) }),
             ...(dds && { dds: dds.urls }),
             ...(analysis && {
                 analysis: analysis.urls,
@@ -319,6 +330,15 @@ export class MesosSite {
         return new Map([...this.pools].filter(([name]) => !elastic.has(name)));
     }
 
+    /** Marathon and Metronome, with the routes to them. */
+    private get servers() {
+        const { work, routes } = this;
+        return {
+            marathon: work.marathon && { ...work.marathon, route: routes.marathon },
+            metronome: work.metronome && { ...work.metronome, route: routes.metronome },
+        };
+    }
+
     /** The services that all others need. */
     private get quorum(): readonly pulumi.Resource[] {
         return [...this.zookeeper.ready, ...this.masters.ready];
@@ -328,6 +348,7 @@ export class MesosSite {
         const { masters, operator } = this.plan;
         return {
             masters: this.masters.endpoints,
+            connection: this.routes.masters,
             operator: { principal: operator.principal, secret: this.secrets.value(operator.secret) },
             ...(masters.tls && { tls: { mode: masters.tls.mode, ca: this.secrets.fillText(masters.tls.ca) } }),
         };

@@ -1,10 +1,10 @@
 /** The plugin `mesos`: prints its port, and serves until the engine ends it. */
-import { omitUndefined } from "../clients/json";
 import { HttpMesosClient } from "../clients/mesos/client";
 import { HttpOpenStack, type OpenStack } from "../clients/openstack/client";
 import type { CloudRef } from "../clients/openstack/credentials";
 import { probeClient } from "../clients/probe";
 import { schedulerClient } from "../clients/schedulerHealth";
+import { routeOf } from "../clients/ssh/connection";
 import { endSshCommands, openSsh } from "../clients/ssh/ssh";
 import { zookeeperClient } from "../clients/zookeeper/client";
 import { rootClient } from "../clients/zookeeper/root";
@@ -26,6 +26,7 @@ import { zookeeperOwnerType } from "./resources/zookeeperOwner";
 import { zookeeperRootType } from "./resources/zookeeperRoot";
 import { listMasterAddresses } from "./rollout/masters";
 import { MarathonServiceMover } from "./rollout/moving";
+import { findReachFault } from "./rollout/reach";
 import { type Clients, hostDependencies } from "./rollout/tiers";
 import { ProviderServer } from "./server";
 import { liveVolumeSources } from "./volumes/inventory";
@@ -39,9 +40,8 @@ const masterClients = new Map<string, HttpMesosClient>();
 function connectMesos(config: HostConfigInputs): HttpMesosClient {
     const masters = "masters" in config.service ? config.service.masters : listMasterAddresses(config);
     const { operator, previous } = config;
-    const { proxyJump, jump, privateKeyFile, knownHostsFile } = config.connection;
     const options = {
-        route: omitUndefined({ proxyJump, jump, privateKeyFile, knownHostsFile }),
+        route: routeOf(config.connection),
         previousOperator: previous?.operator,
         tls: resolveMastersTls(config),
     };
@@ -55,6 +55,7 @@ function connectMesos(config: HostConfigInputs): HttpMesosClient {
 const clients: Clients = {
     ssh: openSsh,
     changer: createHostChanger(openSsh),
+    findReachFault,
     zookeeper: zookeeperClient,
     schedulers: schedulerClient,
     access: probeClient,

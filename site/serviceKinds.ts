@@ -171,6 +171,12 @@ export function titleInSentence(kind: ServiceKindName): string {
 /** Kinds whose servers elect a leader. */
 export const hasLeader = (kind: ServiceKindName): boolean => ["quorum", "leader"].includes(serviceKinds[kind].servers);
 
+/** The port for clients; undefined for a kind without one. */
+export function servicePort(service: Service): number | undefined {
+    if (service.kind === "zookeeper") return service.clientPort;
+    return "port" in service ? service.port : undefined;
+}
+
 /** Kinds that have a port. */
 export const listens = (kind: ServiceKindName): boolean => serviceKinds[kind].servers !== "timer";
 

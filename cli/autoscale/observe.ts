@@ -10,8 +10,10 @@ import type { PoolPlan, SitePlan } from "../../site";
 import { agentCapacities } from "../../site/plan/capacities";
 import { withAuthorities } from "../../site/plan/certificates";
 import { findRecordedHosts } from "../../site/plan/elastic";
+import { routeTo } from "../../site/plan/routes";
 import { schedulerRole, schedulerServer } from "../../site/plan/schedulers";
 import type { SiteConfig } from "../../site/schema";
+import { connectBastion } from "../rescue/cloud/connections";
 import { PulumiStack } from "../rescue/pulumiStack";
 import { planStack, type StackLocation } from "../stack";
 import type { AgentState, MesosState } from "../why/mesosState";
@@ -77,7 +79,7 @@ export class SiteObserver {
     public constructor(private readonly servers: SiteServers) {
         const { endpoints, members, tls } = servers.access.plan.masters;
         this.masters = new HttpMesosClient(endpoints, servers.access.operator, {
-            route: members[0]?.connection ?? {},
+            route: routeTo(servers.access, members),
             tls,
         });
     }
@@ -168,7 +170,10 @@ export async function connectToSite({ stack: name, folder }: StackLocation): Pro
     const { plan: declared, site } = planStack(name, folder);
     const stack = new PulumiStack(folder, name);
     const authorities = declared.certificates && (await stack.readOutputs()).authorities;
-    const plan = authorities === undefined ? declared : withAuthorities(declared, authorities);
+    const plan = await connectBastion(
+        authorities === undefined ? declared : withAuthorities(declared, authorities),
+        stack,
+    );
     const marathon = site.marathon && schedulerServer("marathon", site, plan);
     const metronome = site.metronome && schedulerServer("metronome", site, plan);
     const logins = [marathon, metronome].flatMap((server) => server?.passwordSecret ?? []);

@@ -7,9 +7,13 @@ import { MetronomeClient } from "../../clients/metronome/client";
 import { planBuilds } from "../../site/plan/builds";
 import { withAuthorities } from "../../site/plan/certificates";
 import type { SitePlan } from "../../site/plan/types";
+import { routeToMembers, routeToScheduler } from "../../site/plan/routes";
+import { listServices } from "../../site/plan/services";
 import { schedulerServer } from "../../site/plan/schedulers";
 import type { SiteConfig } from "../../site/schema";
 import { runCommand, UsageError } from "../commandLine";
+import { connectBastion } from "../rescue/cloud/connections";
+import { PulumiStack } from "../rescue/pulumiStack";
 import { locateStack, planStack, readStackOutput, stackOptions } from "../stack";
 import { runBuild } from "./runBuild";
 import { formatResult } from "./runState";
@@ -50,7 +54,8 @@ function planTrustingSite(stack: string, folder: string): { plan: SitePlan; site
 function metronomeEndpoint(site: SiteConfig, plan: SitePlan): Endpoint {
     const { urls, ca, user } = schedulerServer("metronome", site, plan);
     const password = process.env["METRONOME_PASSWORD"];
-    return user === undefined || password === undefined ? { urls, ca } : { urls, ca, username: user, password };
+    const endpoint = { urls, ca, route: routeToScheduler({ site, plan }, "metronome") };
+    return user === undefined || password === undefined ? endpoint : { ...endpoint, username: user, password };
 }
 
 void runCommand({
@@ -68,7 +73,8 @@ void runCommand({
     async run({ ref, defaults, package: packages, tag, env, "no-wait": noWait, ...options }, [name, ...rest]) {
         if (name === undefined || rest.length > 0) throw new UsageError("say which release, and one at a time");
         const { stack, folder } = locateStack(options);
-        const { plan, site } = planTrustingSite(stack, folder);
+        const { plan: declared, site } = planTrustingSite(stack, folder);
+        const plan = await connectBastion(declared, new PulumiStack(folder, stack));
         const environment = env && parseAssignments("--env", "NAME=VALUE", env);
         const tags = tag && parseAssignments("--tag", "PACKAGE=TAG", tag);
         const build = selectBuild(site, plan, name, { ref, defaults, packages, tags, environment });
@@ -78,6 +84,7 @@ void runCommand({
         const record = await runBuild({
             metronome: new MetronomeClient(metronomeEndpoint(site, plan)),
             page,
+            route: routeToMembers(listServices(plan).filter(({ host }) => host === site.workloads.builds?.store.host)),
             build,
             log: (line) => void process.stderr.write(`${line}\n`),
             wait: !noWait,

@@ -1,6 +1,8 @@
 /** Starts the job of a build and follows its run to the end. */
 import { setTimeout as sleep } from "node:timers/promises";
+import { HttpGroup } from "../../clients/http/group";
 import type { MetronomeClient } from "../../clients/metronome/client";
+import type { Route } from "../../clients/ssh/connection";
 import type { RunRecord } from "../../programs/builds/runs";
 import type { StoreStatus } from "../../programs/builds/store";
 import { type RunState, runStateOf } from "./runState";
@@ -16,6 +18,8 @@ export interface RunOptions {
     readonly metronome: Pick<MetronomeClient, "getJob" | "createJob" | "deleteJob" | "startRun" | "stopRun" | "getRun">;
     /** URL of the store's page, with a slash at the end. */
     readonly page: string;
+    /** To the store. @default - directly */
+    readonly route?: Route;
     readonly build: SelectedBuild;
     readonly log: (line: string) => void;
     /** Whether to wait for the end of the run. @default true */
@@ -32,13 +36,9 @@ export class BuildError extends Error {
 }
 
 /** @returns undefined when the store does not answer */
-async function readRecords(page: string): Promise<readonly RunRecord[] | undefined> {
-    try {
-        const response = await fetch(new URL("status.json", page), { signal: AbortSignal.timeout(storeTimeoutMs) });
-        return response.ok ? ((await response.json()) as StoreStatus).runs : undefined;
-    } catch {
-        return undefined;
-    }
+async function readRecords(page: string, route: Route | undefined): Promise<readonly RunRecord[] | undefined> {
+    const store = new HttpGroup("the build store", { urls: [page], route });
+    return ((await store.tryGet("status.json", storeTimeoutMs)) as StoreStatus | undefined)?.runs;
 }
 
 async function ensureJob({ metronome, build: { jobId, temporaryJob } }: RunOptions): Promise<void> {
@@ -54,7 +54,7 @@ async function ensureJob({ metronome, build: { jobId, temporaryJob } }: RunOptio
 }
 
 async function waitForEnd(
-    { metronome, page, build, log, signal, pollMs = 2000 }: RunOptions,
+    { metronome, page, route, build, log, signal, pollMs = 2000 }: RunOptions,
     runId: string,
     previousRuns: ReadonlySet<string>,
 ): Promise<Exclude<RunState, { kind: "running" }>> {
@@ -68,7 +68,7 @@ async function waitForEnd(
             log(`stopping run ${runId}`);
             await metronome.stopRun(jobId, runId);
         }
-        const [run, records] = await Promise.all([metronome.getRun(jobId, runId), readRecords(page)]);
+        const [run, records] = await Promise.all([metronome.getRun(jobId, runId), readRecords(page, route)]);
         const state = runStateOf({ runId, buildName, run, records, previousRuns });
         if (state.kind === "running") {
             if (state.text !== lastText) log(state.text);
@@ -86,9 +86,9 @@ async function waitForEnd(
  * @throws {BuildError}
  */
 export async function runBuild(options: RunOptions): Promise<RunRecord | undefined> {
-    const { metronome, build, page, log, wait = true, signal } = options;
+    const { metronome, build, page, route, log, wait = true, signal } = options;
     const { jobId, temporaryJob } = build;
-    const records = await readRecords(page);
+    const records = await readRecords(page, route);
     if (records === undefined) throw new BuildError(`the store at ${page} does not answer: nothing was started`);
     const previousRuns = new Set(records.map(({ run }) => run));
     await ensureJob(options);

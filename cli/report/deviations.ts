@@ -18,7 +18,8 @@ const participles: Readonly<Record<Step["change"], string>> = {
 const labelOf = (path: string): string => path.replace(/^files\.(.+)\.content$/, "$1");
 
 /** Paths on the machine that runs Pulumi differ between a pipeline and an administrator. */
-const isLocalPath = (path: string): boolean => /^connection\..*\b(privateKeyFile|knownHostsFile)$/.test(path);
+const isLocalPath = (path: string): boolean =>
+    /(^|\.)(connection|route)\..*\b(privateKeyFile|knownHostsFile)$/.test(path);
 
 /** Property paths with their values: strings as they are, everything else as JSON. */
 function flattenProperties(value: unknown, path = ""): [string, string][] {

@@ -3,9 +3,10 @@ import { deflateSync } from "node:zlib";
 import { UserError } from "../../clients/errors";
 import { ConcurrencyLimit } from "../../clients/http/concurrencyLimit";
 import { failureReason, runProcess } from "../../clients/process";
-import { loginUser, sshArguments } from "../../clients/ssh/arguments";
-import { explainFailure } from "../../clients/ssh/failure";
+import { loginUser } from "../../clients/ssh/arguments";
+import { diagnoseFailure } from "../../clients/ssh/login";
 import { pythonCommand } from "../../clients/ssh/python";
+import { loginArguments } from "../../clients/ssh/ssh";
 import copies from "../../programs/backup/mesos_copies.py";
 import holds from "../../programs/backup/mesos_holds.py";
 import program from "../../programs/backup/mesos_rescue.py";
@@ -20,7 +21,10 @@ for name, text in json.loads(zlib.decompress(base64.b64decode(sys.argv.pop(1))))
     sys.modules[name] = types.ModuleType(name)
     exec(text, sys.modules[name].__dict__)`;
 
-/** By default, a bastion's sshd starts to refuse logins when ten are under way. */
+/** A host does not answer at all. One that only refuses the connection or the login is up. */
+export class HostDownError extends UserError {}
+
+/** By default, sshd starts to refuse logins when ten are under way. */
 const MAX_CONNECTIONS = 8;
 const QUICK_SEC = 30;
 /** For a copy that is made and verified, or installed. */
@@ -52,13 +56,14 @@ export async function runOnHost(
     const sudo = loginUser(connection) === "root" ? "" : "sudo -n ";
     const argument = Buffer.from(JSON.stringify(settings)).toString("base64");
     const command = `${sudo}${pythonCommand} -c '${starter}' ${packedModules} ${verb} ${argument}`;
-    const args = [...sshArguments(connection), command];
+    const args = [...(await loginArguments(host, connection, verb)), command];
     const result = await runProcess("ssh", args, { title: `${host}: ${verb}`, timeoutSec, input });
     if (result.code === 0) return result.stdout;
     // ssh itself has failed.
     if (result.code === 255) {
-        const { reason, fix } = explainFailure(connection, result.stderr);
-        throw new UserError(`${host}: ${reason}${fix === undefined ? "" : `\n  fix: ${fix}`}`);
+        const { reason, fix, isSilent } = await diagnoseFailure(connection, result.stderr);
+        const message = `${host}: ${reason}${fix === undefined ? "" : `\n  fix: ${fix}`}`;
+        throw isSilent === true ? new HostDownError(message) : new UserError(message);
     }
     throw new UserError(`${host}: ${verb}: ${failureReason(result)}`);
 }

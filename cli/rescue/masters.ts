@@ -6,6 +6,7 @@ import { sessionOptionsVia } from "../../clients/zookeeper/client";
 import { ZooKeeperSession } from "../../clients/zookeeper/session";
 import { withAuthorities } from "../../site/plan/certificates";
 import { zookeeperSecret, zookeeperUser } from "../../site/plan/principals";
+import { routeTo, routeToMembers } from "../../site/plan/routes";
 import type { SitePlan } from "../../site/plan/types";
 import { findLostAgents } from "./decide";
 import { controlService, readAgentId } from "./hosts";
@@ -27,7 +28,7 @@ export async function addAuthorities({ site, stack }: RescueContext): Promise<Si
 export async function connectToMasters(context: RescueContext): Promise<HttpMesosClient> {
     const { operator } = await context.stack.readOutputs();
     const { endpoints, masters } = await addAuthorities(context);
-    const route = masters.members[0]?.connection ?? {};
+    const route = routeTo(context.site, masters.members);
     return new HttpMesosClient(endpoints.masters, operator, { route, tls: masters.tls });
 }
 
@@ -58,10 +59,9 @@ export async function forgetMasters(context: RescueContext): Promise<void> {
     const servers = plan.endpoints.zookeeper.map(({ address, port }) => `${address}:${port}`);
     const isOpen = site.zookeeper.existing?.authenticated === false;
     const password = isOpen ? undefined : await context.stack.readSecret(zookeeperSecret);
-    const route = plan.zookeeper.members[0]?.connection ?? plan.masters.members[0]?.connection ?? {};
+    const route = routeToMembers([...plan.zookeeper.members, ...plan.masters.members]);
     const session = await ZooKeeperSession.open({
-        ...sessionOptionsVia(route, SESSIONS_SEC * 1000),
-        servers,
+        ...sessionOptionsVia(servers, route, SESSIONS_SEC * 1000),
         digest: password === undefined ? undefined : { user: zookeeperUser, password },
     });
     try {

@@ -10,6 +10,7 @@ import { changeAcls } from "../../clients/zookeeper/owners";
 import { applyRootPolicy, type RootClient, rootClient, type RootPolicy } from "../../clients/zookeeper/root";
 import { ZooKeeperSession } from "../../clients/zookeeper/session";
 import { zookeeperSecret, zookeeperUser } from "../../site/plan/principals";
+import { routeToMembers } from "../../site/plan/routes";
 import type { LoginPlan } from "../../site/plan/types";
 import { frameworkStates } from "../../site/plan/zookeeperRoot";
 import { setAdministrator } from "./hosts";
@@ -50,7 +51,7 @@ const realClient = { ...zookeeperClient, ...rootClient };
 
 export const ensembleOf = ({ plan, members }: RescueSite) => ({
     servers: plan.endpoints.zookeeper.map(({ address, port }) => `${address}:${port}`),
-    route: members.zookeeper[0]?.connection ?? {},
+    route: routeToMembers(members.zookeeper),
 });
 
 /**
@@ -82,7 +83,7 @@ export async function reclaimPaths(
         Promise.all(site.members.zookeeper.map((member) => setAdministrator(member, administrator)));
     try {
         await restartWith(digestId(digest));
-        const session = await ZooKeeperSession.open({ servers, digest, ...sessionOptionsVia(route, RESTART_MS) });
+        const session = await ZooKeeperSession.open({ digest, ...sessionOptionsVia(servers, route, RESTART_MS) });
         try {
             if (isRootForeign) await applyRootPolicy(session, root);
             for (const { path, owner } of foreign) await changeAcls(session, path, (acl) => soleOwnerAcl(acl, owner));

@@ -2,6 +2,7 @@
 import { HttpGroup } from "../../clients/http/group";
 import { asObject, objectsIn } from "../../clients/json";
 import type { HttpMesosClient } from "../../clients/mesos/client";
+import { routeToMembers } from "../../site/plan/routes";
 import type { RegistryFacts } from "./manifest";
 import { addAuthorities, connectToMasters, readAgents, type RegisteredAgents } from "./masters";
 import { pollUntil } from "./poll";
@@ -36,10 +37,10 @@ async function connectToMarathon(context: RescueContext): Promise<HttpGroup | un
     const { schedulers } = await addAuthorities(context);
     const marathon = schedulers.find(({ kind }) => kind === "marathon");
     if (marathon === undefined) return undefined;
-    const { urls, ca, login } = marathon;
+    const { urls, ca, login, members } = marathon;
     const password = login && (await context.stack.readSecret(login.secret));
     const username = password === undefined ? undefined : login?.user;
-    return new HttpGroup("Marathon", { urls, ca, username, password });
+    return new HttpGroup("Marathon", { urls, ca, username, password, route: routeToMembers(members) });
 }
 
 /** Waits until all instances of the apps are healthy. */

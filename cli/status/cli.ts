@@ -4,6 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { firstLine } from "../../clients/errors";
 import { openSsh } from "../../clients/ssh/ssh";
 import { keepMembers } from "../../site/plan/elastic";
+import { routeToOthers } from "../../site/plan/routes";
 import { schedulerServer } from "../../site/plan/schedulers";
 import type { SiteConfig } from "../../site/schema";
 import { readMembers } from "../autoscale/members";
@@ -12,6 +13,7 @@ import { hasColors, runCommand, UsageError } from "../commandLine";
 import { createBackupReader } from "../report/backups";
 import { createReport, type Report } from "../report/report";
 import { runPreview } from "../report/runPreview";
+import { connectBastion } from "../rescue/cloud/connections";
 import { PulumiStack } from "../rescue/pulumiStack";
 import { locateStack, planStack, type StackLocation, stackOptions } from "../stack";
 import { readStackSecrets, type StackSecrets } from "../stackSecrets";
@@ -123,7 +125,8 @@ void runCommand({
         const port = parsePort(portOption);
         const location = locateStack(options);
         const { stack, folder } = location;
-        const { plan, site } = planStack(stack, folder);
+        const { plan: declared, site } = planStack(stack, folder);
+        const plan = await connectBastion(declared, new PulumiStack(folder, stack));
         let secrets = readStackSecrets(stack, folder, plan);
         let connect = await prepareServers(location, site, secrets);
         const readBackups = createBackupReader({ ...location, site, plan }, openSsh);
@@ -144,6 +147,7 @@ void runCommand({
                 plan: keepMembers(secrets.plan, new Set(autoscaler?.pools.flatMap(({ hosts }) => hosts))),
                 autoscaler,
                 urls: secureUrls(secrets.plan, site),
+                routeToOthers: routeToOthers({ site, plan }),
                 readBackups,
                 readUndeclared: () => readUndeclared(servers),
                 maxBackupHours: site.backup?.maxAgeHours,

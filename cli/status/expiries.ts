@@ -23,7 +23,7 @@ export function secureUrls(plan: SitePlan, site: SiteConfig): string[] {
     return [...new Set(urls.flatMap((url) => (url?.startsWith("https://") ? [new URL(url).origin] : [])))];
 }
 
-/** How to reach the site's hosts, by address. Other servers are reached directly. */
+/** How to reach servers, by address. */
 export type Routes = ReadonlyMap<string, Route>;
 
 /** @param now milliseconds since 1970, as everywhere here */

@@ -27,6 +27,12 @@ export interface ServiceStatus {
     readonly load?: Load;
     /** The reason for the state, when something is wrong. */
     readonly trouble?: string;
+    /**
+     * Set when no connection to the service's port was accepted or refused.
+     * - blocked: the fault is on the way from this machine
+     * - silent: the host may be down
+     */
+    readonly reach?: "blocked" | "silent";
 }
 
 export interface HostStatus {

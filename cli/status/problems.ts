@@ -9,6 +9,9 @@ import { formatTime } from "./summary";
 
 const formatReason = (trouble: string | undefined): string => (trouble === undefined ? "" : `: ${trouble}`);
 
+/** Nothing is known about the service, so neither about its quorum. */
+const isUnreached = ({ state, reach }: ServiceStatus): boolean => state === "unknown" && reach !== undefined;
+
 function leaderProblems(what: string, members: readonly ServiceStatus[]): string[] {
     const count = (state: ServiceStatus["state"]): number => members.filter((member) => member.state === state).length;
     const leaders = count("leader");
@@ -33,6 +36,7 @@ function serverProblems(status: Pick<SiteStatus, "zones">): string[] {
     const services = servicesOnHosts(status).map(({ service }) => service);
     return Object.values(serviceKinds).flatMap(({ title, servers }) => {
         const members = services.filter(({ what }) => what === title);
+        if (members.some(isUnreached)) return [];
         if (servers === "quorum") return quorumProblems(title, members);
         return servers === "leader" ? leaderProblems(title, members) : [];
     });
@@ -44,9 +48,23 @@ function reachProblems(status: Pick<SiteStatus, "zones">): string[] {
     const agent = serviceKinds.mesosAgent.title;
     const isSilent = ({ what, state }: ServiceStatus): boolean =>
         state === "down" || (what === agent && state === "unknown");
-    return services.length > 1 && services.every(isSilent)
+    const isDoubted = services.some((service) => isUnreached(service) && service.reach === "silent");
+    return isDoubted || (services.length > 1 && services.every(isSilent))
         ? ["nothing at this site answers: check the network, the VPN and the bastion between this machine and the site"]
         : [];
+}
+
+/** One problem for each fault on the way to the site. */
+function routeProblems(status: Pick<SiteStatus, "zones">): string[] {
+    const blocked = servicesOnHosts(status).filter(({ service }) => service.reach === "blocked");
+    return Array.from(
+        groupBy(blocked, ({ service }) => service.trouble),
+        ([trouble, group]) => {
+            const titles = [...new Set(group.map(({ service }) => service.what))].join(", ");
+            const hosts = formatNames([...new Set(group.map(({ host }) => host.name))]);
+            return `cannot check ${titles} on ${hosts}${formatReason(trouble)}`;
+        },
+    );
 }
 
 /** A failure on one host. Equal failures on several hosts, as of a whole rack, become one problem. */
@@ -102,6 +120,7 @@ function backupProblems({ part, at = "", ageHours = 0, trouble }: BackupStatus, 
 export function problemsOf(status: Omit<SiteStatus, "problems">): string[] {
     const { tasks, expiries, backups, maxBackupHours = Infinity, drift = [] } = status;
     return [
+        ...routeProblems(status),
         ...reachProblems(status),
         ...serverProblems(status),
         ...hostProblems(status),

@@ -2,6 +2,7 @@
 import type { Credential } from "../../clients/credential";
 import { groupBy } from "../../clients/groupBy";
 import { asNumber } from "../../clients/json";
+import type { Route } from "../../clients/ssh/connection";
 import { openSsh, type Ssh } from "../../clients/ssh/ssh";
 import { listServices } from "../../site/plan/services";
 import type { HostSpec, SitePlan } from "../../site/plan/types";
@@ -12,13 +13,15 @@ import { authorityExpiries, readMemberExpiries, readMesosExpiries, readServerExp
 import { type HostStatus, type ServiceStatus, type SiteStatus, sumLoads, type Zone } from "./model";
 import type { ServicePage } from "./pages";
 import { problemsOf } from "./problems";
-import { agentStatus, readMaster, readService } from "./serviceStatus";
+import { agentStatus, doubtSilence, readMaster, readService } from "./serviceStatus";
 
 export interface StatusOptions {
     readonly stack: string;
     readonly plan: SitePlan;
     /** HTTPS addresses whose certificates are checked. */
     readonly urls: readonly string[];
+    /** To those of them that are not on the site's hosts. @default - no bastion is declared */
+    readonly routeToOthers?: Route;
     /** @default - none */
     readonly pages?: readonly ServicePage[];
     readonly operator?: Credential;
@@ -57,6 +60,14 @@ function zonesOf(services: readonly ReportedService[]): Zone[] {
     return Array.from(zones, ([name, inZone]) => ({ name, hosts: hostsOf(inZone) })).sort(byName);
 }
 
+/** A silent host is down only if another one can be reached. */
+function doubtSilentSite(services: readonly ReportedService[]): readonly ReportedService[] {
+    const isReached = ({ spec, service }: ReportedService): boolean =>
+        spec.service.kind === "mesosAgent" ? service.state !== "unknown" : service.reach === undefined;
+    if (services.some(isReached)) return services;
+    return services.map(({ spec, service }) => ({ spec, service: doubtSilence(service) }));
+}
+
 /** Takes little longer than the slowest answer, because requests are sent at the same time. */
 export async function readStatus(options: StatusOptions): Promise<SiteStatus> {
     const { stack, plan, urls, operator, authorities = "", drift, maxBackupHours, pages = [] } = options;
@@ -77,9 +88,12 @@ export async function readStatus(options: StatusOptions): Promise<SiteStatus> {
     };
     // Nothing listens on a backup timer; `backups` shows its results.
     const specs = listServices(plan).filter(({ service }) => listens(service.kind));
-    const routes = new Map(specs.map(({ connection }) => [connection.address, connection]));
+    const routes = new Map<string, Route>([
+        ...urls.map((url) => [new URL(url).hostname, options.routeToOthers ?? {}] as const),
+        ...specs.map(({ connection }) => [connection.address, connection] as const),
+    ]);
     const [services, backups, undeclared, ...expiries] = await Promise.all([
-        Promise.all(specs.map(readOne)),
+        Promise.all(specs.map(readOne)).then(doubtSilentSite),
         options.readBackups?.(now) ?? [],
         options.readUndeclared?.(),
         Promise.all(urls.map((url) => readServerExpiry(url, nowMs, routes))),

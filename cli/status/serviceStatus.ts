@@ -5,10 +5,11 @@ import { roundAmount } from "../../clients/mesos/amounts";
 import { type MesosResponse, requestMesos } from "../../clients/mesos/request";
 import { probeClient } from "../../clients/probe";
 import { schedulerClient } from "../../clients/schedulerHealth";
+import { testReach } from "../../clients/ssh/reach";
 import type { MesosTls } from "../../clients/tls";
 import { zookeeperClient } from "../../clients/zookeeper/client";
 import type { HostSpec } from "../../site/plan/types";
-import { serviceKinds } from "../../site/serviceKinds";
+import { serviceKinds, servicePort } from "../../site/serviceKinds";
 import type { Load, ServiceStatus } from "./model";
 
 const timeoutMs = 3000;
@@ -57,11 +58,26 @@ export function agentStatus({ host, service }: HostSpec, leader: LeadingMaster |
         : { ...details, state: "inactive", trouble: "disconnected from the master" };
 }
 
+/** The status of a service that has not answered: it is down only if the way to it is clear. */
+async function explainSilence({ service, connection }: HostSpec, trouble: string): Promise<ServiceStatus> {
+    const what = serviceKinds[service.kind].title;
+    const reach = await testReach(connection, servicePort(service) ?? 0);
+    if (reach.kind === "blocked") return { what, state: "unknown", trouble: reach.reason, reach: "blocked" };
+    return reach.kind === "silent"
+        ? { what, state: "down", trouble, reach: "silent" }
+        : { what, state: "down", trouble };
+}
+
+/** For when the rest of the site does not answer either: the fault may as well be near this machine. */
+export const doubtSilence = (status: ServiceStatus): ServiceStatus =>
+    status.reach === "silent" ? { ...status, state: "unknown", trouble: "no answer from its host" } : status;
+
 export async function readMaster(
-    { host, service, connection }: HostSpec,
+    spec: HostSpec,
     operator: Credential | undefined,
     tls: MesosTls | undefined,
 ): Promise<{ readonly status: ServiceStatus; readonly leader?: LeadingMaster }> {
+    const { host, service, connection } = spec;
     if (service.kind !== "mesosMaster") throw new Error(`${host} is not a master`);
     const ask = (path: string): Promise<MesosResponse> =>
         requestMesos(
@@ -83,24 +99,25 @@ export async function readMaster(
         const agents = answer.status === 200 ? (JSON.parse(answer.body) as { slaves: RegisteredAgent[] }).slaves : [];
         return { status: { what, version, state: "leader" }, leader: { agents, metrics } };
     } catch (error) {
-        return { status: { what, state: "down", trouble: (error as Error).message } };
+        return { status: await explainSilence(spec, (error as Error).message) };
     }
 }
 
 /** The state of a service that reports it itself: any but masters and agents. */
-export async function readService({ host, service, connection }: HostSpec): Promise<ServiceStatus> {
+export async function readService(spec: HostSpec): Promise<ServiceStatus> {
+    const { host, service, connection } = spec;
     const { address } = connection;
     const what = serviceKinds[service.kind].title;
     if (service.kind === "zookeeper") {
         const mode = await zookeeperClient.getMode(address, service.clientPort, connection);
-        if (mode === undefined) return { what, state: "down", trouble: "does not serve" };
+        if (mode === undefined) return explainSilence(spec, "does not serve");
         return { what, state: mode === "leader" || mode === "standalone" ? "leader" : "follower" };
     }
     if ("frameworkName" in service) {
         const { kind, port, tls } = service;
         const url = `${tls ? "https" : "http"}://${address}:${port}`;
         const health = await schedulerClient.getHealth({ kind, url, ca: tls?.ca, route: connection });
-        if (health === undefined) return { what, state: "down", trouble: "does not answer" };
+        if (health === undefined) return explainSilence(spec, "does not answer");
         // A server that requires a password does not report its leader.
         if (health.leader === undefined) return { what, state: "serving" };
         const isLeader = [`${address}:${port}`, `${host}:${port}`].includes(health.leader);
@@ -115,5 +132,5 @@ export async function readService({ host, service, connection }: HostSpec): Prom
         throw new Error(`the ${what} on ${host} does not report its state`);
     return (await probeClient.isHealthy(service, address, connection))
         ? { what, state: "serving" }
-        : { what, state: "down", trouble: "does not answer" };
+        : explainSilence(spec, "does not answer");
 }

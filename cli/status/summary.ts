@@ -30,12 +30,15 @@ function serverFacts(status: SiteStatus): Fact[] {
         if (members.length === 0) return [];
         const serving = members.filter(({ service }) => ["leader", "follower", "serving"].includes(service.state));
         const leaders = members.filter(({ service }) => service.state === "leader").map(({ host }) => host.name);
+        const name = title === "master" ? "masters" : title;
+        if (members.every(({ service }) => service.state === "unknown"))
+            return [{ name, text: "unknown", state: "notice" }];
         const isWell = serving.length === members.length;
         const counts = isWell ? `${members.length}` : `${serving.length} of ${members.length}`;
         const leader = leaders.length === 0 ? "" : `, leader ${formatNames(leaders)}`;
         return [
             {
-                name: title === "master" ? "masters" : title,
+                name,
                 text: `${counts} serving${leader}`,
                 state: isWell ? "well" : "bad",
             },

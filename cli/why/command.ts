@@ -7,6 +7,7 @@ import { listServices } from "../../site/plan/services";
 import type { ServerPlan } from "../../site/plan/types";
 import { readMembers } from "../autoscale/members";
 import { type Command, hasColors, UsageError } from "../commandLine";
+import { connectBastion } from "../rescue/cloud/connections";
 import { PulumiStack } from "../rescue/pulumiStack";
 import { locateStack, planStack, type StackLocation, stackOptions } from "../stack";
 import { readStackSecrets } from "../stackSecrets";
@@ -102,8 +103,13 @@ export async function readPasswords(
 async function connect(location: StackLocation): Promise<SiteServers> {
     const { stack, folder, file } = location;
     const { plan: declared, site } = planStack(stack, folder);
-    const members = await readMembers(declared, new PulumiStack(folder, stack));
-    const { plan, operator } = readStackSecrets(stack, folder, keepMembers(declared, members));
+    const state = new PulumiStack(folder, stack);
+    const members = await readMembers(declared, state);
+    const { plan, operator } = readStackSecrets(
+        stack,
+        folder,
+        await connectBastion(keepMembers(declared, members), state),
+    );
     const marathon = site.marathon && schedulerServer("marathon", site, plan);
     const metronome = site.metronome && schedulerServer("metronome", site, plan);
     const passwords = await readPasswords(location, [marathon, metronome]);

@@ -1,12 +1,13 @@
 /** Reads what a question needs, and has the reasons found. */
 import { HttpGroup } from "../../clients/http/group";
 import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../clients/json";
+import { routeToMembers } from "../../site/plan/routes";
 import { listServices } from "../../site/plan/services";
 import { schedulerRole } from "../../site/plan/schedulers";
 import type { HostSpec, SchedulerPlan } from "../../site/plan/types";
 import { listens, serviceKinds } from "../../site/serviceKinds";
 import type { ServiceStatus } from "../status/model";
-import { agentStatus, readMaster, readService } from "../status/serviceStatus";
+import { agentStatus, doubtSilence, readMaster, readService } from "../status/serviceStatus";
 import { type Answer, makeAnswer } from "./answer";
 import { findDifferences, findJobDifferences, listItems, listJobs } from "./declaredWork";
 import { findQueueEntry } from "./launchQueue";
@@ -43,10 +44,11 @@ export function listSchedulers({ access: { plan } }: SiteServers): { title: stri
 
 /** Asks the host about the units of a service that is not in order. */
 async function addUnits(
-    { access: { ssh } }: SiteServers,
+    { access: { ssh }, failures }: SiteServers,
     spec: HostSpec,
-    status: ServiceStatus,
+    found: ServiceStatus,
 ): Promise<ServiceFacts> {
+    const status = failures.has("Mesos") ? doubtSilence(found) : found;
     const isUnitRelevant = !isInOrder(status) && status.state !== "drained";
     return { spec, status, units: isUnitRelevant ? await readUnits(spec, ssh) : undefined };
 }
@@ -191,7 +193,7 @@ export function explainAgent(hostname: string, { mesos, nowMs }: Surroundings): 
 /** The status page of the server that leads. */
 async function readLeaderStatus({ kind, urls, ca, members }: SchedulerPlan): Promise<JsonObject | undefined> {
     if (kind === "marathon" || kind === "metronome") return undefined;
-    const route = members[0]?.connection;
+    const route = routeToMembers(members);
     const pages = await Promise.all(
         urls.map((url) =>
             new HttpGroup(serviceKinds[kind].title, { urls: [url], ca, route }).tryGet("/status.json", 3000),

@@ -8,6 +8,7 @@ import { HttpMesosClient } from "../../clients/mesos/client";
 import { MetronomeClient } from "../../clients/metronome/client";
 import type { Ssh } from "../../clients/ssh/ssh";
 import type { SitePlan, WorkPlan } from "../../site";
+import { routeTo, routeToScheduler } from "../../site/plan/routes";
 import type { SchedulerPlan, ServerPlan } from "../../site/plan/types";
 import type { SiteConfig } from "../../site/schema";
 import { parseMesosState, type MesosState } from "./mesosState";
@@ -29,14 +30,13 @@ const defaultTimeouts = { answerMs: 15_000, failoverMs: 4000, retryMs: 300 };
 
 type ServerName = "Mesos" | "Marathon" | "Metronome";
 
-/** Servers that the site does not run are reached directly. */
 function endpointOf(
     { urls, ca, user, passwordSecret = "" }: ServerPlan,
     kind: SchedulerPlan["kind"],
-    { plan, passwords }: SiteAccess,
+    access: SiteAccess,
 ): Endpoint {
-    const route = plan.schedulers.find((scheduler) => scheduler.kind === kind)?.members[0]?.connection;
-    return { urls, ca, route, username: user, password: passwords.get(passwordSecret) };
+    const route = routeToScheduler(access, kind);
+    return { urls, ca, route, username: user, password: access.passwords.get(passwordSecret) };
 }
 
 export class SiteServers {
@@ -53,7 +53,7 @@ export class SiteServers {
     ) {
         const { plan, operator } = access;
         const { endpoints, members, tls } = plan.masters;
-        this.masters = new HttpMesosClient(endpoints, operator, { route: members[0]?.connection ?? {}, tls });
+        this.masters = new HttpMesosClient(endpoints, operator, { route: routeTo(access, members), tls });
         this.marathon =
             servers.marathon && new MarathonClient(endpointOf(servers.marathon, "marathon", access), timeouts);
         this.metronome =

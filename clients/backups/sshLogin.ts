@@ -1,18 +1,16 @@
 /** Finds the settings with which ssh can log in to the machine of a store: the site's, or the administrator's own. */
 import { firstLine, UserError } from "../errors";
 import { failureReason, runProcess } from "../process";
-import { CONNECT_TIMEOUT_SEC, sshOptions } from "../ssh/arguments";
+import { CONNECT_TIMEOUT_SEC } from "../ssh/arguments";
+import { BastionError } from "../ssh/bastion";
 import type { Connection } from "../ssh/connection";
-import { explainFailure } from "../ssh/failure";
+import type { SshFailure } from "../ssh/failure";
+import { diagnoseFailure, loginOptions } from "../ssh/login";
 
 /** The exit status of ssh when it has failed itself. */
 const SSH_FAILED = 255;
 
-interface Login {
-    readonly args: readonly string[];
-    /** @default - ssh uses only its own configuration */
-    readonly connection?: Connection;
-}
+type Login = { readonly args: readonly string[] } | SshFailure;
 
 /** What is undefined is left to the administrator's ssh_config. */
 const targetArguments = ({ address, port, user }: Connection): string[] => [
@@ -34,16 +32,29 @@ export function parseSshLocation(location: string): Pick<Connection, "address" |
     };
 }
 
-function listLogins(location: string, connections: readonly Connection[]): Login[] {
-    const target = parseSshLocation(location);
-    const options = ["-o", "BatchMode=yes", "-o", `ConnectTimeout=${CONNECT_TIMEOUT_SEC}`];
-    const own = { args: [...options, ...targetArguments(target)] };
-    const ofSite = connections.map((connection) => ({
-        connection,
-        args: [...sshOptions(connection), ...targetArguments(connection)],
-    }));
+/** @returns undefined in place of the login with the administrator's own configuration */
+function listLogins(location: string, connections: readonly Connection[]): (Connection | undefined)[] {
     // Only their owner can read backups. If ssh_config chooses the user, the site's user must not take its place.
-    return target.user === undefined ? [own, ...ofSite] : [...ofSite, own];
+    return parseSshLocation(location).user === undefined ? [undefined, ...connections] : [...connections, undefined];
+}
+
+async function listArguments(location: string, connection: Connection | undefined): Promise<string[]> {
+    if (connection !== undefined) return [...(await loginOptions(connection)), ...targetArguments(connection)];
+    const options = ["-o", "BatchMode=yes", "-o", `ConnectTimeout=${CONNECT_TIMEOUT_SEC}`];
+    return [...options, ...targetArguments(parseSshLocation(location))];
+}
+
+async function tryLogin(location: string, connection: Connection | undefined, timeoutSec: number): Promise<Login> {
+    try {
+        const args = await listArguments(location, connection);
+        const result = await runProcess("ssh", [...args, "true"], { timeoutSec });
+        if (result.code !== SSH_FAILED) return { args };
+        return connection === undefined
+            ? { reason: failureReason(result) }
+            : diagnoseFailure(connection, result.stderr);
+    } catch (error) {
+        return { reason: firstLine(error), fix: error instanceof BastionError ? error.fix : undefined };
+    }
 }
 
 /**
@@ -59,18 +70,13 @@ export async function findSshLogin(
 ): Promise<readonly string[]> {
     const reasons: string[] = [];
     let advice = "";
-    for (const { args, connection } of listLogins(location, connections)) {
-        const result = await runProcess("ssh", [...args, "true"], { timeoutSec }).catch((error: unknown) => ({
-            code: SSH_FAILED,
-            stdout: Buffer.alloc(0),
-            stderr: firstLine(error),
-        }));
-        if (result.code !== SSH_FAILED) return args;
-        if (connection === undefined) reasons.push(`with your own SSH configuration: ${failureReason(result)}`);
+    for (const connection of listLogins(location, connections)) {
+        const login = await tryLogin(location, connection, timeoutSec);
+        if ("args" in login) return login.args;
+        if (connection === undefined) reasons.push(`with your own SSH configuration: ${login.reason}`);
         else if (connection === connections[0]) {
-            const { reason, fix } = explainFailure(connection, result.stderr);
-            reasons.unshift(`with the site's SSH settings: ${reason}`);
-            if (fix !== undefined) advice = `\n  fix: ${fix}`;
+            reasons.unshift(`with the site's SSH settings: ${login.reason}`);
+            if (login.fix !== undefined) advice = `\n  fix: ${login.fix}`;
         }
     }
     throw new UserError(`${location}: cannot log in ${reasons.join("; ")}${advice}`);

@@ -5,9 +5,8 @@ import { sendChange } from "../changeTracker";
 import { authorizationHeader } from "../credential";
 import { UnreachableError, UserError } from "../errors";
 import type { Route } from "../ssh/connection";
-import { timeoutVia } from "../ssh/dial";
 import { ConcurrencyLimit } from "./concurrencyLimit";
-import { type HttpRequest, readText, type RequestError, sendRequest } from "./request";
+import { type HttpRequest, readText, type RequestError, sendRequest, timeoutFor } from "./request";
 
 export interface Endpoint {
     /** Base URLs of the servers, e.g. ["http://10.0.0.1:8080"]. */
@@ -54,6 +53,8 @@ interface Failure {
     readonly maxAttempts: number;
     /** The leader may have received the request, and acted on it. */
     readonly mayHaveArrived: boolean;
+    /** The fault is on the way to the servers. */
+    readonly isUnreached?: boolean;
 }
 
 const DEFAULT_TIMEOUTS: HttpTimeouts = { answerMs: 30_000, failoverMs: 90_000, retryMs: 300 };
@@ -148,9 +149,11 @@ export class HttpGroup {
             const isLate = Date.now() + pauseMs > startedAt + failoverMs || (isGivenUp && attempt >= serverCount);
             if (isLate) this.givenUpAt = Date.now();
             if (isLate || attempt >= result.maxAttempts) {
-                const target = `${method} ${path.split("?")[0] ?? path}`;
+                const fault = result.isUnreached
+                    ? "cannot be reached"
+                    : `does not serve ${method} ${path.split("?")[0] ?? path}`;
                 throw new UnreachableError(
-                    `${this.name} at ${this.address} does not serve ${target}: ${result.reason}\n  fix: ${result.fix}`,
+                    `${this.name} at ${this.address} ${fault}: ${result.reason}\n  fix: ${result.fix}`,
                 );
             }
             await sleep(pauseMs);
@@ -194,7 +197,10 @@ export class HttpGroup {
     }
 
     private explainFailure(isRepeatable: boolean, error: Error & Partial<RequestError>): Failure {
-        const { message, mayHaveArrived = true, hasBadCertificate = false } = error;
+        const { message, mayHaveArrived = true, hasBadCertificate = false, routeFix } = error;
+        // No other server is any nearer, and there is no leader to wait for.
+        if (routeFix !== undefined)
+            return { reason: message, fix: routeFix, maxAttempts: 2, mayHaveArrived, isUnreached: true };
         // A POST that may have arrived is not sent twice, unless its effect can be found.
         const maxAttempts = !isRepeatable && mayHaveArrived ? 1 : Infinity;
         if (!hasBadCertificate) return { reason: message, fix: CHECK_SERVER, maxAttempts, mayHaveArrived };
@@ -213,7 +219,7 @@ export class HttpGroup {
             method,
             headers: { Accept: "application/json", ...type },
             body: body === undefined ? undefined : JSON.stringify(body),
-            signal: AbortSignal.timeout(timeoutVia(this.endpoint.route ?? {}, timeoutMs)),
+            signal: AbortSignal.timeout(timeoutFor(url, this.endpoint.route, timeoutMs)),
         });
         const text = await readText(response);
         return { status: response.statusCode ?? 0, headers: response.headers, body: parseBody(text) };

@@ -3,7 +3,8 @@ import { type IncomingMessage, request as httpRequest } from "node:http";
 import { request as httpsRequest } from "node:https";
 import type { Duplex } from "node:stream";
 import type { Route } from "../ssh/connection";
-import { dialPort, hasBastion, startTls } from "../ssh/dial";
+import { dialPort, isDirect, startTls, timeoutVia } from "../ssh/dial";
+import { DialError } from "../ssh/tunnel";
 import { isCertificateError } from "../tls";
 
 export interface HttpRequest {
@@ -28,18 +29,26 @@ export class RequestError extends Error {
         /** The server may have received the request, and acted on it. */
         public readonly mayHaveArrived: boolean,
         public readonly hasBadCertificate = false,
+        /** Set when a bastion could not be used. */
+        public readonly routeFix?: string,
     ) {
         super(message);
     }
 }
 
-/** A connection through the route's bastion. */
-function connectViaBastion({ protocol, hostname, port }: URL, route: Route, ca: string | undefined): Duplex {
-    const isHttps = protocol === "https:";
+function serverOf({ protocol, hostname, port }: URL): [address: string, port: number] {
     // URLs have IPv6 addresses in brackets.
-    const host = hostname.replace(/^\[(.*)\]$/, "$1");
-    const tunnel = dialPort(host, Number(port || (isHttps ? 443 : 80)), route);
-    return isHttps ? startTls(tunnel, host, { ca }) : tunnel;
+    return [hostname.replace(/^\[(.*)\]$/, "$1"), Number(port || (protocol === "https:" ? 443 : 80))];
+}
+
+/** The timeout for an answer, with the time to pass a bastion. */
+export const timeoutFor = (url: string | URL, route: Route | undefined, answerMs: number): number =>
+    timeoutVia(...serverOf(new URL(url)), route, answerMs);
+
+function openTunnel(url: URL, route: Route | undefined, ca: string | undefined): Duplex {
+    const [address, port] = serverOf(url);
+    const tunnel = dialPort(address, port, route);
+    return url.protocol === "https:" ? startTls(tunnel, address, { ca }) : tunnel;
 }
 
 /**
@@ -48,20 +57,20 @@ function connectViaBastion({ protocol, hostname, port }: URL, route: Route, ca: 
  */
 export function sendRequest(
     url: string | URL,
-    { method = "GET", headers, body, ca, route = {}, signal }: HttpRequest,
+    { method = "GET", headers, body, ca, route, signal }: HttpRequest,
 ): Promise<IncomingMessage> {
     const target = new URL(url);
     const isHttps = target.protocol === "https:";
     const length = body === undefined ? {} : { "Content-Length": Buffer.byteLength(body) };
     // No kept connection: the server may close it just as a POST is sent, and a POST is not repeated.
     const direct = { method, headers: { ...headers, ...length }, agent: false, signal, ca };
-    const isTunnelled = hasBastion(route);
+    const isTunnelled = !isDirect(...serverOf(target), route);
     const options = isTunnelled
-        ? { ...direct, agent: undefined, createConnection: () => connectViaBastion(target, route, ca) }
+        ? { ...direct, agent: undefined, createConnection: () => openTunnel(target, route, ca) }
         : direct;
     return new Promise((resolve, reject) => {
         const request = isHttps ? httpsRequest(target, options) : httpRequest(target, options);
-        // A tunnel without TLS does not report that it is connected, and ssh has a time limit of its own.
+        // A tunnel without TLS reports only that it has not connected, and has time limits of its own.
         let isConnected = isTunnelled && !isHttps;
         const timer = isTunnelled
             ? undefined
@@ -72,9 +81,12 @@ export function sendRequest(
                 clearTimeout(timer);
             }),
         );
-        request.on("error", (error: NodeJS.ErrnoException) => {
+        request.on("error", (error: Error) => {
             clearTimeout(timer);
-            const reason = signal.aborted ? "no answer in time" : (error.code ?? error.message);
+            if (error instanceof DialError) return reject(new RequestError(error.message, false, false, error.fix));
+            const reason = signal.aborted
+                ? "no answer in time"
+                : ((error as NodeJS.ErrnoException).code ?? error.message);
             reject(new RequestError(reason, isConnected, isCertificateError(error)));
         });
         request.on("response", resolve);

@@ -4,6 +4,7 @@ import { Socket } from "node:net";
 import { authorizationHeader, type Credential } from "../credential";
 import type { Route } from "../ssh/connection";
 import { dialPort, startTls, timeoutVia } from "../ssh/dial";
+import { DialError } from "../ssh/tunnel";
 import { indicatesPlaintext, type MesosTls } from "../tls";
 
 interface ServerAddress {
@@ -66,17 +67,17 @@ export async function requestMesos(
 function requestOnce(
     { address, port }: ServerAddress,
     { method = "GET", path, body, credential }: MesosRequest,
-    { route = {}, answerMs = 5000 }: MesosTransport,
+    { route, answerMs = 5000 }: MesosTransport,
     ca: string | undefined,
 ): Promise<MesosResponse> {
     const text = body === undefined ? "" : JSON.stringify(body);
     const contentHeaders =
         body === undefined ? {} : { "Content-Type": "application/json", "Content-Length": Buffer.byteLength(text) };
     return new Promise((resolve, reject) => {
-        const timeoutMs = timeoutVia(route, answerMs);
+        const timeoutMs = timeoutVia(address, port, route, answerMs);
         const stream = dialPort(address, port, route);
         const tlsStream = ca === undefined ? undefined : startTls(stream, address, { ca });
-        // A bastion does not report when it has reached the server.
+        // A tunnel reports only that it has not reached the server.
         let isConnected = tlsStream === undefined && !(stream instanceof Socket);
         const event = tlsStream === undefined ? "connect" : "secureConnect";
         (tlsStream ?? stream).once(event, () => (isConnected = true));
@@ -97,7 +98,11 @@ function requestOnce(
             clearTimeout(timer);
             // Otherwise a connection attempt to a dead host continues for minutes.
             stream.destroy();
-            reject(isConnected ? new Error(describeError(error)) : new NotSentError(error));
+            reject(
+                isConnected && !(error instanceof DialError)
+                    ? new Error(describeError(error))
+                    : new NotSentError(error),
+            );
         };
         const timer = setTimeout(() => {
             request.destroy(new Error(`no answer within ${timeoutMs / 1000} s`));

@@ -5,6 +5,7 @@
 import { createHash } from "node:crypto";
 import { homedir } from "node:os";
 import { UserError } from "../errors";
+import { omitUndefined } from "../json";
 import type { Connection } from "../ssh/connection";
 
 /** What the step is, apart from the script and its own variables. */
@@ -76,7 +77,9 @@ function mapTexts(value: unknown, change: (text: string) => string): unknown {
 /** The same text for every administrator: files in the home directory begin with `~/`. */
 export const formatConnection = (connection: Connection, home = homedir()): string =>
     JSON.stringify(
-        mapTexts(connection, (text) => (text.startsWith(`${home}/`) ? `~${text.slice(home.length)}` : text)),
+        mapTexts(omitUndefined({ ...connection, isBastion: undefined }), (text) =>
+            text.startsWith(`${home}/`) ? `~${text.slice(home.length)}` : text,
+        ),
     );
 
 export const parseConnection = (text: string, home = homedir()): Connection =>

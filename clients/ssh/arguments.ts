@@ -4,21 +4,37 @@ import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { quoteForShell } from "../formats/shell";
 import { escapeSshTokens, quoteForSsh } from "../formats/sshConfig";
+import { UNKNOWN } from "../json";
 import type { Connection, Route } from "./connection";
 import { privateFolder } from "./privateFolder";
 
 /** Without a limit, a connection to a dead host takes over a minute. */
 export const CONNECT_TIMEOUT_SEC = 10;
 
-/** Host keys are always checked, questions fail, and silent hosts are given up. */
-const STRICT_OPTIONS: readonly string[] = [
-    "BatchMode=yes",
-    "StrictHostKeyChecking=yes",
+const asOptions = (options: readonly string[]): string[] => options.flatMap((option) => ["-o", option]);
+
+const TIME_LIMITS = asOptions([
     `ConnectTimeout=${CONNECT_TIMEOUT_SEC}`,
     // A host that loses its power does not close the connection: three unanswered probes do.
     "ServerAliveInterval=5",
     "ServerAliveCountMax=3",
-].flatMap((option) => ["-o", option]);
+]);
+
+/** Questions fail, and silent hosts are given up. Everything else is left to the user's configuration. */
+export const UNATTENDED_OPTIONS: readonly string[] = [...asOptions(["BatchMode=yes"]), ...TIME_LIMITS];
+
+/** Host keys are always checked, too. */
+const STRICT_OPTIONS: readonly string[] = [
+    ...asOptions(["BatchMode=yes", "StrictHostKeyChecking=yes"]),
+    ...TIME_LIMITS,
+];
+
+export interface Bastion {
+    /** For messages. */
+    readonly name: string;
+    /** All arguments to log in there; none while a preview does not know its address. */
+    readonly args: readonly string[];
+}
 
 /** New host keys of bastions that this run has recreated. The hosts behind them still have the old ones in their state. */
 const replacedKeys = new Map<string, readonly string[]>();
@@ -30,24 +46,27 @@ export function replaceHostKeys(host: string, keys: readonly string[]): void {
 export const loginUser = ({ user = "root" }: Connection): string => user;
 
 /** All arguments to reach a host. */
-export function sshArguments(connection: Connection): string[] {
+export function sshArguments(connection: Connection, options: readonly string[] = sshOptions(connection)): string[] {
     const { port = 22, address } = connection;
-    return [...sshOptions(connection), "-p", String(port), "-l", loginUser(connection), address];
+    return [...options, "-p", String(port), "-l", loginUser(connection), address];
 }
 
-/** The options without port, user and address, for callers that name these themselves. */
-export function sshOptions(connection: Connection): string[] {
+/**
+ * The options without port, user and address, for callers that name these themselves.
+ *
+ * @param bastion the arguments to reach it. @default - a login of its own to the declared one
+ */
+export function sshOptions(connection: Connection, bastion = declaredBastion(connection)?.args): string[] {
     const { privateKeyFile } = connection;
     const options = [...STRICT_OPTIONS, ...knownHostsOptions(connection)];
     if (privateKeyFile !== undefined) options.push(...identityOptions(privateKeyFile), "-o", "IdentitiesOnly=yes");
-    const bastion = bastionArguments(connection);
     // Not -J, which does not apply these options to the bastion.
     if (bastion !== undefined) options.push("-o", `ProxyCommand=${formatProxyCommand(bastion)}`);
     return options;
 }
 
 /** A path as the value of an option. If no file has this very name, tokens such as `%d` keep their meaning. */
-function formatFile(path: string): string {
+export function formatFile(path: string): string {
     const hasTokens = /^([^%]|%[%CdhikLlnpru])*$/.test(path) && !existsSync(path);
     return quoteForSsh(hasTokens ? path : escapeSshTokens(path));
 }
@@ -82,19 +101,39 @@ function formatProxyCommand(bastion: readonly string[]): string {
     return [...words, "-W", "'[%h]:%p'"].join(" ");
 }
 
-/** All arguments to reach the bastion; undefined without a bastion. */
-export function bastionArguments({ jump, proxyJump, privateKeyFile, knownHostsFile }: Route): string[] | undefined {
-    if (jump !== undefined) return sshArguments({ ...jump, hostKeys: replacedKeys.get(jump.host) ?? jump.hostKeys });
-    if (proxyJump === undefined) return undefined;
+/** The value of ssh's `-W`. */
+export const formatForward = (host: string, port: number): string => `[${host}]:${port}`;
+
+/** @param proxyJump hops of the form `[ssh://][user@]host[:port]`, separated by commas */
+function hopArguments(proxyJump: string): string[] {
     const hops = proxyJump.split(",");
-    const [, user, address = proxyJump, port] = /^(?:([^@]+)@)?(.*?)(?::(\d+))?$/.exec(hops.pop() ?? "") ?? [];
+    const last = hops.pop() ?? "";
+    const [, user, bracketed, plain = last, port] =
+        /^(?:ssh:\/\/)?(?:(.+)@)?(?:\[(.+)\]|(.*?))(?::(\d+))?$/.exec(last) ?? [];
+    const args = hops.length > 0 ? ["-J", hops.join(",")] : [];
+    if (port !== undefined) args.push("-p", port);
+    if (user !== undefined) args.push("-l", user);
+    return [...args, bracketed ?? plain];
+}
+
+/** The bastion of a `ProxyJump` in the user's configuration. */
+export const configuredBastion = (proxyJump: string): Bastion => ({
+    name: proxyJump,
+    args: [...UNATTENDED_OPTIONS, ...hopArguments(proxyJump)],
+});
+
+/** The bastion that the stack file names; undefined if it names none. */
+export function declaredBastion({ jump, proxyJump, privateKeyFile, knownHostsFile }: Route): Bastion | undefined {
+    if (JSON.stringify([jump, proxyJump]).includes(UNKNOWN)) return { name: "of the site", args: [] };
+    if (jump !== undefined) {
+        const hostKeys = replacedKeys.get(jump.host) ?? jump.hostKeys;
+        return { name: jump.host, args: sshArguments({ ...jump, hostKeys }) };
+    }
+    if (proxyJump === undefined) return undefined;
     const args = [...STRICT_OPTIONS];
     // The user's own files may know the bastion too.
     if (knownHostsFile !== undefined)
         args.push("-o", `UserKnownHostsFile=${formatFile(knownHostsFile)} ~/.ssh/known_hosts ~/.ssh/known_hosts2`);
     if (privateKeyFile !== undefined) args.push(...identityOptions(privateKeyFile));
-    if (hops.length > 0) args.push("-J", hops.join(","));
-    if (port !== undefined) args.push("-p", port);
-    if (user !== undefined) args.push("-l", user);
-    return [...args, address];
+    return { name: proxyJump, args: [...args, ...hopArguments(proxyJump)] };
 }

@@ -1,3 +1,5 @@
+import { omitUndefined } from "../json";
+
 /** How to reach a host by SSH. Defaults are those of `ssh` itself. */
 export interface Connection {
     /** Address or name. */
@@ -16,7 +18,27 @@ export interface Connection {
     readonly jump?: Connection & { readonly host: string };
     /** The host's public keys; no others are accepted. @default - those in `knownHostsFile` */
     readonly hostKeys?: readonly string[];
+    /** Other hosts of the site are behind this one. @default false */
+    readonly isBastion?: boolean;
 }
 
-/** The part of a connection that concerns the bastion. */
-export type Route = Pick<Connection, "proxyJump" | "jump" | "privateKeyFile" | "knownHostsFile">;
+/** How to reach the ports of a site. Without a bastion, the user's SSH configuration decides for each address. */
+export interface Route extends Pick<Connection, "proxyJump" | "jump" | "privateKeyFile" | "knownHostsFile"> {
+    /** The bastion is only for ports that cannot be reached without it. @default false */
+    readonly tryDirect?: boolean;
+}
+
+export const hasBastion = ({ jump, proxyJump }: Route): boolean => jump !== undefined || proxyJump !== undefined;
+
+/**
+ * The route to the ports of a host, and of its neighbours.
+ *
+ * @param host its name. @default - its address
+ */
+export function routeOf(connection: Connection, host = connection.address): Route {
+    const { jump, proxyJump, privateKeyFile, knownHostsFile, isBastion, ...login } = connection;
+    if (jump !== undefined) return { jump };
+    const settings = omitUndefined({ proxyJump, privateKeyFile, knownHostsFile });
+    if (isBastion === true) return { jump: { host, ...login, ...settings }, tryDirect: proxyJump === undefined };
+    return proxyJump === undefined ? {} : settings;
+}

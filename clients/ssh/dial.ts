@@ -1,30 +1,26 @@
 /** Byte streams to ports of hosts, directly or through a bastion. */
-import { spawn } from "node:child_process";
 import { connect, isIP } from "node:net";
-import { Duplex } from "node:stream";
+import type { Duplex } from "node:stream";
 import { connect as connectTls, type ConnectionOptions, type TLSSocket } from "node:tls";
-import { bastionArguments } from "./arguments";
 import type { Route } from "./connection";
+import { listWays } from "./route";
+import { Tunnel } from "./tunnel";
 
-/** Time for the two SSH sessions to a port behind a bastion. */
+/** Time to log in to a bastion, or to find that it does not answer. */
 const BASTION_MS = 15_000;
 
-export const hasBastion = ({ jump, proxyJump }: Route): boolean => jump !== undefined || proxyJump !== undefined;
+/** Whether a port is reached by a plain socket. */
+export const isDirect = (address: string, port: number, route: Route | undefined): boolean =>
+    listWays(address, port, route).every(({ kind }) => kind === "direct");
 
 /** The timeout for an answer, with the time to pass the bastion. */
-export const timeoutVia = (route: Route, answerMs: number): number =>
-    hasBastion(route) ? answerMs + BASTION_MS : answerMs;
+export const timeoutVia = (address: string, port: number, route: Route | undefined, answerMs: number): number =>
+    isDirect(address, port, route) ? answerMs : answerMs + BASTION_MS;
 
-export function dialPort(address: string, port: number, route: Route): Duplex {
-    const bastion = bastionArguments(route);
-    if (bastion === undefined) return connect({ host: address, port });
-    // The options must precede the bastion's address, which is the last argument.
-    const args = [...bastion.slice(0, -1), "-W", `${address}:${port}`, ...bastion.slice(-1)];
-    const child = spawn("ssh", args, { stdio: ["pipe", "pipe", "ignore"] });
-    const stream = Duplex.from({ readable: child.stdout, writable: child.stdin });
-    stream.on("close", () => child.kill());
-    child.on("error", (error) => stream.destroy(error));
-    return stream;
+/** @param route undefined on the site's own hosts, which reach each other directly */
+export function dialPort(address: string, port: number, route: Route | undefined): Duplex {
+    if (isDirect(address, port, route)) return connect({ host: address, port });
+    return new Tunnel(address, port, listWays(address, port, route));
 }
 
 /** The stream ends with the TLS connection. */

@@ -1,5 +1,6 @@
 /** Explains why OpenSSH's client could not connect. */
 import { loginUser } from "./arguments";
+import { BastionError, findLastMessage, type ForwardResult, PROXY_COMMAND_END } from "./bastion";
 import type { Connection } from "./connection";
 import { explainKeyFailure } from "./keyFailure";
 
@@ -10,30 +11,47 @@ export interface SshFailure {
     readonly hasOtherHostKey?: boolean;
     /** The file that has no key of this host yet. */
     readonly missingIn?: string;
+    /** The host itself has not answered at all, not even with a refusal. */
+    readonly isSilent?: boolean;
 }
-
-/** ssh's name for the other end of a ProxyCommand, in the message about its end. */
-const PROXY_COMMAND_END = "UNKNOWN port 65535";
 
 const UNREACHABLE =
     /timed out|no route to host|connection refused|network is unreachable|could not resolve|not responding|closed by|connection reset|broken pipe/i;
 
+const SILENT = /timed out|no route to host|network is unreachable|host is down/i;
+const CHECK_HOST = "check power, network and sshd of the host, then run again";
+
+const formatTarget = (connection: Connection): string =>
+    `${loginUser(connection)}@${connection.address}:${connection.port ?? 22}`;
+
+/** Explains why a bastion, which is up, did not connect to a host. */
+export function explainForwardFailure(connection: Connection, bastion: string, result: ForwardResult): SshFailure {
+    const unreached = `cannot reach ${formatTarget(connection)} from the bastion ${bastion}`;
+    if (result.kind === "silent") return { reason: `${unreached} (timed out)`, fix: CHECK_HOST, isSilent: true };
+    if (result.kind !== "failed") return { reason: unreached, fix: CHECK_HOST };
+    const reason = `${unreached} (${result.reason.replace("connect failed: ", "")})`;
+    if (result.reason.includes("prohibited"))
+        return { reason, fix: "allow it in the bastion's sshd_config: AllowTcpForwarding and PermitOpen" };
+    return { reason, fix: CHECK_HOST, isSilent: SILENT.test(result.reason) };
+}
+
 /** @param stderr of an ssh that ended with status 255 */
 export function explainFailure(connection: Connection, stderr: string): SshFailure {
-    const { address, port = 22, privateKeyFile } = connection;
+    const { privateKeyFile } = connection;
     const lines = stderr.split(/\s*\n/).filter((line) => line.trim() !== "");
     const lastLine = lines.at(-1)?.trim() ?? "ssh failed without a message";
-    const target = `${loginUser(connection)}@${address}:${port}`;
+    const target = formatTarget(connection);
     const bastion = connection.jump?.host ?? connection.proxyJump;
     const isRefused = /permission denied|too many authentication failures/i.test(stderr);
     const keyFailure = isRefused ? explainKeyFailure(privateKeyFile, stderr) : undefined;
     if (keyFailure !== undefined) return keyFailure;
+    // A bastion waits for minutes for a host that does not answer, so ssh gives up first.
+    if (stderr.includes(PROXY_COMMAND_END) && stderr.includes("timed out during banner exchange"))
+        return { reason: `cannot reach ${target} (timed out)`, fix: CHECK_HOST, isSilent: true };
     if (bastion !== undefined && stderr.includes(PROXY_COMMAND_END)) {
-        const reason = lines.findLast((line) => !line.includes(PROXY_COMMAND_END)) ?? "without a message";
-        return {
-            reason: `cannot connect through the bastion ${bastion} (${reason})`,
-            fix: "check that it is up, and that its host key and this machine's key are accepted; if it was recreated, run pulumi up first",
-        };
+        const reason = findLastMessage(stderr) ?? "without a message";
+        const { message, fix } = new BastionError({ name: bastion }, reason);
+        return { reason: message, fix };
     }
     if (/permission denied/i.test(stderr))
         return {
@@ -44,10 +62,7 @@ export function explainFailure(connection: Connection, stderr: string): SshFailu
         return explainUnknownHost(connection);
     if (/host key verification failed|host identification has changed/i.test(stderr)) return explainHostKey(connection);
     if (UNREACHABLE.test(stderr))
-        return {
-            reason: `cannot reach ${target} (${lastLine})`,
-            fix: "check power, network and sshd of the host, then run again",
-        };
+        return { reason: `cannot reach ${target} (${lastLine})`, fix: CHECK_HOST, isSilent: SILENT.test(lastLine) };
     return { reason: lastLine };
 }
 

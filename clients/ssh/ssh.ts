@@ -5,10 +5,11 @@ import { createReadStream, existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { HostError } from "../errors";
 import { endGroup } from "../process";
-import { CONNECT_TIMEOUT_SEC, loginUser, sshArguments } from "./arguments";
+import { CONNECT_TIMEOUT_SEC, formatFile, loginUser, sshArguments } from "./arguments";
+import { BastionError } from "./bastion";
 import type { Connection } from "./connection";
-import { explainFailure } from "./failure";
 import { fingerprintOf } from "./knownHosts";
+import { diagnoseFailure, loginOptions } from "./login";
 import { privateFolder } from "./privateFolder";
 
 export interface Ssh {
@@ -49,11 +50,24 @@ export function endSshCommands(): void {
     for (const { pid } of running) endGroup(pid);
 }
 
+/**
+ * All arguments to reach a host.
+ *
+ * @throws {HostError} when its bastion cannot be used
+ */
+export async function loginArguments(host: string, connection: Connection, step: string): Promise<string[]> {
+    try {
+        return sshArguments(connection, await loginOptions(connection));
+    } catch (error) {
+        throw error instanceof BastionError ? new HostError(host, step, error.message, error.fix) : error;
+    }
+}
+
 /** @throws {HostError} when ssh cannot be started, or the file to upload cannot be read */
 function runSsh(host: string, args: readonly string[], options: RunOptions): Promise<SshResult> {
     const { step, stdin, upload, timeoutSec } = options;
     return new Promise((resolve, reject) => {
-        const child = spawn("ssh", args, { detached: true });
+        const child = spawn("ssh", args, { detached: true, env: process.env });
         running.add(child);
         let stdout = "";
         let stderr = "";
@@ -109,14 +123,15 @@ export const openSsh: Ssh = {
     async runCommand(host, connection, command, options) {
         const { step, timeoutSec } = options;
         const remoteCommand = loginUser(connection) === "root" ? command : `sudo -n ${command}`;
-        const result = await runSsh(host, [...sshArguments(connection), remoteCommand], options);
+        const args = await loginArguments(host, connection, step);
+        const result = await runSsh(host, [...args, remoteCommand], options);
         const { code, stdout, stderr, isOverdue } = result;
         if (code === 0) return stdout;
         if (isOverdue)
             throw new HostError(host, step, `no answer within ${timeoutSec} s`, "check the host's load and disk");
         // ssh itself has failed.
         if (code === 255) {
-            const { reason, fix, hasOtherHostKey, missingIn } = explainFailure(connection, stderr);
+            const { reason, fix, hasOtherHostKey, missingIn } = await diagnoseFailure(connection, stderr);
             const fingerprints = missingIn === undefined ? "" : await describeHostKeys(host, connection);
             throw new HostError(host, step, `${reason}${fingerprints}`, fix, hasOtherHostKey);
         }
@@ -125,14 +140,18 @@ export const openSsh: Ssh = {
 
     async fetchHostKeys(host, connection) {
         const knownHostsFile = join(privateFolder(), `first-${randomBytes(8).toString("hex")}`);
-        const args = sshArguments({ ...connection, hostKeys: undefined, knownHostsFile }).map((argument) =>
-            argument === "StrictHostKeyChecking=yes" ? "StrictHostKeyChecking=accept-new" : argument,
-        );
         const options = { step: "first contact", stdin: "", timeoutSec: 2 * CONNECT_TIMEOUT_SEC };
-        const { stderr } = await runSsh(host, ["-o", "GlobalKnownHostsFile=/dev/null", ...args, "true"], options);
+        // Of each option, ssh uses the first value. These do not apply to a bastion.
+        const overrides = [
+            "StrictHostKeyChecking=accept-new",
+            `UserKnownHostsFile=${formatFile(knownHostsFile)}`,
+            "GlobalKnownHostsFile=/dev/null",
+        ].flatMap((option) => ["-o", option]);
+        const args = await loginArguments(host, { ...connection, hostKeys: undefined }, options.step);
+        const { stderr } = await runSsh(host, [...overrides, ...args, "true"], options);
         const keys = readKeys(knownHostsFile);
         rmSync(knownHostsFile, { force: true });
         if (keys.length > 0) return keys;
-        throw new HostError(host, options.step, explainFailure(connection, stderr).reason);
+        throw new HostError(host, options.step, (await diagnoseFailure(connection, stderr)).reason);
     },
 };

@@ -13,23 +13,19 @@ export interface CertificateValidity {
  * @param route by default directly
  * @throws {Error} when the server does not answer
  */
-export function fetchCertificateValidity(
-    url: string,
-    answerMs: number,
-    route: Route = {},
-): Promise<CertificateValidity> {
+export function fetchCertificateValidity(url: string, answerMs: number, route?: Route): Promise<CertificateValidity> {
     const { hostname, port } = new URL(url);
-    const timeoutMs = timeoutVia(route, answerMs);
+    const timeoutMs = timeoutVia(hostname, Number(port || 443), route, answerMs);
     return new Promise((resolve, reject) => {
         const stream = dialPort(hostname, Number(port || 443), route);
         const socket = startTls(stream, hostname, { rejectUnauthorized: false });
-        socket.setTimeout(timeoutMs);
+        const timer = setTimeout(() => socket.destroy(new Error(`no answer within ${timeoutMs / 1000} s`)), timeoutMs);
+        socket.on("close", () => clearTimeout(timer));
         socket.on("secureConnect", () => {
             const { valid_from: from, valid_to: until } = socket.getPeerCertificate();
             resolve({ from: new Date(from), until: new Date(until) });
             socket.destroy();
         });
-        socket.on("timeout", () => socket.destroy(new Error(`no answer within ${timeoutMs / 1000} s`)));
         socket.on("error", reject);
     });
 }

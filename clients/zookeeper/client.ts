@@ -6,7 +6,7 @@ import { type Acl, sharedAcl, soleOwnerAcl } from "./acl";
 import type { Digest } from "./address";
 import { ERROR_CODE, hasErrorCode } from "./errors";
 import { ancestorPaths, changeAcls, readAncestorAcl } from "./owners";
-import { type SessionOptions, ZooKeeperSession } from "./session";
+import { type SessionOptions, splitServer, ZooKeeperSession } from "./session";
 
 export type ServerMode = "leader" | "follower" | "observer" | "standalone";
 
@@ -52,7 +52,7 @@ const ANSWER_MS = 3000;
 const OPEN_MS = 10_000;
 
 /** Sends a four-letter word. @returns the answer; undefined when it is not complete in time */
-function sendCommand(word: string, address: string, port: number, route: Route): Promise<string | undefined> {
+function sendCommand(word: string, address: string, port: number, route?: Route): Promise<string | undefined> {
     return new Promise((resolve) => {
         const stream = dialPort(address, port, route);
         let answer = "";
@@ -61,7 +61,7 @@ function sendCommand(word: string, address: string, port: number, route: Route):
             stream.destroy();
             resolve(result);
         };
-        const timer = setTimeout(() => finish(undefined), timeoutVia(route, ANSWER_MS));
+        const timer = setTimeout(() => finish(undefined), timeoutVia(address, port, route, ANSWER_MS));
         stream.setEncoding("utf8");
         stream.on("data", (text: string) => (answer += text));
         stream.on("end", () => finish(answer));
@@ -72,7 +72,7 @@ function sendCommand(word: string, address: string, port: number, route: Route):
 
 /** A member's answer to `mntr`. @throws {Error} when it does not answer */
 export async function readMonitoringData(address: string, port: number): Promise<string> {
-    const answer = await sendCommand("mntr", address, port, {});
+    const answer = await sendCommand("mntr", address, port);
     if (answer === undefined || answer === "") throw new Error("does not answer");
     return answer;
 }
@@ -89,13 +89,16 @@ export function parseSyncedFollowers(answer: string): number | undefined {
 }
 
 /** Options for a session whose servers may be behind a bastion: connections then take longer. */
-export function sessionOptionsVia(route: Route, openMs = OPEN_MS): Omit<SessionOptions, "servers"> {
-    const greetingMs = timeoutVia(route, ANSWER_MS);
+export function sessionOptionsVia(servers: readonly string[], route: Route, openMs = OPEN_MS): SessionOptions {
+    const addDelay = (ms: number): number =>
+        Math.max(ms, ...servers.map((server) => timeoutVia(...splitServer(server), route, ms)));
+    const greetingMs = addDelay(ANSWER_MS);
     return {
+        servers,
         dial: (host, port) => dialPort(host, port, route),
         greetingMs,
         timeoutMs: 4 * greetingMs,
-        openTimeoutMs: timeoutVia(route, openMs),
+        openTimeoutMs: addDelay(openMs),
     };
 }
 
@@ -120,7 +123,7 @@ function changeOwners(
     owners: readonly Credential[],
     change: (acl: readonly Acl[]) => Acl[] | undefined,
 ): Promise<number> {
-    const options = { servers, ...sessionOptionsVia(route) };
+    const options = sessionOptionsVia(servers, route);
     return withSession(options, owners, (session) => changeAcls(session, path, change));
 }
 
@@ -154,7 +157,7 @@ export const zookeeperClient: ZooKeeperClient = {
     shareOwnership: (subtree, owners) => changeOwners(subtree, owners, (acl) => sharedAcl(acl, owners.map(toDigest))),
     takeOwnership: (subtree, owner) => changeOwners(subtree, [owner], (acl) => soleOwnerAcl(acl, toDigest(owner))),
     isSoleOwner: ({ servers, route, path }, owner) =>
-        withSession({ servers, ...sessionOptionsVia(route) }, [owner], (session) =>
+        withSession(sessionOptionsVia(servers, route), [owner], (session) =>
             hasSoleOwner(session, path, toDigest(owner)),
         ),
 };

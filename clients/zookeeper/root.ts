@@ -104,7 +104,7 @@ export async function followsRootPolicy(session: RootSession, policy: RootPolicy
     return plan !== undefined && format(plan.current) === format(plan.wanted);
 }
 
-const optionsFor = ({ servers, route }: Ensemble) => ({ servers, ...sessionOptionsVia(route) });
+const optionsFor = ({ servers, route }: Ensemble) => sessionOptionsVia(servers, route);
 
 export const rootClient: RootClient = {
     claimRoot: (ensemble, policy, formerOwners = []) =>

@@ -58,6 +58,12 @@ export interface SessionOptions {
 
 type Watcher = () => void;
 
+/** @param server `host:port` */
+export function splitServer(server: string): [host: string, port: number] {
+    const colon = server.lastIndexOf(":");
+    return [server.slice(0, colon), Number(server.slice(colon + 1))];
+}
+
 export class ZooKeeperSession {
     public expired = false;
     public closed = false;
@@ -129,10 +135,9 @@ export class ZooKeeperSession {
     /** @returns undefined when the server does not continue the session */
     private async connect(server: string): Promise<ServerConnection | undefined> {
         const { dial = (host: string, port: number) => connect({ host, port }), greetingMs = 3000 } = this.options;
-        const colon = server.lastIndexOf(":");
         let connection: ServerConnection | undefined;
         try {
-            const stream = dial(server.slice(0, colon), Number(server.slice(colon + 1)));
+            const stream = dial(...splitServer(server));
             connection = new ServerConnection(stream, this.state, (path) => this.callWatchers([path]));
             await connection.greet(Math.min(greetingMs, this.timeoutMs / 3));
             if (!this.closed) return connection;

@@ -13,11 +13,11 @@ import type { WorkPlan } from "../../site/plan/work";
 import type { IScheduler } from "../shared/schedulerService";
 import { protectIf } from "../shared/protection";
 import { areVolumesGuarded, declaredDeployment } from "../shared/volumeGuard";
-import { createInOrder, fillDefinition, type SecretLookup, serverArgs } from "../shared/work";
+import { createInOrder, fillDefinition, type RoutedServer, type SecretLookup, serverArgs } from "../shared/work";
 
 export interface MarathonWorkArgs {
     /** Access to Marathon, and how its deployments are awaited. */
-    readonly server: NonNullable<WorkPlan["marathon"]>;
+    readonly server: RoutedServer<NonNullable<WorkPlan["marathon"]>>;
     readonly groups: WorkPlan["groups"];
     readonly items: WorkPlan["items"];
     /** Reads the secrets that definitions and `server` name. */

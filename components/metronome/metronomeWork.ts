@@ -1,13 +1,12 @@
 import * as pulumi from "@pulumi/pulumi";
 import { MetronomeJob, MetronomeSchedule } from "../../provider/sdk";
-import type { ServerPlan } from "../../site/plan/types";
 import type { JobItem } from "../../site/plan/workItems";
 import type { IScheduler } from "../shared/schedulerService";
-import { createInOrder, fillDefinition, type SecretLookup, serverArgs } from "../shared/work";
+import { createInOrder, fillDefinition, type RoutedServer, type SecretLookup, serverArgs } from "../shared/work";
 
 export interface MetronomeWorkArgs {
     /** Access to Metronome. */
-    readonly server: ServerPlan;
+    readonly server: RoutedServer;
     readonly jobs: readonly JobItem[];
     /** Reads the secrets that definitions and `server` name. */
     readonly secret: SecretLookup;

@@ -1,7 +1,7 @@
 /** A host as the components of services see it, registered or virtual. */
 import * as pulumi from "@pulumi/pulumi";
-import type { ConnectionArgs } from "../../provider/sdk";
-import type { Connection } from "../../clients/ssh/connection";
+import type { ConnectionArgs, RouteArgs } from "../../provider/sdk";
+import { type Connection, hasBastion, type Route } from "../../clients/ssh/connection";
 
 /** A host that can run services. */
 export interface IHost {
@@ -27,7 +27,10 @@ export interface IHost {
  * @param bastion the jump host; undefined for a direct connection
  * @returns the same connection if the jump host is not a virtual machine of the site
  */
-export function connectionThrough(bastion: IHost | undefined, connection: Connection): ConnectionArgs {
+export function connectionThrough<T extends Pick<Connection, "jump">>(
+    bastion: IHost | undefined,
+    connection: T,
+): Omit<T, "jump"> & Pick<ConnectionArgs, "jump"> {
     const { jump } = connection;
     const machine = bastion?.machine;
     if (jump === undefined || machine === undefined) return connection;
@@ -36,3 +39,7 @@ export function connectionThrough(bastion: IHost | undefined, connection: Connec
         jump: pulumi.output(machine.connection).apply((resolved) => ({ ...resolved, host: jump.host })),
     };
 }
+
+/** @returns undefined for a route without a bastion */
+export const routeArgs = (route: Route, hosts: ReadonlyMap<string, IHost>): RouteArgs | undefined =>
+    hasBastion(route) ? connectionThrough(hosts.get(route.jump?.host ?? ""), route) : undefined;

@@ -9,6 +9,9 @@ import { fillMarks } from "./secrets";
 /** Reads a secret of the site or of the stack's configuration. */
 export type SecretLookup = (name: string) => pulumi.Output<string>;
 
+/** A server, and the bastion on the way to it. */
+export type RoutedServer<T extends ServerPlan = ServerPlan> = T & Pick<ServerArgs, "route">;
+
 type AccessArgs = Pick<ServerArgs, "username" | "password" | "ca">;
 
 /** Credential and authorities of a server, with the password in place of its name. */
@@ -27,8 +30,9 @@ export function serverArgs<T extends ServerPlan>(
 }
 
 /** URLs and access of a server, without further settings. */
-export const endpointArgs = (plan: ServerPlan, secret: SecretLookup): ServerArgs => ({
+export const endpointArgs = (plan: RoutedServer, secret: SecretLookup): ServerArgs => ({
     urls: plan.urls,
+    route: plan.route,
     ...accessArgs(plan, secret),
 });
 

@@ -59,6 +59,9 @@ function readCertificates(file: string): string {
     }
 }
 
+/** Without a declared bastion, the user's SSH configuration decides. */
+const addRoute = (endpoint: Endpoint): Endpoint => ({ ...endpoint, route: endpoint.route ?? {} });
+
 /** Inputs that say where a server is, and the paths of the secrets in them. */
 export interface ConfiguredInputs {
     readonly inputs: Properties;
@@ -123,9 +126,9 @@ export class Connections implements Dependencies {
     }
 
     public connectMarathon(server: ServerInputs | undefined): MarathonConnection {
-        const endpoint = server ?? this.configuredEndpoint("marathon");
+        const endpoint = addRoute(server ?? this.configuredEndpoint("marathon"));
         const { http, locks, pollMs, restMs } = this.timeouts;
-        const key = JSON.stringify([endpoint.urls, endpoint.username, endpoint.password, endpoint.ca]);
+        const key = JSON.stringify([endpoint.urls, endpoint.username, endpoint.password, endpoint.ca, endpoint.route]);
         return getOrCreate(this.marathons, key, () => {
             const client = new MarathonClient(endpoint, http, locks);
             return {
@@ -137,7 +140,7 @@ export class Connections implements Dependencies {
     }
 
     public connectMetronome(server: Endpoint | undefined): MetronomeClient {
-        const endpoint = server ?? this.configuredEndpoint("metronome");
+        const endpoint = addRoute(server ?? this.configuredEndpoint("metronome"));
         return getOrCreate(
             this.metronomes,
             JSON.stringify(endpoint),
@@ -170,7 +173,7 @@ export class Connections implements Dependencies {
 
     public readonly connectMasters = (inputs: MastersInputs | undefined): OperatorApi => {
         const { masters, operator, connection: route = {}, tls } = this.resolveMasters(inputs);
-        const key = JSON.stringify([masters, operator, tls]);
+        const key = JSON.stringify([masters, operator, tls, route]);
         return getOrCreate(this.operators, key, () => new HttpMesosClient(masters, operator, { route, tls }));
     };
 

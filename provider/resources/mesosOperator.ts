@@ -13,7 +13,7 @@ import {
     formatValue,
 } from "../../clients/json";
 import type { MasterAddress, OperatorApi } from "../../clients/mesos/client";
-import type { Connection } from "../../clients/ssh/connection";
+import type { Route } from "../../clients/ssh/connection";
 import type { MesosTls } from "../../clients/tls";
 import type { Properties } from "../wire";
 import { appliedInputs, type CheckFailure, checkThat, diffProperties, type ResourceType } from "./resource";
@@ -24,7 +24,7 @@ export interface MastersInputs {
     /** @default - plain text */
     readonly tls?: MesosTls;
     /** How to reach the masters where they are behind a bastion. */
-    readonly connection?: Connection;
+    readonly connection?: Route;
 }
 
 export interface OperatorDependencies {
@@ -40,7 +40,7 @@ export function mastersOf({ masters, operator, tls, connection }: Properties): M
         masters: masters as unknown as MasterAddress[],
         operator: isObject(operator) ? (operator as unknown as Credential) : undefined,
         tls: isObject(tls) && tls["ca"] !== UNKNOWN ? (tls as unknown as MesosTls) : undefined,
-        connection: isObject(connection) ? (connection as unknown as Connection) : undefined,
+        connection: isObject(connection) ? (connection as Route) : undefined,
     };
 }
 

@@ -26,6 +26,8 @@ export interface PendingRequest extends Request {
 export interface Tools {
     readonly ssh: Ssh;
     readonly changer: HostChanger;
+    /** Why this machine cannot reach a service's port, if that is so. @default - not tested */
+    readonly findReachFault?: (config: HostConfigInputs) => Promise<string | undefined>;
 }
 
 /** Runs all jobs at the same time, and logs each change. @returns the errors of the hosts that failed */

@@ -20,6 +20,7 @@ import { findPreflightFaults, findPreflightWarnings } from "../host/preflight";
 import { refuseCollisions } from "../host/takeOver";
 import { type PendingRequest, runJobs, type Tools } from "./batch";
 import { compareHosts, isServing, moveLeaderLast, type Role } from "./order";
+import { REACH_FIX } from "./reach";
 import type { PreparedHost, Strategy } from "./strategy";
 
 /** A larger difference between clocks breaks certificates and leases, and makes logs hard to compare. */
@@ -109,10 +110,30 @@ export class Rollout {
         }
         if (ready.length === 0) return [];
         const roles = await this.strategy.readRoles(ready.map(({ request }) => request.before ?? request.config));
+        // A quorum that only seems to be down would be changed without regard for it.
+        const seemsDown = this.strategy.isQuorum && ![...roles.values()].some(isServing);
+        if (seemsDown && (await this.refuseUnreached(ready.map(({ request }) => request)))) return [];
         return ready.map(({ request, seen }) => ({
             ...request,
             prepared: prepareHost(request, seen, roles.get(request.config.host) ?? "absent"),
         }));
+    }
+
+    /** Refuses all requests if the port of one of their hosts cannot be reached. @returns whether it did */
+    private async refuseUnreached(requests: readonly PendingRequest[]): Promise<boolean> {
+        const errors = await Promise.all(requests.map(({ config }) => this.findReachError(config, "preflight")));
+        const first = errors.find((error) => error !== undefined);
+        if (first === undefined) return false;
+        requests.forEach((request, index) =>
+            request.reject(errors[index] ?? stoppedError(request, first.host, first.step)),
+        );
+        return true;
+    }
+
+    private async findReachError(config: HostConfigInputs, step: string): Promise<HostError | undefined> {
+        const fault = await this.tools.findReachFault?.(config);
+        if (fault === undefined) return undefined;
+        return new HostError(config.host, step, `the state of the service is unknown, because ${fault}`, REACH_FIX);
     }
 
     /** Stops after the first wave in which a host fails. */
@@ -226,6 +247,8 @@ export class Rollout {
             const reason = `${error.reason}, and its log cannot be read: ${log.reason}`;
             return new HostError(error.host, error.step, reason, log.fix ?? error.fix);
         }
+        const unreached = await this.findReachError(config, error.step);
+        if (unreached !== undefined) return unreached;
         const reason = `${error.reason}\n  the service's last log lines: ${maskPasswords(log).trim().split("\n").join("\n    ")}`;
         return new HostError(error.host, error.step, reason, error.fix);
     }

@@ -16,6 +16,8 @@ export interface ServerArgs {
     readonly password?: pulumi.Input<string>;
     /** Certificates of the authorities that may have signed the servers', PEM. @default - public authorities */
     readonly ca?: pulumi.Input<string>;
+    /** For servers behind a bastion. @default - as the SSH configuration of the machine that runs Pulumi says */
+    readonly route?: RouteArgs;
 }
 
 export interface MarathonServerArgs extends ServerArgs {
@@ -58,6 +60,6 @@ export interface MastersArgs {
     readonly operator?: CredentialArgs;
     /** @default - plain text */
     readonly tls?: MesosTlsArgs;
-    /** For masters behind a bastion. @default - they are reached directly */
+    /** For masters behind a bastion. @default - as the SSH configuration of the machine that runs Pulumi says */
     readonly connection?: RouteArgs;
 }

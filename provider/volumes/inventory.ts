@@ -20,7 +20,7 @@ export interface VolumeSources {
 
 export const liveVolumeSources: VolumeSources = {
     ssh: openSsh,
-    listAgents: ({ masters, operator, tls, connection: route }) =>
+    listAgents: ({ masters, operator, tls, connection: route = {} }) =>
         new HttpMesosClient(masters, operator, { route, tls }).listAgents(),
 };
 

@@ -122,7 +122,9 @@ export function expandHosts(site: SiteConfig): ExpandedHosts {
     }
     assignHostnames(site, hosts);
     assignDistributions(site, hosts);
-    return { hosts: new Map([...hosts].map(([name, host]) => [name, addJump(host, hosts)])), issues };
+    const bastions = new Set(Array.from(hosts.values(), ({ bastion }) => bastion));
+    const connect = (host: Host): Host => addJump(bastions.has(host.name) ? markBastion(host) : host, hosts);
+    return { hosts: new Map([...hosts].map(([name, host]) => [name, connect(host)])), issues };
 }
 
 /** Names that do not pair up with their hosts are left out: a check reports them. */
@@ -184,6 +186,8 @@ function checkRanges(range: string, { address, protect }: HostConfigEntry, path:
             );
     return issues;
 }
+
+const markBastion = (host: Host): Host => ({ ...host, connection: { ...host.connection, isBastion: true } });
 
 /** Completes the connection of a host behind a bastion. */
 function addJump(host: Host, hosts: ReadonlyMap<string, Host>): Host {

@@ -19,19 +19,28 @@ export interface Sshd {
     readonly privateKeyFile: string;
     readonly knownHostsFile: string;
     countConnections(): number;
+    /** Closes the next connections at once, as sshd does beyond `MaxStartups`. */
+    dropConnections(count: number): void;
     stop(): void;
 }
 
-export async function startSshd(dir: string): Promise<Sshd> {
+/** @param settings further lines of sshd_config */
+export async function startSshd(dir: string, settings = ""): Promise<Sshd> {
     mkdirSync(dir);
     for (const name of ["host", "id"])
         execFileSync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-C", "", "-f", join(dir, name)]);
     writeFileSync(join(dir, "passwd"), `keeper:*:1000:1000::${dir}:/bin/sh\n`);
-    writeFileSync(join(dir, "config"), `HostKey ${dir}/host\nAuthorizedKeysFile id.pub\nStrictModes no\n`);
+    writeFileSync(join(dir, "config"), `HostKey ${dir}/host\nAuthorizedKeysFile id.pub\nStrictModes no\n${settings}\n`);
     let connections = 0;
+    let toDrop = 0;
     const server = createServer({ pauseOnConnect: true, noDelay: true }, (socket) => {
         connections += 1;
-        spawn("unshare", ["-rm", "sh", "-c", START, program], { cwd: dir, stdio: [socket, socket, "ignore"] });
+        if (toDrop > 0) toDrop -= 1;
+        else
+            spawn("unshare", ["-rm", "sh", "-c", START, program], {
+                cwd: dir,
+                stdio: [socket, socket, "ignore"],
+            }).unref();
         socket.destroy();
     });
     await once(server.listen(0, "127.0.0.1"), "listening");
@@ -45,6 +54,7 @@ export async function startSshd(dir: string): Promise<Sshd> {
         knownHostsFile,
         privateKeyFile: join(dir, "id"),
         countConnections: () => connections,
+        dropConnections: (count) => void (toDrop = count),
         stop: () => void server.close(),
     };
 }

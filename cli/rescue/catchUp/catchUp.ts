@@ -11,6 +11,7 @@ import { sessionOptionsVia } from "../../../clients/zookeeper/client";
 import { ifNodeExists } from "../../../clients/zookeeper/errors";
 import { ZooKeeperSession } from "../../../clients/zookeeper/session";
 import { type NodeTree, readTree, writeNode } from "../../../clients/zookeeper/tree";
+import { routeToMembers } from "../../../site/plan/routes";
 import { fillSecrets } from "../../../site/plan/secrets";
 import { addAuthorities } from "../masters";
 import { ensembleOf } from "../owners";
@@ -46,7 +47,7 @@ export class CatchUp {
     private async asOwner<T>({ stateOwner }: Framework, work: (session: ZooKeeperSession) => Promise<T>): Promise<T> {
         const { servers, route } = ensembleOf(this.context.site);
         const digest = { user: stateOwner.user, password: this.secrets[stateOwner.secret] ?? "" };
-        const session = await ZooKeeperSession.open({ servers, digest, ...sessionOptionsVia(route, SESSION_MS) });
+        const session = await ZooKeeperSession.open({ digest, ...sessionOptionsVia(servers, route, SESSION_MS) });
         try {
             return await work(session);
         } finally {
@@ -81,7 +82,7 @@ export class CatchUp {
     /** @throws {UserError} when the framework elects no leader in time */
     public async waitForLeader({ kind, title, urls, ca, login, members }: Framework): Promise<Endpoint> {
         const credential = login && { principal: login.user, secret: this.secrets[login.secret] ?? "" };
-        const route = members[0]?.connection;
+        const route = routeToMembers(members);
         const timeoutSec = members[0]?.rollout.healthTimeoutSec ?? 0;
         const hasLeader = async (): Promise<boolean> => {
             const healths = urls.map((url) => schedulerClient.getHealth({ kind, url, ca, route }, credential));

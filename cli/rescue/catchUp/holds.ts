@@ -2,7 +2,7 @@
 import { UserError } from "../../../clients/errors";
 import { followerPaths } from "../../../site/plan/discovery";
 import type { HostSpec, SitePlan } from "../../../site/plan/types";
-import { runOnEach, runOnHost } from "../hosts";
+import { HostDownError, runOnEach, runOnHost } from "../hosts";
 import { listFrameworks } from "./frameworks";
 
 export interface Hold {
@@ -64,9 +64,6 @@ export interface HoldSurvey {
     readonly isHeld: boolean;
 }
 
-/** A host that only refuses the connection or the login is up, and so may its scheduler be. */
-const NO_ANSWER = /timed out|no route to host|network is unreachable/i;
-
 export async function surveyHolds(plan: SitePlan): Promise<HoldSurvey> {
     const reachable: Hold[] = [];
     const [downHosts, errors] = [new Set<string>(), new Set<string>()];
@@ -77,7 +74,7 @@ export async function surveyHolds(plan: SitePlan): Promise<HoldSurvey> {
             return isHeld;
         } catch (error) {
             if (!(error instanceof UserError)) throw error;
-            if (NO_ANSWER.test(error.message)) downHosts.add(hold.spec.host);
+            if (error instanceof HostDownError) downHosts.add(hold.spec.host);
             else errors.add(error.message);
             return false;
         }

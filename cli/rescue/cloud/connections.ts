@@ -1,6 +1,7 @@
 /** Connections to virtual machines. Their host keys and external addresses are only in Pulumi's state. */
 import type { Connection } from "../../../clients/ssh/connection";
-import type { StateResource } from "../pulumiStack";
+import type { SitePlan } from "../../../site/plan/types";
+import type { PulumiStack, StateResource } from "../pulumiStack";
 import type { RescueSite } from "../site";
 
 interface ConnectedHost {
@@ -21,6 +22,17 @@ function mapConnections<T>(value: T, change: (host: ConnectedHost) => Connection
 
 /** The site with the connections to its virtual machines from the state. Everything else is as declared. */
 export function addMachineConnections(site: RescueSite, resources: readonly StateResource[]): RescueSite {
+    const { plan, members } = site;
+    return { ...site, ...completeConnections({ plan, members }, resources) };
+}
+
+/** The plan with the address and the host keys of its bastion, if that is a virtual machine. */
+export async function connectBastion(plan: SitePlan, stack: Pick<PulumiStack, "exportState">): Promise<SitePlan> {
+    if (plan.openstack?.instances.some(({ connection }) => connection.isBastion) !== true) return plan;
+    return completeConnections(plan, (await stack.exportState())?.resources ?? []);
+}
+
+function completeConnections<T>(value: T, resources: readonly StateResource[]): T {
     const machines = new Map<string, Connection>();
     for (const { type, inputs, outputs } of resources) {
         if (type !== "mesos:index:Machine") continue;
@@ -28,7 +40,7 @@ export function addMachineConnections(site: RescueSite, resources: readonly Stat
         const hostKeys = outputs?.["hostKeys"] as readonly string[] | undefined;
         machines.set(host, { ...connection, hostKeys: hostKeys ?? connection.hostKeys });
     }
-    if (machines.size === 0) return site;
+    if (machines.size === 0) return value;
     const complete = (host: string, planned: Connection): Connection => {
         const known = machines.get(host) ?? planned;
         const { jump } = planned;
@@ -40,6 +52,5 @@ export function addMachineConnections(site: RescueSite, resources: readonly Stat
             jump: jump && known.jump && { ...complete(jump.host, jump), host: jump.host },
         };
     };
-    const { plan, members } = site;
-    return { ...site, ...mapConnections({ plan, members }, ({ host, connection }) => complete(host, connection)) };
+    return mapConnections(value, ({ host, connection }) => complete(host, connection));
 }

@@ -90,8 +90,8 @@ test("a folder is tested before anything is copied, and a dry run does not creat
     test("the site's bastion is used", async () => {
         const before = sshd.countConnections();
         expect(await list({ ssh: { ...ssh, proxyJump: target } })).toEqual(["one"]);
-        // The login and the listing, each to the bastion and to the store.
-        expect(sshd.countConnections() - before).toBe(4);
+        // One to the bastion, and to the store one each for the login and the listing.
+        expect(sshd.countConnections() - before).toBe(3);
     });
 
     test("a host of the site is reached by its name, with its own settings", async () => {

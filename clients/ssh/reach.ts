@@ -1,0 +1,78 @@
+/** Tells a service that is down from one that this machine cannot reach. */
+import { once } from "node:events";
+import { connect } from "node:net";
+import { BastionError, shareLogin, testForward } from "./bastion";
+import type { Connection } from "./connection";
+import { listWays, type Way } from "./route";
+
+export type Reach =
+    /** The host has accepted or refused the connection. */
+    | { readonly kind: "reached" }
+    /** The host is down, or something on the way drops the packets. */
+    | { readonly kind: "silent" }
+    /** The fault is on the way to the host. */
+    | { readonly kind: "blocked"; readonly reason: string };
+
+/** A little longer than Linux searches for a host on its own network. */
+const WAIT_MS = 3500;
+
+const LOCAL_FAULTS: Readonly<Record<string, string>> = {
+    ENETUNREACH: "this machine has no route there",
+    ENETDOWN: "this machine has no route there",
+    ENOTFOUND: "this machine cannot resolve the name",
+    EAI_AGAIN: "this machine cannot resolve the name",
+    EPERM: "this machine's firewall forbids the connection",
+    EACCES: "this machine's firewall forbids the connection",
+};
+
+async function testDirectly(address: string, port: number): Promise<Reach> {
+    const socket = connect({ host: address, port });
+    try {
+        await once(socket, "connect", { signal: AbortSignal.timeout(WAIT_MS) });
+        return { kind: "reached" };
+    } catch (error) {
+        const { code = "" } = error as NodeJS.ErrnoException;
+        const fault = LOCAL_FAULTS[code];
+        if (fault !== undefined) return { kind: "blocked", reason: fault };
+        return { kind: code === "ECONNREFUSED" ? "reached" : "silent" };
+    } finally {
+        socket.destroy();
+    }
+}
+
+async function testWay(way: Way, address: string, port: number): Promise<Reach> {
+    if (way.kind === "direct") return testDirectly(address, port);
+    // Such a program does not say why it fails.
+    if (way.kind === "command") return { kind: "silent" };
+    const { bastion, host } = way;
+    try {
+        await shareLogin(bastion);
+    } catch (error) {
+        if (!(error instanceof BastionError)) throw error;
+        return { kind: "blocked", reason: error.message };
+    }
+    const result = await testForward(bastion, host, port, WAIT_MS);
+    if (result.kind !== "failed") return { kind: result.kind === "open" ? "reached" : "silent" };
+    if (/refused/i.test(result.reason)) return { kind: "reached" };
+    if (/timed out|no route to host|host is down/i.test(result.reason)) return { kind: "silent" };
+    return { kind: "blocked", reason: `the bastion ${bastion.name} does not forward port ${port} (${result.reason})` };
+}
+
+async function testPort(connection: Connection, port: number): Promise<Reach> {
+    const { address } = connection;
+    const ways = listWays(address, port, connection);
+    const results = await Promise.all(ways.map((way) => testWay(way, address, port)));
+    // Where the SSH configuration has a bastion, it is the way that should work.
+    return results.find(({ kind }) => kind === "reached") ?? results[0] ?? { kind: "silent" };
+}
+
+/** Finds out how far a connection to a service's port gets. */
+export async function testReach(connection: Connection, port: number): Promise<Reach> {
+    const [service, sshd] = await Promise.all([
+        testPort(connection, port),
+        testPort(connection, connection.port ?? 22),
+    ]);
+    if (service.kind !== "silent" || sshd.kind !== "reached") return service;
+    // A host that is up refuses connections to a closed port.
+    return { kind: "blocked", reason: `the host answers, but a firewall on the way drops connections to port ${port}` };
+}

@@ -1,0 +1,165 @@
+/** A byte stream to a port that is not, or not only, reached directly. */
+import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
+import { once } from "node:events";
+import { connect } from "node:net";
+import { Duplex, type Readable, type Writable } from "node:stream";
+import { formatForward } from "./arguments";
+import { BastionError, isForwardRefused, shareLogin } from "./bastion";
+import type { Way } from "./route";
+
+/** No way led to the port, so the server has received nothing. */
+export class DialError extends Error {
+    public constructor(
+        message: string,
+        /** Set when a bastion could not be used. */
+        public readonly fix?: string,
+    ) {
+        super(message);
+    }
+}
+
+/** The time for a direct connection where there are other ways. */
+const DIRECT_MS = 2000;
+
+/** The kind of way that has last carried an answer, by address and port. */
+const workingWays = new Map<string, Way["kind"]>();
+
+/** A connection by one of the ways. */
+interface Carrier {
+    readonly input: Writable;
+    readonly output: Readable;
+    /** Rejects with a `DialError` if nothing has reached the port. */
+    readonly ended: Promise<unknown>;
+    close(): void;
+}
+
+async function connectDirectly(address: string, port: number): Promise<Carrier> {
+    const socket = connect({ host: address, port });
+    try {
+        await once(socket, "connect", { signal: AbortSignal.timeout(DIRECT_MS) });
+    } catch (error) {
+        socket.destroy();
+        const { name, code = name } = error as NodeJS.ErrnoException;
+        throw new DialError(name === "AbortError" ? "no connection in time" : code);
+    }
+    return { input: socket, output: socket, ended: once(socket, "end"), close: () => socket.destroy() };
+}
+
+/** @param explain returns the failure that the program's messages report, if it has not connected */
+function carryThrough(child: ChildProcessWithoutNullStreams, explain: (stderr: string) => string | undefined): Carrier {
+    let stderr = "";
+    child.stderr.setEncoding("utf8").on("data", (text: string) => (stderr += text));
+    // The program may end before it has read everything: its exit status reports that.
+    child.stdin.on("error", () => undefined);
+    const ended = once(child, "close").then(([code]) => {
+        if (code === 0 || code === null) return;
+        const failure = explain(stderr);
+        if (failure !== undefined) throw new DialError(failure);
+        throw new Error(stderr.trim().split("\n").at(-1) || "the tunnel has closed");
+    });
+    const close = (): void => {
+        child.kill();
+        // A shared login holds the other ends of these for as long as the bastion tries to connect.
+        for (const pipe of [child.stdin, child.stdout, child.stderr]) pipe.destroy();
+    };
+    return { input: child.stdin, output: child.stdout, ended, close };
+}
+
+async function openWay(way: Way, address: string, port: number): Promise<Carrier> {
+    if (way.kind === "direct") return connectDirectly(address, port);
+    if (way.kind === "command") {
+        const child = spawn("/bin/sh", ["-c", `exec ${way.command}`], { env: process.env });
+        return carryThrough(child, () => `the ProxyCommand of your SSH configuration cannot connect to port ${port}`);
+    }
+    const { bastion, host } = way;
+    const login = await shareLogin(bastion).catch((error: unknown) => {
+        throw error instanceof BastionError ? new DialError(error.message, error.fix) : error;
+    });
+    // Below this level, ssh would not say that the bastion has refused.
+    const args = ["-o", "LogLevel=ERROR", "-W", formatForward(host, port), ...login];
+    return carryThrough(spawn("ssh", args, { env: process.env }), (stderr) =>
+        isForwardRefused(stderr) ? `the bastion ${bastion.name} cannot connect to ${host}:${port}` : undefined,
+    );
+}
+
+/** Tries the ways in turn. Fails with a {@link DialError} if none leads to the port. */
+export class Tunnel extends Duplex {
+    private carrier: Carrier | undefined;
+    /** What was written before the first answer. ssh reports only that it has failed to connect, so it may be needed again. */
+    private unanswered: Buffer[] | undefined = [];
+    private isFinished = false;
+
+    public constructor(
+        private readonly address: string,
+        private readonly port: number,
+        ways: readonly Way[],
+    ) {
+        super({ allowHalfOpen: false });
+        const hasWorked = ({ kind }: Way): number => Number(kind === workingWays.get(`${address}:${port}`));
+        this.tryWays([...ways].sort((a, b) => hasWorked(b) - hasWorked(a))).catch((error: unknown) =>
+            this.destroy(error as Error),
+        );
+    }
+
+    private async tryWays(ways: readonly Way[]): Promise<void> {
+        let failure: DialError | undefined;
+        for (const way of ways) {
+            if (this.destroyed) return;
+            try {
+                return await this.carry(way);
+            } catch (error) {
+                if (!(error instanceof DialError)) throw error;
+                if (this.unanswered === undefined) throw new Error("the tunnel has closed");
+                // That a host behind a bastion cannot be reached directly explains nothing.
+                if (failure === undefined || way.kind !== "direct") failure = error;
+            }
+        }
+        this.destroy(failure);
+    }
+
+    private async carry(way: Way): Promise<void> {
+        const carrier = await openWay(way, this.address, this.port);
+        this.carrier = carrier;
+        if (this.destroyed) carrier.close();
+        else this.attach(carrier, way);
+        try {
+            await carrier.ended;
+        } finally {
+            this.carrier = undefined;
+            carrier.close();
+        }
+        this.push(null);
+    }
+
+    private attach({ input, output }: Carrier, { kind }: Way): void {
+        for (const chunk of this.unanswered ?? []) input.write(chunk);
+        if (this.isFinished) input.end();
+        output.on("data", (chunk: Buffer) => {
+            if (this.unanswered !== undefined) workingWays.set(`${this.address}:${this.port}`, kind);
+            this.unanswered = undefined;
+            if (!this.push(chunk)) output.pause();
+        });
+    }
+
+    public override _read(): void {
+        this.carrier?.output.resume();
+    }
+
+    public override _write(chunk: Buffer, _: BufferEncoding, done: () => void): void {
+        this.unanswered?.push(chunk);
+        if (this.carrier === undefined) done();
+        // Errors of the carrier end the stream in `carry`.
+        else this.carrier.input.write(chunk, () => done());
+    }
+
+    public override _final(done: () => void): void {
+        this.isFinished = true;
+        this.carrier?.input.end();
+        done();
+    }
+
+    public override _destroy(error: Error | null, done: (error: Error | null) => void): void {
+        this.carrier?.close();
+        done(error);
+    }
+}
