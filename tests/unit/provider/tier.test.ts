@@ -54,6 +54,11 @@ class World {
         },
     };
 
+    /** Hosts whose service's port this machine cannot reach. */
+    public readonly blocked = new Set<string>();
+    public readonly findReachFault = ({ host }: HostConfigInputs): Promise<string | undefined> =>
+        Promise.resolve(this.blocked.has(host) ? "port 2181 cannot be reached" : undefined);
+
     public constructor(public readonly quorum: boolean) {}
 
     public readonly strategy: Strategy = {
@@ -290,5 +295,27 @@ describe("removal", () => {
         world.seen.set("a1", new HostError("a1", "preflight", "strange", undefined, true));
         expect((await world.roll("remove", ["a1"], false, machine))["a1"]).toMatch(expected);
         expect(world.events.filter((event) => event.startsWith("change"))).toEqual([]);
+    });
+});
+
+describe("a port that this machine cannot reach", () => {
+    test("keeps a quorum that seems down from being changed", async () => {
+        const world = new World(true);
+        world.blocked.add("m2");
+        const results = await world.roll("converge", ["m1", "m2"]);
+        expect(results["m2"]).toMatch(
+            /^m2: preflight: the state of the service is unknown, because port 2181 .*\n {2}fix: open the port/,
+        );
+        expect(results["m1"]).toContain("stopped at m2");
+        expect(world.events).toEqual([]);
+    });
+
+    test("is named instead of the service's health", async () => {
+        const world = new World(false);
+        world.blocked.add("a1");
+        world.failHealth = "a1";
+        expect((await world.roll("converge", ["a1"]))["a1"]).toMatch(
+            /^a1: health: the state of the service is unknown/,
+        );
     });
 });

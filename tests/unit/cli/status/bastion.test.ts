@@ -31,7 +31,9 @@ beforeAll(() =>
     writeFileSync(
         join(mockFolder, "ssh.js"),
         `const args = process.argv.slice(2);
-const target = args[args.indexOf("-W") + 1];
+// Calls without -W open the shared login.
+if (!args.includes("-W")) process.exit(0);
+const target = args[args.indexOf("-W") + 1].replace(/[[\\]]/g, "");
 require("node:fs").appendFileSync(${JSON.stringify(log)}, args.at(-1) + " " + target + "\\n");
 const socket = require("node:net").connect(Number(target.split(":")[1]), "127.0.0.1");
 process.stdin.pipe(socket).pipe(process.stdout);

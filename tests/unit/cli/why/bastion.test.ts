@@ -14,10 +14,11 @@ test("Marathon behind a bastion of the site is read through it", async () => {
     const port = Number(new URL(await marathon.start()).port);
     jest.mocked(dialPort).mockImplementation(() => connect(port, "127.0.0.1"));
     const jump = { host: "gate", address: "10.0.0.1" };
+    const members = [{ connection: { address: "10.0.0.2", jump } }];
     const plan = {
-        masters: { members: [], endpoints: [] },
+        masters: { members, endpoints: [] },
         pools: [],
-        schedulers: [{ kind: "marathon", members: [{ connection: { address: "10.0.0.2", jump } }] }],
+        schedulers: [{ kind: "marathon", members }],
     };
     const access = { plan, passwords: new Map() } as unknown as SiteAccess;
     const servers = new SiteServers(access, { marathon: { urls: ["http://10.0.0.2:8080"] }, metronome: undefined });

@@ -1,0 +1,53 @@
+/** What the status says of services that do not answer, depending on how far a connection gets. */
+import { readStatus } from "../../../../cli/status/readStatus";
+import { formatTable } from "../../../../cli/status/table";
+import { type Reach, testReach } from "../../../../clients/ssh/reach";
+import type { SitePlan } from "../../../../site";
+
+jest.mock("../../../../clients/ssh/reach");
+jest.mock("../../../../clients/zookeeper/client", () => ({
+    zookeeperClient: { getMode: (address: string) => Promise.resolve(address === "serving" ? "leader" : undefined) },
+}));
+
+const reaches: Readonly<Record<string, Reach>> = {
+    refusing: { kind: "reached" },
+    silent: { kind: "silent" },
+    blocked: { kind: "blocked", reason: "this machine has no route there" },
+};
+
+/** @param addresses of three members of ZooKeeper, each the name of its behaviour */
+async function readEnsemble(...addresses: string[]) {
+    jest.mocked(testReach).mockImplementation(({ address }) => Promise.resolve(reaches[address] as Reach));
+    const members = addresses.map((address, index) => ({
+        host: `m${index + 1}`,
+        connection: { address },
+        service: { kind: "zookeeper", clientPort: 2181 },
+    }));
+    const plan = {
+        ...{ cluster: "lab", masters: { members: [] }, workloads: { campaigns: [] }, schedulers: [] },
+        ...{ loadBalancers: [], nameServers: [], backups: [], pools: [], endpoints: { masters: [] } },
+        zookeeper: { members },
+    } as unknown as SitePlan;
+    const status = await readStatus({ stack: "prod", plan, urls: [] });
+    const states = status.zones.flatMap(({ hosts }) => hosts.map(({ services }) => services[0]?.state));
+    return { states, problems: status.problems, table: formatTable(status, { colours: false }) };
+}
+
+test("a fault on the way says nothing about the quorum", async () => {
+    const { states, problems, table } = await readEnsemble("blocked", "blocked", "blocked");
+    expect(states).toEqual(["unknown", "unknown", "unknown"]);
+    expect(problems).toEqual(["cannot check ZooKeeper on m[1-3]: this machine has no route there"]);
+    expect(table).not.toMatch(/0 of 3|DOWN/);
+});
+
+test("neither does a site that is silent as a whole", async () => {
+    const { states, problems } = await readEnsemble("silent", "silent", "silent");
+    expect(states).toEqual(["unknown", "unknown", "unknown"]);
+    expect(problems).toEqual([expect.stringContaining("nothing at this site answers")]);
+});
+
+test.each(["serving", "refusing"])("silent hosts are down when another one is %s", async (first) => {
+    const { states, problems } = await readEnsemble(first, "silent", "silent");
+    expect(states.slice(1)).toEqual(["down", "down"]);
+    expect(problems).toContainEqual(expect.stringContaining("the quorum is lost"));
+});

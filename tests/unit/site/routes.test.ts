@@ -1,0 +1,46 @@
+import { planSite } from "../../../site";
+import { routeTo, routeToScheduler } from "../../../site/plan/routes";
+
+function plan(ssh: object, marathon: object = { members: ["m1", "m2"] }) {
+    const result = planSite({
+        cluster: "test",
+        ssh,
+        distribution: { kind: "apt", package: "mesos" },
+        hosts: { "m[1-3]": { kind: "bareMetal", address: "10.0.0.[1-3]", zone: ["a", "b", "c"] } },
+        zookeeper: { members: { m1: 1, m2: 2, m3: 3 } },
+        masters: { members: ["m[1-3]"] },
+        frameworks: { marathon: { roles: ["services"] } },
+        marathon,
+    });
+    if ("issues" in result) throw new Error(JSON.stringify(result.issues));
+    return result;
+}
+
+const existing = { existing: { urls: ["http://marathon.example.org:8080"] } };
+const m1 = { host: "m1", address: "10.0.0.1", user: "root", port: 22 };
+
+test("a site without a bastion leaves the route to the SSH configuration, and records no paths", () => {
+    expect(routeToScheduler(plan({ privateKeyFile: "/k" }), "marathon")).toEqual({});
+    expect(routeToScheduler(plan({ privateKeyFile: "/k" }, existing), "marathon")).toEqual({});
+});
+
+test("the bastion leads to all members, also if it is the first of them", () => {
+    const site = plan({ bastion: "m1" });
+    expect(routeTo(site, site.plan.masters.members)).toEqual({ jump: m1 });
+});
+
+test("a server on the bastion alone is tried directly first", () => {
+    expect(routeToScheduler(plan({ bastion: "m1" }, { members: ["m1"] }), "marathon")).toEqual({
+        jump: m1,
+        tryDirect: true,
+    });
+});
+
+test("so is a server that the site does not run", () => {
+    expect(routeToScheduler(plan({ bastion: "m1" }, existing), "marathon")).toEqual({ jump: m1, tryDirect: true });
+    expect(routeToScheduler(plan({ proxyJump: "gate", privateKeyFile: "/k" }, existing), "marathon")).toEqual({
+        proxyJump: "gate",
+        privateKeyFile: "/k",
+        tryDirect: true,
+    });
+});
