@@ -248,21 +248,14 @@ export async function lab() {
                 ];
             }),
     );
-    const against = (what) => ratio(bestOf(runs[what].ours).cpu, bestOf(runs[what].ssh).cpu);
     const goals = [
-        ["nothing to do", "no-op `up --refresh`", 2],
-        ["first converge", "first converge", 1.5],
-    ].map(([what, title, goal]) => ({
-        what: `${title}: CPU of controller and hosts against plain SSH`,
-        value: `${against(what)} ×`,
-        goal: `≤ ${goal} ×`,
-        met: against(what) <= goal,
-    }));
-    goals.push({
-        what: "one flag of ZooKeeper: the same (no goal)",
-        value: `${against("one flag of ZooKeeper")} ×`,
-        goal: "–",
-        met: undefined,
+        ["nothing to do", "cpu", "no-op `up --refresh`: CPU of controller and hosts", 2],
+        ["first converge", "cpu", "first converge: CPU of controller and hosts", 1.5],
+        ["first converge", "wall", "first converge: wall time", 1.3],
+        ["one flag of ZooKeeper", "wall", "one flag of ZooKeeper: wall time", 1.5],
+    ].map(([what, figure, title, goal]) => {
+        const value = ratio(bestOf(runs[what].ours)[figure], bestOf(runs[what].ssh)[figure]);
+        return { what: `${title} against plain SSH`, value: `${value} ×`, goal: `≤ ${goal} ×`, met: value <= goal };
     });
     return {
         data: { runs, idle },
@@ -276,8 +269,8 @@ export async function lab() {
         goals,
         notes: [
             `Hosts' CPU is counted until the site is healthy and ${REST_SEC} s more, so it holds what six idle hosts with their services use: ${round(idle, 3)} CPU s a second.`,
-            "Ours waits for health itself and says so; after the other two it is looked for from outside, uncounted, so their wall ends before the site serves.",
-            "All three put the same texts, packages and units on the hosts. Plain SSH restarts ZooKeeper's members one by one in the order of their names and looks at the restarted member only.",
+            "Ours and the shell script wait for the same health: followers in sync, masters up, agents registered. Ansible does not, so its wall time ends before the site serves.",
+            "All three put the same texts, packages and units on the hosts. Ours and the shell script restart ZooKeeper's leader last.",
         ],
     };
 }

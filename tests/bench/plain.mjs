@@ -57,6 +57,29 @@ elif [ "$restart" ]; then ${spec.service.kind === "mesosAgent" ? `systemctl rest
     return lines.join("\n");
 }
 
+/** Shell functions for the health that the plugin waits for: every follower in sync, every master up, every agent registered. */
+function healthFunctions({ zookeeper, masters, pools }) {
+    const names = ({ members }) => members.map(({ host }) => host).join(" ");
+    const addresses = [...zookeeper.members, ...masters.members].map(
+        ({ host, connection }) => `[${host}]=${connection.address}`,
+    );
+    return `declare -A address=(${addresses.join(" ")})
+zk() { { echo $2 >&3; cat <&3; } 3<>/dev/tcp/\${address[$1]}/2181; } 2>/dev/null
+metrics() { curl -fs -K operator.curl http://\${address[$1]}:5050/metrics/snapshot; }
+zk_leads() { zk $1 srvr | grep -q '^Mode: leader'; }
+master_leads() { metrics $1 | grep -q 'elected":1'; }
+zk_in_sync() {
+  for m in ${names(zookeeper)}; do zk $m srvr | grep -q ^Mode || return 1; done
+  for m in ${names(zookeeper)}; do zk $m mntr; done | grep -q '^zk_synced_followers.${zookeeper.members.length - 1}'
+}
+agents_registered() {
+  all=; for m in ${names(masters)}; do all="$all$(metrics $m)" || return 1; done
+  grep -q 'slaves_active":${pools.flatMap(({ agents }) => agents).length}\\b' <<<"$all"
+}
+leader_last() { last=; while read -r m; do if $1 $m </dev/null; then last=$m; else echo $m; fi; done; echo $last; }
+await() { for i in $(seq 600); do $1 && return; sleep .2; done; echo "timed out: $1"; exit 1; }`;
+}
+
 /** Writes the scripts; @returns the arguments of the one command that an administrator calls */
 export function sshScripts(dir, plan, secrets, settings) {
     mkdirSync(dir, { recursive: true, mode: 0o700 });
@@ -67,7 +90,9 @@ export function sshScripts(dir, plan, secrets, settings) {
             [FUNCTIONS, ...specs.map((spec) => serviceScript(spec, secrets))].join("\n") + "\n",
             { mode: 0o600 },
         );
-    // All hosts at once; a quorum's members that have to restart then do so one by one, each waited for.
+    const { principal, secret } = plan.operator;
+    writeFileSync(join(dir, "operator.curl"), `user = "${principal}:${secrets[secret]}"\n`, { mode: 0o600 });
+    // All hosts at once; a quorum's members that have to restart then do so one by one, the leader last.
     const all = join(dir, "all.sh");
     writeFileSync(
         all,
@@ -76,12 +101,15 @@ cd ${quote(dir)}; S="ssh -F ${settings.sshConfig}"; fail=0; pids=
 for h in ${[...hosts.keys()].join(" ")}; do $S $h bash -s <$h.sh >$h.out 2>$h.err & pids="$pids $!"; done
 for p in $pids; do wait $p || fail=1; done
 [ $fail = 0 ] || { tail -n 5 *.err; exit 1; }
-for unit in zookeeper.service mesos-master.service; do
-  for h in $(grep -lx "restart $unit" *.out); do h=\${h%.out}
-    if [ $unit = zookeeper.service ]; then $S $h 'systemctl restart zookeeper; for i in $(seq 300); do echo srvr | nc -w 1 localhost 2181 2>/dev/null | grep -q ^Mode && exit 0; sleep .2; done; exit 1'
-    else $S $h 'systemctl restart mesos-master; for i in $(seq 300); do curl -fso /dev/null http://'"$h"':5050/health && exit 0; sleep .2; done; exit 1'; fi || exit 1
-  done
+grep -q . *.out || exit 0
+${healthFunctions(plan)}
+for h in $(grep -lx "restart zookeeper.service" *.out | sed 's/.out$//' | leader_last zk_leads); do
+  $S $h systemctl restart zookeeper; await zk_in_sync
 done
+for h in $(grep -lx "restart mesos-master.service" *.out | sed 's/.out$//' | leader_last master_leads); do
+  $S $h systemctl restart mesos-master; await agents_registered
+done
+await zk_in_sync; await agents_registered
 cat *.out
 `,
         { mode: 0o700 },
