@@ -5,5 +5,7 @@ module.exports = {
     ...require("./jest.config.js"),
     displayName: "long",
     testMatch: longSuites.map((name) => `<rootDir>/tests/e2e/${name}.test.ts`),
+    // Some tests roll through the whole site five times, and a real Marathon needs half a minute for each start.
+    testTimeout: 1_800_000,
     testPathIgnorePatterns: ["/node_modules/"],
 };

@@ -220,7 +220,7 @@ test("another authority in three runs: whoever speaks to whom trusts him all the
         expect(await issuers()).toEqual([issuer]);
     }
     await up("--expect-no-changes");
-}, 1_200_000);
+});
 
 test("back to plain text in two runs, the first of them killed in between: the next one goes on", async () => {
     declareSite(undefined, { days: 20, generation: 2 });
@@ -259,4 +259,4 @@ test("back to plain text in two runs, the first of them killed in between: the n
     expect(await leadingMaster()).toBeDefined();
     for (const [host] of places) expect(await on(host, "ls /etc/mesos")).not.toContain("tls-");
     await up("--refresh", "--expect-no-changes");
-}, 1_800_000);
+});
