@@ -6,6 +6,7 @@
 //   bin/start.js, bin/sdk.js            loaded before the program: the SDK as one file with V8's code cache
 //   bin/pulumi-mesos.js                 the command: finds the program of a verb
 //   bin/engine.js                       Pulumi's own commands
+//   bin/engineRunner.js                 runs Pulumi on a stack, for toolchain/pulumi.mjs and the lab
 //   bin/init.js, bin/completion.js      the files of a new site; completion in the shell
 //   bin/pulumiProject.js                finds the Pulumi project and its stacks, for toolchain/
 //   bin/site.js                         the site tools: check, plan, picture, generated files
@@ -63,7 +64,8 @@ export const bundles = {
     },
     "bin/pulumiProject.js": { entry: "clients/pulumiProject.ts", ...lean },
     "bin/pulumi-mesos.js": { entry: "cli/main.ts", ...lean },
-    "bin/engine.js": { entry: "cli/engine.ts", ...lean },
+    "bin/engine.js": { entry: "cli/engine/cli.ts", ...lean },
+    "bin/engineRunner.js": { entry: "cli/engine/run.ts", ...lean },
     "bin/completion.js": { entry: "cli/completion.ts", ...lean },
     "bin/init.js": { entry: "cli/init/cli.ts", ...lean },
     "bin/site.js": { entry: "cli/site.ts", ...lean },

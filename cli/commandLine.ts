@@ -62,12 +62,6 @@ export function warnOfUnusedOptions(values: Readonly<Record<string, unknown>>, w
     }
 }
 
-/** @returns the arguments before `--`, which may be options, and the others, with the `--` */
-export function splitAtDashes(args: readonly string[]): [readonly string[], readonly string[]] {
-    const end = args.includes("--") ? args.indexOf("--") : args.length;
-    return [args.slice(0, end), args.slice(end)];
-}
-
 /** Runs the command with the arguments of this process, and sets the exit status. */
 export async function runCommand<Options extends OptionTypes>(command: Command<Options>): Promise<void> {
     const { usage, options, allowPositionals = false, run, errorStatus = 3, formatError = formatMessage } = command;

@@ -69,7 +69,8 @@ export function findStateFolder(env = process.env): string {
     return env["PULUMI_MESOS_STATE"] || join(xdgState, "pulumi-mesos");
 }
 
-const localBackend = (env: NodeJS.ProcessEnv): string => pathToFileURL(join(findStateFolder(env), "stacks")).href;
+/** The backend of users who have not chosen one. */
+export const localBackend = (env = process.env): string => pathToFileURL(join(findStateFolder(env), "stacks")).href;
 
 /** In a process that the engine has started: whether the backend is the folder for users who have not chosen one. */
 export const usesLocalBackend = (env = process.env): boolean => env["PULUMI_BACKEND_URL"] === localBackend(env);

@@ -10,7 +10,7 @@ import { ensureEngine, hasEngine } from "../toolchain/engine.mjs";
 import { cacheDir, findSiteDir, isCheckout, projectDir } from "../toolchain/places.mjs";
 import { checkNode, ensureBundle, ensureModules } from "../toolchain/project.mjs";
 import { venvPackages } from "../toolchain/python.mjs";
-import { chooseBackend, preparePulumi, pulumi } from "../toolchain/pulumi.mjs";
+import { loadEngineRunner } from "../toolchain/pulumi.mjs";
 import { Failure, run, say, step, stopChildren } from "../toolchain/steps.mjs";
 import { checkMachine, down as hostsDown, outerPackages, up as hostsUp } from "./hosts.mjs";
 import { mesosBuildPackages } from "./mesos.mjs";
@@ -38,6 +38,7 @@ async function up() {
     ensureEngine({ needed: [] }),
     ensureModules().then(() => ensureBundle()),
   ]);
+  const { chooseBackend, preparePulumi, runPulumi } = await loadEngineRunner();
   const prepared = await preparePulumi({ cwd: siteDir, needed: [] });
   if (findSiteDir() === undefined && !isCheckout) await run(process.execPath, [join(projectDir, "bin", "init.js")], { cwd: siteDir });
   claimLab(settings);
@@ -50,7 +51,7 @@ async function up() {
   const args = ["up", "--stack", stack, "--yes", "--skip-preview", "--non-interactive", "--suppress-permalink=true", "--suppress-outputs"];
   // Hosts that were off or recreated may differ from the state.
   if (startedHosts > 0) args.push("--refresh");
-  const code = await pulumi(args, { prepared, cwd: siteDir });
+  const code = await runPulumi(args, { prepared, cwd: siteDir });
   if (code !== 0) throw new Failure(`pulumi up: exit status ${code}; see its output above. Then run "pulumi-mesos lab" again to continue`);
   const status = await readSettledStatus(prepared);
   console.log(`\n${statusTable(status)}\n`);
@@ -116,6 +117,7 @@ async function readSettledStatus(prepared, timeoutMs = 30_000) {
 }
 
 async function status({ json }) {
+  const { preparePulumi } = await loadEngineRunner();
   const state = await readStatus(await readOutputs(await preparePulumi({ cwd: siteDir, needed: [] })));
   console.log(json ? JSON.stringify(state, null, 2) : statusTable(state));
   return state.problems.length === 0 ? 0 : 1;
@@ -128,6 +130,7 @@ async function down({ all }) {
   rmSync(join(settings.dir, "project.json"), { force: true });
   // Without an engine there is no stack, so none is built for this.
   if (await hasEngine()) {
+    const { preparePulumi } = await loadEngineRunner();
     const { pulumi: program, env } = await preparePulumi({ cwd: siteDir, needed: [] });
     await step(`stack ${stack}: removed`, async () => {
       const { code, stderr } = await run(program, ["stack", "rm", stack, "--force", "--yes", "--preserve-config", "--non-interactive"], { cwd: siteDir, env, allowFailure: true });

@@ -15,7 +15,7 @@ import { stateDir } from "./places.mjs";
 import { Failure, main, say } from "./steps.mjs";
 
 export { ensureGo, goEnvironment } from "./engine/build.mjs";
-export { environment } from "./engine/environment.mjs";
+export { environment, findBackend } from "./engine/environment.mjs";
 export { compareVersions, pulumiVersion } from "./engine/versions.mjs";
 
 const modes = ["auto", "installed", "download", "build"];

@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parse, stringify } from "yaml";
 import { addressOf } from "../../lab/settings.mjs";
-import { checkpointEnv } from "../../toolchain/pulumi.mjs";
+import { loadEngineRunner } from "../../toolchain/pulumi.mjs";
 import { down, ssh } from "../../lab/hosts.mjs";
 import { freshHosts, seed, settings, stackText, UP } from "./lab.mjs";
 import { best, engine, measure, note, project, ratio, round, scratch } from "./lib.mjs";
@@ -84,6 +84,7 @@ async function ourStack(password) {
         });
     const folder = join(p.dir, "apps");
     const go = async (args, changes) => {
+        const { checkpointEnv } = await loadEngineRunner();
         const result = await p.run(args, { timeoutSec: 1200, more: checkpointEnv(args, p.dir) });
         if (!changes.test(result.output)) throw new Error(`not what was to be done:\n${result.output.slice(-3000)}`);
         return result;

@@ -6,8 +6,10 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { projectDir } from "../../toolchain/places.mjs";
-import { preparePulumi, previewEnv } from "../../toolchain/pulumi.mjs";
+import { loadEngineRunner } from "../../toolchain/pulumi.mjs";
 import { say } from "../../toolchain/steps.mjs";
+
+const { preparePulumi, previewEnv } = await loadEngineRunner();
 
 const here = dirname(fileURLToPath(import.meta.url));
 const temporary = [];

@@ -9,7 +9,7 @@ import { build } from "esbuild";
 import { ssh } from "../../lab/hosts.mjs";
 import { addressOf, readSettings } from "../../lab/settings.mjs";
 import { projectDir } from "../../toolchain/places.mjs";
-import { preparePulumi } from "../../toolchain/pulumi.mjs";
+import { loadEngineRunner } from "../../toolchain/pulumi.mjs";
 import { Failure, run } from "../../toolchain/steps.mjs";
 import { measure, note, ratio, round, scratch } from "./lib.mjs";
 import { recovery } from "./recovery.mjs";
@@ -44,6 +44,7 @@ async function prepare() {
 }
 
 async function siteOutputs() {
+    const { preparePulumi } = await loadEngineRunner();
     const { pulumi, env } = await preparePulumi();
     const output = ["stack", "output", "--show-secrets", "--json", "--stack", "lab"];
     const { stdout, code } = await run(pulumi, output, { cwd: projectDir, env, allowFailure: true });

@@ -14,8 +14,9 @@ const root = join(__dirname, "..", "..");
 
 /** What `toolchain/pulumi.mjs` finds out at each start: where the engine is, and what its environment has more than this one. */
 const PREPARE = `
-import { preparePulumi, previewEnv } from "./toolchain/pulumi.mjs";
-const { pulumi, env } = await preparePulumi({ log: (line) => process.stderr.write(line + "\\n") });
+import { loadEngineRunner } from "./toolchain/pulumi.mjs";
+const { preparePulumi, previewEnv } = await loadEngineRunner();
+const { pulumi, env } = await preparePulumi();
 const more = Object.entries(env).filter(([name, value]) => process.env[name] !== value);
 console.log(JSON.stringify({ pulumi, env: Object.fromEntries(more), previewEnv: previewEnv(["preview"]) }));
 `;

@@ -48,7 +48,7 @@ export const needs = [
         why: "the tier's setup builds both",
     },
     {
-        path: "toolchain/pulumi.mjs",
+        path: "cli/engine/run.ts",
         needs: ["Pulumi.yaml", "bin/index.js", "bin/start.js", "bin/sdk.js", "bin/setup.js", "bin/plugin/"],
         why: "a stack's program and plugin are what Pulumi.yaml names",
     },

@@ -5,7 +5,7 @@ import { hostNames, initPid } from "../../lab/hosts/inventory.mjs";
 import { ensurePackages, javaPackages, missing } from "../../toolchain/debian.mjs";
 import { ensureGo, goEnvironment } from "../../toolchain/engine.mjs";
 import { projectDir } from "../../toolchain/places.mjs";
-import { preparePulumi } from "../../toolchain/pulumi.mjs";
+import { loadEngineRunner } from "../../toolchain/pulumi.mjs";
 import { say } from "../../toolchain/steps.mjs";
 import { ensureSshd, explainNoPython36, preparePython36 } from "./conda.mjs";
 import { commandSuite, jestSuites, nodeSuites, outcome } from "./suites.mjs";
@@ -128,6 +128,7 @@ const onPython36 = (part) => ({
 });
 
 async function withEngine(run, work) {
+    const { preparePulumi } = await loadEngineRunner();
     await preparePulumi();
     return work();
 }

@@ -1,5 +1,5 @@
 import { homedir } from "node:os";
-import { hasColors, runCommand, splitAtDashes, UsageError } from "../../../cli/commandLine";
+import { hasColors, runCommand, UsageError } from "../../../cli/commandLine";
 
 const usage = "usage: test -s NAME\n";
 const options = { stack: { type: "string", short: "s" } } as const;
@@ -58,12 +58,4 @@ test("--color decides before the terminal does", async () => {
     for (const when of ["always", "never"]) await runWith(["--color", when], () => colors.push(hasColors()));
     expect(colors).toEqual([true, false]);
     Object.assign(process.env, { NO_COLOR: never ?? "", FORCE_COLOR: always ?? "" });
-});
-
-test("what follows -- is not an option", () => {
-    expect(splitAtDashes(["set", "opt", "--", "-h", "--"])).toEqual([
-        ["set", "opt"],
-        ["--", "-h", "--"],
-    ]);
-    expect(splitAtDashes(["set", "-h"])).toEqual([["set", "-h"], []]);
 });

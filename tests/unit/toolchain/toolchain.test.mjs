@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync, existsSync, mkdirSync } from "node:fs";
-import { hostname, tmpdir } from "node:os";
+import { mkdtempSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync, mkdirSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
@@ -9,7 +9,6 @@ import { compareVersions, environment } from "../../../toolchain/engine.mjs";
 import { packageVersion } from "../../../toolchain/places.mjs";
 import { checkNode, newestSource } from "../../../toolchain/project.mjs";
 import { venvDir } from "../../../toolchain/python.mjs";
-import { checkpointEnv, clearDeadLocks, previewEnv, subcommand } from "../../../toolchain/pulumi.mjs";
 
 describe("versions", () => {
     for (const [a, b, sign] of [
@@ -99,58 +98,4 @@ describe("the bundle", () => {
             rmSync(dir, { recursive: true });
         });
     }
-});
-
-describe("the wrapper", () => {
-    for (const [args, expected] of [
-        [["preview", "-s", "lab"], "preview"],
-        [["-s", "up", "-C", "/x", "preview"], "preview"],
-        [["--color", "never", "up"], "up"],
-        [["--help"], ""],
-    ]) {
-        test(`finds the subcommand of ${args.join(" ")}`, () => assert.equal(subcommand(args), expected));
-    }
-
-    test("spares the checkpoints of previews only: those of up are what a killed run recovers from", () => {
-        assert.deepEqual(previewEnv(["up", "-s", "preview"]), {});
-        assert.equal(previewEnv(["preview"]).PULUMI_SKIP_CHECKPOINTS, "true");
-    });
-
-    const apart = "masters: { existing: { addresses: { m1: 10.0.0.1 } } }, apps: [apps]";
-    for (const [what, site, args, spared] of [
-        ["of apps alone spares them", apart, ["up", "-s", "apps"], true],
-        ["of apps alone, told otherwise", apart, ["--stack=organization/p/apps", "destroy", "--yes"], true],
-        ["that is not named writes every step", apart, ["up"], false],
-        ["that is another one", apart, ["up", "-s", "other"], false],
-        ["is not changed by an export", apart, ["stack", "export", "-s", "apps"], false],
-        ["with hosts writes every step", "hosts: { bm1: {} }", ["up", "-s", "apps"], false],
-        ["with reserved hosts, too", "reservations: { r: { hosts: [w1] } }", ["up", "-s", "apps"], false],
-        ["on a cloud, too", "openstack: {}", ["up", "-s", "apps"], false],
-    ]) {
-        test(`checkpoints: a stack ${what}`, () => {
-            const dir = mkdtempSync(join(tmpdir(), "pulumi-mesos-stack-"));
-            writeFileSync(join(dir, "Pulumi.apps.yaml"), `config:\n  pulumi-mesos:site: { cluster: c, ${site} }\n`);
-            const wanted = spared ? { PULUMI_SKIP_CHECKPOINTS: "true" } : {};
-            assert.deepEqual(checkpointEnv(args, dir, {}), wanted);
-            assert.deepEqual(checkpointEnv(args, dir, { PULUMI_SKIP_CHECKPOINTS: "false" }), {});
-            rmSync(dir, { recursive: true });
-        });
-    }
-
-    test("removes a dead lock of this machine and no other", () => {
-        const state = mkdtempSync(join(tmpdir(), "pulumi-mesos-locks-"));
-        const locks = join(state, ".pulumi", "locks", "organization", "p", "s");
-        mkdirSync(locks, { recursive: true });
-        const lock = (name, content) => writeFileSync(join(locks, `${name}.json`), JSON.stringify(content));
-        lock("dead", { pid: 2 ** 22 + 1, hostname: hostname() });
-        lock("elsewhere", { pid: 2 ** 22 + 1, hostname: "another.example.org" });
-        writeFileSync(join(locks, "torn.json"), "{");
-        const said = [];
-        clearDeadLocks(`file://${state}`, { log: (line) => said.push(line) });
-        assert.equal(existsSync(join(locks, "dead.json")), false);
-        assert.equal(existsSync(join(locks, "elsewhere.json")), true);
-        assert.equal(existsSync(join(locks, "torn.json")), true);
-        assert.equal(said.length, 1);
-        rmSync(state, { recursive: true });
-    });
 });

@@ -6,6 +6,7 @@ import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { projectDir } from "../../../toolchain/places.mjs";
+import { ensureBundle } from "../../../toolchain/project.mjs";
 
 const hideProc = existsSync("/proc/self")
     ? ["unshare", "-rm", "sh", "-c", 'mount -t tmpfs none /proc && exec "$@"', "sh"]
@@ -24,13 +25,14 @@ const runWithoutProc = (program) =>
         timeout: 60_000,
     });
 
-test("the stack lock of a running command stays, and that of an ended one is removed", { skip }, () => {
+test("the stack lock of a running command stays, and that of an ended one is removed", { skip }, async () => {
+    await ensureBundle({ log: () => {} });
     const locks = join(dir, ".pulumi", "locks");
     mkdirSync(locks, { recursive: true });
     for (const [name, pid] of Object.entries({ running: process.pid, ended: ENDED_PID }))
         writeFileSync(join(locks, `${name}.json`), JSON.stringify({ pid, hostname: hostname() }));
-    runWithoutProc(`import { clearDeadLocks } from "./toolchain/pulumi.mjs";
-        clearDeadLocks(${JSON.stringify(`file://${dir}`)}, { log() {} });`);
+    runWithoutProc(`import { clearDeadLocks } from "./bin/engineRunner.js";
+        clearDeadLocks(${JSON.stringify(`file://${dir}`)}, () => {});`);
     assert.deepEqual(readdirSync(locks), ["running.json"]);
 });
 

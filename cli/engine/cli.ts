@@ -6,15 +6,15 @@ import { spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { pathToFileURL } from "node:url";
-import { parseArgs } from "node:util";
-import { UserError } from "../clients/errors";
-import { PROJECT_DIR } from "../clients/project";
-import { findPulumiProject, findSelectedStack, shortStackName } from "../clients/pulumiProject";
-import { prepareCloudVariables } from "./cloudVariables";
-import { splitAtDashes } from "./commandLine";
-import { checkDestroy, DestroyRefused } from "./destroyCheck";
-import { locateStack, type StackLocation, stackOptions } from "./stack";
+import { UserError } from "../../clients/errors";
+import { PROJECT_DIR } from "../../clients/project";
+import { findPulumiProject, findSelectedStack, shortStackName } from "../../clients/pulumiProject";
+import { prepareCloudVariables } from "../cloudVariables";
+import { checkDestroy, DestroyRefused } from "../destroyCheck";
+import { locateStack, type StackLocation } from "../stack";
+import { importSteps } from "../toolchain";
+import { PREVIEW_COMMANDS, readArguments, splitAtDashes } from "./arguments";
+import { runPulumi } from "./run";
 
 const ENGINE = join(PROJECT_DIR, "toolchain", "pulumi.mjs");
 /** For these, a stack that was never created is created first. */
@@ -55,8 +55,7 @@ async function prepareArguments([command = "", ...rest]: readonly string[]): Pro
     const args = [command, ...rest];
     const [options, operands] = splitAtDashes(rest);
     if (!STACK_COMMANDS.includes(command) || options.includes("--help") || options.includes("-h")) return args;
-    const { values } = parseArgs({ args: rest, options: stackOptions, strict: false, allowPositionals: true });
-    const { stack, cwd } = values as { stack?: string; cwd?: string };
+    const { stack, cwd } = readArguments(args);
     const location = tryLocateStack({ stack, cwd });
     if (location === undefined) return args;
     const project = findPulumiProject(location.folder);
@@ -67,7 +66,7 @@ async function prepareArguments([command = "", ...rest]: readonly string[]): Pro
     if (command !== "config")
         Object.assign(
             process.env,
-            prepareCloudVariables(location, ["preview", "pre"].includes(command) ? "preview" : "change"),
+            prepareCloudVariables(location, PREVIEW_COMMANDS.includes(command) ? "preview" : "change"),
         );
     // Of a part of the stack, the plugin checks each step.
     if (command === "destroy" && !rest.some((word) => /^(-t|-x|--target|--exclude(=|$))/.test(word)))
@@ -77,13 +76,15 @@ async function prepareArguments([command = "", ...rest]: readonly string[]): Pro
         : args;
 }
 
-async function main(): Promise<void> {
-    const args = await prepareArguments(process.argv.slice(2));
-    process.argv = [process.execPath, ENGINE, ...args];
-    await import(pathToFileURL(ENGINE).href);
+/** Sets the exit status: Pulumi's own; 1 if the command is refused or the engine is not available; 3 if the stack cannot be prepared. */
+export async function runPulumiVerb(args: readonly string[]): Promise<void> {
+    try {
+        const prepared = await prepareArguments(args);
+        await (await importSteps()).main(() => runPulumi(prepared));
+    } catch (error) {
+        process.stderr.write(`error: ${(error as Error).message}\n`);
+        process.exitCode = error instanceof DestroyRefused ? 1 : 3;
+    }
 }
 
-main().catch((error: unknown) => {
-    process.stderr.write(`error: ${(error as Error).message}\n`);
-    process.exitCode = error instanceof DestroyRefused ? 1 : 3;
-});
+void runPulumiVerb(process.argv.slice(2));

@@ -1,0 +1,111 @@
+/** Runs Pulumi on a stack, with its backend and plugins. Messages go to standard error; there are none when everything is in place. */
+import { spawn } from "node:child_process";
+import { dirname, join } from "node:path";
+import { importModule, importSteps } from "../toolchain";
+import { DEPLOYING_COMMANDS, readArguments } from "./arguments";
+import { checkBackend, type CommandStack, findStateFile, type QueryEngine, writeRecord } from "./backends";
+import { checkpointEnv, previewEnv } from "./checkpoints";
+import { type FindBackend, findCommandProject, findNeededPlugins, findStack } from "./commandStack";
+import { clearDeadLocks } from "./locks";
+
+export { checkpointEnv, clearDeadLocks, previewEnv };
+
+export interface PreparedEngine {
+    /** The path of the program. */
+    readonly pulumi: string;
+    /** Its complete environment. */
+    readonly env: NodeJS.ProcessEnv;
+}
+
+export interface PrepareOptions {
+    /** The arguments of the command, as far as they are known. */
+    readonly args?: readonly string[];
+    /** @default - the current folder */
+    readonly cwd?: string;
+    /** Names of the plugins to prepare. @default - all */
+    readonly needed?: readonly string[];
+}
+
+interface EngineModule {
+    readonly ensureEngine: (
+        options: Pick<PrepareOptions, "needed"> & { projectBackend?: string },
+    ) => Promise<PreparedEngine>;
+    readonly ensurePlugins: (names: readonly string[]) => Promise<void>;
+    readonly environment: (bin: string, home: string | undefined, env: NodeJS.ProcessEnv) => NodeJS.ProcessEnv;
+    readonly findBackend: FindBackend;
+}
+
+const importEngine = (): Promise<EngineModule> => importModule("toolchain/engine.mjs");
+
+const queryOf =
+    ({ pulumi, env }: PreparedEngine): QueryEngine =>
+    async (args, timeout) =>
+        (await importSteps()).run(pulumi, args, { env, allowFailure: true, timeout });
+
+/** Finds, downloads or builds the engine, and removes the locks of killed runs. */
+export async function preparePulumi({ args = [], cwd, needed }: PrepareOptions = {}): Promise<PreparedEngine> {
+    const { ensureEngine } = await importEngine();
+    const { cacheDir } = await importModule<{ cacheDir: () => string }>("toolchain/places.mjs");
+    const engine = await ensureEngine({ needed, projectBackend: findCommandProject(args, cwd)?.backend });
+    const env: NodeJS.ProcessEnv = { NODE_COMPILE_CACHE: join(cacheDir(), "node"), ...process.env, ...engine.env };
+    clearDeadLocks(env["PULUMI_BACKEND_URL"], (await importSteps()).say);
+    return { pulumi: engine.pulumi, env };
+}
+
+/**
+ * The environment for a command on a stack, so that it reaches the backend that keeps this stack.
+ *
+ * @throws {Error} when the backend in use lacks the stack and another one has it
+ */
+export async function chooseBackend(
+    args: readonly string[],
+    { pulumi, env, cwd }: PreparedEngine & { readonly cwd?: string },
+): Promise<{ readonly env: NodeJS.ProcessEnv; readonly stack: CommandStack | undefined }> {
+    const { environment, findBackend } = await importEngine();
+    const stack = findStack(args, { env, cwd, findBackend });
+    if (stack === undefined) return { env, stack };
+    const choice = await checkBackend(stack, queryOf({ pulumi, env }));
+    if (choice.kind === "current") return { env, stack };
+    const { Failure } = await importSteps();
+    if (choice.kind === "refused") throw new Failure(choice.message);
+    const chosen = environment(dirname(pulumi), env["PULUMI_HOME"], { ...env, PULUMI_BACKEND_URL: choice.backend });
+    return { env: { ...env, ...chosen, PATH: env["PATH"] }, stack: { ...stack, backend: choice.backend } };
+}
+
+const FORWARDED_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+
+function runInForeground({ pulumi, env }: PreparedEngine, args: readonly string[], cwd?: string): Promise<number> {
+    const child = spawn(pulumi, args, { stdio: "inherit", cwd, env });
+    const forward = (signal: NodeJS.Signals): void => {
+        // A terminal's Ctrl-C reaches the engine directly; a second one would mean "at once".
+        if (signal !== "SIGINT" || !process.stdin.isTTY) child.kill(signal);
+    };
+    for (const name of FORWARDED_SIGNALS) process.on(name, forward);
+    return new Promise((resolve, reject) => {
+        child.on("error", reject).on("close", (code, signal) => {
+            for (const name of FORWARDED_SIGNALS) process.off(name, forward);
+            if (signal !== null) process.kill(process.pid, signal);
+            resolve(code ?? 1);
+        });
+    });
+}
+
+/**
+ * Runs Pulumi with this process's terminal.
+ *
+ * @returns its exit status
+ */
+export async function runPulumi(
+    args: readonly string[],
+    { prepared, cwd }: { readonly prepared?: PreparedEngine; readonly cwd?: string } = {},
+): Promise<number> {
+    const engine = prepared ?? (await preparePulumi({ args, cwd, needed: [] }));
+    const { env, stack } = await chooseBackend(args, { ...engine, cwd });
+    const isDeployment = stack !== undefined && DEPLOYING_COMMANDS.includes(readArguments(args).command);
+    const plugins = isDeployment ? await findNeededPlugins(args, stack, queryOf({ ...engine, env })) : [];
+    await (await importEngine()).ensurePlugins(plugins);
+    const commandEnv = { ...env, ...previewEnv(args), ...checkpointEnv(args, cwd) };
+    const code = await runInForeground({ ...engine, env: commandEnv }, args, cwd);
+    if (isDeployment && (code === 0 || findStateFile(stack.backend, stack) !== undefined)) writeRecord(stack, plugins);
+    return code;
+}

@@ -1,0 +1,55 @@
+/** The stack and the plugins of a command of Pulumi, from its arguments, the stack file and the state. */
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { findNeededPlugins, findStack } from "../../../../cli/engine/commandStack";
+
+const folder = realpathSync(mkdtempSync(join(tmpdir(), "pulumi-mesos-command-")));
+const state = join(folder, "state", ".pulumi", "stacks", "grid");
+const surroundings = {
+    env: { PULUMI_HOME: join(folder, "home") },
+    cwd: folder,
+    findBackend: () => pathToFileURL(join(folder, "state")).href,
+};
+beforeAll(() => {
+    mkdirSync(state, { recursive: true });
+    writeFileSync(join(folder, "Pulumi.yaml"), "name: grid\nruntime: nodejs\n");
+});
+afterAll(() => rmSync(folder, { recursive: true }));
+
+test.each([
+    "up -s acme/prod --yes",
+    "-C FOLDER preview --stack=acme/grid/prod",
+    "stack select --create prod",
+    "stack output endpoints -s prod",
+    "config set -s prod region eu",
+    "stack init prod --non-interactive",
+])("pulumi %s works on prod", (line) => {
+    const args = line.split(" ").map((arg) => arg.replace("FOLDER", folder));
+    const stack = findStack(args, { ...surroundings, cwd: args.includes("-C") ? "/" : folder });
+    expect(stack).toMatchObject({ name: "prod", file: join(folder, "Pulumi.prod.yaml") });
+});
+
+test.each(["stack init prod", "stack ls", "plugin ls -s prod"])("pulumi %s works on no stack", (line) => {
+    expect(findStack(line.split(" "), surroundings)).toBeUndefined();
+});
+
+test.each<[string, string, string, string, string[]]>([
+    ["no plugin for registered hosts", "hosts: {}", "pulumi:providers:mesos", "up", []],
+    ["the plugin for virtual machines", "openstack: {}", "", "up", ["openstack"]],
+    [
+        "the plugin for machines that have left the stack file",
+        "hosts: {}",
+        "pulumi:providers:openstack",
+        "up",
+        ["openstack"],
+    ],
+    ["the plugin of an imported type", "hosts: {}", "", "import openstack:compute/keypair:Keypair k k", ["openstack"]],
+])("a deployment needs %s", async (_, site, resources, line, expected) => {
+    writeFileSync(join(folder, "Pulumi.prod.yaml"), `config:\n  grid:site: { ${site} }\n`);
+    writeFileSync(join(state, "prod.json"), JSON.stringify({ type: resources }));
+    const args = `${line} -s prod`.split(" ");
+    const stack = findStack(args, surroundings);
+    expect(stack && (await findNeededPlugins(args, stack, jest.fn()))).toEqual(expected);
+});
