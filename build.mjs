@@ -4,20 +4,10 @@
 //   bin/index.js                        the program with OpenStack's classes, without the SDK, which sdk.js contains
 //   bin/api.js                          what other programs import; its types are in bin/types (npm run prepare)
 //   bin/start.js, bin/sdk.js            loaded before the program: the SDK as one file with V8's code cache
-//   bin/pulumi-mesos.js                 the command: finds the program of a verb
-//   bin/engine.js                       Pulumi's own commands
+//   bin/pulumi-mesos.js                 the command tree: all verbs with their options, without their code
+//   bin/verbs/*.js                      the code of the verbs; the tree loads only that of the verb that runs
 //   bin/engineRunner.js                 runs Pulumi on a stack, for toolchain/pulumi.mjs and the lab
-//   bin/init.js, bin/completion.js      the files of a new site; completion in the shell
-//   bin/pulumiProject.js                finds the Pulumi project and its stacks, for toolchain/
-//   bin/site.js                         the site tools: check, plan, picture, generated files
 //   bin/schema.js                       writes the plugin's package schema (npm run generated)
-//   bin/rescue.js                       backup, inspect, restore, adopt
-//   bin/report.js, bin/comment.js       the effect of a preview, as a page and as a comment
-//   bin/status.js                       the status of a site, as a table and as a page
-//   bin/why.js                          why something does not run
-//   bin/autoscale.js                    the autoscaler of elastic pools
-//   bin/build-now.js                    a release build at once
-//   bin/export.js                       the site as an inventory and a playbook for Ansible
 //   bin/setup.js                        runs a script of `setup` on a host; the plugin `command` starts it
 //   bin/policy.js                       the policy pack
 //   bin/programs/*.js                   the project's programs for a site's hosts (npm run packages); they run on Debian 12's Node.js
@@ -28,7 +18,7 @@
 //   bin/plugin/pulumi-resource-mesos    the resource plugin, an executable (plugin.js starts the bundle provider.js)
 import { build } from "esbuild";
 import { chmodSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 
 const root = dirname(fileURLToPath(import.meta.url));
@@ -49,6 +39,28 @@ const lean = { minifySyntax: true, minifyWhitespace: true };
 const debian12 = { target: "node18" };
 
 /**
+ * Turns each `import()` of the command tree into a `require` of that module's own bundle. In one file, Node.js would parse the code of
+ * all verbs at every start.
+ * @type {import("esbuild").Plugin}
+ */
+const lazyVerbs = {
+    name: "lazy-verbs",
+    setup({ onResolve, onLoad }) {
+        onResolve({ filter: /^\./ }, ({ kind, path, resolveDir, namespace }) => {
+            if (namespace === "verb") return { path, external: true };
+            if (kind !== "dynamic-import") return undefined;
+            const source = relative(root, join(resolveDir, `${path}.ts`));
+            const bundle = Object.keys(bundles).find((file) => bundles[file].entry === source);
+            if (bundle === undefined) return { errors: [{ text: `${source} needs a bundle of its own in build.mjs` }] };
+            return { path: `./${relative("bin", bundle)}`, namespace: "verb" };
+        });
+        onLoad({ filter: /./, namespace: "verb" }, ({ path }) => ({
+            contents: `module.exports = require(${JSON.stringify(path)});`,
+        }));
+    },
+};
+
+/**
  * Every bundle by its file: the entry point, and esbuild's options besides the common ones. The test runner reads it too
  * (`npm test -- --since`): a suite that runs a bundle depends on what the bundle is made of.
  * @type {Record<string, {entry: string} & import("esbuild").BuildOptions>}
@@ -62,22 +74,21 @@ export const bundles = {
         ...lean,
         external: ["@pulumi/pulumi", "@pulumi/pulumi/*", "@pulumi/command", "@pulumi/openstack"],
     },
-    "bin/pulumiProject.js": { entry: "clients/pulumiProject.ts", ...lean },
-    "bin/pulumi-mesos.js": { entry: "cli/main.ts", ...lean },
-    "bin/engine.js": { entry: "cli/engine/cli.ts", ...lean },
+    "bin/pulumi-mesos.js": { entry: "cli/main.ts", ...lean, plugins: [lazyVerbs] },
+    "bin/verbs/autoscale.js": { entry: "cli/autoscale/cli.ts", ...lean },
+    "bin/verbs/build.js": { entry: "cli/build/cli.ts", ...lean },
+    "bin/verbs/comment.js": { entry: "cli/report/comment.ts", ...lean },
+    "bin/verbs/engine.js": { entry: "cli/engine/cli.ts", ...lean },
+    "bin/verbs/export.js": { entry: "cli/export/cli.ts", ...lean },
+    "bin/verbs/init.js": { entry: "cli/init/cli.ts", ...lean },
+    "bin/verbs/pulumiProject.js": { entry: "clients/pulumiProject.ts", ...lean },
+    "bin/verbs/report.js": { entry: "cli/report/cli.ts", ...lean },
+    "bin/verbs/rescue.js": { entry: "cli/rescue/cli.ts", ...lean },
+    "bin/verbs/site.js": { entry: "cli/site/cli.ts", ...lean },
+    "bin/verbs/status.js": { entry: "cli/status/cli.ts", ...lean },
+    "bin/verbs/why.js": { entry: "cli/why/command.ts", ...lean },
     "bin/engineRunner.js": { entry: "cli/engine/run.ts", ...lean },
-    "bin/completion.js": { entry: "cli/completion.ts", ...lean },
-    "bin/init.js": { entry: "cli/init/cli.ts", ...lean },
-    "bin/site.js": { entry: "cli/site.ts", ...lean },
     "bin/schema.js": { entry: "provider/schema/generate.ts", ...lean, external: ["typescript"] },
-    "bin/report.js": { entry: "cli/report/cli.ts", ...lean },
-    "bin/rescue.js": { entry: "cli/rescue/cli.ts", ...lean },
-    "bin/comment.js": { entry: "cli/report/comment.ts", ...lean },
-    "bin/status.js": { entry: "cli/status/cli.ts", ...lean },
-    "bin/why.js": { entry: "cli/why/cli.ts", ...lean },
-    "bin/autoscale.js": { entry: "cli/autoscale/cli.ts", ...lean },
-    "bin/build-now.js": { entry: "cli/build/cli.ts", ...lean },
-    "bin/export.js": { entry: "cli/export/cli.ts", ...lean },
     "bin/setup.js": { entry: "clients/setup/main.ts", ...lean },
     "bin/policy.js": {
         entry: "policy/index.ts",
@@ -109,7 +120,8 @@ async function buildAll() {
     mkdirSync(join(root, "bin", "plugin"), { recursive: true });
     for (const dir of ["bin", join("bin", "plugin")]) {
         for (const name of readdirSync(join(root, dir))) {
-            if (name.includes(".cache")) rmSync(join(root, dir, name), { force: true });
+            const isObsolete = name.endsWith(".js") && !Object.hasOwn(bundles, join(dir, name));
+            if (isObsolete || name.includes(".cache")) rmSync(join(root, dir, name), { force: true });
         }
     }
     rmSync(join(root, "bin", ".stamp"), { force: true });

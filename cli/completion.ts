@@ -1,20 +1,8 @@
 /** `pulumi-mesos completion`: completion of verbs, options and stacks in the shell. */
-import { findPulumiProject, listStackFiles } from "../clients/pulumiProject";
-import { runCommand, UsageError } from "./commandLine";
-import { otherPulumiCommands, verbs } from "./verbs";
-
-const usage = `usage: pulumi-mesos completion bash|zsh
-
-  bash: add this line to ~/.bashrc
-      source <(pulumi-mesos completion bash)
-  zsh: add this line to ~/.zshrc, after compinit
-      source <(pulumi-mesos completion zsh)
-`;
-
-const OPTIONS = ["--stack", "--cwd", "--json", "--color", "--help"];
+import { PassingVerb, Verb } from "./verb";
 
 /** Both shells call `pulumi-mesos completion words …` with the words before the cursor. */
-const scripts: Readonly<Record<string, string>> = {
+const scripts = {
     bash: `_pulumi_mesos() {
     local IFS=$'\\n'
     COMPREPLY=($(compgen -W "$("\${COMP_WORDS[0]}" completion words "\${COMP_WORDS[@]:1:COMP_CWORD-1}" 2>/dev/null)" -- "\${COMP_WORDS[COMP_CWORD]}"))
@@ -30,33 +18,43 @@ compdef _pulumi_mesos pulumi-mesos
 `,
 };
 
-/** @param words those between `pulumi-mesos` and the cursor */
-export function completeWords(words: readonly string[], stacks: readonly string[]): readonly string[] {
-    const [name] = words;
-    if (name === undefined) return [...verbs.keys(), ...otherPulumiCommands];
-    if (["-s", "--stack"].includes(words.at(-1) ?? "")) return stacks;
-    if (words.at(-1) === "--color") return ["always", "never", "auto"];
-    const subverbs = words.length === 1 ? Object.keys(verbs.get(name)?.subverbs ?? {}) : [];
-    return [...subverbs, ...OPTIONS];
-}
-
-function listStacks(): readonly string[] {
-    const project = findPulumiProject(process.cwd());
+async function listStacks(folder: string): Promise<readonly string[]> {
+    const { findPulumiProject, listStackFiles } = await import("../clients/pulumiProject");
+    const project = findPulumiProject(folder);
     return project === undefined ? [] : listStackFiles(project);
 }
 
-const [, , shell, ...words] = process.argv;
-// The words of an unfinished command line are no options of this one.
-if (shell === "words") process.stdout.write(`${completeWords(words, listStacks()).join("\n")}\n`);
-else
-    void runCommand({
-        usage,
-        options: {},
-        allowPositionals: true,
-        run(_, [name = "", ...rest]) {
-            const script = scripts[name];
-            if (script === undefined || rest.length > 0) throw new UsageError("give the shell: bash or zsh");
-            process.stdout.write(script);
-            return 0;
-        },
-    });
+/**
+ * @param words those between the verb and the cursor
+ * @returns nothing where the shell should offer files
+ */
+async function completeWords(verb: Verb, words: readonly string[]): Promise<readonly string[]> {
+    const index = verb.findOperand(words);
+    const subverb = verb.findSubverb(words[index]);
+    if (subverb !== undefined) return completeWords(subverb, words.toSpliced(index, 1));
+    // Bash makes three words of `--stack=prod`.
+    const option = verb.findOptionWithValue(words.at(words.at(-1) === "=" ? -2 : -1));
+    if (option?.long === "--stack") return listStacks(process.cwd());
+    if (option !== undefined) return option.argChoices ?? [];
+    const options = verb.createHelp().visibleOptions(verb);
+    return [...(index === words.length ? verb.listSubverbNames() : []), ...options.flatMap(({ long }) => long ?? [])];
+}
+
+const exitStatuses = { 0: "success" };
+
+const shellVerb = (shell: keyof typeof scripts, place: string) =>
+    new Verb(shell, {
+        summary: `print the script for ${shell}`,
+        description: `Prints the completion script for ${shell}. Add this line to ${place}: \`source <(pulumi-mesos completion ${shell})\``,
+        exitStatuses,
+    }).action(() => void process.stdout.write(scripts[shell]));
+
+export function completionVerb(root: Verb) {
+    const printCandidates = async (words: readonly string[]): Promise<void> => {
+        for (const candidate of await completeWords(root, words)) process.stdout.write(`${candidate}\n`);
+    };
+    return new Verb("completion", { summary: "print a completion script for bash or zsh", exitStatuses })
+        .addCommand(shellVerb("bash", "`~/.bashrc`"))
+        .addCommand(shellVerb("zsh", "`~/.zshrc`, after compinit"))
+        .addCommand(new PassingVerb("words", "", printCandidates), { hidden: true });
+}

@@ -1,10 +1,5 @@
 #!/usr/bin/env node
-// The command `pulumi-mesos`. In a checkout, it bundles the sources first if they have changed.
-import { checkNode, ensureBundle } from "../toolchain/project.mjs";
-import { main } from "../toolchain/steps.mjs";
+// The command `pulumi-mesos`.
+import { runCommandLine } from "../toolchain/command.mjs";
 
-await main(async () => {
-    checkNode();
-    await ensureBundle();
-    await import("../bin/pulumi-mesos.js");
-});
+await runCommandLine(process.argv.slice(2));

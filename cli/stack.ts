@@ -15,12 +15,6 @@ import { type LoadedStack, loadStack } from "../site/load";
 import type { SiteConfig } from "../site/schema";
 import { UsageError } from "./commandLine";
 
-/** The options of a command line that say which stack is meant. */
-export const stackOptions = {
-    stack: { type: "string", short: "s" },
-    cwd: { type: "string", short: "C" },
-} as const;
-
 export interface StackLocation {
     /** As Pulumi accepts it: `NAME`, `ORGANIZATION/NAME` or `ORGANIZATION/PROJECT/NAME`. */
     readonly stack: string;

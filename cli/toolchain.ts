@@ -19,8 +19,8 @@ export interface Steps {
         args: readonly string[],
         options: { readonly env: NodeJS.ProcessEnv; readonly allowFailure: true; readonly timeout?: number },
     ) => Promise<ProgramResult>;
-    /** Sets the exit status to the result of `work`. If `work` throws, it prints the error and sets 1. */
-    readonly main: (work: () => Promise<number>) => Promise<void>;
+    /** Sets the exit status to the result of `work`, if that is a number. If `work` throws, it prints the error and sets 1. */
+    readonly main: (work: () => Promise<unknown>) => Promise<void>;
 }
 
 /** @param file path from the package's folder */

@@ -4,8 +4,7 @@ import { spawn } from "node:child_process";
 import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
-import { runCommandLine, UsageError } from "../toolchain/commandLine.mjs";
+import { runVerbIfMain } from "../toolchain/command.mjs";
 import { ensurePackages } from "../toolchain/debian.mjs";
 import { withLock } from "../toolchain/lock.mjs";
 import { cacheDir } from "../toolchain/places.mjs";
@@ -20,7 +19,6 @@ import { ensureBase, ensureRepository } from "./images.mjs";
 import { ensureMesosPackage } from "./mesos.mjs";
 import { addressOf, hybridEnv, numberOf, readSchedulerFiles, readSettings } from "./settings.mjs";
 import { ensureStandInPackages } from "./stand-ins.mjs";
-import { systemNames } from "./systems.mjs";
 import { refuseShared, registerLab, unregisterLab } from "./users.mjs";
 
 export { hostNames, initPid } from "./hosts/inventory.mjs";
@@ -225,56 +223,38 @@ export async function down({ disks = false, all = false, settings = readSettings
     }, { log }));
 }
 
-const usage = `usage: pulumi-mesos lab host [--hybrid] VERB …      --hybrid: the hosts beside the lab's OpenStack
-  up [N]                          creates and starts N hosts (default 6)
-  down [--purge|--all]            stops all hosts; --purge: also deletes their disks; --all: also base tree and packages
-  add NAME [--disk SIZE] [--os SYSTEM]    creates and starts a host; systems: ${systemNames.join(", ")}
-  remove NAME                     stops a host and deletes its disk
-  power-on | power-off | power-cut | reboot | partition | heal | wait NAME
-  fill-disk | free-disk NAME      only for a host created with --disk
-  ssh NAME [COMMAND…]
-  list [--json]`;
-
-const optionTypes = { hybrid: "boolean", purge: "boolean", all: "boolean", json: "boolean", disk: "string", os: "string" };
-
-/** What follows `ssh NAME` is a command for the host, with options of its own. */
-function protectCommand(args) {
-  const end = args.indexOf("ssh") + 2;
-  return args.includes("ssh") ? [...args.slice(0, end), "--", ...args.slice(end)] : args;
+function logIn(name, command) {
+  const settings = readSettings();
+  hostDir(settings, name);
+  const terminal = command.length === 0 && process.stdin.isTTY ? ["-t"] : [];
+  const child = spawn("ssh", ["-F", settings.sshConfig, ...terminal, name, ...command], { stdio: "inherit" });
+  return new Promise((resolve) => child.on("close", (code) => resolve(code ?? 1)));
 }
 
-async function runCommand([verb, ...rest], flags) {
-  if (flags.hybrid) Object.assign(process.env, hybridEnv());
-  if (verb === "ssh") {
-    const settings = readSettings();
-    hostDir(settings, rest[0] ?? "");
-    const child = spawn("ssh", ["-F", settings.sshConfig, ...(rest.length === 1 && process.stdin.isTTY ? ["-t"] : []), ...rest], { stdio: "inherit" });
-    return new Promise((resolve) => child.on("close", (code) => resolve(code ?? 1)));
-  }
-  const [name] = rest;
-  switch (verb) {
-    case "up":
-      await up(name === undefined ? 6 : Number(name));
-      return 0;
-    case "down":
-      await down({ disks: flags.purge, all: flags.all });
-      return 0;
-    case "list": {
-      const hosts = await list();
-      if (flags.json) console.log(JSON.stringify(hosts, null, 2));
-      else for (const h of hosts) console.log([h.name.padEnd(6), h.address.padEnd(15), h.power.padEnd(4), h.link.padEnd(6), h.systemd].join(" "));
-      return 0;
-    }
-  }
-  const action = {
-    add: () => add(name, { ...(flags.disk && { disk: flags.disk }), ...(flags.os && { os: flags.os }) }),
-    remove: (n) => remove(n), "power-on": (n) => powerOn(n), "power-off": (n) => powerOff(n), "power-cut": (n) => powerCut(n), reboot: (n) => reboot(n),
-    partition: (n) => partition(n), heal: (n) => heal(n), wait: (n) => waitFor(n), "fill-disk": (n) => fillDisk(n), "free-disk": (n) => freeDisk(n),
-  }[verb];
-  if (!action || !name) throw new UsageError(action ? "give the name of a host" : "give one of these verbs");
+async function printHosts({ json }) {
+  const hosts = await list();
+  if (json) console.log(JSON.stringify(hosts, null, 2));
+  else for (const h of hosts) console.log([h.name.padEnd(6), h.address.padEnd(15), h.power.padEnd(4), h.link.padEnd(6), h.systemd].join(" "));
+}
+
+const actions = {
+  remove, "power-on": powerOn, "power-off": powerOff, "power-cut": powerCut, reboot, partition, heal, wait: waitFor, "fill-disk": fillDisk, "free-disk": freeDisk,
+};
+
+async function change(action, name, { disk, os } = {}) {
   if (process.getuid() !== 0) throw new Failure("the lab belongs to root: run this as root");
-  await step(`${name}: ${verb}`, async () => void (await action(name)));
-  return 0;
+  const work = action === "add" ? () => add(name, { ...(disk && { disk }), ...(os && { os }) }) : () => actions[action](name);
+  await step(`${name}: ${action}`, async () => void (await work()));
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) await runCommandLine(usage, optionTypes, runCommand, protectCommand(process.argv.slice(2)));
+/** What cli/lab/hostVerb.ts calls. Only `ssh` returns an exit status. */
+export const verbs = {
+  useHybrid: () => void Object.assign(process.env, hybridEnv()),
+  up: async (count) => void (await up(count)),
+  down: async ({ purge, all }) => void (await down({ disks: purge, all })),
+  list: printHosts,
+  ssh: logIn,
+  change,
+};
+
+runVerbIfMain(import.meta.url, ["lab", "host"]);

@@ -4,7 +4,7 @@ import { createRequire } from "node:module";
 import { dirname, join, relative } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { runCommandLine, UsageError } from "../toolchain/commandLine.mjs";
+import { runVerbIfMain } from "../toolchain/command.mjs";
 import { ensurePackages } from "../toolchain/debian.mjs";
 import { ensureEngine, hasEngine } from "../toolchain/engine.mjs";
 import { cacheDir, findSiteDir, isCheckout, projectDir } from "../toolchain/places.mjs";
@@ -40,7 +40,7 @@ async function up() {
   ]);
   const { chooseBackend, preparePulumi, runPulumi } = await loadEngineRunner();
   const prepared = await preparePulumi({ cwd: siteDir, needed: [] });
-  if (findSiteDir() === undefined && !isCheckout) await run(process.execPath, [join(projectDir, "bin", "init.js")], { cwd: siteDir });
+  if (findSiteDir() === undefined && !isCheckout) await run(process.execPath, [join(projectDir, "cli", "pulumi-mesos.mjs"), "init"], { cwd: siteDir });
   claimLab(settings);
   createStackFile(settings);
   if (hasRealSchedulers) addRealSchedulers(settings);
@@ -144,17 +144,12 @@ async function down({ all }) {
   return 0;
 }
 
-const usage = `usage: pulumi-mesos lab [up]            create what is missing, run pulumi up and show the status
-       pulumi-mesos lab status [--json] show the status; exit status 1 if there is a problem
-       pulumi-mesos lab down [--all]    remove the site and its hosts; --all: also the caches
-       pulumi-mesos lab host …          work with single hosts
-       pulumi-mesos lab openstack …     run an OpenStack on this machine
-
-  -C, --cwd DIR   a folder of the project; default: the current one`;
-
-const verbs = { up, status, down };
-await runCommandLine(usage, { json: "boolean", all: "boolean" }, ([verb = "up", extra], options) => {
-  if (!Object.hasOwn(verbs, verb) || extra !== undefined) throw new UsageError(`"${extra ?? verb}" is not a verb of the lab`);
+const inSiteDir = (verb) => (options) => {
   siteDir = findSiteDir() ?? (isCheckout ? projectDir : process.cwd());
-  return verbs[verb](options);
-});
+  return verb(options);
+};
+
+/** What cli/lab/verb.ts calls. Each returns the exit status. */
+export const verbs = { up: inSiteDir(up), status: inSiteDir(status), down: inSiteDir(down) };
+
+runVerbIfMain(import.meta.url, ["lab"]);

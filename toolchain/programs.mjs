@@ -2,8 +2,7 @@
 import { chmodSync, copyFileSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { fileURLToPath } from "node:url";
-import { runCommandLine } from "./commandLine.mjs";
+import { runVerbIfMain } from "./command.mjs";
 import { packTree } from "./debian.mjs";
 import { cacheDir, digest, isCheckout, packageVersion, projectDir } from "./places.mjs";
 import { ensureAliBuildPackage } from "./alibuild.mjs";
@@ -112,25 +111,17 @@ export async function ensureSitePackages({ dir = isCheckout ? join(projectDir, "
   return [...programs, await ensureAliBuildPackage({ dir, log })];
 }
 
-const usage = `usage: pulumi-mesos packages [--rpm] [--analysis] [--requirements FILE]
-
-Builds Debian packages of the programs that workloads need, for your package repository, and prints their paths.
-
-      --rpm                 also RPM packages, except for aliBuild and mesos-analysis-env
-      --analysis            also mesos-analysis-env: JupyterLab, Dask, uproot and coffea for workloads.analysis
-      --requirements FILE   builds mesos-analysis-env from this file, which pins every wheel with its hashes`;
-
-if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  await runCommandLine(usage, { rpm: "boolean", analysis: "boolean", requirements: "string" }, async (_, { rpm, analysis, requirements }) => {
-    const files = await ensureSitePackages();
-    const dir = dirname(files[0]);
-    if (analysis || requirements !== undefined) files.push(await ensureAnalysisEnvironment({ requirements, dir }));
-    // A repository must not offer packages of earlier builds.
-    for (const name of readdirSync(dir)) if (!files.includes(join(dir, name))) rmSync(join(dir, name), { force: true });
-    // The others contain libraries for Debian's Python.
-    const portable = files.filter((file) => file.endsWith("_all.deb"));
-    if (rpm) for (const file of portable) files.push(await convertToRpm(file, dir));
-    files.forEach((file) => console.log(file));
-    return 0;
-  });
+/** `pulumi-mesos packages`: builds them, and prints their paths. */
+export async function buildPackages({ rpm, analysis, requirements }) {
+  const files = await ensureSitePackages();
+  const dir = dirname(files[0]);
+  if (analysis || requirements !== undefined) files.push(await ensureAnalysisEnvironment({ requirements, dir }));
+  // A repository must not offer packages of earlier builds.
+  for (const name of readdirSync(dir)) if (!files.includes(join(dir, name))) rmSync(join(dir, name), { force: true });
+  // The others contain libraries for Debian's Python.
+  const portable = files.filter((file) => file.endsWith("_all.deb"));
+  if (rpm) for (const file of portable) files.push(await convertToRpm(file, dir));
+  files.forEach((file) => console.log(file));
 }
+
+runVerbIfMain(import.meta.url, ["packages"]);

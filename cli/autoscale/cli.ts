@@ -6,26 +6,15 @@ import { findStateFolder } from "../../clients/pulumiProject";
 import { startHttpServer } from "../../programs/service/httpServer";
 import { answerStatus } from "../../programs/service/statusServer";
 import { prepareCloudVariables } from "../cloudVariables";
-import { runCommand, UsageError } from "../commandLine";
-import { locateStack, planStack, type StackLocation, stackOptions } from "../stack";
+import { UsageError } from "../commandLine";
+import { locateStack, planStack, type StackLocation } from "../stack";
 import { Autoscaler } from "./autoscaler";
 import { PoolCloud } from "./cloud";
 import { ResizeEngine } from "./engine";
 import { readJournal, writeJournal } from "./journal";
 import { connectToSite } from "./observe";
 import { createPages, formatStatus } from "./pages";
-
-const usage = `usage: pulumi-mesos autoscale [options]
-
-Shows the work that waits, and what the autoscaler would do with each elastic pool. Changes nothing without --serve.
-
-  -s, --stack NAME   the stack; default: the selected one, or the only one that has a file
-      --json         as JSON
-      --serve        resize the pools until stopped; this is the service on autoscaler.host
-  -C, --cwd DIR      a folder of the project; default: the current one
-
-Exit status: 0: success; 1: there are problems; 2: wrong usage; 3: the site could not be read.
-`;
+import type { AutoscaleOptions } from "./verb";
 
 const UPDATE_TIMEOUT_SEC = 600;
 
@@ -80,22 +69,19 @@ async function serve(location: StackLocation): Promise<never> {
     }
 }
 
-void runCommand({
-    usage,
-    options: { ...stackOptions, json: { type: "boolean", default: false }, serve: { type: "boolean", default: false } },
-    async run(options) {
-        if (options.serve && options.json) throw new UsageError("--serve excludes --json");
-        const location = locateStack(options);
-        Object.assign(process.env, prepareCloudVariables(location, "change"));
-        if (options.serve) return serve(location);
-        const autoscaler = createAutoscaler(location);
-        await autoscaler.assess();
-        // Only the service has the history.
-        const status = {
-            ...autoscaler.status,
-            pools: autoscaler.status.pools.map((pool) => ({ ...pool, coreDays: undefined })),
-        };
-        process.stdout.write(`${options.json ? JSON.stringify(status, undefined, 2) : formatStatus(status)}\n`);
-        return status.troubles.length === 0 ? 0 : 1;
-    },
-});
+/** @returns the exit status */
+export async function runAutoscale(options: AutoscaleOptions): Promise<number> {
+    if (options.serve && options.json) throw new UsageError("--serve excludes --json");
+    const location = locateStack(options);
+    Object.assign(process.env, prepareCloudVariables(location, "change"));
+    if (options.serve) return serve(location);
+    const autoscaler = createAutoscaler(location);
+    await autoscaler.assess();
+    // Only the service has the history.
+    const status = {
+        ...autoscaler.status,
+        pools: autoscaler.status.pools.map((pool) => ({ ...pool, coreDays: undefined })),
+    };
+    process.stdout.write(`${options.json ? JSON.stringify(status, undefined, 2) : formatStatus(status)}\n`);
+    return status.troubles.length === 0 ? 0 : 1;
+}

@@ -1,7 +1,4 @@
-/**
- * `pulumi-mesos build`: runs one declared build immediately. Exit status 0: published; 1: not published; 2: wrong usage; 3: the build
- * could not run.
- */
+/** `pulumi-mesos build`: runs one declared build immediately. */
 import type { Endpoint } from "../../clients/http/group";
 import { MetronomeClient } from "../../clients/metronome/client";
 import { planBuilds } from "../../site/plan/builds";
@@ -9,26 +6,12 @@ import { withAuthorities } from "../../site/plan/certificates";
 import type { SitePlan } from "../../site/plan/types";
 import { schedulerServer } from "../../site/plan/schedulers";
 import type { SiteConfig } from "../../site/schema";
-import { runCommand, UsageError } from "../commandLine";
-import { locateStack, planStack, readStackOutput, stackOptions } from "../stack";
+import { UsageError } from "../commandLine";
+import { locateStack, planStack, readStackOutput } from "../stack";
 import { runBuild } from "./runBuild";
 import { formatResult } from "./runState";
 import { selectBuild } from "./selectBuild";
-
-const usage = `usage: pulumi-mesos build RELEASE[.BUILDER] [options]
-
-  -s, --stack NAME        the stack; default: the selected one
-      --tag PACKAGE=TAG   builds a package at this tag, branch or commit; can be repeated
-      --ref REF           another branch, tag or commit of the recipes
-      --defaults NAME     other defaults of aliBuild
-      --package NAME      other packages than the declared ones; can be repeated
-      --env NAME=VALUE    a variable for build and QA, with which all packages are built anew; can be repeated
-      --no-wait           returns as soon as the build has started
-  -C, --cwd DIR           a folder of the project
-
-A build that differs from the declared one is called RELEASE.now.BUILDER. It publishes its packages, but is not the release's latest.
-Ctrl-C stops the run. METRONOME_PASSWORD is for a Metronome that asks for one.
-`;
+import type { BuildOptions } from "./verb";
 
 function parseAssignments(option: string, form: string, assignments: readonly string[]): Record<string, string> {
     return Object.fromEntries(
@@ -53,37 +36,27 @@ function metronomeEndpoint(site: SiteConfig, plan: SitePlan): Endpoint {
     return user === undefined || password === undefined ? { urls, ca } : { urls, ca, username: user, password };
 }
 
-void runCommand({
-    usage,
-    options: {
-        ...stackOptions,
-        ref: { type: "string" },
-        defaults: { type: "string" },
-        package: { type: "string", multiple: true },
-        tag: { type: "string", multiple: true },
-        env: { type: "string", multiple: true },
-        "no-wait": { type: "boolean", default: false },
-    },
-    allowPositionals: true,
-    async run({ ref, defaults, package: packages, tag, env, "no-wait": noWait, ...options }, [name, ...rest]) {
-        if (name === undefined || rest.length > 0) throw new UsageError("say which release, and one at a time");
-        const { stack, folder } = locateStack(options);
-        const { plan, site } = planTrustingSite(stack, folder);
-        const environment = env && parseAssignments("--env", "NAME=VALUE", env);
-        const tags = tag && parseAssignments("--tag", "PACKAGE=TAG", tag);
-        const build = selectBuild(site, plan, name, { ref, defaults, packages, tags, environment });
-        const page = planBuilds(site, plan)?.url ?? "";
-        const stop = new AbortController();
-        process.on("SIGINT", () => stop.abort()).on("SIGTERM", () => stop.abort());
-        const record = await runBuild({
-            metronome: new MetronomeClient(metronomeEndpoint(site, plan)),
-            page,
-            build,
-            log: (line) => void process.stderr.write(`${line}\n`),
-            wait: !noWait,
-            signal: stop.signal,
-        });
-        process.stdout.write(`${record === undefined ? page : formatResult(record, page)}\n`);
-        return record === undefined || record.state === "published" ? 0 : 1;
-    },
-});
+/** @returns the exit status */
+export async function buildNow(
+    name: string,
+    { ref, defaults, package: packages, tag, env, wait, ...options }: BuildOptions,
+): Promise<number> {
+    const { stack, folder } = locateStack(options);
+    const { plan, site } = planTrustingSite(stack, folder);
+    const environment = env && parseAssignments("--env", "NAME=VALUE", env);
+    const tags = tag && parseAssignments("--tag", "PACKAGE=TAG", tag);
+    const build = selectBuild(site, plan, name, { ref, defaults, packages, tags, environment });
+    const page = planBuilds(site, plan)?.url ?? "";
+    const stop = new AbortController();
+    process.on("SIGINT", () => stop.abort()).on("SIGTERM", () => stop.abort());
+    const record = await runBuild({
+        metronome: new MetronomeClient(metronomeEndpoint(site, plan)),
+        page,
+        build,
+        log: (line) => void process.stderr.write(`${line}\n`),
+        wait,
+        signal: stop.signal,
+    });
+    process.stdout.write(`${record === undefined ? page : formatResult(record, page)}\n`);
+    return record === undefined || record.state === "published" ? 0 : 1;
+}

@@ -86,5 +86,3 @@ export async function runPulumiVerb(args: readonly string[]): Promise<void> {
         process.exitCode = error instanceof DestroyRefused ? 1 : 3;
     }
 }
-
-void runPulumiVerb(process.argv.slice(2));

@@ -1,28 +1,16 @@
-/** `pulumi-mesos export ansible`. Exit status 0: written; 1: refused; 2: wrong usage. */
+/** `pulumi-mesos export ansible`. */
 import { readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { UserError } from "../../clients/errors";
 import { prepareCloudVariables } from "../cloudVariables";
-import { runCommand, UsageError } from "../commandLine";
+import { UsageError } from "../commandLine";
 import { runPreview } from "../report/runPreview";
 import { PulumiStack } from "../rescue/pulumiStack";
-import { locateStack, type StackLocation, stackOptions } from "../stack";
+import { locateStack, type StackLocation } from "../stack";
 import { formatCount, formatNames } from "../text";
 import { checkFolder, writeExport } from "./folder";
 import { readServices } from "./services";
-
-const usage = `usage: pulumi-mesos export ansible DIR [options]
-
-Writes an inventory, the files of all hosts and a playbook that repairs them, as the last up has left them.
-
-  -s, --stack NAME             the stack; default: the selected one
-  -C, --cwd DIR                a folder of the project
-  --vault-password-file FILE   also writes the files with secrets, encrypted for Ansible Vault with the password in FILE
-
-Exit status: 0 written, 1 refused or failed, 2 wrong usage.
-`;
-
-const options = { ...stackOptions, "vault-password-file": { type: "string" } } as const;
+import type { ExportOptions } from "./verb";
 
 function readPassword(file: string): string {
     const stats = statSync(file, { throwIfNoEntry: false });
@@ -48,36 +36,26 @@ async function requireDeployed(location: StackLocation): Promise<void> {
         );
 }
 
-void runCommand({
-    usage,
-    options,
-    allowPositionals: true,
-    errorStatus: 1,
-    async run(values, [format, target, ...rest]) {
-        if (format !== "ansible" || !target || rest.length > 0)
-            throw new UsageError("give the format, which is ansible, and one folder");
-        const passwordFile = values["vault-password-file"];
-        const password = passwordFile === undefined ? undefined : readPassword(passwordFile);
-        const location = locateStack(values, false);
-        const folder = resolve(target);
-        checkFolder(folder);
-        const stack = new PulumiStack(location.folder, location.stack).readOnly();
-        const state = await stack.exportState();
-        const revealed = state === undefined || password === undefined ? [] : await stack.revealResources();
-        const services = readServices(state?.text ?? "{}", revealed);
-        if (services.length === 0)
-            throw new UserError(
-                `the stack ${location.stack} has no services on hosts\n  fix: run pulumi-mesos up first`,
-            );
-        await requireDeployed(location);
-        writeExport(folder, services, password);
-        const hosts = formatCount(new Set(services.map(({ config }) => config.host)).size, "host");
-        const secrets = password === undefined ? "without secrets" : "with encrypted secrets";
-        const vaultOption = password === undefined ? "" : " --ask-vault-pass";
-        process.stdout.write(
-            `Exported ${formatCount(services.length, "service")} on ${hosts} to ${folder}, ${secrets}.\n` +
-                `To see what differs, run this there: ansible-playbook site.yml --check -v${vaultOption}\n`,
-        );
-        return 0;
-    },
-});
+export async function exportAnsible(target: string, values: ExportOptions): Promise<void> {
+    if (target === "") throw new UsageError("give the folder to write");
+    const passwordFile = values.vaultPasswordFile;
+    const password = passwordFile === undefined ? undefined : readPassword(passwordFile);
+    const location = locateStack(values, false);
+    const folder = resolve(target);
+    checkFolder(folder);
+    const stack = new PulumiStack(location.folder, location.stack).readOnly();
+    const state = await stack.exportState();
+    const revealed = state === undefined || password === undefined ? [] : await stack.revealResources();
+    const services = readServices(state?.text ?? "{}", revealed);
+    if (services.length === 0)
+        throw new UserError(`the stack ${location.stack} has no services on hosts\n  fix: run pulumi-mesos up first`);
+    await requireDeployed(location);
+    writeExport(folder, services, password);
+    const hosts = formatCount(new Set(services.map(({ config }) => config.host)).size, "host");
+    const secrets = password === undefined ? "without secrets" : "with encrypted secrets";
+    const vaultOption = password === undefined ? "" : " --ask-vault-pass";
+    process.stdout.write(
+        `Exported ${formatCount(services.length, "service")} on ${hosts} to ${folder}, ${secrets}.\n` +
+            `To see what differs, run this there: ansible-playbook site.yml --check -v${vaultOption}\n`,
+    );
+}

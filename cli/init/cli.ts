@@ -6,35 +6,14 @@ import { createInterface } from "node:readline/promises";
 import { quoteForShell } from "../../clients/formats/shell";
 import { PROJECT_DIR } from "../../clients/project";
 import { findPulumiProject, type PulumiProject, stackFileOf } from "../../clients/pulumiProject";
-import { runCommand, UsageError } from "../commandLine";
-import {
-    exampleAnswers,
-    gitignore,
-    projectNameFor,
-    renderPackage,
-    renderProject,
-    renderStack,
-    type SiteAnswers,
-} from "./files";
+import { UsageError } from "../commandLine";
+import { exampleAnswers, type SiteAnswers } from "./answers";
+import { gitignore, projectNameFor, renderPackage, renderProject, renderStack } from "./files";
 import { renderProposal, surveyHosts } from "./fromHosts";
 import { describeNewHost, findNewHosts, recordHosts } from "./hostKeys";
 import { pipelines } from "./pipelines";
 import { findPackageSource } from "./source";
-
-const usage = `usage: pulumi-mesos init [NAME] [options]
-
-Creates the stack file Pulumi.NAME.yaml, and the files that all sites in a folder share: Pulumi.yaml, apps/, jobs/, .gitignore and
-package.json. Existing files are not changed. In a terminal it asks for what no option gives.
-
-      --masters LIST   addresses of 1, 3 or 5 hosts for ZooKeeper and the masters, separated by commas
-      --agents LIST    addresses of the agents' hosts
-      --user NAME      the user for SSH; default: ${exampleAnswers.user}
-      --key FILE       its private key; default: ${exampleAnswers.privateKeyFile}
-      --host-keys FILE a known_hosts file that has the keys of these hosts; default: those that ssh uses
-      --from-hosts     read ZooKeeper, masters and agents that already run there, and declare them as they are
-      --ci FORGE       also a pipeline that previews every change: github or gitlab
-  -C, --cwd DIR        another folder
-`;
+import type { InitOptions } from "./verb";
 
 const splitList = (text: string): string[] => text.split(/[\s,]+/).filter((item) => item !== "");
 
@@ -45,16 +24,8 @@ function parseAddresses(option: string, text: string): string[] {
     return addresses;
 }
 
-interface SiteOptions {
-    readonly masters?: string;
-    readonly agents?: string;
-    readonly user?: string;
-    readonly key?: string;
-    readonly "host-keys"?: string;
-}
-
 /** Asks for what the options do not give. */
-async function askForSite(name: string, options: SiteOptions): Promise<SiteAnswers> {
+async function askForSite(name: string, options: InitOptions): Promise<SiteAnswers> {
     const { masters, agents, user, privateKeyFile } = exampleAnswers;
     const mastersText =
         options.masters ?? (await ask("Addresses of 1, 3 or 5 hosts for ZooKeeper and the masters", masters.join(",")));
@@ -67,7 +38,7 @@ async function askForSite(name: string, options: SiteOptions): Promise<SiteAnswe
         ),
         user: options.user ?? (await ask("User for SSH, root or one with passwordless sudo", user)),
         privateKeyFile: options.key ?? (await ask("Its private key", privateKeyFile)),
-        knownHostsFile: options["host-keys"],
+        knownHostsFile: options.hostKeys,
     };
     if (![1, 3, 5].includes(answers.masters.length))
         throw new UsageError(`--masters lists ${answers.masters.length} hosts: a quorum needs 1, 3 or 5`);
@@ -162,40 +133,24 @@ async function explainNextSteps({ name, masters, agents, privateKeyFile, knownHo
     process.stdout.write(`\nNext:\n${steps.join("")}`);
 }
 
-void runCommand({
-    usage,
-    options: {
-        masters: { type: "string" },
-        agents: { type: "string" },
-        user: { type: "string" },
-        key: { type: "string" },
-        "host-keys": { type: "string" },
-        "from-hosts": { type: "boolean" },
-        ci: { type: "string" },
-        cwd: { type: "string", short: "C" },
-    },
-    allowPositionals: true,
-    errorStatus: 3,
-    async run({ ci, cwd, "from-hosts": fromHosts, ...options }, [name, ...rest]) {
-        if (rest.length > 0) throw new UsageError("give one name for the site, for example prod");
-        if (ci !== undefined && !Object.hasOwn(pipelines, ci))
-            throw new UsageError(`--ci is "${ci}": ${Object.keys(pipelines).join(" or ")} is allowed`);
-        if (fromHosts === true && [name, options.masters, options.agents].includes(undefined))
-            throw new UsageError("--from-hosts needs a name for the site, --masters and --agents");
-        const start = resolve(cwd ?? ".");
-        const project = findPulumiProject(start);
-        if (name !== undefined) checkName(name, project);
-        const folder = project?.folder ?? start;
-        const answers = name === undefined ? undefined : await askForSite(name, options);
-        const running = answers && fromHosts === true ? await readRunningSite(answers) : undefined;
-        const written = [...writeSharedFiles(folder, ci)];
-        if (answers !== undefined) {
-            written.push(`Pulumi.${answers.name}.yaml`);
-            writeFileSync(join(folder, `Pulumi.${answers.name}.yaml`), running ?? renderStack(answers));
-        }
-        process.stdout.write(written.length === 0 ? "all files exist\n" : `wrote ${written.join(", ")}\n`);
-        process.stdout.write(explainInstall(folder));
-        if (answers !== undefined) await explainNextSteps(answers);
-        return 0;
-    },
-});
+export async function initSite(
+    name: string | undefined,
+    { ci, cwd, fromHosts, ...options }: InitOptions,
+): Promise<void> {
+    if (fromHosts === true && [name, options.masters, options.agents].includes(undefined))
+        throw new UsageError("--from-hosts needs a name for the site, --masters and --agents");
+    const start = resolve(cwd ?? ".");
+    const project = findPulumiProject(start);
+    if (name !== undefined) checkName(name, project);
+    const folder = project?.folder ?? start;
+    const answers = name === undefined ? undefined : await askForSite(name, options);
+    const running = answers && fromHosts === true ? await readRunningSite(answers) : undefined;
+    const written = [...writeSharedFiles(folder, ci)];
+    if (answers !== undefined) {
+        written.push(`Pulumi.${answers.name}.yaml`);
+        writeFileSync(join(folder, `Pulumi.${answers.name}.yaml`), running ?? renderStack(answers));
+    }
+    process.stdout.write(written.length === 0 ? "all files exist\n" : `wrote ${written.join(", ")}\n`);
+    process.stdout.write(explainInstall(folder));
+    if (answers !== undefined) await explainNextSteps(answers);
+}

@@ -1,26 +1,7 @@
 /** The files of a new site's repository. */
 import { basename } from "node:path";
 import { stringify } from "yaml";
-
-/** What a new stack file declares; documentation's example addresses stand for what is not known yet. */
-export interface SiteAnswers {
-    /** Of the stack and the cluster. */
-    readonly name: string;
-    /** Addresses of the hosts for ZooKeeper and the masters: 1, 3 or 5. */
-    readonly masters: readonly string[];
-    readonly agents: readonly string[];
-    readonly user: string;
-    readonly privateKeyFile: string;
-    /** @default - the files that `ssh` uses */
-    readonly knownHostsFile?: string;
-}
-
-export const exampleAnswers: Omit<SiteAnswers, "name"> = {
-    masters: ["192.0.2.1", "192.0.2.2", "192.0.2.3"],
-    agents: ["192.0.2.11", "192.0.2.12"],
-    user: "root",
-    privateKeyFile: "~/.ssh/id_ed25519",
-};
+import type { SiteAnswers } from "./answers";
 
 /** The installed package, from the project's folder. */
 const PACKAGE = "node_modules/pulumi-mesos";

@@ -5,7 +5,8 @@ import { ConcurrencyLimit } from "../../clients/http/concurrencyLimit";
 import { openSsh } from "../../clients/ssh/ssh";
 import { runOnHost } from "../../provider/host/library";
 import { proposeSite, type SurveyedHost } from "../../site/adopt/proposal";
-import { type SiteAnswers, stackHeader } from "./files";
+import type { SiteAnswers } from "./answers";
+import { stackHeader } from "./files";
 
 const MAX_CONNECTIONS = 16;
 

@@ -1,67 +1,26 @@
-/**
- * `pulumi-mesos report`: reports what a preview would change. Exit status 0: success; 1: the report fails by --fail-on or --reviewed;
- * 2: wrong usage; 3: the preview did not start.
- */
+/** `pulumi-mesos report`: reports what a preview would change. */
 import { appendFileSync, writeFileSync } from "node:fs";
 import { prepareCloudVariables } from "../cloudVariables";
-import { type OptionValues, runCommand, UsageError, warnOfUnusedOptions } from "../commandLine";
+import { UsageError, warnOfUnusedOptions } from "../commandLine";
 import { shortStackName } from "../../clients/pulumiProject";
 import { openSsh } from "../../clients/ssh/ssh";
-import { locateStack, stackOptions } from "../stack";
+import { locateStack } from "../stack";
 import { formatNames } from "../text";
 import { readDeclaredBackups } from "./backups";
-import { dangerKinds } from "./dangers";
 import { findDeviations } from "./deviations";
 import { readElasticPools } from "./elasticPools";
-import { findFailures, parsePolicy, type PolicyWord, policyWords } from "./policy";
-import { defaultMaxBytes, renderMarkdown } from "./renderMarkdown";
+import { findFailures, parsePolicy, type PolicyWord } from "./policy";
+import { renderMarkdown } from "./renderMarkdown";
 import { postComment } from "./postComment";
 import { createReport } from "./report";
 import { readRecordedPreview, runPreview } from "./runPreview";
 import type { Preview } from "./steps";
-
-const usage = `usage: pulumi-mesos report [options]
-
-  -s, --stack NAME       the stack to preview; default: the selected one
-      --look WHAT        yes: look at hosts and APIs first, for drift; no: go by what the stack remembers;
-                         try (default): look, and go on without what cannot be reached
-      --json [FILE]      the report as JSON; default: standard output
-      --markdown FILE    the page; - (default) is standard output
-      --comment          puts the page into the pull or merge request of this pipeline
-      --max-bytes N      the longest page; default ${defaultMaxBytes}
-      --fail-on LIST     exit status 1 for any of: ${policyWords.join(", ")},
-                         or single dangers: ${dangerKinds.join(", ")}; default refused
-      --events FILE      a recorded event log instead of a preview
-      --policy-pack DIR  a policy pack to run with the preview, e.g. policy
-      --save-plan FILE   keeps what was previewed, for pulumi-mesos up --plan FILE
-      --save-events FILE keeps the event log
-      --reviewed FILE    an event log kept before: exit status 1 when something else would be done now, and what moved
-  -C, --cwd DIR          a folder of the project
-
-Exit status 0: success; 1: the report fails by --fail-on or --reviewed; 2: wrong usage; 3: the preview did not start.
-`;
+import type { ReportOptions } from "./verb";
 
 function write(file: string, text: string): void {
     if (file === "-") process.stdout.write(text);
     else writeFileSync(file, text, { mode: 0o600 });
 }
-
-const options = {
-    ...stackOptions,
-    look: { type: "string", default: "try" },
-    json: { type: "string" },
-    markdown: { type: "string" },
-    comment: { type: "boolean", default: false },
-    "max-bytes": { type: "string", default: String(defaultMaxBytes) },
-    "fail-on": { type: "string", default: "refused" },
-    events: { type: "string" },
-    "policy-pack": { type: "string", multiple: true, default: [] as string[] },
-    "save-plan": { type: "string" },
-    "save-events": { type: "string" },
-    reviewed: { type: "string" },
-} as const;
-
-type Values = OptionValues<typeof options>;
 
 interface Settings {
     readonly look: "yes" | "no" | "try";
@@ -69,9 +28,7 @@ interface Settings {
     readonly failOn: readonly PolicyWord[];
 }
 
-function readSettings({ look, "max-bytes": size, "fail-on": words }: Values): Settings {
-    if (look !== "yes" && look !== "no" && look !== "try")
-        throw new UsageError(`--look is "${look}": yes, no or try is allowed`);
+function readSettings({ look, maxBytes: size, failOn: words }: ReportOptions): Settings {
     const maxBytes = Number(size);
     if (!Number.isInteger(maxBytes) || maxBytes < 1000)
         throw new UsageError("--max-bytes must be a whole number of at least 1000");
@@ -80,10 +37,13 @@ function readSettings({ look, "max-bytes": size, "fail-on": words }: Values): Se
     return { look, maxBytes, failOn: policy.words };
 }
 
-function preview(values: Values, { look }: Settings): Promise<Preview> | Preview {
+function preview(values: ReportOptions, { look }: Settings): Promise<Preview> | Preview {
     if (values.events !== undefined) {
-        const unused = ["policy-pack", "save-plan", "save-events"] as const;
-        warnOfUnusedOptions(Object.fromEntries(unused.map((name) => [name, values[name]])), "with --events");
+        const { policyPack, savePlan, saveEvents } = values;
+        warnOfUnusedOptions(
+            { "policy-pack": policyPack, "save-plan": savePlan, "save-events": saveEvents },
+            "with --events",
+        );
         return readRecordedPreview(values.events);
     }
     const location = locateStack(values, false);
@@ -91,13 +51,13 @@ function preview(values: Values, { look }: Settings): Promise<Preview> | Preview
     return runPreview({
         ...location,
         look,
-        policyPacks: values["policy-pack"],
-        savePlan: values["save-plan"],
-        saveEvents: values["save-events"],
+        policyPacks: values.policyPack,
+        savePlan: values.savePlan,
+        saveEvents: values.saveEvents,
     });
 }
 
-function writePage(page: string, { markdown, json, comment }: Values): void {
+function writePage(page: string, { markdown, json, comment }: ReportOptions): void {
     if (markdown !== undefined) write(markdown, page);
     else if (json !== "-" && !comment) write("-", page);
     const summary = process.env["GITHUB_STEP_SUMMARY"];
@@ -115,7 +75,7 @@ async function commentOnFailure(stack: string, work: () => Promise<number>): Pro
     }
 }
 
-async function runReport(values: Values): Promise<number> {
+async function runReport(values: ReportOptions): Promise<number> {
     const settings = readSettings(values);
     const result = await preview(values, settings);
     // A recorded preview is reported as it was then.
@@ -139,16 +99,8 @@ async function runReport(values: Values): Promise<number> {
     return reasons.length > 0 ? 1 : 0;
 }
 
-// Its value is optional, which parseArgs does not support.
-process.argv = process.argv.map((argument, index, all) =>
-    argument === "--json" && (all[index + 1] ?? "-s").startsWith("-") && all[index + 1] !== "-" ? "--json=-" : argument,
-);
-
-void runCommand({
-    usage,
-    options,
-    run: (values) =>
-        values.comment && values.events === undefined
-            ? commentOnFailure(shortStackName(locateStack(values, false).stack), () => runReport(values))
-            : runReport(values),
-});
+/** @returns the exit status */
+export const writeReport = (values: ReportOptions): Promise<number> =>
+    values.comment && values.events === undefined
+        ? commentOnFailure(shortStackName(locateStack(values, false).stack), () => runReport(values))
+        : runReport(values);

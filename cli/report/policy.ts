@@ -1,5 +1,5 @@
 /** Which reports fail, by `--fail-on`. */
-import { dangerKinds } from "./dangers";
+import { dangerKinds } from "./dangers/danger";
 import type { Report } from "./report";
 
 export const policyWords = ["refused", "danger", "change", "drift", "unseen", "never"] as const;

@@ -2,11 +2,8 @@
 import { readFileSync } from "node:fs";
 import { UsageError } from "../commandLine";
 import { type CommentThread, openGithubThread, openGitlabThread, putComment, truncatePage } from "./commentThread";
-import { commentMark, defaultMaxBytes } from "./renderMarkdown";
-
-export const commentVariables = `On GitHub it needs GITHUB_TOKEN (pull-requests: write), GITHUB_REPOSITORY and the event that the workflow runs for.
-On GitLab it needs GITLAB_TOKEN (a project's token with the scope api), CI_API_V4_URL, CI_PROJECT_ID and CI_MERGE_REQUEST_IID.
-`;
+import { defaultMaxBytes } from "./pageSize";
+import { commentMark } from "./renderMarkdown";
 
 function requireVariable(name: string): string {
     const value = process.env[name];

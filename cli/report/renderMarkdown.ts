@@ -9,10 +9,8 @@ import type { DangerKind } from "./dangers";
 import { fitSections, type Piece, type Section } from "./fitSections";
 import { formatTimes, renderHosts, renderRestarts, renderSetup } from "./hostSections";
 import { escapeMarkdown, limitLines, renderCode, renderTable, toPieces } from "./markdownText";
+import { defaultMaxBytes } from "./pageSize";
 import type { CloudGroup, Report } from "./report";
-
-/** GitHub accepts 65,536 characters in a comment, GitLab a million. */
-export const defaultMaxBytes = 60_000;
 
 /** Errors and warnings with more lines are cut. */
 const maxMessageLines = 60;

@@ -1,12 +1,12 @@
-/** `pulumi-mesos backup`, `restore` and `rescue`. Exit status 0: success; 1: refused, or problems remain; 2: wrong usage. */
+/** `pulumi-mesos backup`, `restore` and `adopt`. */
 import { resolve } from "node:path";
 import type { BackupStore } from "../../clients/backups/store";
 import { UserError } from "../../clients/errors";
 import { prepareCloudVariables } from "../cloudVariables";
-import { type OptionValues, runCommand, UsageError, warnOfUnusedOptions } from "../commandLine";
+import { isUsageError, UsageError } from "../commandLine";
 import { keepMembers } from "../../site/plan/elastic";
 import { recoverMembers } from "../autoscale/members";
-import { locateStack, stackOptions } from "../stack";
+import { locateStack } from "../stack";
 import { adoptSite, checkAdoption } from "./adopt";
 import { checkBackup, createBackup } from "./backup";
 import { describeFacts, findFaults, findLatest, formatAge, hostParts, parseBackupName, type Part } from "./manifest";
@@ -17,44 +17,26 @@ import { restoreSite } from "./restore";
 import { readSite, requireBackup, requirementsFor, type RescueContext, type RescueSite } from "./site";
 import { connectMachines, openSiteStore } from "./siteStore";
 
-const usage = `usage: pulumi-mesos backup [--to LOCATION]            create a backup and verify it
-       pulumi-mesos backup list                       list the backups
-       pulumi-mesos backup inspect [-i KEY]           check the latest backup of each part, and decrypt it if KEY is given
-       pulumi-mesos restore -i KEY                    restore what is lost
-       pulumi-mesos restore --survivor HOST           restore from the data of the only host that still has it
-       pulumi-mesos restore state -i KEY              restore Pulumi's state and nothing else
-       pulumi-mesos adopt [--as-on HOST …]            create a new stack for a running site whose Pulumi state is lost
-
-  -s, --stack NAME       the stack; default: the selected one
-  -C, --cwd DIR          a folder of the project
-  -i, --identity KEY     file with a private key of age or SSH
-  --check                only reports what would be done, and changes nothing
-  --from LOCATION        folder, ssh://user@host/folder or s3://bucket/folder; default: backup.to in the stack file
-  --to LOCATION          the same, for a new backup
-  --backup NAME          the backup to use; default: the latest
-  --accept-old           accepts a backup that is older than backup.maxAgeHours
-  --as-on HOST           where hosts have different secrets, uses those of HOST; may be repeated for secrets that it lacks
-  --replace CLUSTER      renames existing data that is in the way
-`;
-
 const printLine = (text: string): boolean => process.stdout.write(`${text}\n`);
 
-const options = {
-    ...stackOptions,
-    identity: { type: "string", short: "i" },
-    from: { type: "string" },
-    to: { type: "string" },
-    backup: { type: "string" },
-    survivor: { type: "string" },
-    replace: { type: "string" },
-    "as-on": { type: "string", multiple: true, default: [] as string[] },
-    "accept-old": { type: "boolean", default: false },
-    check: { type: "boolean", default: false },
-} as const;
+/** Each verb has some of these. */
+export interface RescueOptions {
+    readonly stack?: string;
+    readonly cwd?: string;
+    readonly identity?: string;
+    readonly from?: string;
+    readonly to?: string;
+    readonly backup?: string;
+    readonly survivor?: string;
+    readonly replace?: string;
+    readonly asOn?: readonly string[];
+    readonly acceptOld?: boolean;
+    readonly check?: boolean;
+}
 
 /** One call of a command. */
 interface Call extends RescueContext {
-    readonly options: OptionValues<typeof options>;
+    readonly options: RescueOptions;
 }
 
 const openDeclaredStore = (call: Call): Promise<BackupStore> =>
@@ -66,7 +48,7 @@ async function openParts(call: Call, parts: readonly Part[]): Promise<OpenedBack
     const sources = await findSources(store, site.plan.cluster, options.backup, parts);
     if (options.identity === undefined)
         throw new UsageError("the backup is encrypted: give the file with its private key, -i KEYFILE");
-    return openBackups(store, sources, resolve(options.identity), requirementsFor(site, options["accept-old"]));
+    return openBackups(store, sources, resolve(options.identity), requirementsFor(site, options.acceptOld === true));
 }
 
 async function printBackups(call: Call): Promise<void> {
@@ -93,7 +75,7 @@ async function inspectBackups(call: Call): Promise<boolean> {
             ? await findStoredParts(site, store)
             : (Object.keys((await readEncrypted(store, options.backup)).manifest.parts) as Part[]);
     const sources = await findSources(store, site.plan.cluster, options.backup, parts);
-    const requirements = requirementsFor(site, options["accept-old"]);
+    const requirements = requirementsFor(site, options.acceptOld === true);
     if (options.identity !== undefined)
         await openBackups(store, sources, resolve(options.identity), { ...requirements, acceptOld: true });
     const faults: string[] = [];
@@ -123,7 +105,7 @@ async function runRestore(call: Call): Promise<boolean> {
     const isHealthy = await restoreSite(call, {
         survivor: options.survivor,
         replace: options.replace === cluster,
-        check: options.check,
+        check: options.check === true,
         openParts: (parts) => {
             const key = parts.join();
             const backup = opened.get(key) ?? openParts(call, parts);
@@ -153,70 +135,48 @@ async function runBackup(call: Call): Promise<void> {
     else printLine(await createBackup(context, store));
 }
 
-const runAdopt = (call: Call): Promise<void> =>
-    call.options.check ? checkAdoption(call, call.options["as-on"]) : adoptSite(call, call.options["as-on"]);
+function runAdopt(call: Call): Promise<void> {
+    const { check, asOn = [] } = call.options;
+    return check ? checkAdoption(call, asOn) : adoptSite(call, asOn);
+}
 
-type OptionName = keyof typeof options;
+export type RescueCommand = "backup" | "list" | "inspect" | "restore" | "state" | "adopt";
 
 interface Command {
-    /** As the user types it. */
-    readonly title: string;
     /** The result is false when problems remain. */
     readonly run: (call: Call) => Promise<unknown>;
-    /** Its options, besides the common ones. */
-    readonly uses: readonly OptionName[];
+    readonly needsHosts?: true;
     readonly changesStack?: true;
 }
 
-const commonOptions: readonly OptionName[] = ["stack", "cwd", "check"];
-const readOptions: readonly OptionName[] = ["identity", "from", "backup", "accept-old"];
+const commands: Readonly<Record<RescueCommand, Command>> = {
+    backup: { run: runBackup, needsHosts: true },
+    list: { run: printBackups },
+    inspect: { run: inspectBackups },
+    restore: { run: runRestore, needsHosts: true, changesStack: true },
+    state: { run: restoreState, changesStack: true },
+    adopt: { run: runAdopt, needsHosts: true, changesStack: true },
+};
 
-const commands = new Map<string, Command>([
-    ["backup", { title: "backup", run: runBackup, uses: ["to", "from"] }],
-    ["list", { title: "backup list", run: printBackups, uses: ["from"] }],
-    ["inspect", { title: "backup inspect", run: inspectBackups, uses: readOptions }],
-    [
-        "restore",
-        { title: "restore", run: runRestore, uses: [...readOptions, "survivor", "replace"], changesStack: true },
-    ],
-    ["state", { title: "restore state", run: restoreState, uses: readOptions, changesStack: true }],
-    ["adopt", { title: "adopt", run: runAdopt, uses: ["as-on"], changesStack: true }],
-]);
-
-function checkOptions({ title, uses }: Command, values: Call["options"]): void {
-    if (values.to !== undefined && !uses.includes("to"))
-        throw new UsageError(`--to is the destination of a new backup, which ${title} does not make`);
-    if (values.to !== undefined && values.from !== undefined) throw new UsageError("--to excludes --from");
-    const unused = (Object.keys(options) as OptionName[]).filter((name) => ![...commonOptions, ...uses].includes(name));
-    warnOfUnusedOptions(Object.fromEntries(unused.map((name) => [name, values[name]])), `on ${title}`);
+async function prepareCall({ needsHosts, changesStack }: Command, options: RescueOptions): Promise<Call> {
+    const location = locateStack(options);
+    Object.assign(process.env, prepareCloudVariables(location, "change"));
+    const declared = readSite(location);
+    const writable = new PulumiStack(declared.folder, declared.stack);
+    const stack = changesStack && !options.check ? writable : writable.readOnly();
+    const plan = needsHosts ? keepMembers(declared.plan, await recoverMembers(declared.plan, stack)) : declared.plan;
+    return { site: { ...declared, plan }, stack, options, progress: new Progress() };
 }
 
-/** Errors that are not the user's come with their stack trace. */
-const formatError = (error: unknown): string =>
-    error instanceof UserError ? error.message : String((error as Error).stack);
-
-void runCommand({
-    usage,
-    options,
-    allowPositionals: true,
-    errorStatus: 1,
-    formatError,
-    async run(values, [verb = "", ...rest]) {
-        const command = commands.get(verb);
-        if (command === undefined || rest.length > 0)
-            throw new UsageError(`give one of these commands: ${[...commands.keys()].join(", ")}`);
-        checkOptions(command, values);
-        const location = locateStack(values);
-        Object.assign(process.env, prepareCloudVariables(location, "change"));
-        const declared = readSite(location);
-        const writable = new PulumiStack(declared.folder, declared.stack);
-        const stack = command.changesStack && !values.check ? writable : writable.readOnly();
-        const needsHosts = ["backup", "restore", "adopt"].includes(verb);
-        const plan = needsHosts
-            ? keepMembers(declared.plan, await recoverMembers(declared.plan, stack))
-            : declared.plan;
-        const site = { ...declared, plan };
-        const isHealthy = (await command.run({ site, stack, options: values, progress: new Progress() })) !== false;
-        return isHealthy ? 0 : 1;
-    },
-});
+/** @returns the exit status */
+export async function runRescue(name: RescueCommand, options: RescueOptions): Promise<number> {
+    const command = commands[name];
+    try {
+        return (await command.run(await prepareCall(command, options))) === false ? 1 : 0;
+    } catch (error) {
+        if (isUsageError(error)) throw error;
+        // Errors that are not the user's come with their stack trace.
+        process.stderr.write(`${error instanceof UserError ? error.message : String((error as Error).stack)}\n`);
+        return 1;
+    }
+}

@@ -1,4 +1,4 @@
-/** `pulumi-mesos status`: the state of a site. Exit status 0: healthy; 1: there are problems; 2: wrong usage; 3: the status is not available. */
+/** `pulumi-mesos status`: the state of a site. */
 import { renameSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { firstLine } from "../../clients/errors";
@@ -8,12 +8,12 @@ import { schedulerServer } from "../../site/plan/schedulers";
 import type { SiteConfig } from "../../site/schema";
 import { readMembers } from "../autoscale/members";
 import { readAutoscalerStatus } from "../autoscale/status";
-import { hasColors, runCommand, UsageError } from "../commandLine";
+import { hasColors, UsageError } from "../commandLine";
 import { createBackupReader } from "../report/backups";
 import { createReport, type Report } from "../report/report";
 import { runPreview } from "../report/runPreview";
 import { PulumiStack } from "../rescue/pulumiStack";
-import { locateStack, planStack, type StackLocation, stackOptions } from "../stack";
+import { locateStack, planStack, type StackLocation } from "../stack";
 import { readStackSecrets, type StackSecrets } from "../stackSecrets";
 import { readPasswords } from "../why/command";
 import { planDeclaredWork } from "../why/declaredWork";
@@ -26,18 +26,7 @@ import { readStatus } from "./readStatus";
 import { parsePort, serveStatus } from "./serve";
 import { formatTable } from "./table";
 import { readUndeclared } from "./undeclared";
-
-const usage = `usage: pulumi-mesos status [options]
-
-  -s, --stack NAME   the stack; default: the selected one
-      --json         as JSON
-      --html FILE    as a page of its own, beside what is printed
-      --watch [SEC]  again and again; --watch=5 every 5 s (default 10), until Ctrl-C
-      --serve        as a page for browsers on this machine that updates itself, until Ctrl-C; --watch sets the interval
-      --port N       of --serve (default 4050; 0: any free port)
-      --drift        looks for what is not as this stack has left it (a preview with --refresh)
-  -C, --cwd DIR      a folder of the project
-`;
+import type { StatusOptions } from "./verb";
 
 async function findDrift(stack: string, folder: string): Promise<string[]> {
     let report: Report;
@@ -102,67 +91,59 @@ function parseInterval(watch: string | undefined): number | undefined {
     return seconds;
 }
 
-// The interval is optional, which parseArgs does not support.
-process.argv = process.argv.map((argument) => (argument === "--watch" ? "--watch=10" : argument));
-
-void runCommand({
-    usage,
-    options: {
-        ...stackOptions,
-        json: { type: "boolean", default: false },
-        html: { type: "string" },
-        watch: { type: "string" },
-        drift: { type: "boolean", default: false },
-        serve: { type: "boolean", default: false },
-        port: { type: "string" },
-    },
-    async run({ json, html, watch, drift, serve, port: portOption, ...options }) {
-        const intervalSec = parseInterval(watch);
-        if (serve && (json || html !== undefined)) throw new UsageError("--serve excludes --json and --html");
-        if (!serve && portOption !== undefined) throw new UsageError("--port needs --serve");
-        const port = parsePort(portOption);
-        const location = locateStack(options);
-        const { stack, folder } = location;
-        const { plan, site } = planStack(stack, folder);
-        let secrets = readStackSecrets(stack, folder, plan);
-        let connect = await prepareServers(location, site, secrets);
-        const readBackups = createBackupReader({ ...location, site, plan }, openSsh);
-        let isRefused = false;
-        const read = async (): Promise<SiteStatus> => {
-            // An `up` in the meantime may have replaced the credential.
-            if (isRefused) {
-                secrets = readStackSecrets(stack, folder, plan);
-                connect = await prepareServers(location, site, secrets);
-            }
-            const servers = connect();
-            const autoscaler = await readAutoscalerStatus(plan, () =>
-                readMembers(plan, new PulumiStack(folder, stack)),
-            );
-            const status = await readStatus({
-                stack,
-                ...secrets,
-                plan: keepMembers(secrets.plan, new Set(autoscaler?.pools.flatMap(({ hosts }) => hosts))),
-                autoscaler,
-                urls: secureUrls(secrets.plan, site),
-                readBackups,
-                readUndeclared: () => readUndeclared(servers),
-                maxBackupHours: site.backup?.maxAgeHours,
-                pages: listPages(plan, site),
-                drift: drift ? await findDrift(stack, folder) : undefined,
-            });
-            isRefused = isCredentialRefused(status);
-            return status;
-        };
-        if (serve) return serveStatus({ stack, read, port, refreshSec: intervalSec ?? 10 });
-        for (;;) {
-            const status = await read();
-            if (html !== undefined) writePage(html, renderPage(status, intervalSec));
-            const isWatching = intervalSec !== undefined;
-            process.stdout.write(
-                json ? `${JSON.stringify(status, undefined, isWatching ? 0 : 2)}\n` : formatStatus(status, isWatching),
-            );
-            if (!isWatching) return status.problems.length === 0 ? 0 : 1;
-            await sleep(intervalSec * 1000);
+/** @returns the exit status */
+export async function showStatus({
+    json,
+    html,
+    watch,
+    drift,
+    serve,
+    port: portOption,
+    ...options
+}: StatusOptions): Promise<number> {
+    const intervalSec = parseInterval(watch);
+    if (serve && (json || html !== undefined)) throw new UsageError("--serve excludes --json and --html");
+    if (!serve && portOption !== undefined) throw new UsageError("--port needs --serve");
+    const port = parsePort(portOption);
+    const location = locateStack(options);
+    const { stack, folder } = location;
+    const { plan, site } = planStack(stack, folder);
+    let secrets = readStackSecrets(stack, folder, plan);
+    let connect = await prepareServers(location, site, secrets);
+    const readBackups = createBackupReader({ ...location, site, plan }, openSsh);
+    let isRefused = false;
+    const read = async (): Promise<SiteStatus> => {
+        // An `up` in the meantime may have replaced the credential.
+        if (isRefused) {
+            secrets = readStackSecrets(stack, folder, plan);
+            connect = await prepareServers(location, site, secrets);
         }
-    },
-});
+        const servers = connect();
+        const autoscaler = await readAutoscalerStatus(plan, () => readMembers(plan, new PulumiStack(folder, stack)));
+        const status = await readStatus({
+            stack,
+            ...secrets,
+            plan: keepMembers(secrets.plan, new Set(autoscaler?.pools.flatMap(({ hosts }) => hosts))),
+            autoscaler,
+            urls: secureUrls(secrets.plan, site),
+            readBackups,
+            readUndeclared: () => readUndeclared(servers),
+            maxBackupHours: site.backup?.maxAgeHours,
+            pages: listPages(plan, site),
+            drift: drift ? await findDrift(stack, folder) : undefined,
+        });
+        isRefused = isCredentialRefused(status);
+        return status;
+    };
+    if (serve) return serveStatus({ stack, read, port, refreshSec: intervalSec ?? 10 });
+    for (;;) {
+        const status = await read();
+        if (html !== undefined) writePage(html, renderPage(status, intervalSec));
+        const isWatching = intervalSec !== undefined;
+        process.stdout.write(
+            json ? `${JSON.stringify(status, undefined, isWatching ? 0 : 2)}\n` : formatStatus(status, isWatching),
+        );
+        if (!isWatching) return status.problems.length === 0 ? 0 : 1;
+        await sleep(intervalSec * 1000);
+    }
+}

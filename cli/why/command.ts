@@ -6,9 +6,9 @@ import { schedulerServer } from "../../site/plan/schedulers";
 import { listServices } from "../../site/plan/services";
 import type { ServerPlan } from "../../site/plan/types";
 import { readMembers } from "../autoscale/members";
-import { type Command, hasColors, UsageError } from "../commandLine";
+import { hasColors, UsageError } from "../commandLine";
 import { PulumiStack } from "../rescue/pulumiStack";
-import { locateStack, planStack, type StackLocation, stackOptions } from "../stack";
+import { locateStack, planStack, type StackLocation } from "../stack";
 import { readStackSecrets } from "../stackSecrets";
 import { type Answer, exitStatusOf, formatAnswer } from "./answer";
 import { planDeclaredWork } from "./declaredWork";
@@ -23,28 +23,7 @@ import {
 import { findTarget, type Target, unknownTarget } from "./findTarget";
 import { listFrameworks, listHosts, readWorkNames } from "./listTargets";
 import { SiteServers } from "./servers";
-
-const usage = `usage: pulumi-mesos why NAME [options]
-
-Says why something does not run as declared, and what would help. NAME is an app or pod (/shop/web), a job, a host, or a
-framework (Marathon, "Work Queue", one of your own); a part is enough if only one name has it.
-
-  -s, --stack NAME   the stack; default: the selected one, or the only one that has a file
-      --kind KIND    app, pod, job, host or framework, where several have the name
-      --json         as JSON
-  -C, --cwd DIR      a folder of the project; default: the current one
-
-Exit status: 0: it runs as declared; 1: something is wrong; 2: wrong usage; 3: the servers could not be read.
-`;
-
-const kinds: readonly Target["kind"][] = ["app", "pod", "job", "host", "framework"];
-
-function parseKind(kind: string | undefined): Target["kind"] | undefined {
-    const known = kinds.find((one) => one === (kind === "agent" ? "host" : kind));
-    if (kind !== undefined && known === undefined)
-        throw new UsageError(`--kind is "${kind}": ${kinds.join(", ")} are allowed`);
-    return known;
-}
+import type { WhyOptions } from "./verb";
 
 async function explainTarget(servers: SiteServers, { kind, name }: Target, around: Surroundings): Promise<Answer> {
     switch (kind) {
@@ -111,27 +90,15 @@ async function connect(location: StackLocation): Promise<SiteServers> {
     return new SiteServers({ plan, site, work, operator, passwords, ssh: openSsh }, { marathon, metronome });
 }
 
-const options = {
-    ...stackOptions,
-    kind: { type: "string" },
-    json: { type: "boolean", default: false },
-} as const;
-
-export const whyCommand: Command<typeof options> = {
-    usage,
-    options,
-    allowPositionals: true,
-    async run({ stack, cwd, kind, json }, names) {
-        const [query, ...others] = names;
-        if (query === undefined || query === "" || others.length > 0)
-            throw new UsageError("give one name, such as /shop/web; quote it if it contains spaces");
-        const wantedKind = parseKind(kind);
-        const servers = await connect(locateStack({ stack, cwd }));
-        const answer = await answerQuestion(servers, query, wantedKind, Date.now());
-        // If Marathon or Metronome could not be read, the answer says so where it matters.
-        const mastersFailure = servers.failures.get("Mesos");
-        if (mastersFailure !== undefined) process.stderr.write(`continuing without Mesos: ${mastersFailure}\n`);
-        process.stdout.write(`${json ? JSON.stringify(answer, undefined, 2) : formatAnswer(answer, hasColors())}\n`);
-        return exitStatusOf(answer);
-    },
-};
+/** @returns the exit status */
+export async function showAnswer(query: string, { stack, cwd, kind, json }: WhyOptions): Promise<number> {
+    if (query === "") throw new UsageError("give a name, such as /shop/web");
+    const wantedKind = kind === "agent" ? "host" : kind;
+    const servers = await connect(locateStack({ stack, cwd }));
+    const answer = await answerQuestion(servers, query, wantedKind, Date.now());
+    // If Marathon or Metronome could not be read, the answer says so where it matters.
+    const mastersFailure = servers.failures.get("Mesos");
+    if (mastersFailure !== undefined) process.stderr.write(`continuing without Mesos: ${mastersFailure}\n`);
+    process.stdout.write(`${json ? JSON.stringify(answer, undefined, 2) : formatAnswer(answer, hasColors())}\n`);
+    return exitStatusOf(answer);
+}

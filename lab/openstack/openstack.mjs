@@ -1,13 +1,10 @@
-// A real OpenStack on this machine, beside the bare-metal hosts:
-//   pulumi-mesos lab openstack           creates what is missing and starts all services; a second run changes nothing
-//   pulumi-mesos lab openstack status    shows services and memory; --json for programs. Exit status 1 if there is a problem
-//   pulumi-mesos lab openstack down      stops it; --wipe: also deletes its data
+// A real OpenStack on this machine, beside the bare-metal hosts. The command line is pulumi-mesos lab openstack VERB …
 // Tests can import the same functions. The registered hosts of the hybrid site, lab/Pulumi.lab-openstack.yaml, start with it:
 // pulumi-mesos lab host --hybrid VERB …
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { runCommandLine, UsageError } from "../../toolchain/commandLine.mjs";
+import { runVerbIfMain } from "../../toolchain/command.mjs";
 import { findSiteDir, projectDir } from "../../toolchain/places.mjs";
 import { Failure, say, step } from "../../toolchain/steps.mjs";
 import { checkMachine, down as hostsDown, up as hostsUp } from "../hosts.mjs";
@@ -83,15 +80,6 @@ async function findProblems(settings, services) {
 
 // ---------------------------------------------------------------- command line
 
-const usage = `usage: node lab/openstack/openstack.mjs VERB …
-  up                              creates what is missing and starts all services
-  down [--wipe]                   stops everything; --wipe: also deletes databases, instances and volumes
-  status [--json]
-  list CLOUD …                    servers, ports, volumes … of a project, as JSON; of several projects, a list
-  delete CLOUD server|volume|port NAME
-  empty CLOUD …                   deletes everything in these projects, except quotas and users
-  kill | restart SERVICE          nova-api, keystone, … (status lists them)`;
-
 function statusTable({ services, memoryMiB: memory, guestsMiB, virtualisation, clouds, problems }) {
   const rows = services.map(({ name, pid, memoryMiB: own }) => [name.padEnd(34), pid ? "up" : "DOWN", String(own).padStart(6), "MiB"].join("  "));
   return [...rows, `${services.length} services, ${memory} MiB; instances (${virtualisation}): ${guestsMiB} MiB`, `clouds: ${clouds}`, "",
@@ -124,21 +112,26 @@ async function showStatus(asJson) {
   return state.problems.length === 0 ? 0 : 1;
 }
 
-async function runCommand([verb = "up", ...words], { wipe, json }) {
-  if (verb === "up") await startEverything();
-  else if (verb === "down") {
-    await hostsDown({ disks: true, all: wipe, settings: readHybridSettings() });
-    await down({ wipe });
-  } else if (verb === "status") return showStatus(json);
-  else if (verb === "list" && words.length > 0) {
-    const contents = await list(words);
-    console.log(JSON.stringify(words.length === 1 ? contents[0] : contents, null, 2));
-  } else if (verb === "delete" && words.length === 3) await remove(...words);
-  else if (verb === "empty" && words.length > 0) await empty(words);
-  else if (verb === "kill" && words.length === 1) await kill(words[0]);
-  else if (verb === "restart" && words.length === 1) await restart(words[0]);
-  else throw new UsageError("give one of these verbs, with its arguments");
-  return 0;
+async function stopEverything({ wipe }) {
+  await hostsDown({ disks: true, all: wipe, settings: readHybridSettings() });
+  await down({ wipe });
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) await runCommandLine(usage, { wipe: "boolean", json: "boolean" }, runCommand);
+async function printContents(clouds) {
+  const contents = await list(clouds);
+  console.log(JSON.stringify(clouds.length === 1 ? contents[0] : contents, null, 2));
+}
+
+/** What cli/lab/openstackVerb.ts calls. Only `status` returns an exit status. */
+export const verbs = {
+  up: startEverything,
+  down: stopEverything,
+  status: ({ json }) => showStatus(json),
+  list: printContents,
+  delete: async (cloud, kind, name) => void (await remove(cloud, kind, name)),
+  empty: async (clouds) => void (await empty(clouds)),
+  kill: async (service) => void (await kill(service)),
+  restart: async (service) => void (await restart(service)),
+};
+
+runVerbIfMain(import.meta.url, ["lab", "openstack"]);

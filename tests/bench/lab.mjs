@@ -47,7 +47,7 @@ function planOf(text, dir) {
     const file = join(dir, "stack.yaml");
     writeFileSync(file, text);
     return JSON.parse(
-        execFileSync("node", [join(projectDir, "bin", "site.js"), "plan", "-s", file, "--json"], {
+        execFileSync("node", [join(projectDir, "bin", "pulumi-mesos.js"), "plan", "-s", file, "--json"], {
             encoding: "utf8",
             maxBuffer: 1 << 26,
         }),

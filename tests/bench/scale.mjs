@@ -43,7 +43,7 @@ export async function scale() {
         const p = await project(`scale${n}`, { large: largeSite(n) });
         const file = join(p.dir, "site.yaml");
         writeFileSync(file, largeSite(n));
-        const plan = await measure("node", [join(p.dir, "bin", "site.js"), "check", "-s", file], {
+        const plan = await measure("node", [join(p.dir, "bin", "pulumi-mesos.js"), "check", "-s", file], {
             cwd: p.dir,
             env: p.env,
         });

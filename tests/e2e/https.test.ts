@@ -1,6 +1,5 @@
 /** Marathon and Metronome over HTTPS, with a given certificate and with those of the site's own authority: the lab's stand-ins, on real hosts. */
 import { Resolver } from "node:dns/promises";
-import { join } from "node:path";
 import { HttpGroup } from "../../clients/http/group";
 import { Authority, type Signed } from "../fakes/authority";
 import { addressOf, on } from "./support/hosts";
@@ -135,7 +134,7 @@ test("from a given certificate to those of the site's own authority: one for eac
         expect(await on(host, "stat -c '%a %U' /etc/marathon/tls-key.pem")).toBe("600 marathon\n");
         expect(await on(host, "journalctl --no-pager -o cat; ps -eo args")).not.toContain(key);
     }
-    const { stdout } = await run(process.execPath, [join("bin", "status.js"), "-s", "lab", "--json"], {
+    const { stdout } = await run(process.execPath, ["toolchain/tool.mjs", "status", "-s", "lab", "--json"], {
         cwd: copyDir(),
     });
     const { expiries, problems } = JSON.parse(stdout) as {

@@ -238,7 +238,7 @@ test("each part is backed up by the host that leads it, once, and status tells i
         for (const file of readdirSync(join(kept(), name)))
             expect(secretsIn(readFileSync(join(kept(), name, file), "latin1"), secrets)).toEqual([]);
     expect(await succeeds("inspect", "-i", key())).toMatch(/3 agents, quotas of 1 roles.*decrypted with the key/s);
-    const { stdout } = await run(process.execPath, [join("bin", "status.js"), "-s", "lab", "--json"], {
+    const { stdout } = await run(process.execPath, ["toolchain/tool.mjs", "status", "-s", "lab", "--json"], {
         cwd: copyDir(),
     });
     const { backups, problems } = JSON.parse(stdout) as { backups: { ageHours: number }[]; problems: string[] };

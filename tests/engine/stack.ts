@@ -167,9 +167,17 @@ export class Stack {
         return { ok: status === 0, text: `${stdout}${stderr}` };
     }
 
-    /** One of the project's own programs, on this stack. */
+    /** A verb of `pulumi-mesos`, on this stack. */
     public tool(name: string, ...args: string[]): ToolResult {
-        return this.run(process.execPath, [join(root, "bin", `${name}.js`), "-s", "test", "-C", this.dir, ...args]);
+        return this.run(process.execPath, [
+            join(root, "toolchain", "tool.mjs"),
+            name,
+            "-s",
+            "test",
+            "-C",
+            this.dir,
+            ...args,
+        ]);
     }
 
     public preview(...args: string[]): Result {

@@ -1,7 +1,8 @@
 /** Pulumi writes a stack file again when a setting changes. Ours have a form that survives this, so that a commit shows the change only. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { exampleAnswers, renderStack } from "../../cli/init/files";
+import { exampleAnswers } from "../../cli/init/answers";
+import { renderStack } from "../../cli/init/files";
 import { Stack } from "./stack";
 
 const root = join(__dirname, "..", "..");

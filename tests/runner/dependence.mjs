@@ -31,7 +31,7 @@ export const onlyChecked = [
 export const namesOnly = [
     { path: "build.mjs", why: "names every entry point; a bundle depends on its own" },
     { path: "toolchain/project.mjs", why: "looks at the age of every source, to bundle anew" },
-    { path: "toolchain/tool.mjs", why: "runs the bundle that its caller names" },
+    { path: "toolchain/command.mjs", why: "runs the verb that its caller names" },
     {
         path: "toolchain/programs.mjs",
         why: "packs all programs for the hosts' repository; `declared` below tells which are installed",
@@ -42,6 +42,10 @@ export const namesOnly = [
 
 /** Files that are needed at run time, although the text does not mention them. */
 export const needs = [
+    { path: "cli/pulumi-mesos.mjs", needs: ["bin/pulumi-mesos.js"], why: "it may run any verb" },
+    { path: "lab/lab.mjs", needs: ["cli/lab/verb.ts"], why: "its command line" },
+    { path: "lab/hosts.mjs", needs: ["cli/lab/hostVerb.ts"], why: "its command line" },
+    { path: "lab/openstack/openstack.mjs", needs: ["cli/lab/openstackVerb.ts"], why: "its command line" },
     {
         path: "tests/driver/scheduler.ts",
         needs: ["programs/driver/", "lab/mesos/"],

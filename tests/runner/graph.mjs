@@ -97,7 +97,7 @@ const inCheckout =
 // "toolchain/pulumi.mjs", `${root}/lab/hosts`, <rootDir>/tests/x; but not /etc/x.
 const slashed = /(?:^|[^\w./@$-]|[}>]\/)((?:\.{1,2}\/)*[\w@-][\w.@-]*(?:\/[\w@-][\w.@-]*)+)(?![\w@-]|\/[\w$*{])/g;
 const fileName = /["'`]([\w@-][\w.@-]*\.\w+)["'`]/g;
-// stack.tool("report"), "toolchain/tool.mjs", "build-now", node toolchain/tool.mjs comment
+// stack.tool("report"), "toolchain/tool.mjs", "build", node toolchain/tool.mjs report
 const toolName = /\btool(?:\("|\.mjs"?\)?,?\s+"?)([\w-]+)/g;
 
 /**
@@ -121,7 +121,7 @@ function findNamed(text, from, places) {
         const clean = path.replace(/\.+$/, "");
         found.push(...places.at(clean), ...places.at(join(beside, clean)));
     }
-    for (const [, name] of text.matchAll(toolName)) found.push(...places.at(`bin/${name}.js`));
+    for (const [, name] of text.matchAll(toolName)) found.push(...places.at(`cli/${name}/verb.ts`));
     return found;
 }
 

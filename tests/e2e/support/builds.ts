@@ -171,7 +171,7 @@ export async function built(name: string): Promise<RunRecord> {
 
 /** `npm run build-now`, on the tests' stack. */
 export const buildNow = (...args: string[]): Promise<Result> =>
-    run(process.execPath, ["toolchain/tool.mjs", "build-now", "-s", "lab", ...args], {
+    run(process.execPath, ["toolchain/tool.mjs", "build", "-s", "lab", ...args], {
         cwd: copyDir(),
         timeoutSec: 180,
     });

@@ -1,5 +1,4 @@
 /** The rescue's commands on the lab's stack, and the loss of what Pulumi remembers. */
-import { join } from "node:path";
 import { HOSTS, lab } from "./hosts";
 import { copyDir } from "./places";
 import { must, type Result, Running } from "./processes";
@@ -8,7 +7,7 @@ import { tell } from "./steps";
 
 export function startRescue(...args: string[]): Running {
     tell(`rescue ${args.join(" ")}`);
-    const all = [join("bin", "rescue.js"), ...args, "--stack", "lab"];
+    const all = ["toolchain/tool.mjs", "rescue", ...args, "--stack", "lab"];
     return new Running(`rescue ${args.join(" ")}`, process.execPath, all, { cwd: copyDir(), timeoutSec: 900 });
 }
 

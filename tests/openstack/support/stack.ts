@@ -102,7 +102,7 @@ export class Stack {
     /** A rescue's command, the way `npm run rescue --` runs it, that must succeed. @returns what it wrote */
     public async rescue(...args: string[]): Promise<string> {
         tell(`rescue ${args.join(" ")}`);
-        const all = [join("bin", "rescue.js"), ...args, "--stack", this.name];
+        const all = ["toolchain/tool.mjs", "rescue", ...args, "--stack", this.name];
         const { code, text } = await new Running("rescue", process.execPath, all, this.surroundings(1100)).ended;
         if (code !== 0) {
             throw new Error(`rescue ${args.join(" ")}: exit status ${code}\n${text}`);

@@ -3,7 +3,8 @@ import { join } from "node:path";
 import { parse } from "yaml";
 import { parseStack } from "../../../site/load";
 import { planSite } from "../../../site";
-import { exampleAnswers, projectNameFor, renderProject, renderStack } from "../../../cli/init/files";
+import { exampleAnswers } from "../../../cli/init/answers";
+import { projectNameFor, renderProject, renderStack } from "../../../cli/init/files";
 import { pipelines } from "../../../cli/init/pipelines";
 
 const planNew = (answers: Partial<typeof exampleAnswers>) => {

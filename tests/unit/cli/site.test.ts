@@ -1,15 +1,13 @@
 /** The bundle of `npm run site`, run in a copy of the checkout. */
 import { spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { compileFunction } from "node:vm";
 import { buildSync } from "esbuild";
 
 const repository = join(__dirname, "../../..");
 const root = mkdtempSync(join(tmpdir(), "site-cli-"));
-const bundle = join(root, "bin", "site.js");
+const bundle = join(root, "bin", "pulumi-mesos.js");
 
 const faulty = readFileSync(join(repository, "lab/Pulumi.lab.yaml"), "utf8")
     .replace("bm3: 3", "bm3: 2")
@@ -18,11 +16,12 @@ const lineOf = (text: string) => faulty.slice(0, faulty.indexOf(text)).split("\n
 
 beforeAll(() => {
     buildSync({
-        entryPoints: [join(repository, "cli/site.ts")],
+        entryPoints: [join(repository, "cli/main.ts")],
         bundle: true,
         platform: "node",
         outfile: bundle,
-        loader: { ".j2": "text" },
+        loader: { ".j2": "text", ".py": "text" },
+        define: { PULUMI_MESOS_VERSION: '"0"' },
         logLevel: "error",
     });
     const files = [
@@ -30,6 +29,7 @@ beforeAll(() => {
         "Pulumi.prod.yaml",
         "lab/Pulumi.lab.yaml",
         "schema/site.schema.json",
+        "docs/commands.md",
         "docs/reference.md",
         "lab/README.md",
     ];
@@ -39,35 +39,8 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(root, { recursive: true }));
 
-type Program = (...globals: unknown[]) => void;
-let program: Program | undefined;
-
-/** Runs the bundle in this process, which saves the half second that a new process takes to load it. */
-async function site(...args: string[]) {
-    program ??= compileFunction(
-        readFileSync(bundle, "utf8"),
-        ["require", "module", "exports", "__dirname", "process"],
-        {
-            filename: bundle,
-        },
-    ) as Program;
-    const output = { stdout: "", stderr: "" };
-    const into = (name: keyof typeof output) => ({ value: { write: (text: string) => (output[name] += text) } });
-    const fakeProcess = Object.create(process, {
-        argv: { value: [process.execPath, bundle, ...args] },
-        cwd: { value: () => root },
-        exitCode: { value: 0, writable: true },
-        stdout: into("stdout"),
-        stderr: into("stderr"),
-    }) as NodeJS.Process;
-    const module = { exports: {} };
-    program(createRequire(bundle), module, module.exports, join(root, "bin"), fakeProcess);
-    await new Promise(setImmediate);
-    return { status: fakeProcess.exitCode, ...output };
-}
-
-function runProcess(...args: string[]) {
-    const { status, stdout, stderr } = spawnSync(process.execPath, [bundle, ...args], {
+function site(...args: string[]) {
+    const { status, stdout, stderr } = spawnSync(process.execPath, [bundle, "site", ...args], {
         encoding: "utf8",
         cwd: tmpdir(),
     });
@@ -75,7 +48,7 @@ function runProcess(...args: string[]) {
 }
 
 test("check: a sound stack, and what is open to whom", () => {
-    expect(runProcess("check", "-s", "lab")).toEqual({
+    expect(site("check", "-s", "lab")).toEqual({
         status: 0,
         stdout: `${join(root, "lab/Pulumi.lab.yaml")}: no errors
 
@@ -91,7 +64,7 @@ open to everybody who can reach the hosts:
 });
 
 test("check: every fault, with its line", () => {
-    const { status, stdout } = runProcess("check", "-s", "faulty");
+    const { status, stdout } = site("check", "-s", "faulty");
     const file = join(root, "Pulumi.faulty.yaml");
     expect(status).toBe(1);
     expect(stdout).toBe(
@@ -107,8 +80,8 @@ test("check: every fault, with its line", () => {
     );
 });
 
-test("check --json: the same for machines", async () => {
-    const { status, stdout } = await site("check", "-s", "faulty", "--json");
+test("check --json: the same for machines", () => {
+    const { status, stdout } = site("check", "-s", "faulty", "--json");
     expect(status).toBe(1);
     const { issues } = JSON.parse(stdout) as { issues: { code: string; line: number }[] };
     expect(issues.map(({ code, line }) => [code, line])).toEqual([
@@ -117,52 +90,52 @@ test("check --json: the same for machines", async () => {
     ]);
 });
 
-test("plan, in words and as JSON", async () => {
-    expect((await site("plan", "-s", "lab")).stdout).toContain("masters: 3, quorum 2\n");
-    expect(JSON.parse(runProcess("plan", "-s", "prod", "--json").stdout)).toMatchObject({ cluster: "alice" });
+test("plan, in words and as JSON", () => {
+    expect(site("plan", "-s", "lab").stdout).toContain("masters: 3, quorum 2\n");
+    expect(JSON.parse(site("plan", "-s", "prod", "--json").stdout)).toMatchObject({ cluster: "alice" });
 });
 
-test("picture", async () => {
-    expect((await site("picture", "-s", "lab")).stdout).toMatch(/^flowchart TB\n/);
+test("picture", () => {
+    expect(site("picture", "-s", "lab").stdout).toMatch(/^flowchart TB\n/);
 });
 
-test("generate --check finds what is stale, generate mends it", async () => {
-    expect(await site("generate", "--check")).toEqual({ status: 0, stdout: "", stderr: "" });
-    writeFileSync(join(root, "docs/reference.md"), "old");
+test("generate --check finds what is stale, generate mends it", () => {
+    expect(site("generate", "--check")).toEqual({ status: 0, stdout: "", stderr: "" });
+    for (const name of ["reference", "commands"]) writeFileSync(join(root, "docs", `${name}.md`), "old");
     const readme = join(root, "lab/README.md");
     writeFileSync(readme, readFileSync(readme, "utf8").replace("flowchart TB", "a picture drawn by hand"));
-    expect(await site("generate", "--check")).toEqual({
+    expect(site("generate", "--check")).toEqual({
         status: 1,
         stdout: "",
-        stderr: ["docs/reference.md", "lab/README.md"]
+        stderr: ["docs/reference.md", "docs/commands.md", "lab/README.md"]
             .map((name) => `${name} is out of date: run \`npm run generated\`\n`)
             .join(""),
     });
-    expect(await site("generate")).toEqual({
+    expect(site("generate")).toEqual({
         status: 0,
-        stdout: "wrote docs/reference.md\nwrote lab/README.md\n",
+        stdout: "wrote docs/reference.md\nwrote docs/commands.md\nwrote lab/README.md\n",
         stderr: "",
     });
     expect(readFileSync(readme, "utf8")).toContain("flowchart TB");
 });
 
 test.each([
-    [["chek"], '"chek" is none of check, plan, picture, generate'],
+    [["chek"], '"chek" is not a verb of pulumi-mesos site; did you mean "check"?'],
     [["check"], "say which stack: -s NAME"],
     [[], "give one of check, plan, picture, generate"],
     [["check", "-s", "nope"], `there is no stack file Pulumi.nope.yaml in ${root}; there are faulty, prod`],
-    [["check", "--stakc", "lab"], "Unknown option '--stakc'"],
-])("fails on %j with status 2 and the usage", async (args, message) => {
-    const { status, stderr } = await site(...args);
+    [["check", "--stakc", "lab"], "unknown option '--stakc'"],
+])("fails on %j with status 2 and the usage", (args, message) => {
+    const { status, stderr } = site(...args);
     expect(status).toBe(2);
     expect(stderr).toContain(message);
-    expect(stderr).toContain("usage: pulumi-mesos check");
+    expect(stderr).toContain("Usage: pulumi-mesos site");
 });
 
-test("another project's stack `lab` is not the package's template", async () => {
+test("another project's stack `lab` is not the package's template", () => {
     mkdirSync(join(root, "other"));
     writeFileSync(join(root, "other", "Pulumi.yaml"), "name: other\n");
-    const { status, stderr } = await site("check", "-s", "lab", "-C", "other");
+    const { status, stderr } = site("check", "-s", "lab", "-C", join(root, "other"));
     expect(status).toBe(2);
     expect(stderr).toContain(`there is no stack file Pulumi.lab.yaml in ${join(root, "other")}`);
 });

@@ -3,6 +3,8 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join, normalize } from "node:path";
 import Ajv from "ajv/dist/2020";
 import { parseAllDocuments } from "yaml";
+import { createTree } from "../../../cli/tree";
+import { PassingVerb, type Verb } from "../../../cli/verb";
 
 interface Document {
     readonly path: string;
@@ -51,29 +53,34 @@ function deadLinks({ path, text }: Document): string[] {
 
 const { scripts } = JSON.parse(readFileSync("package.json", "utf8")) as { scripts: Record<string, string> };
 
-/** Where the options of our own commands are read. */
-const readers: Readonly<Record<string, readonly string[]>> = {
-    report: ["cli/report/cli.ts"],
-    status: ["cli/status/cli.ts"],
-    rescue: ["cli/rescue/cli.ts"],
-    backup: ["cli/rescue/cli.ts"],
-    restore: ["cli/rescue/cli.ts"],
-    "build-now": ["cli/build/cli.ts"],
-};
+// The build defines it.
+Object.assign(globalThis, { PULUMI_MESOS_VERSION: "0" });
+const tree = createTree();
+
+const optionsBelow = (verb: Verb): string[] => [
+    "--help",
+    ...verb.options.flatMap(({ long }) => long ?? []),
+    ...verb.listSubverbs().flatMap(optionsBelow),
+];
+
+function unknownOptions(name: string | undefined, args: string): string[] {
+    const verb = tree.findSubverb(name);
+    if (verb === undefined || verb instanceof PassingVerb) return [];
+    return (args.match(/(?<= )--[a-z][\w-]*/g) ?? []).filter((option) => !optionsBelow(verb).includes(option));
+}
 
 function unknownCommands({ text }: Document): string[] {
-    return [...text.matchAll(/\bnpm run (?:-s )?([\w:-]+)((?: +[^\n#`|&;)]+)?)/g)].flatMap(
+    const inScripts = [...text.matchAll(/\bnpm run (?:-s )?([\w:-]+)((?: +[^\n#`|&;)]+)?)/g)].flatMap(
         ([, script = "", rest = ""]) => {
             if (scripts[script] === undefined) return [`npm run ${script}`];
-            const files = readers[script];
-            if (files === undefined) return [];
-            const source = files.map((file) => readFileSync(file, "utf8")).join("\n");
-            return [...rest.matchAll(/ --([a-z][\w-]*)/g)]
-                .map(([, option = ""]) => option)
-                .filter((option) => !new RegExp(`["' ]${option}["']?:|--${option}\\b`).test(source))
-                .map((option) => `npm run ${script} -- --${option}`);
+            const verb = /pulumi-mesos\.m?js (\w+)/.exec(scripts[script])?.[1];
+            return unknownOptions(verb, rest).map((option) => `npm run ${script} -- ${option}`);
         },
     );
+    const inVerbs = [...text.matchAll(/\bpulumi-mesos (\w+)( [^\n#`|&;)]+)/g)].flatMap(([, verb = "", rest = ""]) =>
+        unknownOptions(verb, rest).map((option) => `pulumi-mesos ${verb} ${option}`),
+    );
+    return [...inScripts, ...inVerbs];
 }
 
 const whole = JSON.parse(readFileSync("schema/site.schema.json", "utf8")) as {
@@ -132,6 +139,7 @@ test("what is not there is found", () => {
 \`\`\`
 npm run nothing
 npm run -s report -- -s prod --nonsense --json -
+pulumi-mesos adopt --check --nonsense
 \`\`\`
 \`\`\`yaml
 pools: { a: { colour: red, cgroupsRoot: 1, hosts: ["…"] } }
@@ -142,6 +150,7 @@ pools: { a: { colour: red, cgroupsRoot: 1, hosts: ["…"] } }
         "README.md: #there",
         "README.md: npm run nothing",
         "README.md: npm run report -- --nonsense",
+        "README.md: pulumi-mesos adopt --nonsense",
         "README.md: /pools/a: must NOT have additional properties",
         "README.md: /pools/a/cgroupsRoot: must be string",
     ]);

@@ -77,6 +77,7 @@ describe("the selection of suites", () => {
         "tests/stack.test.ts": 'join(root, "lab", `Pulumi.${stack}.yaml`);',
         "tests/bundle.test.ts": 'tool("report"); join(dir, "bin");',
         "tests/__snapshots__/bundle.test.ts.snap": "",
+        "cli/report/verb.ts": 'export const run = () => import("./cli");',
         "cli/report/cli.ts": "export const cli = 1;",
     };
     const all = Object.keys(files);
@@ -97,7 +98,7 @@ describe("the selection of suites", () => {
         ],
         ["lab/Pulumi.lab.yaml", ["tests/stack.test.ts: lab/Pulumi.lab.yaml"]],
         ["lab/Pulumi.other.txt", ["lab/Pulumi.other.txt"]],
-        ["cli/report/cli.ts", ["tests/bundle.test.ts: cli/report/cli.ts → bin/report.js"]],
+        ["cli/report/cli.ts", ["tests/bundle.test.ts: cli/report/cli.ts → cli/report/verb.ts"]],
         ["tests/__snapshots__/bundle.test.ts.snap", ["tests/bundle.test.ts: tests/__snapshots__/bundle.test.ts.snap"]],
         ["tests/runs.test.ts", ["tests/runs.test.ts: changed"]],
         ["LICENSE", ["LICENSE"]],

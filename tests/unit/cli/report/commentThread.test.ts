@@ -1,6 +1,7 @@
 /** Comments on a server that behaves as GitHub and GitLab do: pages, permissions and temporary failures. */
 import { openGithubThread, openGitlabThread, putComment, truncatePage } from "../../../../cli/report/commentThread";
-import { commentMark, defaultMaxBytes } from "../../../../cli/report/renderMarkdown";
+import { defaultMaxBytes } from "../../../../cli/report/pageSize";
+import { commentMark } from "../../../../cli/report/renderMarkdown";
 import { RequestError } from "../../../../clients/forge/request";
 import { FakeForge } from "../../../fakes/forge";
 

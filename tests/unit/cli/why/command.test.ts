@@ -4,10 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import type { SitePlan } from "../../../../site";
-import { runCommand } from "../../../../cli/commandLine";
 import type { Answer } from "../../../../cli/why/answer";
-import { whyCommand } from "../../../../cli/why/command";
 import { AnsweringServer } from "../../../fakes/answers";
+import { pulumiMesos } from "../runCommandLine";
 import { app, framework, mesosAnswers, queue, role, slave, task, unusedOffer } from "./answers";
 
 jest.mock("../../../../cli/stackSecrets", () => ({
@@ -95,18 +94,7 @@ afterEach(() => {
     servers.master.answers = masterAnswers;
 });
 
-async function runWhy(...args: readonly string[]) {
-    const output = { stdout: "", stderr: "" };
-    const [argv, exitCode] = [process.argv, process.exitCode];
-    for (const name of ["stdout", "stderr"] as const)
-        jest.spyOn(process[name], "write").mockImplementation((text) => Boolean((output[name] += String(text))));
-    process.argv = ["node", "why.js", ...args, "-s", "test", "-C", folder];
-    await runCommand(whyCommand);
-    const status = process.exitCode;
-    [process.argv, process.exitCode] = [argv, exitCode];
-    jest.restoreAllMocks();
-    return { status, ...output };
-}
+const runWhy = (...args: readonly string[]) => pulumiMesos("why", ...args, "-s", "test", "-C", folder);
 
 test("an app that waits for CPUs", async () => {
     const { status, stdout, stderr } = await runWhy("web");
@@ -162,9 +150,9 @@ test("an unknown name is wrong usage, with a suggestion", async () => {
 });
 
 test.each<[string, string[], RegExp]>([
-    ["no name", [], /^give one name/],
-    ["two names", ["a", "b"], /^give one name/],
-    ["an unknown kind", ["a", "--kind", "task"], /^--kind is "task": app, pod, job, host, framework are allowed/],
+    ["no name", [], /^missing required argument 'NAME'/],
+    ["two names", ["a", "b"], /^too many arguments/],
+    ["an unknown kind", ["a", "--kind", "task"], /'task' is invalid.* app, pod, job, host, agent, framework/],
 ])("%s is wrong usage", async (_, args, message) => {
     expect(await runWhy(...args)).toMatchObject({ status: 2, stderr: expect.stringMatching(message) as string });
 });

@@ -1,28 +1,17 @@
-/**
- * `npm run site`: commands that need no engine. Exit status 0: success; 1: the stack file has errors, or a generated file is
- * out of date; 2: wrong usage.
- */
+/** `pulumi-mesos check`, `plan` and `picture`, and the generated files. */
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { PROJECT_DIR } from "../clients/project";
-import { findPulumiProject } from "../clients/pulumiProject";
-import { formatIssues, type HostSetupPlan, planSiteWork, type Issue, type SitePlan } from "../site";
-import { renderReference } from "../site/generate/reference";
-import { renderStackSchema } from "../site/generate/stackSchema";
-import type { LoadedStack } from "../site/load";
-import { formatOpenPorts, listOpenPorts, type OpenPorts } from "../site/openPorts";
-import { drawSite, insertPicture } from "../site/picture";
-import { describePlan } from "../site/summary";
-import { runCommand, UsageError, warnOfUnusedOptions } from "./commandLine";
-import { findProject, locateStack, planStackFile, stackOptions } from "./stack";
-
-const usage = `usage: pulumi-mesos check   [-s STACK] [--json]   list every error in a stack file, and the open ports
-       pulumi-mesos plan    [-s STACK] [--json]   show what it declares, host by host
-       pulumi-mesos picture [-s STACK]            draw the site as a Mermaid diagram
-       npm run generated                          rewrite the JSON Schema, the reference and the picture of the lab
-
-STACK is the name of a stack or the path of its file; default: the selected stack.
-`;
+import { PROJECT_DIR } from "../../clients/project";
+import { findPulumiProject } from "../../clients/pulumiProject";
+import { formatIssues, type HostSetupPlan, planSiteWork, type Issue, type SitePlan } from "../../site";
+import { renderReference } from "../../site/generate/reference";
+import { renderStackSchema } from "../../site/generate/stackSchema";
+import type { LoadedStack } from "../../site/load";
+import { formatOpenPorts, listOpenPorts, type OpenPorts } from "../../site/openPorts";
+import { drawSite, insertPicture } from "../../site/picture";
+import { describePlan } from "../../site/summary";
+import { warnOfUnusedOptions } from "../commandLine";
+import { findProject, locateStack, planStackFile } from "../stack";
 
 /** @param options `stack`: a stack, or the path of a file. In this project's own checkout, the lab's files are found too. */
 function findStackFile({ stack, cwd }: { readonly stack?: string; readonly cwd?: string }): string {
@@ -90,10 +79,12 @@ function renderLabReadme(): string {
     return insertPicture(readFileSync(join(PROJECT_DIR, "lab", "README.md"), "utf8"), drawSite(plan));
 }
 
-function generateFiles(onlyCheck: boolean): number {
+/** @returns the exit status */
+export function generateFiles(commandReference: string, onlyCheck: boolean): number {
     const texts = {
         "schema/site.schema.json": renderStackSchema(),
         "docs/reference.md": renderReference(),
+        "docs/commands.md": commandReference,
         "lab/README.md": renderLabReadme(),
     };
     let status = 0;
@@ -123,32 +114,18 @@ function printCheck(file: string, { warnings, openPorts }: PrintedPlan, isJson: 
     if (openPorts.length > 0) printText(`\n${formatOpenPorts(openPorts)}`);
 }
 
-void runCommand({
-    usage,
-    options: {
-        ...stackOptions,
-        json: { type: "boolean", default: false },
-        check: { type: "boolean", default: false },
-    },
-    allowPositionals: true,
-    errorStatus: 1,
-    run({ json, check, ...options }, [verb, ...rest]) {
-        if (verb === undefined || rest.length > 0) throw new UsageError("give one of check, plan, picture, generate");
-        if (verb === "generate") {
-            warnOfUnusedOptions({ json, stack: options.stack, cwd: options.cwd }, "on generate");
-            return generateFiles(check);
-        }
-        if (!["check", "plan", "picture"].includes(verb))
-            throw new UsageError(`"${verb}" is none of check, plan, picture, generate`);
-        warnOfUnusedOptions({ check }, `on ${verb}, which never writes`);
-        const file = findStackFile(options);
-        const plan = planOrPrintIssues(file, json);
-        if (plan === undefined) return 1;
-        if (verb === "picture") warnOfUnusedOptions({ json }, "on a picture");
-        if (verb === "picture") printText(drawSite(plan));
-        else if (verb === "check") printCheck(file, plan, json);
-        else if (json) printJson(plan);
-        else printText(describePlan(plan, plan.setup));
-        return 0;
-    },
-});
+/** @returns the exit status */
+export function showStackFile(
+    verb: "check" | "plan" | "picture",
+    { json = false, ...options }: { readonly stack?: string; readonly cwd?: string; readonly json?: boolean },
+): number {
+    const file = findStackFile(options);
+    const plan = planOrPrintIssues(file, json);
+    if (plan === undefined) return 1;
+    if (verb === "picture") warnOfUnusedOptions({ json }, "on a picture");
+    if (verb === "picture") printText(drawSite(plan));
+    else if (verb === "check") printCheck(file, plan, json);
+    else if (json) printJson(plan);
+    else printText(describePlan(plan, plan.setup));
+    return 0;
+}

@@ -1,0 +1,43 @@
+import { Option } from "@commander-js/extra-typings";
+import { type OptionsOf, Verb } from "../verb";
+import { exampleAnswers } from "./answers";
+import { pipelines } from "./pipelines";
+
+const declareInit = () =>
+    new Verb("init", {
+        summary: "create the files of a new site",
+        description:
+            "Creates the stack file Pulumi.NAME.yaml, and the files that all sites in a folder share: Pulumi.yaml, apps/, jobs/, .gitignore and package.json. Existing files are not changed. In a terminal it asks for what no option gives.",
+        exitStatuses: {
+            0: "success",
+            2: "wrong usage, or the stack file exists",
+            3: "the hosts could not be read, or a file could not be written",
+        },
+    })
+        .argument("[NAME]", "the name of the site and its stack; without one, only the shared files are created")
+        .option("--masters <LIST>", "addresses of 1, 3 or 5 hosts for ZooKeeper and the masters, separated by commas")
+        .option("--agents <LIST>", "addresses of the agents' hosts")
+        .option("--user <NAME>", `the user for SSH; default: ${exampleAnswers.user}`)
+        .option("--key <FILE>", `its private key; default: ${exampleAnswers.privateKeyFile}`)
+        .option(
+            "--host-keys <FILE>",
+            "a known_hosts file that has the keys of these hosts; default: those that ssh uses",
+        )
+        .option(
+            "--from-hosts",
+            "read ZooKeeper, masters and agents that already run there, and declare them as they are",
+        )
+        .addOption(
+            new Option("--ci <FORGE>", "also create a pipeline that previews every change").choices(
+                Object.keys(pipelines),
+            ),
+        )
+        .option("-C, --cwd <DIR>", "the folder of the project; default: the current one");
+
+export type InitOptions = OptionsOf<typeof declareInit>;
+
+export const initVerb = () =>
+    declareInit().action(async (name, options) => {
+        const { initSite } = await import("./cli");
+        await initSite(name, options);
+    });

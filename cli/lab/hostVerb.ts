@@ -1,0 +1,100 @@
+/** `pulumi-mesos lab host`: single hosts of the lab. */
+import { importModule } from "../toolchain";
+import { exitStatuses, runIn, unbundledVerb } from "../unbundled";
+import { Verb, type VerbDetails } from "../verb";
+
+/** The verbs that take only the name of a host. */
+const ACTIONS = {
+    remove: "stop a host and delete its disk",
+    "power-on": "start a host",
+    "power-off": "shut a host down",
+    "power-cut": "stop a host at once, as a power failure would",
+    reboot: "restart a host",
+    partition: "cut a host off from the network",
+    heal: "connect a host to the network again",
+    wait: "wait until a host is up",
+    "fill-disk": "fill the disk of a host that was created with --disk",
+    "free-disk": "free that disk again",
+};
+
+/** Released versions accepted each of these on all verbs here. */
+const RELEASED_FLAGS = ["--purge", "--all", "--json", "--disk <SIZE>", "--os <SYSTEM>"];
+
+interface Hosts {
+    readonly useHybrid: () => void;
+    readonly up: (count: number) => Promise<void>;
+    readonly down: (options: { readonly purge?: boolean; readonly all?: boolean }) => Promise<void>;
+    readonly list: (options: { readonly json?: boolean }) => Promise<void>;
+    readonly ssh: (name: string, command: readonly string[]) => Promise<number>;
+    readonly change: (
+        action: string,
+        name: string,
+        options?: { readonly disk?: string; readonly os?: string },
+    ) => Promise<void>;
+}
+
+function runOnHosts(
+    options: { readonly cwd?: string; readonly hybrid?: boolean },
+    work: (hosts: Hosts) => Promise<unknown>,
+): Promise<void> {
+    return runIn(options, async () => {
+        const { verbs } = await importModule<{ verbs: Hosts }>("lab/hosts.mjs");
+        if (options.hybrid === true) verbs.useHybrid();
+        return work(verbs);
+    });
+}
+
+/** @param own those of the released flags that have an effect on this verb */
+const declareVerb = (name: string, summary: string, own: readonly string[] = [], details: Partial<VerbDetails> = {}) =>
+    unbundledVerb(name, {
+        summary,
+        ignoredOptions: RELEASED_FLAGS.filter((flags) => !own.includes(flags)),
+        ignoresExtraArguments: true,
+        ...details,
+    }).option("--hybrid", "work on the hosts beside the lab's OpenStack");
+
+const upVerb = () =>
+    declareVerb("up", "create and start hosts")
+        .argument("[N]", "how many", Number, 6)
+        .action((count, options) => runOnHosts(options, (hosts) => hosts.up(count)));
+
+const downVerb = () =>
+    declareVerb("down", "stop all hosts", ["--purge", "--all"])
+        .option("--purge", "also delete their disks")
+        .option("--all", "also delete their disks, the base tree and the packages")
+        .action((options) => runOnHosts(options, (hosts) => hosts.down(options)));
+
+const listVerb = () =>
+    declareVerb("list", "list the hosts", ["--json"])
+        .option("--json", "print JSON")
+        .action((options) => runOnHosts(options, (hosts) => hosts.list(options)));
+
+const addVerb = () =>
+    declareVerb("add", "create and start a host", ["--disk <SIZE>", "--os <SYSTEM>"])
+        .argument("<NAME>", "the host, for example bm7")
+        .option("--disk <SIZE>", "give it a disk of its own, for example 300M")
+        .option("--os <SYSTEM>", "its operating system, for example debian13, ubuntu22 or el9; lab/README.md lists all")
+        .action((name, options) => runOnHosts(options, (hosts) => hosts.change("add", name, options)));
+
+const sshVerb = () =>
+    declareVerb("ssh", "log in to a host, or run a command there", [], {
+        description: "Logs in to a host, or runs a command there. The exit status of that command is passed on.",
+        exitStatuses: { 0: "success", 1: "there is no such host", 255: "SSH could not connect" },
+        ignoresExtraArguments: false,
+        hasTrailingCommand: true,
+    })
+        .argument("<NAME>", "the host")
+        .argument("[COMMAND...]", "a command with its own options")
+        .action((name, command, options) => runOnHosts(options, (hosts) => hosts.ssh(name, command)));
+
+const actionVerb = (action: string, summary: string) =>
+    declareVerb(action, summary)
+        .argument("<NAME>", "the host")
+        .action((name, options) => runOnHosts(options, (hosts) => hosts.change(action, name)));
+
+export function hostVerb() {
+    const host = new Verb("host", { summary: "work with single hosts", exitStatuses });
+    const actions = Object.entries(ACTIONS).map(([action, summary]) => actionVerb(action, summary));
+    for (const verb of [upVerb(), downVerb(), listVerb(), sshVerb(), addVerb(), ...actions]) host.addCommand(verb);
+    return host;
+}

@@ -1,0 +1,43 @@
+/** `pulumi-mesos lab`: a whole site on this machine. */
+import { importModule } from "../toolchain";
+import { runIn, unbundledVerb } from "../unbundled";
+import { hostVerb } from "./hostVerb";
+import { openstackVerb } from "./openstackVerb";
+
+interface Lab {
+    readonly up: () => Promise<number>;
+    readonly status: (options: { readonly json?: boolean }) => Promise<number>;
+    readonly down: (options: { readonly all?: boolean }) => Promise<number>;
+}
+
+const importLab = async (): Promise<Lab> => (await importModule<{ verbs: Lab }>("lab/lab.mjs")).verbs;
+
+const upVerb = (name: string, summary: string) =>
+    unbundledVerb(name, {
+        summary,
+        description: "Runs a whole site on this machine: creates what is missing, runs pulumi up and shows the status.",
+        exitStatuses: { 0: "the site is healthy", 1: "a step has failed, or the site has a problem" },
+        ignoredOptions: ["--json", "--all"],
+    }).action((options) => runIn(options, async () => (await importLab()).up()));
+
+const statusVerb = () =>
+    unbundledVerb("status", {
+        summary: "show the status of the lab's site",
+        exitStatuses: { 0: "the site is healthy", 1: "it has a problem, or is not up" },
+        ignoredOptions: ["--all"],
+    })
+        .option("--json", "print JSON")
+        .action((options) => runIn(options, async () => (await importLab()).status(options)));
+
+const downVerb = () =>
+    unbundledVerb("down", { summary: "remove the site and its hosts", ignoredOptions: ["--json"] })
+        .option("--all", "also remove the caches")
+        .action((options) => runIn(options, async () => (await importLab()).down(options)));
+
+export const labVerb = () =>
+    upVerb("lab", "run a whole site on this machine; also: lab status, down, host, openstack")
+        .addCommand(upVerb("up", "the same as lab without a verb"))
+        .addCommand(statusVerb())
+        .addCommand(downVerb())
+        .addCommand(hostVerb())
+        .addCommand(openstackVerb());

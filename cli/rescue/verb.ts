@@ -1,0 +1,129 @@
+/** The verbs for backups and for recovery. */
+import { Option } from "@commander-js/extra-typings";
+import { collect, type ExitStatuses, stackVerb, Verb } from "../verb";
+import type { RescueCommand, RescueOptions } from "./cli";
+
+const LOCATION = "a folder, ssh://user@host/folder or s3://bucket/folder; default: backup.to in the stack file";
+
+const identityOption = () => new Option("-i, --identity <KEY>", "a file with a private key of age or SSH");
+const fromOption = () => new Option("--from <LOCATION>", LOCATION);
+const backupOption = () => new Option("--backup <NAME>", "the backup to use; default: the latest");
+const acceptOldOption = () => new Option("--accept-old", "accept a backup that is older than backup.maxAgeHours");
+const checkOption = () => new Option("--check", "only report what would be done, and change nothing");
+const survivorOption = () =>
+    new Option("--survivor <HOST>", "restore from the data of the only host that still has it");
+const replaceOption = () =>
+    new Option("--replace <CLUSTER>", "rename existing data that is in the way; the value is the name of the cluster");
+const asOnOption = () =>
+    new Option(
+        "--as-on <HOST>",
+        "where hosts have different secrets, use those of HOST; can be repeated for secrets that it lacks",
+    ).argParser(collect);
+
+const readOptions = () => [identityOption(), fromOption(), backupOption(), acceptOldOption()];
+
+/** Released versions accepted each of these on all verbs here. */
+const RELEASED_FLAGS = [...readOptions(), survivorOption(), replaceOption(), asOnOption()].map(({ flags }) => flags);
+
+interface Declaration {
+    /** As the user types it. */
+    readonly title: string;
+    readonly summary: string;
+    readonly options: readonly Option<string, unknown, unknown, unknown>[];
+    readonly exitStatuses: ExitStatuses;
+}
+
+function declareVerb(command: RescueCommand, { title, summary, options, exitStatuses }: Declaration) {
+    const verb = stackVerb(command, {
+        summary,
+        exitStatuses,
+        errorStatus: 1,
+        ignoredOptions: RELEASED_FLAGS.filter((flags) => !options.some((option) => option.flags === flags)),
+        ignoredWhere: `on ${title}`,
+    });
+    for (const option of options) verb.addOption(option);
+    return verb.action(async (values: RescueOptions) => {
+        const { runRescue } = await import("./cli");
+        process.exitCode = await runRescue(command, values);
+    });
+}
+
+const createVerb = () =>
+    declareVerb("backup", {
+        title: "backup",
+        summary: "create a backup and verify it",
+        options: [
+            new Option("--to <LOCATION>", LOCATION).conflicts("from"),
+            new Option("--from <LOCATION>", "the same as --to"),
+            checkOption(),
+        ],
+        exitStatuses: { 0: "the backup is stored, and all checks passed", 1: "it was refused, or has failed" },
+    });
+
+const listVerb = () =>
+    declareVerb("list", {
+        title: "backup list",
+        summary: "list the backups",
+        options: [fromOption(), checkOption().hideHelp()],
+        exitStatuses: { 0: "success, also if there are no backups", 1: "the backups cannot be listed" },
+    });
+
+const inspectVerb = () =>
+    declareVerb("inspect", {
+        title: "backup inspect",
+        summary: "check the latest backup of each part, and decrypt it if a key is given",
+        options: [...readOptions(), checkOption().hideHelp()],
+        exitStatuses: { 0: "the backup can be used", 1: "it cannot be used, or cannot be read" },
+    });
+
+const restoreSiteVerb = () =>
+    declareVerb("restore", {
+        title: "restore",
+        summary: "restore what is lost",
+        options: [...readOptions(), survivorOption(), replaceOption(), checkOption()],
+        exitStatuses: {
+            0: "success",
+            1: "it was refused or has failed, or problems remain",
+            2: "wrong usage, or a backup is needed and its key is not given",
+        },
+    });
+
+const stateVerb = () =>
+    declareVerb("state", {
+        title: "restore state",
+        summary: "restore Pulumi's state and nothing else",
+        options: [...readOptions(), checkOption()],
+        exitStatuses: {
+            0: "success",
+            1: "the stack has a state, or the restore has failed",
+            2: "wrong usage, or the backup's key is not given",
+        },
+    });
+
+export const adoptVerb = () =>
+    declareVerb("adopt", {
+        title: "adopt",
+        summary: "create a stack for a running site whose state is lost",
+        options: [asOnOption(), checkOption()],
+        exitStatuses: { 0: "success", 1: "it was refused, or has failed" },
+    });
+
+export const backupVerb = () =>
+    createVerb()
+        .summary("back up the site; also: backup list, backup inspect")
+        .addCommand(listVerb())
+        .addCommand(inspectVerb());
+
+export const restoreVerb = () =>
+    restoreSiteVerb().summary("restore what is lost; also: restore state").addCommand(stateVerb());
+
+/** `npm run rescue`, which has all of them side by side. */
+export function rescueVerb() {
+    const rescue = new Verb("rescue", {
+        summary: "back up, restore or adopt a site",
+        exitStatuses: { 0: "success", 1: "the command was refused or has failed, or problems remain" },
+    });
+    for (const verb of [createVerb, listVerb, inspectVerb, restoreSiteVerb, stateVerb, adoptVerb])
+        rescue.addCommand(verb());
+    return rescue;
+}

@@ -1,0 +1,29 @@
+import { Option } from "@commander-js/extra-typings";
+import { type OptionsOf, stackVerb } from "../verb";
+
+const declareStatus = () =>
+    stackVerb("status", {
+        summary: "show hosts, services and problems",
+        exitStatuses: {
+            0: "the site is healthy, or --serve was stopped",
+            1: "there are problems",
+            3: "the status is not available",
+        },
+    })
+        .option("--json", "print JSON")
+        .option("--html <FILE>", "also write the status as a page")
+        .addOption(new Option("--watch [SEC]", "repeat every SEC seconds, until Ctrl-C").preset("10"))
+        .option(
+            "--serve",
+            "serve a page that updates itself to browsers on this machine, until Ctrl-C; --watch sets the interval",
+        )
+        .option("--port <N>", "the port of --serve; 0 is any free port; default: 4050")
+        .option("--drift", "also look for drift, with a preview that refreshes the state");
+
+export type StatusOptions = OptionsOf<typeof declareStatus>;
+
+export const statusVerb = () =>
+    declareStatus().action(async (options) => {
+        const { showStatus } = await import("./cli");
+        process.exitCode = await showStatus(options);
+    });

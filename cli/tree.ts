@@ -1,0 +1,74 @@
+/** All verbs of `pulumi-mesos`. Help, completion and docs/commands.md come from this tree. A verb imports its code only when it runs. */
+import type { CommandUnknownOpts } from "@commander-js/extra-typings";
+import { autoscaleVerb } from "./autoscale/verb";
+import { buildVerb } from "./build/verb";
+import { completionVerb } from "./completion";
+import { otherPulumiVerbs, pulumiVerbs } from "./engine/verb";
+import { exportVerb } from "./export/verb";
+import { initVerb } from "./init/verb";
+import { packagesVerb } from "./packages";
+import { labVerb } from "./lab/verb";
+import { commentVerb, reportVerb } from "./report/verb";
+import { adoptVerb, backupVerb, rescueVerb, restoreVerb } from "./rescue/verb";
+import { checkVerb, pictureVerb, planVerb, siteVerb } from "./site/verb";
+import { statusVerb } from "./status/verb";
+import { PassingVerb, Verb } from "./verb";
+import { whyVerb } from "./why/verb";
+
+declare const PULUMI_MESOS_VERSION: string;
+
+const description = `Declares and runs an Apache Mesos site. pulumi-mesos VERB --help lists the options and exit statuses of a verb.
+
+All other commands of Pulumi work too. Pulumi's commands get their arguments unchanged, and end with Pulumi's exit status once it has started.`;
+
+/** `help backup list` is `backup list --help`. Words that name no verb are dropped, so that asking for help never runs anything. */
+async function showHelp(words: readonly string[]): Promise<void> {
+    const root = createTree();
+    let verb = root;
+    for (const word of words) verb = verb.findSubverb(word) ?? verb;
+    const path = verb === root ? words.slice(0, 1) : verb.path.slice(1);
+    await root.run([...path, "--help"]);
+}
+
+export function createTree(): Verb {
+    const root = new Verb("pulumi-mesos", {
+        summary: "declare and run an Apache Mesos site",
+        description,
+        exitStatuses: {
+            0: "success",
+            1: "there are problems, the command was refused, or the engine is not available",
+            3: "the command could not run; some verbs use 1 for that",
+        },
+    });
+    const printVersion = (): Promise<void> => createTree().run(["--version"]);
+    const groups: Record<string, CommandUnknownOpts[]> = {
+        "Write and check a site": [initVerb(), checkVerb(), planVerb(), pictureVerb(), reportVerb()],
+        "Run a site": [
+            statusVerb(),
+            whyVerb(),
+            autoscaleVerb(),
+            buildVerb(),
+            backupVerb(),
+            restoreVerb(),
+            adoptVerb(),
+            exportVerb(),
+        ],
+        "Pulumi's own commands": pulumiVerbs(),
+        "A site on this machine": [labVerb()],
+        Other: [packagesVerb(), completionVerb(root)],
+    };
+    for (const [title, verbs] of Object.entries(groups))
+        for (const verb of verbs) root.addCommand(verb.helpGroup(`${title}:`));
+    const unlisted = [
+        ...otherPulumiVerbs(),
+        new PassingVerb("help", "", showHelp),
+        new PassingVerb("version", "", printVersion),
+        // The npm scripts of these names run them.
+        siteVerb(root),
+        rescueVerb(),
+        commentVerb(),
+    ];
+    for (const verb of unlisted) root.addCommand(verb, { hidden: true });
+    root.usage("VERB [options]").version(PULUMI_MESOS_VERSION, "--version", "show the version");
+    return root;
+}

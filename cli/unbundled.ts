@@ -1,0 +1,28 @@
+/** What the verbs have in common whose code is in lab/ or toolchain/. */
+import { UsageError } from "./commandLine";
+import { importSteps } from "./toolchain";
+import { cwdOption, Verb, type VerbDetails } from "./verb";
+
+export const exitStatuses = { 0: "success", 1: "a step has failed" };
+
+/** @param details `ignoredOptions` gets `--color`: these verbs print no colors of their own */
+export const unbundledVerb = (
+    name: string,
+    { ignoredOptions = [], ...details }: Omit<VerbDetails, "exitStatuses"> & Partial<VerbDetails>,
+) =>
+    new Verb(name, {
+        exitStatuses,
+        errorStatus: 1,
+        ...details,
+        ignoredOptions: [...ignoredOptions, "--color <WHEN>"],
+    }).addOption(cwdOption());
+
+/** Runs `work` in the folder of `--cwd`. Its result, if any, is the exit status. */
+export async function runIn({ cwd }: { readonly cwd?: string }, work: () => Promise<unknown>): Promise<void> {
+    try {
+        if (cwd !== undefined) process.chdir(cwd);
+    } catch (error) {
+        throw new UsageError(`--cwd is "${cwd ?? ""}": ${(error as Error).message}`);
+    }
+    await (await importSteps()).main(work);
+}

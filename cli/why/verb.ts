@@ -1,0 +1,33 @@
+import { Option } from "@commander-js/extra-typings";
+import { type OptionsOf, stackVerb } from "../verb";
+
+const declareWhy = () =>
+    stackVerb("why", {
+        summary: "explain why an app, a job or an agent does not run",
+        description: "Says why something does not run as declared, and what would help.",
+        exitStatuses: {
+            0: "it runs as declared",
+            1: "something is wrong",
+            2: "wrong usage, or the name is unknown or ambiguous",
+            3: "the stack file or the servers could not be read",
+        },
+    })
+        .argument(
+            "<NAME>",
+            'an app or pod (/shop/web), a job, a host, or a framework (Marathon, "Work Queue", one of your own); a part is enough if only one name has it',
+        )
+        .addOption(
+            new Option(
+                "--kind <KIND>",
+                "what is meant, where several have the name; agent is the same as host",
+            ).choices(["app", "pod", "job", "host", "agent", "framework"] as const),
+        )
+        .option("--json", "print JSON");
+
+export type WhyOptions = OptionsOf<typeof declareWhy>;
+
+export const whyVerb = () =>
+    declareWhy().action(async (name, options) => {
+        const { showAnswer } = await import("./command");
+        process.exitCode = await showAnswer(name, options);
+    });

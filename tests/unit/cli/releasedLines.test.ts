@@ -1,0 +1,270 @@
+/** Command lines and npm scripts of released versions reach the same code with the same values. That code is replaced by a recorder. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { pulumiMesos } from "./runCommandLine";
+
+const mockCalls: unknown[][] = [];
+
+/** A module whose every function records its name and arguments. */
+function mockModule(prefix = ""): object {
+    return new Proxy(
+        {},
+        {
+            get(_, name: string) {
+                if (name === "then") return undefined;
+                if (name === "__esModule") return true;
+                if (name === "verbs") return mockModule(prefix);
+                return (...args: unknown[]) => void mockCalls.push([`${prefix}${name}`, ...args]);
+            },
+        },
+    );
+}
+
+jest.mock("../../../cli/autoscale/cli", () => mockModule());
+jest.mock("../../../cli/build/cli", () => mockModule());
+jest.mock("../../../cli/engine/cli", () => mockModule());
+jest.mock("../../../cli/export/cli", () => mockModule());
+jest.mock("../../../cli/init/cli", () => mockModule());
+jest.mock("../../../cli/report/cli", () => mockModule());
+jest.mock("../../../cli/report/comment", () => mockModule());
+jest.mock("../../../cli/rescue/cli", () => mockModule());
+jest.mock("../../../cli/site/cli", () => mockModule());
+jest.mock("../../../cli/status/cli", () => mockModule());
+jest.mock("../../../cli/why/command", () => mockModule());
+jest.mock("../../../cli/toolchain", () => ({
+    importModule: (file: string) => Promise.resolve(mockModule(`${/(\w+)\.mjs$/.exec(file)?.[1] ?? ""}.`)),
+    importSteps: () => Promise.resolve({ main: (work: () => Promise<unknown>) => work() }),
+}));
+
+const { scripts } = JSON.parse(readFileSync(join(__dirname, "../../../package.json"), "utf8")) as {
+    scripts: Record<string, string>;
+};
+
+/** @param line the arguments of `pulumi-mesos`, or `npm run SCRIPT …` */
+async function run(line: string) {
+    const expanded = line.replace(/^npm run (\S+)(?: --(?= ))?/, (_, name: string) => {
+        return /pulumi-mesos\.m?js ([^&]+)/.exec(scripts[name] ?? "")?.[1]?.trim() ?? "";
+    });
+    mockCalls.length = 0;
+    return { ...(await pulumiMesos(...expanded.split(" "))), calls: [...mockCalls] };
+}
+
+const prod = { stack: "prod" };
+
+test.each<[string, ...unknown[]]>([
+    ["init", "initSite", undefined, {}],
+    ["init --ci=github new -C /x", "initSite", "new", { ci: "github", cwd: "/x" }],
+    [
+        "init old --from-hosts --masters a --agents b,c --user u --key k --host-keys h",
+        "initSite",
+        "old",
+        { fromHosts: true, masters: "a", agents: "b,c", user: "u", key: "k", hostKeys: "h" },
+    ],
+    ["check -s prod --json", "showStackFile", "check", { ...prod, json: true }],
+    ["check -sprod -C/x --color auto", "showStackFile", "check", { ...prod, cwd: "/x" }],
+    ["plan --stack=test --stack prod --json --json", "showStackFile", "plan", { ...prod, json: true }],
+    ["picture -s prod --", "showStackFile", "picture", prod],
+    ["npm run site -- check -s prod", "showStackFile", "check", prod],
+    ["npm run site -- -s plan --json check", "showStackFile", "check", { stack: "plan", json: true }],
+    ["npm run generated", "generateFiles", expect.any(String), false],
+    ["npm run generated:check", "generateFiles", expect.any(String), true],
+    ["npm run site -- --check generate", "generateFiles", expect.any(String), true],
+    ["report", "writeReport", { look: "try", failOn: "refused", maxBytes: "60000" }],
+    ["report --json -s prod", "writeReport", { ...prod, json: "-" }],
+    ["report --json - --markdown -", "writeReport", { json: "-", markdown: "-" }],
+    ["report --json r.json --look=no --comment", "writeReport", { json: "r.json", look: "no", comment: true }],
+    [
+        "npm run report -- --policy-pack a --policy-pack=b --save-plan p --save-events e",
+        "writeReport",
+        { policyPack: ["a", "b"], savePlan: "p", saveEvents: "e" },
+    ],
+    [
+        "report --events - --reviewed r --fail-on data,drift --max-bytes 2000",
+        "writeReport",
+        { events: "-", reviewed: "r", failOn: "data,drift", maxBytes: "2000" },
+    ],
+    ["npm run comment -- -s prod --markdown - --pull 7", "commentWithFile", "prod", "-", "7"],
+    ["npm run status -- --json --html s.html --drift", "showStatus", { json: true, html: "s.html", drift: true }],
+    ["status --watch -s prod", "showStatus", { ...prod, watch: "10" }],
+    ["status --serve --port 0 --watch=5", "showStatus", { serve: true, port: "0", watch: "5" }],
+    ["why --kind agent bm4 --json", "showAnswer", "bm4", { kind: "agent", json: true }],
+    ["why -s prod -- -web", "showAnswer", "-web", prod],
+    ["autoscale --serve --stack prod", "runAutoscale", { ...prod, serve: true }],
+    ["autoscale --json", "runAutoscale", { json: true }],
+    ["build daily.el9", "buildNow", "daily.el9", { wait: true }],
+    [
+        "npm run build-now -- --env A=1 daily --env=B=-2 --no-wait --ref v2 --defaults o2",
+        "buildNow",
+        "daily",
+        { env: ["A=1", "B=-2"], wait: false, ref: "v2", defaults: "o2" },
+    ],
+    ["build --package a --package b --tag O2=v1 daily", "buildNow", "daily", { package: ["a", "b"], tag: ["O2=v1"] }],
+    ["npm run backup -- -s prod --from /b --check", "runRescue", "backup", { ...prod, from: "/b", check: true }],
+    ["backup --from list", "runRescue", "backup", { from: "list" }],
+    ["backup list -s prod --check", "runRescue", "list", prod],
+    [
+        "backup inspect -i key --backup=-b --accept-old",
+        "runRescue",
+        "inspect",
+        { identity: "key", backup: "-b", acceptOld: true },
+    ],
+    [
+        "npm run restore -- --identity=key --check --replace alice",
+        "runRescue",
+        "restore",
+        { identity: "key", check: true, replace: "alice" },
+    ],
+    ["restore --survivor state", "runRescue", "restore", { survivor: "state" }],
+    ["restore state -i key --check", "runRescue", "state", { identity: "key", check: true }],
+    ["adopt --as-on a --as-on b --check", "runRescue", "adopt", { asOn: ["a", "b"], check: true }],
+    ["npm run rescue -- backup", "runRescue", "backup", {}],
+    ["npm run rescue -- -s prod --from /b list", "runRescue", "list", { ...prod, from: "/b" }],
+    ["npm run rescue -- -i key inspect", "runRescue", "inspect", { identity: "key" }],
+    ["npm run rescue -- --check restore -s prod", "runRescue", "restore", { ...prod, check: true }],
+    ["npm run rescue -- --check -i key state", "runRescue", "state", { identity: "key", check: true }],
+    ["npm run rescue -- --as-on a adopt --as-on b", "runRescue", "adopt", { asOn: ["a", "b"] }],
+    ["export -s prod ansible out --vault-password-file v", "exportAnsible", "out", { ...prod, vaultPasswordFile: "v" }],
+    ["up --yes -s prod --unknown=1 -x", "runPulumiVerb", ["up", "--yes", "-s", "prod", "--unknown=1", "-x"]],
+    ["preview --help", "runPulumiVerb", ["preview", "--help"]],
+    ["help stack", "runPulumiVerb", ["stack", "--help"]],
+    ["config set opt -- -Xmx1g", "runPulumiVerb", ["config", "set", "opt", "--", "-Xmx1g"]],
+    ["config -- --version", "runPulumiVerb", ["config", "--", "--version"]],
+    ["whoami --color raw -s -v", "runPulumiVerb", ["whoami", "--color", "raw", "-s", "-v"]],
+    [
+        "npm run packages -- --rpm --analysis --requirements r",
+        "programs.buildPackages",
+        { rpm: true, analysis: true, requirements: "r" },
+    ],
+    ["npm run lab", "lab.up"],
+    ["lab up -C .", "lab.up"],
+    ["npm run lab:status -- --json", "lab.status", { json: true }],
+    ["npm run lab:down -- --all", "lab.down", { all: true }],
+    ["lab --all down", "lab.down", { all: true }],
+    ["lab host up", "hosts.up", 6],
+    ["lab host up 2", "hosts.up", 2],
+    ["lab host --purge down --all", "hosts.down", { purge: true, all: true }],
+    ["lab host list --json", "hosts.list", { json: true }],
+    ["lab host --disk 300M add bm7 --os=el9", "hosts.change", "add", "bm7", { disk: "300M", os: "el9" }],
+    ...[
+        "remove",
+        "power-on",
+        "power-off",
+        "power-cut",
+        "reboot",
+        "partition",
+        "heal",
+        "wait",
+        "fill-disk",
+        "free-disk",
+    ].map((action): [string, ...unknown[]] => [`lab host ${action} bm1`, "hosts.change", action, "bm1"]),
+    ["lab host ssh bm1", "hosts.ssh", "bm1", []],
+    ["lab host ssh bm1 ls -C --all --help -- x", "hosts.ssh", "bm1", ["ls", "-C", "--all", "--help", "--", "x"]],
+    ["lab openstack", "openstack.up"],
+    ["npm run lab:openstack", "openstack.up"],
+    ["npm run lab:openstack:status -- --json", "openstack.status", { json: true }],
+    ["npm run lab:openstack:down -- --wipe", "openstack.down", { wipe: true }],
+    ["lab openstack --wipe down", "openstack.down", { wipe: true }],
+    ["lab openstack list a b", "openstack.list", ["a", "b"]],
+    ["lab openstack empty a", "openstack.empty", ["a"]],
+    ["lab openstack delete a server w1", "openstack.delete", "a", "server", "w1"],
+    ["lab openstack kill nova-api", "openstack.kill", "nova-api"],
+    ["lab openstack restart nova-api", "openstack.restart", "nova-api"],
+])("%s", async (line, ...call) => {
+    expect(await run(line)).toMatchObject({ calls: [call], stdout: "", stderr: "" });
+});
+
+test.each(["lab host --hybrid reboot hy1", "lab host reboot hy1 --hybrid"])("%s", async (line) => {
+    expect((await run(line)).calls).toEqual([["hosts.useHybrid"], ["hosts.change", "reboot", "hy1"]]);
+});
+
+test.each([
+    ["check --check", "--check has no effect on check, which never writes"],
+    ["npm run site -- generate -s prod", "--stack has no effect on generate"],
+    ["backup -i key", "--identity has no effect on backup"],
+    ["backup list --accept-old", "--accept-old has no effect on backup list"],
+    ["backup inspect --survivor bm1", "--survivor has no effect on backup inspect"],
+    ["restore --as-on a --as-on b", "--as-on has no effect on restore"],
+    ["npm run rescue -- --replace alice state", "--replace has no effect on restore state"],
+    ["adopt --from /b", "--from has no effect on adopt"],
+    ["lab --json", "--json has no effect on lab"],
+    ["lab status --color raw", "--color has no effect on lab status"],
+    ["lab host reboot bm1 --purge", "--purge has no effect on lab host reboot"],
+    ["lab host reboot bm1 bm2", '"bm2" has no effect on lab host reboot'],
+    ["lab openstack list a --json", "--json has no effect on lab openstack list"],
+    ["packages all", '"all" has no effect on packages'],
+])("%s runs with a warning", async (line, warning) => {
+    const { calls, stderr } = await run(line);
+    expect([calls.length, stderr]).toEqual([1, `warning: ${warning}\n`]);
+});
+
+test.each([
+    "stauts",
+    "constructor",
+    "help stauts",
+    "-s prod up",
+    "-m up destroy",
+    "-- lab down",
+    "--",
+    "check prod",
+    "check --json=yes",
+    "check -s",
+    "status --wach",
+    "report --look maybe",
+    "why",
+    "why a b",
+    "build",
+    "init a b",
+    "init --ci jenkins",
+    "backup lsit",
+    "backup --to a --from b",
+    "backup --from --check",
+    "restore --backup --check",
+    "restore --to a",
+    "restore -i --check state",
+    "npm run rescue",
+    "npm run site",
+    "npm run comment -- -s prod",
+    "export puppet out",
+    "completion",
+    "completion fish",
+    "lab dwon",
+    "lab down now",
+    "lab down --al",
+    "lab down -C /nonexistent",
+    "lab host",
+    "lab host --hybrid",
+    "lab host reboot",
+    "lab openstack dwon",
+    "lab openstack delete a server",
+    "lab openstack kill a b",
+])("%s is wrong usage, and runs nothing", async (line) => {
+    expect(await run(line)).toMatchObject({
+        status: 2,
+        calls: [],
+        stdout: "",
+        stderr: expect.stringContaining("Usage: pulumi-mesos") as string,
+    });
+});
+
+test.each([
+    ["--help", "VERB"],
+    ["-h up", "VERB"],
+    ["help", "VERB"],
+    ["help backup", "backup"],
+    ["backup list -h", "backup list"],
+    ["restore -i key --help", "restore"],
+    ["npm run rescue -- --help", "rescue"],
+    ["lab --help", "lab"],
+    ["lab --help down", "lab down"],
+    ["lab host -h", "lab host"],
+    ["help lab host ssh bm1 reboot", "lab host ssh"],
+    ["lab openstack down --wipe --help", "lab openstack down"],
+])("%s prints the help of %s, and runs nothing", async (line, verb) => {
+    const { stdout, ...rest } = await run(line);
+    expect(stdout).toMatch(new RegExp(`^Usage: pulumi-mesos ${verb} \\[`));
+    expect(rest).toEqual({ status: 0, calls: [], stderr: "" });
+});
+
+test.each(["version", "--version", "--version up"])("%s prints the version", async (line) => {
+    expect(await run(line)).toEqual({ status: 0, calls: [], stdout: "1.2.3\n", stderr: "" });
+});
