@@ -1,4 +1,4 @@
-import { importModule } from "./toolchain";
+import { importModule } from "./importModule";
 import type { OptionsOf } from "./verb";
 import { runIn, unbundledVerb } from "./unbundled";
 

@@ -21,7 +21,7 @@ export interface VerbDetails {
     readonly exitStatuses: ExitStatuses;
     /** The status when the action throws anything but a usage error. @default 3 */
     readonly errorStatus?: number;
-    /** Flags that released versions accepted, such as `--from <LOCATION>`. They have no effect but a warning, and the help omits them. */
+    /** Flags that released versions accepted, as for `option`. They have no effect but a warning, and the help omits them. */
     readonly ignoredOptions?: readonly string[];
     /** Ends that warning. @default - "on" and the verb */
     readonly ignoredWhere?: string;

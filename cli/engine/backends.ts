@@ -7,7 +7,7 @@ import { homedir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { findStateFolder, localBackend } from "../../clients/pulumiProject";
-import type { ProgramResult } from "../toolchain";
+import type { ProgramResult } from "../importModule";
 
 /** The stack that a command of Pulumi works on. */
 export interface CommandStack {

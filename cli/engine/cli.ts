@@ -12,7 +12,7 @@ import { findPulumiProject, findSelectedStack, shortStackName } from "../../clie
 import { prepareCloudVariables } from "../cloudVariables";
 import { checkDestroy, DestroyRefused } from "../destroyCheck";
 import { locateStack, type StackLocation } from "../stack";
-import { importSteps } from "../toolchain";
+import { importSteps } from "../importModule";
 import { PREVIEW_COMMANDS, readArguments, splitAtDashes } from "./arguments";
 import { runPulumi } from "./run";
 

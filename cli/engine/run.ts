@@ -1,7 +1,7 @@
 /** Runs Pulumi on a stack, with its backend and plugins. Messages go to standard error; there are none when everything is in place. */
 import { spawn } from "node:child_process";
 import { dirname, join } from "node:path";
-import { importModule, importSteps } from "../toolchain";
+import { importModule, importSteps } from "../importModule";
 import { DEPLOYING_COMMANDS, readArguments } from "./arguments";
 import { checkBackend, type CommandStack, findStateFile, type QueryEngine, writeRecord } from "./backends";
 import { checkpointEnv, previewEnv } from "./checkpoints";

@@ -1,5 +1,5 @@
 /** `pulumi-mesos lab`: a whole site on this machine. */
-import { importModule } from "../toolchain";
+import { importModule } from "../importModule";
 import { runIn, unbundledVerb } from "../unbundled";
 import { hostVerb } from "./hostVerb";
 import { openstackVerb } from "./openstackVerb";

@@ -31,7 +31,7 @@ jest.mock("../../../cli/rescue/cli", () => mockModule());
 jest.mock("../../../cli/site/cli", () => mockModule());
 jest.mock("../../../cli/status/cli", () => mockModule());
 jest.mock("../../../cli/why/command", () => mockModule());
-jest.mock("../../../cli/toolchain", () => ({
+jest.mock("../../../cli/importModule", () => ({
     importModule: (file: string) => Promise.resolve(mockModule(`${/(\w+)\.mjs$/.exec(file)?.[1] ?? ""}.`)),
     importSteps: () => Promise.resolve({ main: (work: () => Promise<unknown>) => work() }),
 }));
