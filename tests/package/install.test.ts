@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { delimiter, dirname, join } from "node:path";
 
 const root = join(__dirname, "..", "..");
 // Programs that are started here would not see a variable that a test sets in `process.env`.
@@ -97,6 +97,37 @@ test("from Git: a new site is checked and previewed", () => {
     mesos(site, "config", "set", "--secret", "password", "secret");
     // Pulumi has added the salt and the secret, and changed nothing else.
     expect(readFileSync(join(site, "Pulumi.new.yaml"), "utf8").startsWith(before)).toBe(true);
+});
+
+test("in a clone, plain pulumi runs the program after the README's install step", () => {
+    const clone = join(folder, "clone");
+    run(folder, "git", "clone", "--quiet", root, clone);
+    const readme = readFileSync(join(clone, "README.md"), "utf8");
+    const [, install = "false"] = /In a checkout of this repository:\s+```\n(.*?) +# install/.exec(readme) ?? [];
+    run(clone, "sh", "-c", install);
+
+    const findEngine = `import { ensureEngine } from "./toolchain/engine.mjs";
+        console.log((await ensureEngine({ needed: [] })).pulumi);`;
+    const engine = run(root, process.execPath, "--input-type=module", "-e", findEngine).trim();
+    const variables = [
+        `PATH=${dirname(engine)}${delimiter}${process.env["PATH"] ?? ""}`,
+        `PULUMI_HOME=${makeFolder("clone-home")}`,
+        `PULUMI_BACKEND_URL=file://${makeFolder("clone-state")}`,
+        "PULUMI_CONFIG_PASSPHRASE=clone",
+        // The test downloads nothing from Pulumi's servers.
+        "PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION=true",
+        "PULUMI_SKIP_UPDATE_CHECK=true",
+    ];
+    // Without hosts and work, an up connects to nothing.
+    const site = {
+        cluster: "clone",
+        distribution: { kind: "installed" },
+        zookeeper: { existing: { servers: ["127.0.0.1:1"] } },
+        masters: { port: 1, existing: { addresses: { m1: "127.0.0.1" } } },
+    };
+    writeFileSync(join(clone, "Pulumi.clone.yaml"), JSON.stringify({ config: { "pulumi-mesos:site": site } }));
+    run(clone, "env", ...variables, "pulumi", "stack", "init", "clone");
+    expect(run(clone, "env", ...variables, "pulumi", "up", "--yes")).toMatch(/\d+ created/);
 });
 
 test("the example program compiles, and adds a site to other resources", () => {
