@@ -31,6 +31,9 @@ export interface VerbDetails {
     readonly hasTrailingCommand?: boolean;
 }
 
+/** The options of a verb before any is declared; the typings add them as the declaration goes on. */
+type NoOptions = ReturnType<Command["opts"]>;
+
 const HELP_FLAGS = ["-h", "--help"];
 
 const isOption = (arg = ""): boolean => arg.length > 1 && arg.startsWith("-");
@@ -156,7 +159,7 @@ export class Verb extends Command {
     }
 
     /** Adds `--color`. The action sets `process.exitCode`; what it throws is printed. */
-    public override action(run: (this: this, options: object, verb: this) => void | Promise<void>): this {
+    public override action(run: (this: this, options: NoOptions, verb: this) => void | Promise<void>): this {
         this.hasAction = true;
         const hasColors = !this.ignored.some(({ long }) => long === "--color");
         if (hasColors) this.addOption(colorOption());
