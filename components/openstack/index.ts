@@ -8,6 +8,7 @@ import type { VolumeCheck } from "../shared/volumeGuard";
 import { checkClouds, type CloudState } from "./clouds";
 import { Project } from "./project";
 import { planReplacements } from "./replacements";
+import { warnOfRecordedLists } from "./serverGroup";
 import { createNetwork, findNetwork, type SiteNetwork } from "./siteNetwork";
 import { NO_FAILURE, VirtualMachine } from "./virtualMachine";
 
@@ -35,6 +36,7 @@ export function createVirtualMachines(
     plan: OpenStackPlan,
     { confirmed, services, checkVolumes, parent }: VirtualMachinesOptions,
 ): VirtualMachines {
+    if (plan.serverGroups.length > 0) warnOfRecordedLists();
     const clouds = checkClouds(plan);
     const gate = clouds.then(({ servers }) =>
         checkVolumes?.([...servers.values()].filter(({ status }) => status === "ERROR").map(({ name }) => name)),

@@ -5,6 +5,7 @@ import type { CloudRef } from "../../clients/openstack/credentials";
 import { CloudProject, cloudRef } from "../../provider/sdk";
 import type { OpenStackPlan, ProjectPlan, SecurityGroupPlan, SecurityRulePlan } from "../../site/plan/types";
 import { type CloudHooks, createCloudHooks } from "./hooks";
+import { createServerGroup } from "./serverGroup";
 
 /**
  * The plugin's release, also in toolchain/engine/versions.mjs. The npm package asks for its own version, whose Terraform provider is two
@@ -86,8 +87,7 @@ export class Project extends pulumi.ComponentResource {
     private createServerGroups({ serverGroups, cluster }: OpenStackPlan): void {
         for (const { tier, policy } of this.selectOwn(serverGroups)) {
             const name = `${cluster}-${tier}`;
-            const args = { name, policies: [policy] };
-            const group = new openstack.compute.ServerGroup(this.resourceName(name), args, this.childOptions());
+            const group = createServerGroup(this.resourceName(name), { name, policy }, this.childOptions());
             this.serverGroups.set(tier, group);
         }
     }

@@ -156,6 +156,8 @@ export class Stack {
             FAKE_HOSTS: this.hosts,
             // Never asked: a preview of virtual machines needs no OpenStack.
             OS_AUTH_URL: "http://127.0.0.1:1/v3",
+            // The OpenStack plugin only warns of an input of the wrong type, for now.
+            PULUMI_ERROR_TYPE_CHECKER: "true",
         };
     }
 
