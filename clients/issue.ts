@@ -41,14 +41,18 @@ export function formatIssues(
     severity: "error" | "warning" = "error",
     definition?: string,
 ): string {
+    return issues.map((issue) => formatIssue(issue, `${severity} `, definition)).join("\n");
+}
+
+/** One paragraph of {@link formatIssues}. @param prefix stands before the code */
+export function formatIssue(issue: Issue, prefix: string, definition?: string): string {
+    const { code, path, message, value, allowed, fix, file, line } = issue;
     const place = definition === undefined ? "" : ` in ${definition}`;
-    return issues
-        .flatMap(({ code, path, message, value, allowed, fix, file, line }) => [
-            ...(file === undefined ? [] : [`${file}${line === undefined ? "" : `:${line}`}`]),
-            `${severity} ${code}${place} at ${path}: ${message}`,
-            ...(value === undefined ? [] : [`    value:   ${value}`]),
-            ...(allowed === undefined ? [] : [`    allowed: ${allowed}`]),
-            ...(fix === undefined ? [] : [`    fix:     ${fix}`]),
-        ])
-        .join("\n");
+    return [
+        ...(file === undefined ? [] : [`${file}${line === undefined ? "" : `:${line}`}`]),
+        `${prefix}${code}${place} at ${path}: ${message}`,
+        ...(value === undefined ? [] : [`    value:   ${value}`]),
+        ...(allowed === undefined ? [] : [`    allowed: ${allowed}`]),
+        ...(fix === undefined ? [] : [`    fix:     ${fix}`]),
+    ].join("\n");
 }

@@ -6,7 +6,6 @@
  */
 import * as grpc from "@grpc/grpc-js";
 import { EngineClient } from "@pulumi/pulumi/proto/engine_grpc_pb";
-import { LogRequest, LogSeverity } from "@pulumi/pulumi/proto/engine_pb";
 import { PluginInfo } from "@pulumi/pulumi/proto/plugin_pb";
 import { ResourceProviderService } from "@pulumi/pulumi/proto/provider_grpc_pb";
 import * as rpc from "@pulumi/pulumi/proto/provider_pb";
@@ -14,7 +13,8 @@ import { Empty } from "google-protobuf/google/protobuf/empty_pb";
 import type { Struct } from "google-protobuf/google/protobuf/struct_pb";
 import { ChangeTracker } from "../clients/changeTracker";
 import { UnreachableError, UserError } from "../clients/errors";
-import { maskError, maskMessage } from "./requestSecrets";
+import { maskError } from "./requestSecrets";
+import { ResourceLog, type ResourceRequest } from "./resourceLog";
 import {
     type CheckResult,
     type Context,
@@ -42,7 +42,6 @@ import {
 const PREFIX = "mesos:index:";
 /** Set to `keep`: a refresh keeps the state of what cannot be checked, with a warning. By default it stops there. */
 const KEEP_UNREACHABLE = "PULUMI_MESOS_UNREACHABLE";
-const SEVERITY = { debug: LogSeverity.DEBUG, info: LogSeverity.INFO, warning: LogSeverity.WARNING };
 
 type Call<Request, Response> = (
     call: { request: Request },
@@ -88,9 +87,17 @@ const unfinishedError = (error: unknown, state: State, secretInputs: readonly Pa
         encodeOutputs({ ...state, outputs: addReason(state.outputs, error) }, secretInputs),
     );
 
-interface ResourceRequest {
-    getUrn(): string;
+function createContext(request: ResourceRequest, log: ResourceLog, outputs?: Struct): Context {
+    const urn = request.getUrn();
+    return {
+        urn,
+        name: nameOf(urn),
+        outputs: outputs && splitRecorded(decodeStruct(outputs).value).outputs,
+        log: (severity, message) => log.write(severity, message),
+    };
 }
+
+const isApplied = (request: rpc.CreateRequest | rpc.UpdateRequest): boolean => !request.getPreview();
 
 export interface ServerOptions {
     readonly version: string;
@@ -131,21 +138,19 @@ export class ProviderServer {
         this.engine = new EngineClient(address, grpc.credentials.createInsecure());
     }
 
-    private createContext(request: ResourceRequest, outputs?: Struct): Context {
-        const urn = request.getUrn();
-        return {
-            urn,
-            name: nameOf(urn),
-            outputs: outputs && splitRecorded(decodeStruct(outputs).value).outputs,
-            log: (severity, message) => {
-                const entry = new LogRequest();
-                entry.setSeverity(SEVERITY[severity]);
-                entry.setMessage(maskMessage(message, request));
-                entry.setUrn(urn);
-                // A lost log line must not fail the step.
-                this.engine?.log(entry, () => undefined);
-            },
-        };
+    /** A handler that answers after the call's messages have reached the engine. */
+    private handleStep<Request extends ResourceRequest, Response>(
+        serve: (request: Request, log: ResourceLog) => Promise<Response> | Response,
+        isChanging: (request: Request) => boolean = () => false,
+    ): Call<Request, Response> {
+        return handleCall(async (request: Request) => {
+            const log = new ResourceLog(this.engine, request, isChanging(request));
+            try {
+                return await serve(request, log);
+            } finally {
+                await log.flush();
+            }
+        });
     }
 
     private typeOf(request: ResourceRequest): ResourceType {
@@ -206,12 +211,12 @@ export class ProviderServer {
                 this.options.onCancel();
                 return new Empty();
             }),
-            check: handleCall((request: rpc.CheckRequest) => this.check(request)),
-            diff: handleCall((request: rpc.DiffRequest) => this.diff(request)),
-            create: handleCall((request: rpc.CreateRequest) => this.create(request)),
-            read: handleCall((request: rpc.ReadRequest) => this.read(request)),
-            update: handleCall((request: rpc.UpdateRequest) => this.update(request)),
-            delete: handleCall((request: rpc.DeleteRequest) => this.delete(request)),
+            check: this.handleStep(this.check.bind(this)),
+            diff: this.handleStep(this.diff.bind(this)),
+            create: this.handleStep(this.create.bind(this), isApplied),
+            read: this.handleStep(this.read.bind(this)),
+            update: this.handleStep(this.update.bind(this), isApplied),
+            delete: this.handleStep(this.delete.bind(this), () => true),
             invoke: handleCall((request: rpc.InvokeRequest) => this.callFunction(request)),
         };
     }
@@ -235,10 +240,10 @@ export class ProviderServer {
         return { ...findings, value, secrets: [...secrets, ...findings.secrets] };
     }
 
-    private async check(request: rpc.CheckRequest): Promise<rpc.CheckResponse> {
+    private async check(request: rpc.CheckRequest, log: ResourceLog): Promise<rpc.CheckResponse> {
         const type = this.typeOf(request);
         const news = await this.decodeInputs(request);
-        const context = this.createContext(request);
+        const context = createContext(request, log);
         for (const warning of news.warnings) context.log("warning", `${context.name}: ${warning}`);
         const olds = request.hasOlds() ? decodeStruct(request.getOlds()).value : {};
         const previous = Object.keys(olds).length > 0 ? olds : undefined;
@@ -258,10 +263,10 @@ export class ProviderServer {
         return response;
     }
 
-    private diff(request: rpc.DiffRequest): rpc.DiffResponse {
+    private diff(request: rpc.DiffRequest, log: ResourceLog): rpc.DiffResponse {
         const before = decodeStruct(request.getOldInputs()).value;
         const after = decodeStruct(request.getNews()).value;
-        const context = this.createContext(request, request.getOlds());
+        const context = createContext(request, log, request.getOlds());
         const {
             changes,
             replaces = [],
@@ -288,10 +293,10 @@ export class ProviderServer {
         return response;
     }
 
-    private async create(request: rpc.CreateRequest): Promise<rpc.CreateResponse> {
+    private async create(request: rpc.CreateRequest, log: ResourceLog): Promise<rpc.CreateResponse> {
         const { value, secrets } = decodeStruct(request.getProperties());
         const state = await this.typeOf(request)
-            .create(value, request.getPreview(), this.createContext(request))
+            .create(value, request.getPreview(), createContext(request, log))
             .catch((error: unknown) => {
                 maskError(error, request);
                 throw error instanceof InitError ? unfinishedError(error, error.state, secrets) : error;
@@ -302,11 +307,11 @@ export class ProviderServer {
         return response;
     }
 
-    private async read(request: rpc.ReadRequest): Promise<rpc.ReadResponse> {
+    private async read(request: rpc.ReadRequest, log: ResourceLog): Promise<rpc.ReadResponse> {
         const inputs = decodeStruct(request.getInputs());
         const properties = decodeStruct(request.getProperties());
         const { outputs, reason } = splitRecorded(properties.value);
-        const context = this.createContext(request);
+        const context = createContext(request, log);
         const id = request.getId();
         const state = await this.typeOf(request)
             .read(id, inputs.value, outputs, context)
@@ -341,9 +346,9 @@ export class ProviderServer {
         return response;
     }
 
-    private async update(request: rpc.UpdateRequest): Promise<rpc.UpdateResponse> {
+    private async update(request: rpc.UpdateRequest, log: ResourceLog): Promise<rpc.UpdateResponse> {
         const after = decodeStruct(request.getNews());
-        const context = this.createContext(request, request.getOlds());
+        const context = createContext(request, log, request.getOlds());
         const tracker = new ChangeTracker();
         const update = (): Promise<State> =>
             this.typeOf(request).update(
@@ -367,10 +372,10 @@ export class ProviderServer {
         return response;
     }
 
-    private async delete(request: rpc.DeleteRequest): Promise<Empty> {
+    private async delete(request: rpc.DeleteRequest, log: ResourceLog): Promise<Empty> {
         const inputs = decodeStruct(request.getOldInputs()).value;
         const properties = decodeStruct(request.getProperties()).value;
-        await this.typeOf(request).delete(request.getId(), inputs, properties, this.createContext(request));
+        await this.typeOf(request).delete(request.getId(), inputs, properties, createContext(request, log));
         return new Empty();
     }
 }

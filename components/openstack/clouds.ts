@@ -31,9 +31,11 @@ export async function checkClouds(plan: OpenStackPlan): Promise<CloudState> {
             })),
         })),
     );
+    // Previews in pipelines usually have no credentials.
+    const log = pulumi.runtime.isDryRun() ? pulumi.log.info : pulumi.log.warn;
     for (const { project, unreached } of results)
         if (unreached !== undefined)
-            void pulumi.log.info(`project ${project}: quotas and names were not checked: ${unreached.split("\n")[0]}`);
+            void log(`project ${project}: quotas and names were not checked: ${unreached.split("\n")[0]}`);
     const problems = results.flatMap((result) => result.problems);
     if (problems.length > 0)
         throw new pulumi.RunError(

@@ -41,6 +41,10 @@ export async function planReplacements(
         const hosts = replacements.map(({ host }) => host).join(", ");
         void pulumi.log.info(
             `machines are replaced in this order, each after the services on the one before are healthy: ${hosts}`,
+            undefined,
+            undefined,
+            // A preview keeps the order on the screen; during an update it is a status line.
+            !pulumi.runtime.isDryRun(),
         );
     }
     return pulumi.runtime.isDryRun() ? [] : replacements;

@@ -50,7 +50,7 @@ function readAccess(resources: readonly RecordedResource[]): VolumeAccess {
     const revealed = exportOwnState("--show-secrets");
     if (!(revealed instanceof Error)) return readVolumeAccess(revealed);
     // For example, the passphrase was typed at the engine's prompt. The agents' disks can still be read.
-    void pulumi.log.info(`the masters cannot be asked for persistent volumes: ${revealed.message}`);
+    void pulumi.log.warn(`the masters cannot be asked for persistent volumes: ${revealed.message}`);
     return { ...readVolumeAccess(resources), masters: undefined };
 }
 

@@ -214,7 +214,7 @@ export function machineType({ ssh, openstack, clock = realClock }: MachineDepend
             const server = await api?.getServer(instance).catch(() => undefined);
             if (api === undefined || server?.status !== "ERROR") return;
             const reason = server.fault?.message ?? "no reason given";
-            context.log("info", `${host}: deletes the server, which Nova reports in ERROR (${reason})`);
+            context.log("warning", `${host}: deletes the server, which Nova reports in ERROR (${reason})`);
             await deleteServerAndWait(api, instance, `${host}: its server ${instance}`, clock);
         },
     };

@@ -2,7 +2,6 @@
 import { sortLists } from "../../clients/definitions/compare";
 import { Findings } from "../../clients/definitions/finding";
 import { UserError } from "../../clients/errors";
-import { formatIssues } from "../../clients/issue";
 import {
     isObject,
     type Json,
@@ -50,6 +49,7 @@ import {
     refuseFindings,
     type ResourceType,
     type State,
+    warnOfFindings,
 } from "./resource";
 
 /** How long a deployment may take by default, seconds. */
@@ -189,7 +189,7 @@ class DefinitionStep {
         // The last deployment has already shown the warnings of an unchanged definition.
         const isSame = isObject(old) && findDifferences(old, keepAssignedPorts(normal, old)).length === 0;
         const warnings = isSame ? [] : [...findings, ...(await this.checkRoom(normal))];
-        if (warnings.length > 0) this.context.log("warning", formatIssues(warnings, "warning", subject));
+        warnOfFindings(warnings, subject, this.context);
         return { failures: [], inputs: { ...this.properties, definition: normal } };
     }
 

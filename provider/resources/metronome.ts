@@ -27,6 +27,7 @@ import {
     diffProperties,
     refuseFindings,
     type ResourceType,
+    warnOfFindings,
 } from "./resource";
 
 export interface MetronomeDependencies {
@@ -59,7 +60,7 @@ function reportFindings(
 ): CheckResult {
     const failures = refuseFindings(findings, subject);
     if (failures.length > 0) return { failures };
-    if (findings.length > 0) context.log("warning", formatIssues(findings, "warning", subject));
+    warnOfFindings(findings, subject, context);
     return { failures, inputs };
 }
 

@@ -1,7 +1,7 @@
 /** What a resource type must do, and what several of them share. The protocol is in `provider/server.ts`. */
 import type { Finding } from "../../clients/definitions/finding";
 import { firstLine } from "../../clients/errors";
-import { formatIssues } from "../../clients/issue";
+import { formatIssue, formatIssues } from "../../clients/issue";
 import { type Difference, findDifferences, type Path, type Properties } from "../wire";
 
 export interface CheckFailure {
@@ -16,7 +16,10 @@ export interface Context {
     readonly name: string;
     /** For `diff` and `update`: the outputs of the last run. */
     readonly outputs?: Properties;
-    /** Writes a line to the engine's log, attached to the resource. Never pass a secret. */
+    /**
+     * Writes a line to the engine's log, attached to the resource. Never pass a secret. While the resource is created, updated or
+     * deleted, `info` is a status line: only its first line is shown, and in a terminal only until the next one.
+     */
     log(severity: "debug" | "info" | "warning", message: string): void;
 }
 
@@ -84,6 +87,11 @@ export const checkThat = (isValid: boolean, property: string, reason: string): C
 export function refuseFindings(findings: readonly Finding[], subject: string): CheckFailure[] {
     const refused = findings.filter(({ severity }) => severity === "refused");
     return checkThat(refused.length === 0, "", `refused; nothing was sent\n${formatIssues(refused, "error", subject)}`);
+}
+
+/** One warning for each finding. The engine itself writes "warning:" before it. */
+export function warnOfFindings(findings: readonly Finding[], subject: string, context: Context): void {
+    for (const finding of findings) context.log("warning", formatIssue(finding, "", subject));
 }
 
 export const isWholeNumber = (value: unknown, least: number): boolean =>
