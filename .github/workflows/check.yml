@@ -12,14 +12,14 @@ jobs:
         runs-on: ubuntu-24.04
         timeout-minutes: 60
         steps:
-            - uses: actions/checkout@v4
+            - uses: actions/checkout@v7
               with:
                   persist-credentials: false
-            - uses: actions/setup-node@v4
+            - uses: actions/setup-node@v7
               with:
-                  node-version: 20
+                  node-version: 24
                   cache: npm
-            - uses: actions/cache@v4
+            - uses: actions/cache@v6
               with:
                   path: ~/.cache/pulumi-mesos
                   key: check-${{ runner.os }}-${{ hashFiles('toolchain/**', 'package-lock.json') }}
@@ -29,3 +29,25 @@ jobs:
             - run: npm test -- package
               env:
                   PULUMI_MESOS_ENGINE: auto
+    # The oldest and the newest Node.js that package.json accepts, and macOS. ESLint needs Node.js 20.19, so `check` is not run here.
+    fast:
+        strategy:
+            fail-fast: false
+            matrix:
+                include:
+                    - { system: ubuntu-24.04, node: 20.0.0 }
+                    - { system: ubuntu-24.04, node: latest }
+                    - { system: macos-15, node: 24 }
+        runs-on: ${{ matrix.system }}
+        timeout-minutes: 30
+        steps:
+            - uses: actions/checkout@v7
+              with:
+                  persist-credentials: false
+            - uses: actions/setup-node@v7
+              with:
+                  node-version: ${{ matrix.node }}
+                  cache: npm
+            - run: npm ci --ignore-scripts
+            - run: npm run build
+            - run: npm test -- fast

@@ -22,7 +22,9 @@ async function hold(file) {
     return holder;
 }
 
-describe("apt-get while another one is at work", { skip: which("apt-get") ? false : "there is no apt-get" }, () => {
+const skip = !(which("apt-get") && which("python3")) && "needs apt-get and python3";
+
+describe("apt-get while another one is at work", { skip }, () => {
     const dir = mkdtempSync(join(tmpdir(), "pulumi-mesos-apt-"));
     for (const folder of ["lists/partial", "archives/partial", "etc"])
         mkdirSync(join(dir, folder), { recursive: true });

@@ -97,7 +97,7 @@ describe("without an installed Pulumi", () => {
         files.set(archive, "not what was published");
         const { dir, pulumi } = await findEngine({ PULUMI_MESOS_ENGINE: "download" });
         assert.match(pulumi, /has the SHA-256 [0-9a-f]{64}, but [0-9a-f]{64} is published/);
-        assert.equal(existsSync(join(dir, "cache", "engine", `release-${pulumiVersion}-linux-x64`)), false);
+        assert.equal(existsSync(join(dir, "cache", "engine", `release-${pulumiVersion}-${process.platform}-${process.arch}`)), false);
     });
 
     test("a release that is not there leads to a build from source", async () => {

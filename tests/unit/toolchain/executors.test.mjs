@@ -1,7 +1,9 @@
 // Finds executors that connect to their agent by TCP: ansible-templates/library/host_state.py.
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
-import { test } from "node:test";
+import { hostTest } from "./hostTest.mjs";
+
+const test = hostTest("python3");
 
 function speaksTcp(pid) {
     const code = `import sys; sys.path.insert(0, "ansible-templates/library"); import host_state; print(host_state.is_tcp_executor(${pid}))`;
@@ -9,7 +11,7 @@ function speaksTcp(pid) {
     return stdout.trim() || stderr;
 }
 
-test("an executor without its agent's socket uses TCP", { skip: process.platform !== "linux" }, async () => {
+test("an executor without its agent's socket uses TCP", async () => {
     for (const [env, expected] of [
         [{ MESOS_EXECUTOR_ID: "e" }, "True"],
         [{ MESOS_EXECUTOR_ID: "e", MESOS_DOMAIN_SOCKET: "/run/agent.sock" }, "False"],
@@ -23,6 +25,6 @@ test("an executor without its agent's socket uses TCP", { skip: process.platform
     }
 });
 
-test("a process that has ended or cannot be read is not an executor", { skip: process.platform !== "linux" }, () => {
+test("a process that has ended or cannot be read is not an executor", () => {
     assert.deepEqual(["1", "999999999"].map(speaksTcp), ["False", "False"]);
 });

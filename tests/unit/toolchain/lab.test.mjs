@@ -8,6 +8,7 @@ import { upgradeCommand } from "../../../lab/hosts.mjs";
 import { linkOf } from "../../../lab/hosts/inventory.mjs";
 import { addressOf, localizeText, readSettings } from "../../../lab/settings.mjs";
 import { problemsOf, statusTable } from "../../../lab/status.mjs";
+import { hostTest } from "./hostTest.mjs";
 
 describe("settings", () => {
     test("a host's address follows from its name", () => {
@@ -97,7 +98,7 @@ describe("the state of a site", () => {
     }
 });
 
-test("a host gets this checkout's programs where it has others of them, and no more", () => {
+hostTest("bash")("a host gets this checkout's programs where it has others of them, and no more", () => {
     const bin = mkdtempSync(join(tmpdir(), "pulumi-mesos-host-"));
     const program = (name, text) => {
         writeFileSync(join(bin, name), `#!/bin/sh\n${text}\n`);

@@ -10,6 +10,7 @@ import { serviceEnv } from "../../../lab/openstack/services.mjs";
 import { countdownSector } from "../../../lab/openstack/virtualisation.mjs";
 import { readOpenstackSettings, readSettings } from "../../../lab/settings.mjs";
 import { projectDir } from "../../../toolchain/places.mjs";
+import { hostTest } from "./hostTest.mjs";
 
 const secret = (name) => `secret-of-${name}`;
 
@@ -164,6 +165,7 @@ test("the probe of virtualisation is a boot sector", () => {
 });
 
 describe("nova-compute of the lab", () => {
+    const test = hostTest("python3");
     /** nova_compute.py does this over a libvirt that refuses with these words, as often as there are words. */
     const over = (what, ...refusals) => {
         const program = `

@@ -4,8 +4,11 @@ import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { after, test } from "node:test";
+import { after } from "node:test";
 import { fileURLToPath } from "node:url";
+import { hostTest } from "./hostTest.mjs";
+
+const test = hostTest("python3");
 
 const library = join(dirname(fileURLToPath(import.meta.url)), "..", "..", "..", "ansible-templates", "library");
 const dir = mkdtempSync(join(tmpdir(), "pulumi-mesos-artifacts-"));

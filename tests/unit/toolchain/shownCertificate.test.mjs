@@ -4,10 +4,13 @@ import { execFile, execFileSync } from "node:child_process";
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { after, test } from "node:test";
+import { after } from "node:test";
 import { createServer } from "node:tls";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { hostTest } from "./hostTest.mjs";
+
+const test = hostTest("python3");
 
 const library = join(dirname(fileURLToPath(import.meta.url)), "..", "..", "..", "ansible-templates", "library");
 const dir = mkdtempSync(join(tmpdir(), "pulumi-mesos-shown-"));

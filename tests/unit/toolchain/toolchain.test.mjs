@@ -10,6 +10,7 @@ import { packageVersion } from "../../../toolchain/places.mjs";
 import { checkNode, newestSource } from "../../../toolchain/project.mjs";
 import { venvDir } from "../../../toolchain/python.mjs";
 import { checkpointEnv, clearDeadLocks, previewEnv, subcommand } from "../../../toolchain/pulumi.mjs";
+import { hostTest } from "./hostTest.mjs";
 
 describe("versions", () => {
     for (const [a, b, sign] of [
@@ -24,7 +25,7 @@ describe("versions", () => {
         assert.throws(() => checkNode("18.19.0"), /18\.19\.0; version 20 or newer/));
 });
 
-test("a package that is built later has a higher version, the same sources keep theirs", () => {
+hostTest("dpkg")("a package that is built later has a higher version, the same sources keep theirs", () => {
     const dir = mkdtempSync(join(tmpdir(), "pulumi-mesos-packages-"));
     const at = (epoch, sources) =>
         packageVersion({ dir, name: "mesos-dds", version: "0.1.0", sources }, { SOURCE_DATE_EPOCH: String(epoch) });

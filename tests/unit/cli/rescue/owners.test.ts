@@ -7,6 +7,7 @@ import { findChangedSecrets } from "../../../../cli/rescue/hostSecrets";
 import { listOwnedPaths, reclaimPaths, sharePaths } from "../../../../cli/rescue/owners";
 import { findMembers, type RescueSite } from "../../../../cli/rescue/site";
 import { planSite } from "../../../../site";
+import { hostTest } from "../../../support/hostTest";
 
 const dir = mkdtempSync(join(tmpdir(), "pulumi-mesos-owners-"));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
@@ -66,7 +67,7 @@ test("if all paths belong to the current passwords, ZooKeeper is not restarted",
     ]);
 });
 
-test("the administrator is set in a file in memory, and removed with the next restart", () => {
+hostTest("python3")("the administrator is set in a file in memory, and removed with the next restart", () => {
     const place = join(dir, "run", "zookeeper.service.d", "rescue.conf");
     const setAdministrator = (digest: string): string =>
         execFileSync(

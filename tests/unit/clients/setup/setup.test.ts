@@ -14,6 +14,7 @@ import {
     stepVariables,
 } from "../../../../clients/setup/step";
 import type { Ssh } from "../../../../clients/ssh/ssh";
+import { hostTest } from "../../../support/hostTest";
 
 const connection = { address: "10.0.0.4", privateKeyFile: "/home/ann/.ssh/site", user: "root" };
 const step: Step = {
@@ -35,7 +36,7 @@ const ssh: Ssh = {
 const failureOf = (script: string, environment: Record<string, string> = {}, timeoutSec = 20) =>
     readFailure(runLocally("sh", composeHostScript(script, environment, timeoutSec)), timeoutSec);
 
-test.each([
+hostTest("timeout").each([
     ["without a last line break", "true"],
     ["with here-documents and quotes", "cat <<'END'\n'\"$x`\\\nEND\ntest \"$(printf 'a\\nb' | wc -l)\" = 1\n"],
     ["in another language", '#!/usr/bin/env perl\nexit($ENV{TEXT} eq "it\'s\\n\\$HOME" ? 0 : 4);\n'],
@@ -45,17 +46,17 @@ test.each([
     expect(failureOf(script, { TEXT: "it's\n$HOME" })).toBeUndefined();
 });
 
-test("sh stops at the first command that fails, and the last lines of both outputs are shown", () => {
+hostTest("timeout")("sh stops at the first command that fails, and the last lines of both outputs are shown", () => {
     const lines = Array.from({ length: 40 }, (_, index) => `line ${index + 1}`);
     const failure = failureOf(`seq -f 'line %g' 39\necho 'line 40' >&2\n(exit 3)\necho never\n`);
     expect(failure).toBe(["exit status 3", ...lines.slice(10)].join("\n"));
 });
 
-test("a script that takes too long is ended", () => {
+hostTest("timeout")("a script that takes too long is ended", () => {
     expect(failureOf("echo begun\nsleep 60\n", {}, 1)).toBe("not finished within 1 s\nbegun");
 });
 
-test("an error names host and step, and hides secrets that the script has printed", async () => {
+hostTest("timeout")("an error names host and step, and hides secrets that the script has printed", async () => {
     const secret = "first line\nsecond line";
     const failing = {
         ...step,
@@ -76,7 +77,7 @@ describe("a step that is removed", () => {
     });
     const removed = { ...step, undo: "echo still mounted\nexit 1" };
 
-    test("runs its undo script, which may fail", async () => {
+    hostTest("timeout")("runs its undo script, which may fail", async () => {
         await expect(undoStep(ssh, removed, undefined)).rejects.toThrow(
             "bm4: undo of setup step cvmfs: exit status 1\nstill mounted",
         );

@@ -14,6 +14,7 @@ import { softwareSchema } from "../../../../programs/analysis/settings";
 import { standbyStatus } from "../../../../programs/service/frameworkStatus";
 import { startHttpServer } from "../../../../programs/service/httpServer";
 import { config, leaseOf, sizeOf } from "./samples";
+import { hostTest } from "../../../support/hostTest";
 
 const run = promisify(execFile);
 const dir = mkdtempSync(join(tmpdir(), "analysis-"));
@@ -47,11 +48,11 @@ print(json.dumps(Account().send("/lease", ${JSON.stringify(lease)})))`;
     return JSON.parse((await run("python3", ["-B", "-c", program], { cwd, env })).stdout);
 }
 
-test("the client finds the instance that leads", async () => {
+hostTest("python3")("the client finds the instance that leads", async () => {
     expect(await send("alice")).toEqual({ maxWorkers: 8, ended: [], problems: [] });
 });
 
-test("another user's token, an old request and a bad size are refused with the reason", async () => {
+hostTest("python3")("another user's token, an old request and a bad size are refused with the reason", async () => {
     for (const user of ["bob", "eve"]) await expect(send(user)).rejects.toThrow("RefusedError: the user is unknown");
     await expect(send("alice", leaseOf(), "time.time = lambda: 1")).rejects.toThrow("RefusedError: the clocks");
     await expect(send("alice", leaseOf({ size: sizeOf(-1) }))).rejects.toThrow("RefusedError: size.cpus");

@@ -6,6 +6,7 @@ import { QueueWatcher } from "../../../../programs/workqueue/queueWatcher";
 import { FakeCatalog, FakeManager } from "../../../fakes/workqueue";
 import { until } from "../../../support/until";
 import { MIXED, MIXED_TASKS, RECORDS, SAME, VINE_TASKS } from "./samples";
+import { hostTest } from "../../../support/hostTest";
 
 const stops: (() => Promise<void>)[] = [];
 afterEach(async () => {
@@ -176,7 +177,8 @@ describe("managers of CCTools 7.16", () => {
         catalog.records = [{ ...listed, lastheardfrom: now() + 1, tasks_total_cores: 64 }];
         expect(await readGroups(watcher)).toEqual([{ size: { cores: 16 }, count: 4 }]);
     });
-    test.each(["address", "host"])("are found by the %s of an interface", async (field) => {
+    // Only on Linux is 127.0.0.2 this machine, which refuses at once.
+    hostTest().each(["address", "host"])("are found by the %s of an interface", async (field) => {
         const one = await startManager();
         const { watcher } = await watch(one, RECORDS.workQueue716, {
             address: "127.0.0.2",
