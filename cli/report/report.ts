@@ -12,9 +12,10 @@ import { type HostAction, hostChange } from "./hostChanges";
 import { groupHosts, type HostGroup, omit } from "./hostGroups";
 import { groupByLines, type LineGroup } from "./lineGroups";
 import { unfinishedWarning, unknownLeader, unreadable } from "./providerMessages";
+import { describeRefreshErrors } from "./refreshErrors";
 import { planRollout, type RolloutStep } from "./rollout";
 import { groupSetup, isSetupStep, type SetupChange } from "./setupChanges";
-import { type Change, failureSummary, isPartial, type Preview, type RefreshedResource, type Step } from "./steps";
+import { type Change, isPartial, type Preview, type RefreshedResource, type Step } from "./steps";
 import { type WorkChange, workChange } from "./workChanges";
 
 export interface CloudGroup extends Omit<CloudChange, "name" | "protect"> {
@@ -96,7 +97,6 @@ function describeDrift({ gone, paths, messages, before }: RefreshedResource): st
 }
 
 function findUnseen({ refreshed, steps, failed, refreshErrors = [] }: Preview): string[] {
-    const errors = refreshErrors.filter((message) => message !== failureSummary);
     // A new stack has nothing to refresh.
     const isSkipped =
         refreshed === undefined && !failed && steps.some((step) => step.before !== undefined && isResource(step));
@@ -107,7 +107,7 @@ function findUnseen({ refreshed, steps, failed, refreshErrors = [] }: Preview): 
     );
     const leaderless = steps.filter(({ messages }) => messages.some((message) => unknownLeader.test(message)));
     const lines = [
-        ...errors.map((message) => message.split("\n")[0] ?? ""),
+        ...describeRefreshErrors(refreshErrors),
         ...(isSkipped
             ? ["hosts and APIs were not checked: changes are relative to the state, and drift is unknown"]
             : []),
