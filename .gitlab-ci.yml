@@ -5,7 +5,7 @@ workflow:
 
 # Checks of the project itself for every push. CONTRIBUTING.md describes the tiers.
 check:
-    image: node:20-bookworm
+    image: node:24-bookworm
     timeout: 1h
     interruptible: true
     rules:
@@ -24,7 +24,7 @@ check:
 # A page for each stack in every merge request: what merging would do. docs/pipeline.md says what to set.
 # It only reads: nothing here may change a host, an app or the state.
 preview:
-    image: node:20-bookworm
+    image: node:24-bookworm
     timeout: 1h
     interruptible: true
     rules:

@@ -17,20 +17,20 @@ jobs:
     preview:
         # The program of the pull request runs with the stack's secrets: never one from a fork.
         if: vars.PULUMI_MESOS_STACKS != '' && github.event.pull_request.head.repo.full_name == github.repository
-        runs-on: ubuntu-22.04
+        runs-on: ubuntu-24.04
         timeout-minutes: 60
         strategy:
             fail-fast: false
             matrix:
                 stack: ${{ fromJSON(vars.PULUMI_MESOS_STACKS) }}
         steps:
-            - uses: actions/checkout@v4
+            - uses: actions/checkout@v7
               with:
                   persist-credentials: false
-            - uses: actions/setup-node@v4
+            - uses: actions/setup-node@v7
               with:
-                  node-version: 20
-            - uses: actions/cache@v4
+                  node-version: 24
+            - uses: actions/cache@v6
               with:
                   path: ~/.cache/pulumi-mesos
                   key: engine-${{ runner.os }}-${{ hashFiles('toolchain/**', 'package-lock.json') }}
@@ -50,7 +50,7 @@ jobs:
                   AZURE_STORAGE_KEY: ${{ secrets.AZURE_STORAGE_KEY }}
                   PULUMI_MESOS_FAIL_ON: ${{ vars.PULUMI_MESOS_FAIL_ON || 'refused,policy' }}
               run: cli/pipeline.sh "$STACK" --policy-pack policy
-            - uses: actions/upload-artifact@v4
+            - uses: actions/upload-artifact@v7
               if: always()
               with:
                   name: preview-${{ strategy.job-index }}

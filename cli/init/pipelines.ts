@@ -5,12 +5,16 @@ export interface Pipeline {
     readonly text: string;
 }
 
+/** Only on request: the package's own policies require three zones, and a new stack file names none. */
+const policyOption = '${PULUMI_MESOS_POLICIES:+--policy-pack "$PULUMI_MESOS_POLICIES"}';
+
 const github = `# Previews the stacks for every pull request and comments what merging would change. It changes nothing.
 # Set under Settings, Secrets and variables, Actions:
 #   variable PULUMI_MESOS_STACKS         the stacks, for example ["prod"]; without it, this workflow does not run
 #   secret   PULUMI_BACKEND_URL          where the state is; read access is sufficient
 #   secret   PULUMI_CONFIG_PASSPHRASE    the stacks' passphrase; not for Pulumi Cloud
 #   and the credentials of the backend, under the names in the step "Preview"
+#   variable PULUMI_MESOS_POLICIES       optional; a policy pack, for example node_modules/pulumi-mesos/policy
 name: preview
 on:
   pull_request:
@@ -24,20 +28,20 @@ jobs:
   preview:
     # The program of the request runs with the stack's secrets, so requests from forks are skipped.
     if: vars.PULUMI_MESOS_STACKS != '' && github.event.pull_request.head.repo.full_name == github.repository
-    runs-on: ubuntu-22.04
+    runs-on: ubuntu-24.04
     timeout-minutes: 60
     strategy:
       fail-fast: false
       matrix:
         stack: \${{ fromJSON(vars.PULUMI_MESOS_STACKS) }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         with:
-          node-version: 20
-      - uses: actions/cache@v4
+          node-version: 24
+      - uses: actions/cache@v6
         with:
           path: ~/.cache/pulumi-mesos
           key: pulumi-mesos-\${{ runner.os }}-\${{ hashFiles('package-lock.json') }}
@@ -45,6 +49,7 @@ jobs:
       - name: Preview
         env:
           STACK: \${{ matrix.stack }}
+          PULUMI_MESOS_POLICIES: \${{ vars.PULUMI_MESOS_POLICIES }}
           GITHUB_TOKEN: \${{ github.token }}
           PULUMI_BACKEND_URL: \${{ secrets.PULUMI_BACKEND_URL }}
           PULUMI_CONFIG_PASSPHRASE: \${{ secrets.PULUMI_CONFIG_PASSPHRASE }}
@@ -56,7 +61,7 @@ jobs:
           GOOGLE_CREDENTIALS: \${{ secrets.GOOGLE_CREDENTIALS }}
           AZURE_STORAGE_ACCOUNT: \${{ vars.AZURE_STORAGE_ACCOUNT }}
           AZURE_STORAGE_KEY: \${{ secrets.AZURE_STORAGE_KEY }}
-        run: npx pulumi-mesos report -s "$STACK" --comment --fail-on refused,policy --policy-pack node_modules/pulumi-mesos/policy
+        run: npx pulumi-mesos report -s "$STACK" --comment --fail-on refused,policy ${policyOption}
 `;
 
 const gitlab = `# Previews the stacks for every merge request and comments what merging would change. It changes nothing.
@@ -66,11 +71,12 @@ const gitlab = `# Previews the stacks for every merge request and comments what 
 #   PULUMI_CONFIG_PASSPHRASE    masked; the stacks' passphrase; not for Pulumi Cloud
 #   and the backend's credentials, masked: PULUMI_ACCESS_TOKEN, or those of AWS, Google or Azure
 #   GITLAB_TOKEN                masked; a project access token with the scope api, for the comment
+#   PULUMI_MESOS_POLICIES       optional; a policy pack, for example node_modules/pulumi-mesos/policy
 workflow:
   rules:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
 preview:
-  image: node:20-bookworm
+  image: node:24-bookworm
   timeout: 1h
   interruptible: true
   rules:
@@ -87,7 +93,7 @@ preview:
     - |
       status=0
       for stack in $PULUMI_MESOS_STACKS; do
-          npx pulumi-mesos report -s "$stack" --comment --fail-on refused,policy --policy-pack node_modules/pulumi-mesos/policy || status=$?
+          npx pulumi-mesos report -s "$stack" --comment --fail-on refused,policy ${policyOption} || status=$?
       done
       exit "$status"
 `;

@@ -3,10 +3,10 @@
  * process that serves all stacks, and the backend and stack file of a stack that was just begun.
  */
 import { execFileSync, spawn } from "node:child_process";
-import { mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { build } from "esbuild";
+import { bundleFakes } from "../support/bundleFakes";
 import { type Shared, SHARED } from "./shared";
 import { siteOf, Stack } from "./stack";
 
@@ -22,17 +22,7 @@ console.log(JSON.stringify({ pulumi, env: Object.fromEntries(more), previewEnv: 
 
 export default async function setup(): Promise<void> {
     const dir = mkdtempSync(join(tmpdir(), "pulumi-mesos-engine-"));
-    await build({
-        entryPoints: ["plugin", "openstackPlugin", "services", "warm"].map((name) =>
-            join(root, "tests", "fakes", `${name}.ts`),
-        ),
-        bundle: true,
-        platform: "node",
-        logLevel: "warning",
-        outdir: dir,
-    });
-    // The plugin reads them beside itself.
-    for (const name of ["ansible-templates", "programs"]) symlinkSync(join(root, name), join(dir, name));
+    await bundleFakes(dir, ["plugin", "openstackPlugin", "services", "warm"]);
     const begun = join(dir, "begun");
     mkdirSync(join(begun, "state"), { recursive: true });
     const backend = { PULUMI_BACKEND_URL: `file://${join(begun, "state")}` };
