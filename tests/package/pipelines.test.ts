@@ -136,9 +136,9 @@ test.each([
     { stack: "cloud", more: policies, says: "protection (advisory)" },
 ])("GitHub comments the change of the stack $stack", async ({ stack, more, says }) => {
     const { status, log, summary } = await runGithubJob({ ...request, settings: { ...secrets, ...more } }, stack);
-    if (process.env["DUMP"]) writeFileSync(`${process.env["DUMP"]}-${stack}`, log + summary);
     expect([status, status === 0 ? "" : log + summary]).toEqual([0, ""]);
-    for (const text of [`## Preview of ${stack}`, "3 to update", "+tickTime=1500", says]) expect(summary).toContain(text);
+    for (const text of [`## Preview of ${stack}`, "3 to update", "+tickTime=1500", says])
+        expect(summary).toContain(text);
     expect(summary).not.toContain("urn:pulumi");
     expect(forge.kept.map(({ body }) => body)).toEqual([summary]);
     expectHarmless(log);
@@ -150,7 +150,6 @@ test("GitLab comments every stack, fails while one breaks a policy, and then edi
 
     const strict = { ...secrets, ...policies, PULUMI_MESOS_STACKS: stacks.join(" ") };
     const refused = await runGitlabPipeline({ ...request, settings: strict });
-    if (process.env["DUMP"]) writeFileSync(`${process.env["DUMP"]}-gl`, refused.log);
     expect(refused).toEqual({ status: 1, log: expect.stringContaining("fails by policy") as string });
     expectComments("zones (mandatory)", "3 to update");
 

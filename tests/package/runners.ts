@@ -31,7 +31,9 @@ export function runProgram(cwd: string, env: NodeJS.ProcessEnv, program: string,
     const child = spawn(program, args, { cwd, env, stdio: ["ignore", "pipe", "pipe"], timeout: 900_000 });
     let log = "";
     for (const stream of [child.stdout, child.stderr]) stream.on("data", (data: Buffer) => (log += data.toString()));
-    return new Promise((resolve, reject) => child.on("error", reject).on("close", (status) => resolve({ status, log })));
+    return new Promise((resolve, reject) =>
+        child.on("error", reject).on("close", (status) => resolve({ status, log })),
+    );
 }
 
 const readNpmSetting = (name: string): string =>
@@ -42,7 +44,8 @@ function createMachine(scratch: string): { home: string; workspace: string; env:
     const home = mkdtempSync(join(scratch, "runner-"));
     const tools = join(home, "tools");
     mkdirSync(tools);
-    for (const name of ["python", "python3"]) writeFileSync(join(tools, name), "#!/bin/sh\nexit 127\n", { mode: 0o755 });
+    for (const name of ["python", "python3"])
+        writeFileSync(join(tools, name), "#!/bin/sh\nexit 127\n", { mode: 0o755 });
     const shared = Object.entries(process.env).filter(([name]) =>
         /^(PULUMI_MESOS_ENGINE|NODE_EXTRA_CA_CERTS|npm_config_registry|(https?|no)_proxy)$/i.test(name),
     );
