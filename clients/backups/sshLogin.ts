@@ -51,7 +51,7 @@ async function tryLogin(location: string, connection: Connection | undefined, ti
         if (result.code !== SSH_FAILED) return { args };
         return connection === undefined
             ? { reason: failureReason(result) }
-            : diagnoseFailure(connection, result.stderr);
+            : await diagnoseFailure(connection, result.stderr);
     } catch (error) {
         return { reason: firstLine(error), fix: error instanceof BastionError ? error.fix : undefined };
     }

@@ -40,7 +40,7 @@ export function mastersOf({ masters, operator, tls, connection }: Properties): M
         masters: masters as unknown as MasterAddress[],
         operator: isObject(operator) ? (operator as unknown as Credential) : undefined,
         tls: isObject(tls) && tls["ca"] !== UNKNOWN ? (tls as unknown as MesosTls) : undefined,
-        connection: isObject(connection) ? (connection as Route) : undefined,
+        connection: isObject(connection) ? connection : undefined,
     };
 }
 
