@@ -67,7 +67,7 @@ const canMakeHosts = process.getuid?.() === 0 && spawnSync("unshare", ["--mount"
         expect(mesos("preview", "--refresh", "--expect-no-changes")).not.toMatch(/cannot|not checked/);
         // A slow start of the engine may leave the shared login idle for long enough to end.
         expect((await countLogins()) - before).toBeLessThanOrEqual(3);
-        expect(mesos("report")).toMatch(/no changes/i);
+        expect(mesos("report")).toMatch(/no change; \d+ unchanged; no drift/);
         expect(readStatus()).toMatchObject({ problems: [], tasks: { running: 1 }, undeclared: { unchecked: [] } });
         expect(mesos("why", "/web")).toContain("/web");
         expect(mesos("why", "tick")).toContain("tick");
@@ -99,7 +99,7 @@ const canMakeHosts = process.getuid?.() === 0 && spawnSync("unshare", ["--mount"
     test("the laptop has no Python and no way to the site, and the bastion has sshd's defaults", async () => {
         expect(laptop.run("sh", "-c", "command -v python3 python").stdout).toBe("");
         expect(laptop.run("ssh", `root@${addressOf(QUORUM[0])}`, "true").text).toContain("Network is unreachable");
-        expect(await on(BASTION, "sshd -T | grep maxstartups")).toBe("maxstartups 10:30:100\n");
+        expect(await on(BASTION, "sshd -T | grep ^maxstartups")).toBe("maxstartups 10:30:100\n");
     });
 
     test("ssh.bastion: up creates the site with an app, a job and a quota, and the other verbs follow", async () => {
