@@ -216,7 +216,7 @@ export const tiers = {
         beside: "e2e",
     },
     package: {
-        what: "installed from a package and from Git, outside the checkout, for ten minutes",
+        what: "installed from a package and from Git: a laptop behind a bastion, and pipelines, for half an hour",
         asked: true,
         skip: needsLinux,
         parts: [jestSuites({ config: "tests/package/jest.config.js", args: ["--runInBand"] })],
