@@ -11,8 +11,9 @@ const NET = process.env["PULUMI_MESOS_LAB_NET"] ?? "10.213.0";
 const BRIDGE = process.env["PULUMI_MESOS_LAB_BRIDGE"] ?? "br-mesoslab";
 const NAMESPACE = `laptop-${process.pid}`;
 const USER_ID = "47110";
+const BASIC_TOOLS = ["sh", "cat", "dirname", "ls", "mkdir", "mv", "rm", "sync"];
 /** Besides Pulumi, the laptop has no other programs. */
-const PROGRAMS = ["node", "ssh", "ssh-keygen", "sh", "dirname", "age", "age-keygen"];
+const PROGRAMS = ["node", "ssh", "ssh-keygen", "age", "age-keygen", ...BASIC_TOOLS];
 
 const run = (program: string, ...args: readonly string[]): string =>
     execFileSync(program, args, { encoding: "utf8" }).trim();
