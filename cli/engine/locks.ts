@@ -3,12 +3,13 @@ import { existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { isRunning } from "../../clients/process";
 
 /** Without /proc, as on macOS, any process with this pid counts, also one of another user. */
 function isEngineRunning(pid: number): boolean {
+    if (!existsSync("/proc/self/stat")) return isRunning(pid);
     try {
-        if (existsSync("/proc/self/stat")) return readFileSync(`/proc/${pid}/cmdline`, "utf8").includes("pulumi");
-        return process.kill(pid, 0);
+        return readFileSync(`/proc/${pid}/cmdline`, "utf8").includes("pulumi");
     } catch (error) {
         return (error as NodeJS.ErrnoException).code === "EPERM";
     }

@@ -12,7 +12,7 @@ import type { RescueSite } from "./site";
 const GREETING_MS = 5000;
 const MAX_CONNECTIONS = 64;
 
-/** Whether the host's sshd greets. */
+/** Whether the host's sshd answers. */
 async function isReachable(connection: Connection): Promise<boolean> {
     const { address, port = 22 } = connection;
     const stream = dialPort(address, port, connection);

@@ -9,7 +9,7 @@ import { formatTime } from "./summary";
 
 const formatReason = (trouble: string | undefined): string => (trouble === undefined ? "" : `: ${trouble}`);
 
-/** Nothing is known about the service, so neither about its quorum. */
+/** Nothing is known about the service, or about its quorum. */
 const isUnreached = ({ state, reach }: ServiceStatus): boolean => state === "unknown" && reach !== undefined;
 
 function leaderProblems(what: string, members: readonly ServiceStatus[]): string[] {

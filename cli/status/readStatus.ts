@@ -20,7 +20,7 @@ export interface StatusOptions {
     readonly plan: SitePlan;
     /** HTTPS addresses whose certificates are checked. */
     readonly urls: readonly string[];
-    /** To those of them that are not on the site's hosts. @default - no bastion is declared */
+    /** The route to the `urls` that are not on the site's hosts. @default - no bastion is declared */
     readonly routeToOthers?: Route;
     /** @default - none */
     readonly pages?: readonly ServicePage[];

@@ -68,7 +68,7 @@ async function explainSilence({ service, connection }: HostSpec, trouble: string
         : { what, state: "down", trouble };
 }
 
-/** For when the rest of the site does not answer either: the fault may as well be near this machine. */
+/** For when the rest of the site does not answer either: the fault may just as well be in the network. */
 export const doubtSilence = (status: ServiceStatus): ServiceStatus =>
     status.reach === "silent" ? { ...status, state: "unknown", trouble: "no answer from its host" } : status;
 

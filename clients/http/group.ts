@@ -198,7 +198,7 @@ export class HttpGroup {
 
     private explainFailure(isRepeatable: boolean, error: Error & Partial<RequestError>): Failure {
         const { message, mayHaveArrived = true, hasBadCertificate = false, routeFix } = error;
-        // No other server is any nearer, and there is no leader to wait for.
+        // The other servers are behind the same bastion, so waiting for a leader would not help.
         if (routeFix !== undefined)
             return { reason: message, fix: routeFix, maxAttempts: 2, mayHaveArrived, isUnreached: true };
         // A POST that may have arrived is not sent twice, unless its effect can be found.

@@ -11,7 +11,7 @@ import { privateFolder } from "./privateFolder";
 /** Without a limit, a connection to a dead host takes over a minute. */
 export const CONNECT_TIMEOUT_SEC = 10;
 
-const asOptions = (options: readonly string[]): string[] => options.flatMap((option) => ["-o", option]);
+export const asOptions = (options: readonly string[]): string[] => options.flatMap((option) => ["-o", option]);
 
 const TIME_LIMITS = asOptions([
     `ConnectTimeout=${CONNECT_TIMEOUT_SEC}`,
@@ -20,7 +20,7 @@ const TIME_LIMITS = asOptions([
     "ServerAliveCountMax=3",
 ]);
 
-/** Questions fail, and silent hosts are given up. Everything else is left to the user's configuration. */
+/** Never prompts, and gives up on silent hosts. Everything else is left to the user's configuration. */
 export const UNATTENDED_OPTIONS: readonly string[] = [...asOptions(["BatchMode=yes"]), ...TIME_LIMITS];
 
 /** Host keys are always checked, too. */

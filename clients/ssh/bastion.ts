@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ConcurrencyLimit } from "../http/concurrencyLimit";
-import { type Bastion, CONNECT_TIMEOUT_SEC, formatFile, formatForward } from "./arguments";
+import { asOptions, type Bastion, CONNECT_TIMEOUT_SEC, formatFile, formatForward } from "./arguments";
 import { privateFolder } from "./privateFolder";
 
 /** This machine cannot log in to a bastion. Nothing is known about the hosts behind it. */
@@ -29,11 +29,11 @@ const separateLogins = new ConcurrencyLimit(4);
 const DROPPED = /^Connection (closed|reset) by /;
 const MAX_ATTEMPTS = 6;
 const PAUSE_MS = 700;
-const NO_MESSAGE = "without a message";
+export const NO_MESSAGE = "without a message";
 
 /** Logins that are under way, by their sockets. */
 const starting = new Map<string, Promise<readonly string[]>>();
-/** Until when the user's own shared connection is taken to be open, milliseconds since 1970. */
+/** When to check the user's own shared connection again, milliseconds since 1970. */
 const borrowedUntil = new Map<string, number>();
 
 /** ssh's name for the other end of a ProxyCommand, in the message about its end. */
@@ -86,7 +86,7 @@ async function logIn(bastion: Bastion, socket: string): Promise<readonly string[
     const options = ["ControlMaster=yes", `ControlPersist=${IDLE_SEC}`, "ClearAllForwardings=yes"];
     const args = viaSocket(bastion, socket);
     for (let attempt = 1; ; attempt++) {
-        const failure = await runControl(["-f", "-N", ...options.flatMap((option) => ["-o", option]), ...args]);
+        const failure = await runControl(["-f", "-N", ...asOptions(options), ...args]);
         if (failure === undefined) return asClient(args);
         if (failure === NO_MESSAGE) throw new BastionError(bastion, await explainEarlierHop(bastion));
         if (attempt === MAX_ATTEMPTS || !DROPPED.test(failure)) throw new BastionError(bastion, failure);
@@ -95,7 +95,7 @@ async function logIn(bastion: Bastion, socket: string): Promise<readonly string[
 }
 
 /**
- * Logs in to a bastion, unless that is done.
+ * Logs in to a bastion, unless a login is open.
  *
  * @returns the arguments with which ssh uses this login
  * @throws {BastionError} when the login fails

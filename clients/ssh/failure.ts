@@ -1,6 +1,6 @@
 /** Explains why OpenSSH's client could not connect. */
 import { loginUser } from "./arguments";
-import { BastionError, findLastMessage, type ForwardResult, PROXY_COMMAND_END } from "./bastion";
+import { BastionError, findLastMessage, type ForwardResult, NO_MESSAGE, PROXY_COMMAND_END } from "./bastion";
 import type { Connection } from "./connection";
 import { explainKeyFailure } from "./keyFailure";
 
@@ -49,7 +49,7 @@ export function explainFailure(connection: Connection, stderr: string): SshFailu
     if (stderr.includes(PROXY_COMMAND_END) && stderr.includes("timed out during banner exchange"))
         return { reason: `cannot reach ${target} (timed out)`, fix: CHECK_HOST, isSilent: true };
     if (bastion !== undefined && stderr.includes(PROXY_COMMAND_END)) {
-        const reason = findLastMessage(stderr) ?? "without a message";
+        const reason = findLastMessage(stderr) ?? NO_MESSAGE;
         const { message, fix } = new BastionError({ name: bastion }, reason);
         return { reason: message, fix };
     }

@@ -62,7 +62,7 @@ export function listWays(address: string, port: number, route: Route | Connectio
     const bastion = declaredBastion(settings);
     const declared: Way[] = bastion === undefined ? [] : [{ kind: "bastion", bastion, host: address }];
     if (declared.length > 0 && tryDirect !== true) return declared;
-    // The SSH configuration speaks of SSH only: its bastion may refuse other ports that this machine reaches by itself.
+    // The SSH configuration covers only SSH: its bastion may refuse other ports that this machine reaches by itself.
     const configured = findConfiguredWay(address, port);
     return [...(configured === undefined ? [] : [configured]), DIRECT, ...(isLoopback(address) ? [] : declared)];
 }

@@ -5,7 +5,7 @@ import { createReadStream, existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { HostError } from "../errors";
 import { endGroup } from "../process";
-import { CONNECT_TIMEOUT_SEC, formatFile, loginUser, sshArguments } from "./arguments";
+import { asOptions, CONNECT_TIMEOUT_SEC, formatFile, loginUser, sshArguments } from "./arguments";
 import { BastionError } from "./bastion";
 import type { Connection } from "./connection";
 import { fingerprintOf } from "./knownHosts";
@@ -141,12 +141,12 @@ export const openSsh: Ssh = {
     async fetchHostKeys(host, connection) {
         const knownHostsFile = join(privateFolder(), `first-${randomBytes(8).toString("hex")}`);
         const options = { step: "first contact", stdin: "", timeoutSec: 2 * CONNECT_TIMEOUT_SEC };
-        // Of each option, ssh uses the first value. These do not apply to a bastion.
-        const overrides = [
+        // ssh uses the first value of each option. These do not apply to a bastion.
+        const overrides = asOptions([
             "StrictHostKeyChecking=accept-new",
             `UserKnownHostsFile=${formatFile(knownHostsFile)}`,
             "GlobalKnownHostsFile=/dev/null",
-        ].flatMap((option) => ["-o", option]);
+        ]);
         const args = await loginArguments(host, { ...connection, hostKeys: undefined }, options.step);
         const { stderr } = await runSsh(host, [...overrides, ...args, "true"], options);
         const keys = readKeys(knownHostsFile);

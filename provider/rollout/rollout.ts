@@ -110,7 +110,7 @@ export class Rollout {
         }
         if (ready.length === 0) return [];
         const roles = await this.strategy.readRoles(ready.map(({ request }) => request.before ?? request.config));
-        // A quorum that only seems to be down would be changed without regard for it.
+        // Members of a quorum that seems to be down restart without its safeguards.
         const seemsDown = this.strategy.isQuorum && ![...roles.values()].some(isServing);
         if (seemsDown && (await this.refuseUnreached(ready.map(({ request }) => request)))) return [];
         return ready.map(({ request, seen }) => ({
