@@ -18,13 +18,14 @@ export interface Service {
     /** Tasks that can serve requests: running, and healthy if the app has health checks. */
     readonly tasks: readonly Task[];
     /**
-     * Running tasks that have neither passed nor failed a check yet. Marathon ends an old task as soon as a new one is healthy, before a load balancer
-     * could learn of either. @default - none
+     * Running tasks that serve only if no other does: those without a result yet, and doubtful ones. Marathon ends an old task as soon as a new one
+     * is healthy, before a load balancer could learn of either. @default - none
      */
     readonly starting?: readonly Task[];
 }
 
-const MAX_EARLY_FAILURES = 3;
+/** Marathon's default for `maxConsecutiveFailures`. */
+const MAX_DOUBTFUL_FAILURES = 3;
 
 function readServicePorts(app: JsonObject): number[] {
     const mappings = portMappingsOf(app);
@@ -58,15 +59,14 @@ const isChecked = (task: JsonObject, checkCount: number, readyBefore: ReadonlySe
     healthResultsOf(task).length >= checkCount || readyBefore.has(asString(task["id"]));
 
 /**
- * The first checks of a Marathon that has just started may time out for all tasks. HAProxy runs the same HTTP check, so it can judge
- * the tasks that it already has, and that this leader has not seen healthy yet.
+ * A Marathon that is starting, pauses or loses its network finds all tasks unhealthy at once. HAProxy runs the same HTTP check, so it
+ * can judge the tasks that it already has.
  */
 function listDoubtful({ healthChecks, tasks }: JsonObject, maxFailures: number): JsonObject[] {
     if (!objectsIn(healthChecks).every(({ protocol, port }) => protocol === "HTTP" && port === undefined)) return [];
-    const isEarlyFailure = ({ firstSuccess, consecutiveFailures }: JsonObject): boolean =>
-        typeof firstSuccess !== "string" && asNumber(consecutiveFailures) <= maxFailures;
+    const isRecent = ({ consecutiveFailures }: JsonObject): boolean => asNumber(consecutiveFailures) <= maxFailures;
     return objectsIn(tasks).filter(
-        (task) => task["state"] === "TASK_RUNNING" && !isAlive(task) && healthResultsOf(task).every(isEarlyFailure),
+        (task) => task["state"] === "TASK_RUNNING" && !isAlive(task) && healthResultsOf(task).every(isRecent),
     );
 }
 
@@ -88,7 +88,7 @@ function readTasks(
     const unchecked = alive.filter((task) => !isChecked(task, checkCount, readyBefore));
     const isKnown = ({ id }: JsonObject): boolean => readyBefore.has(asString(id)) || startingBefore.has(asString(id));
     // A new task that outlasts its grace period may still replace those that serve.
-    const doubtful = listDoubtful(app, alive.length > 0 ? Infinity : MAX_EARLY_FAILURES);
+    const doubtful = listDoubtful(app, alive.length > 0 ? Infinity : MAX_DOUBTFUL_FAILURES);
     const starting = parseTasks([...unchecked, ...doubtful.filter(isKnown)]);
     return {
         tasks: parseTasks(alive.filter((task) => isChecked(task, checkCount, readyBefore))),

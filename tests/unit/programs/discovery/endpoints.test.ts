@@ -131,7 +131,7 @@ test.each([
 test.each([
     ["stays a backup server if a new leader's first HTTP check fails", "HTTP", {}, ["web.1"]],
     ["is dropped if it keeps failing", "HTTP", { consecutiveFailures: 4 }, undefined],
-    ["is dropped if this leader has seen it healthy", "HTTP", { firstSuccess: "2027-01-01T00:00:00.000Z" }, undefined],
+    ["stays a backup server if a later check fails", "HTTP", { firstSuccess: "2027-01-01T00:00:00.000Z" }, ["web.1"]],
     ["is dropped if HAProxy cannot repeat the check", "COMMAND", {}, undefined],
 ])("an app's only task %s", (_, protocol, result, expected) => {
     const answer = (...healthCheckResults: object[]) => {
