@@ -5,6 +5,8 @@ export interface Outcome {
     readonly requests: number;
     /** What failed, by reason. */
     readonly failed: Readonly<Record<string, number>>;
+    /** The seconds in which something failed, as times of day. */
+    readonly failedAt: readonly string[];
     /** How often each answer came. */
     readonly answers: Readonly<Record<string, number>>;
     /** Milliseconds that the slowest took. */
@@ -24,6 +26,7 @@ export function load(targets: readonly Target[], perSecond: number): { stop(): P
     const kept = new Agent({ keepAlive: true, maxSockets: 20 });
     const failed = new Map<string, number>();
     const answers = new Map<string, number>();
+    const failedAt = new Set<string>();
     const open = new Set<Promise<void>>();
     let sent = 0;
     let slowestMs = 0;
@@ -35,6 +38,7 @@ export function load(targets: readonly Target[], perSecond: number): { stop(): P
                 clearTimeout(timer);
                 slowestMs = Math.max(slowestMs, Date.now() - began);
                 count(counts, key);
+                if (counts === failed) failedAt.add(new Date().toTimeString().slice(0, 8));
                 resolve();
             };
             const { address, port, host = address } = target;
@@ -71,6 +75,7 @@ export function load(targets: readonly Target[], perSecond: number): { stop(): P
             return {
                 requests: sent,
                 failed: Object.fromEntries(failed),
+                failedAt: [...failedAt],
                 answers: Object.fromEntries(answers),
                 slowestMs,
             };

@@ -1,7 +1,8 @@
 /** An app that says which version it is, behind the load balancers: what updates under a steady load are held against. */
 import { addressOf, AGENTS, on } from "./hosts";
 import { load, type Outcome, type Target } from "./load";
-import { pause, tell } from "./steps";
+import { tellOutcome } from "./loadLog";
+import { pause } from "./steps";
 import { SERVERS } from "./work";
 
 export const HTTP_PORT = 8088;
@@ -75,7 +76,7 @@ export async function underLoad<T>(work: () => Promise<T>, loaded = targets): Pr
         const value = await work();
         await pause(4000);
         outcome = await requests.stop();
-        tell(`load: ${JSON.stringify(outcome)}`);
+        await tellOutcome(outcome);
         return { value, outcome };
     } finally {
         if (outcome === undefined) {

@@ -1,7 +1,8 @@
 /** An app that answers behind the load balancers, under a steady load: what changes of a site are held against. */
 import { addressOf } from "./hosts";
 import { load, type Outcome, type Target } from "./load";
-import { eventually, tell } from "./steps";
+import { tellOutcome } from "./loadLog";
+import { eventually } from "./steps";
 import { METRONOME_HOST, SERVERS, write } from "./work";
 
 const HTTP_PORT = 8088;
@@ -46,7 +47,7 @@ export async function underLoad(work: () => Promise<unknown>): Promise<Outcome> 
     try {
         await work();
     } finally {
-        tell(`load: ${JSON.stringify(await requests.stop())}`);
+        await tellOutcome(await requests.stop());
     }
     return requests.stop();
 }

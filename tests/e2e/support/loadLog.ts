@@ -1,0 +1,16 @@
+/** What the log of a run says about a load. */
+import { tryOn } from "./hosts";
+import type { Outcome } from "./load";
+import { tell } from "./steps";
+import { SERVERS } from "./work";
+
+const JOURNAL = "journalctl -q -o short-precise -n 60 -u haproxy -u pulumi-mesos-balance -u marathon";
+
+/** After a failed request it adds the journals that show the cause: they are gone when the test has ended. */
+export async function tellOutcome(outcome: Outcome): Promise<void> {
+    tell(`load: ${JSON.stringify(outcome)}`);
+    const [first] = outcome.failedAt;
+    if (first === undefined) return;
+    for (const host of SERVERS)
+        tell((await tryOn(host, `${JOURNAL} --until @$(($(date -d ${first} +%s) + 3))`)).stdout);
+}
