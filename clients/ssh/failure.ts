@@ -16,9 +16,11 @@ export interface SshFailure {
 }
 
 const UNREACHABLE =
-    /timed out|no route to host|connection refused|network is unreachable|could not resolve|not responding|closed by|connection reset|broken pipe/i;
+    /timed out|no route to host|connection refused|could not resolve|not responding|closed by|connection reset|broken pipe/i;
 
-const SILENT = /timed out|no route to host|network is unreachable|host is down/i;
+/** An unreachable network says nothing about the host. */
+export const SILENT_HOST = /timed out|no route to host|host is down/i;
+const NO_NETWORK = /network is (unreachable|down)/i;
 const CHECK_HOST = "check power, network and sshd of the host, then run again";
 
 const formatTarget = (connection: Connection): string =>
@@ -32,7 +34,7 @@ export function explainForwardFailure(connection: Connection, bastion: string, r
     const reason = `${unreached} (${result.reason.replace("connect failed: ", "")})`;
     if (result.reason.includes("prohibited"))
         return { reason, fix: "allow it in the bastion's sshd_config: AllowTcpForwarding and PermitOpen" };
-    return { reason, fix: CHECK_HOST, isSilent: SILENT.test(result.reason) };
+    return { reason, fix: CHECK_HOST, isSilent: SILENT_HOST.test(result.reason) };
 }
 
 /** @param stderr of an ssh that ended with status 255 */
@@ -61,8 +63,17 @@ export function explainFailure(connection: Connection, stderr: string): SshFailu
     if (/host key is known for/i.test(stderr) && connection.hostKeys === undefined)
         return explainUnknownHost(connection);
     if (/host key verification failed|host identification has changed/i.test(stderr)) return explainHostKey(connection);
+    if (NO_NETWORK.test(lastLine))
+        return {
+            reason: `cannot reach ${target} (${lastLine})`,
+            fix: "connect to the site's network, or name a bastion",
+        };
     if (UNREACHABLE.test(stderr))
-        return { reason: `cannot reach ${target} (${lastLine})`, fix: CHECK_HOST, isSilent: SILENT.test(lastLine) };
+        return {
+            reason: `cannot reach ${target} (${lastLine})`,
+            fix: CHECK_HOST,
+            isSilent: SILENT_HOST.test(lastLine),
+        };
     return { reason: lastLine };
 }
 

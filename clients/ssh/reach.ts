@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { BastionError, shareLogin, testForward } from "./bastion";
 import type { Connection } from "./connection";
+import { SILENT_HOST } from "./failure";
 import { listWays, type Way } from "./route";
 
 export type Reach =
@@ -54,7 +55,7 @@ async function testWay(way: Way, address: string, port: number): Promise<Reach> 
     const result = await testForward(bastion, host, port, WAIT_MS);
     if (result.kind !== "failed") return { kind: result.kind === "open" ? "reached" : "silent" };
     if (/refused/i.test(result.reason)) return { kind: "reached" };
-    if (/timed out|no route to host|host is down/i.test(result.reason)) return { kind: "silent" };
+    if (SILENT_HOST.test(result.reason)) return { kind: "silent" };
     return { kind: "blocked", reason: `the bastion ${bastion.name} does not forward port ${port} (${result.reason})` };
 }
 

@@ -104,4 +104,14 @@ describe("a failure of ssh", () => {
         expect(failure.reason).toMatch(reason);
         expect(failure.fix ?? "").toMatch(fix);
     });
+
+    test("a host on a network that this machine cannot reach does not count as down", () => {
+        const explain = (reason: string) =>
+            explainFailure(connection, `ssh: connect to host 10.0.0.1 port 2222: ${reason}`);
+        expect(explain("No route to host").isSilent).toBe(true);
+        expect(explain("Network is unreachable")).toEqual({
+            reason: expect.stringContaining("cannot reach ops@10.0.0.1:2222") as string,
+            fix: "connect to the site's network, or name a bastion",
+        });
+    });
 });
