@@ -190,7 +190,7 @@ const sectionsOf = (report: Report): Section[] =>
         { title: "Warnings", pieces: renderMessages(report.warnings) },
     ].filter(({ pieces }) => pieces.length > 0);
 
-function summarizeChanges({ counts, verdict, capacity, drift }: Report): string {
+function summarizeChanges({ counts, verdict, capacity, drift, unseen }: Report): string {
     const changes = (["create", "update", "replace", "delete"] as const).flatMap((change) => {
         const count = counts[change] ?? 0;
         return count > 0 ? [`${count} to ${change}`] : [];
@@ -201,7 +201,8 @@ function summarizeChanges({ counts, verdict, capacity, drift }: Report): string 
     if (changes.length > 0 && capacity === undefined) text = `incomplete: ${text}`;
     const drifted = drift?.flatMap(({ names }) => names).length;
     if (drifted === undefined) return `${text}; ${counts.same ?? 0} unchanged`;
-    return `${text}; ${counts.same ?? 0} unchanged; ${drifted === 0 ? "no drift" : `drift in ${drifted}`}`;
+    const withoutDrift = unseen.length === 0 ? "no drift" : "not fully checked for drift";
+    return `${text}; ${counts.same ?? 0} unchanged; ${drifted === 0 ? withoutDrift : `drift in ${drifted}`}`;
 }
 
 function summarizeRestarts({ hosts, rollout }: Report): string[] {

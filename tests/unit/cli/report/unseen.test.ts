@@ -1,4 +1,5 @@
 import { describeRefreshErrors } from "../../../../cli/report/refreshErrors";
+import { renderMarkdown } from "../../../../cli/report/renderMarkdown";
 import { createReport } from "../../../../cli/report/report";
 import type { Preview } from "../../../../cli/report/steps";
 
@@ -17,6 +18,7 @@ test.each(["kept as recorded", "kept as it was remembered"])(
             drift: [],
             unseen: [`agent-bm5: ${text}: bm5: cannot reach it`],
         });
+        expect(renderMarkdown(createReport(preview))).toContain("0 unchanged; not fully checked for drift.");
     },
 );
 
