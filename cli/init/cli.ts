@@ -11,7 +11,7 @@ import { exampleAnswers, type SiteAnswers } from "./answers";
 import { gitignore, projectNameFor, renderPackage, renderProject, renderStack } from "./files";
 import { renderProposal, surveyHosts } from "./fromHosts";
 import { describeNewHost, findNewHosts, recordHosts } from "./hostKeys";
-import { pipelines } from "./pipelines";
+import { pipelines, policySettings } from "./pipelines";
 import { findPackageSource } from "./source";
 import type { InitOptions } from "./verb";
 
@@ -66,7 +66,7 @@ function writeSharedFiles(folder: string, forge: string | undefined): readonly s
         "package.json": renderPackage(project.toLowerCase(), findPackageSource(PROJECT_DIR, folder)),
     };
     const pipeline = forge === undefined ? undefined : pipelines[forge];
-    if (pipeline !== undefined) files[pipeline.file] = pipeline.text;
+    if (pipeline !== undefined) for (const { file, text } of [pipeline, policySettings]) files[file] = text;
     return Object.entries(files).flatMap(([file, text]) => writeNew(folder, file, text) ?? []);
 }
 

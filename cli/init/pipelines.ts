@@ -5,8 +5,10 @@ export interface Pipeline {
     readonly text: string;
 }
 
-/** Only on request: the package's own policies require three zones, and a new stack file names none. */
-const policyOption = '${PULUMI_MESOS_POLICIES:+--policy-pack "$PULUMI_MESOS_POLICIES"}';
+/** The settings of the policies. By default they require three zones, and a new stack file names none. */
+export const policySettings = { file: "site-policy.json", text: '{\n  "zones": "advisory"\n}\n' };
+
+const policyOptions = `--policy-pack node_modules/pulumi-mesos/policy --policy-pack-config ${policySettings.file}`;
 
 const github = `# Previews the stacks for every pull request and comments what merging would change. It changes nothing.
 # Set under Settings, Secrets and variables, Actions:
@@ -14,7 +16,6 @@ const github = `# Previews the stacks for every pull request and comments what m
 #   secret   PULUMI_BACKEND_URL          where the state is; read access is sufficient
 #   secret   PULUMI_CONFIG_PASSPHRASE    the stacks' passphrase; not for Pulumi Cloud
 #   and the credentials of the backend, under the names in the step "Preview"
-#   variable PULUMI_MESOS_POLICIES       optional; a policy pack, for example node_modules/pulumi-mesos/policy
 name: preview
 on:
   pull_request:
@@ -49,7 +50,6 @@ jobs:
       - name: Preview
         env:
           STACK: \${{ matrix.stack }}
-          PULUMI_MESOS_POLICIES: \${{ vars.PULUMI_MESOS_POLICIES }}
           GITHUB_TOKEN: \${{ github.token }}
           PULUMI_BACKEND_URL: \${{ secrets.PULUMI_BACKEND_URL }}
           PULUMI_CONFIG_PASSPHRASE: \${{ secrets.PULUMI_CONFIG_PASSPHRASE }}
@@ -61,7 +61,7 @@ jobs:
           GOOGLE_CREDENTIALS: \${{ secrets.GOOGLE_CREDENTIALS }}
           AZURE_STORAGE_ACCOUNT: \${{ vars.AZURE_STORAGE_ACCOUNT }}
           AZURE_STORAGE_KEY: \${{ secrets.AZURE_STORAGE_KEY }}
-        run: npx pulumi-mesos report -s "$STACK" --comment --fail-on refused,policy ${policyOption}
+        run: npx pulumi-mesos report -s "$STACK" --comment --fail-on refused,policy ${policyOptions}
 `;
 
 const gitlab = `# Previews the stacks for every merge request and comments what merging would change. It changes nothing.
@@ -71,7 +71,6 @@ const gitlab = `# Previews the stacks for every merge request and comments what 
 #   PULUMI_CONFIG_PASSPHRASE    masked; the stacks' passphrase; not for Pulumi Cloud
 #   and the backend's credentials, masked: PULUMI_ACCESS_TOKEN, or those of AWS, Google or Azure
 #   GITLAB_TOKEN                masked; a project access token with the scope api, for the comment
-#   PULUMI_MESOS_POLICIES       optional; a policy pack, for example node_modules/pulumi-mesos/policy
 workflow:
   rules:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
@@ -93,7 +92,7 @@ preview:
     - |
       status=0
       for stack in $PULUMI_MESOS_STACKS; do
-          npx pulumi-mesos report -s "$stack" --comment --fail-on refused,policy ${policyOption} || status=$?
+          npx pulumi-mesos report -s "$stack" --comment --fail-on refused,policy ${policyOptions} || status=$?
       done
       exit "$status"
 `;

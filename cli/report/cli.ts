@@ -39,9 +39,14 @@ function readSettings({ look, maxBytes: size, failOn: words }: ReportOptions): S
 
 function preview(values: ReportOptions, { look }: Settings): Promise<Preview> | Preview {
     if (values.events !== undefined) {
-        const { policyPack, savePlan, saveEvents } = values;
+        const { policyPack, policyPackConfig, savePlan, saveEvents } = values;
         warnOfUnusedOptions(
-            { "policy-pack": policyPack, "save-plan": savePlan, "save-events": saveEvents },
+            {
+                "policy-pack": policyPack,
+                "policy-pack-config": policyPackConfig,
+                "save-plan": savePlan,
+                "save-events": saveEvents,
+            },
             "with --events",
         );
         return readRecordedPreview(values.events);
@@ -52,6 +57,7 @@ function preview(values: ReportOptions, { look }: Settings): Promise<Preview> | 
         ...location,
         look,
         policyPacks: values.policyPack,
+        policyConfigs: values.policyPackConfig,
         savePlan: values.savePlan,
         saveEvents: values.saveEvents,
     });

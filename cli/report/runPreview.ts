@@ -12,6 +12,8 @@ export interface PreviewOptions {
     /** Whether to refresh first. `try` continues without what cannot be reached. */
     readonly look: "yes" | "no" | "try";
     readonly policyPacks?: readonly string[];
+    /** Files with the settings of the packs, in the same order. */
+    readonly policyConfigs?: readonly string[];
     readonly savePlan?: string;
     /** Where to keep the event log. It contains no secrets, but the site's configuration. */
     readonly saveEvents?: string;
@@ -30,7 +32,7 @@ function saveEvents(file: string, log: string): void {
 }
 
 function engineArguments(
-    { stack, policyPacks = [], savePlan, folder }: PreviewOptions,
+    { stack, policyPacks = [], policyConfigs = [], savePlan, folder }: PreviewOptions,
     refresh: boolean,
     log: string,
 ): string[] {
@@ -40,6 +42,7 @@ function engineArguments(
         ...["--non-interactive", "--suppress-progress", "--suppress-outputs"],
         ...(refresh ? ["--refresh"] : []),
         ...policyPacks.flatMap((pack) => ["--policy-pack", resolve(pack)]),
+        ...policyConfigs.flatMap((file) => ["--policy-pack-config", resolve(file)]),
         ...(savePlan === undefined ? [] : ["--save-plan", resolve(savePlan)]),
     ];
 }

@@ -36,6 +36,7 @@ const declareReport = () =>
         )
         .option("--events <FILE>", "report on a recorded event log instead of a preview")
         .option("--policy-pack <DIR>", "run a policy pack with the preview; can be repeated", collect)
+        .option("--policy-pack-config <FILE>", "the settings of a policy pack; one for each --policy-pack", collect)
         .option("--save-plan <FILE>", "keep what was previewed, for pulumi-mesos up --plan FILE")
         .option("--save-events <FILE>", "keep the event log")
         .option(

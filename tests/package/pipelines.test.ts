@@ -129,15 +129,13 @@ function expectHarmless(log: string): void {
     expect(readBackend()).toEqual(deployed);
 }
 
-const policies = { PULUMI_MESOS_POLICIES: "node_modules/pulumi-mesos/policy" };
-
 test.each([
-    { stack: "metal", more: {}, says: "cannot reach root" },
-    { stack: "cloud", more: policies, says: "protection (advisory)" },
-])("GitHub comments the change of the stack $stack", async ({ stack, more, says }) => {
-    const { status, log, summary } = await runGithubJob({ ...request, settings: { ...secrets, ...more } }, stack);
+    { stack: "metal", says: ["cannot reach root", "not fully checked for drift", "zones (advisory)"] },
+    { stack: "cloud", says: ["protection (advisory)"] },
+])("GitHub comments the change of the stack $stack", async ({ stack, says }) => {
+    const { status, log, summary } = await runGithubJob(request, stack);
     expect([status, status === 0 ? "" : log + summary]).toEqual([0, ""]);
-    for (const text of [`## Preview of ${stack}`, "3 to update", "+tickTime=1500", says])
+    for (const text of [`## Preview of ${stack}`, "3 to update", "+tickTime=1500", ...says])
         expect(summary).toContain(text);
     expect(summary).not.toContain("urn:pulumi");
     expect(forge.kept.map(({ body }) => body)).toEqual([summary]);
@@ -148,11 +146,16 @@ test("GitLab comments every stack, fails while one breaks a policy, and then edi
     const expectComments = (...texts: string[]): void =>
         expect(forge.kept.map(({ body }) => body)).toEqual(texts.map((text): unknown => expect.stringContaining(text)));
 
-    const strict = { ...secrets, ...policies, PULUMI_MESOS_STACKS: stacks.join(" ") };
+    const policyFile = join(repository, "site-policy.json");
+    const lenient = readFileSync(policyFile, "utf8");
+    writeFileSync(policyFile, "{}");
+    await commit();
+    const strict = { ...secrets, PULUMI_MESOS_STACKS: stacks.join(" ") };
     const refused = await runGitlabPipeline({ ...request, settings: strict });
     expect(refused).toEqual({ status: 1, log: expect.stringContaining("fails by policy") as string });
     expectComments("zones (mandatory)", "3 to update");
 
+    writeFileSync(policyFile, lenient);
     declare("metal", 2000);
     await commit();
     const settings = { ...secrets, PULUMI_MESOS_STACKS: "metal" };

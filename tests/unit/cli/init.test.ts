@@ -47,8 +47,7 @@ test("the pipelines comment the report of each stack", () => {
     expect(step?.env).toMatchObject({ PULUMI_ACCESS_TOKEN: "${{ secrets.PULUMI_ACCESS_TOKEN }}" });
     const ofCheckout = readFileSync(join(__dirname, "../../../.github/workflows/preview.yml"), "utf8");
     const steps = (parse(ofCheckout) as Workflow).jobs.preview.steps;
-    const policies = { PULUMI_MESOS_POLICIES: "${{ vars.PULUMI_MESOS_POLICIES }}" };
-    expect({ ...steps.find(({ env }) => env !== undefined)?.env, ...policies }).toMatchObject(step?.env ?? {});
+    expect(steps.find(({ env }) => env !== undefined)?.env).toMatchObject(step?.env ?? {});
     const { preview } = parse(gitlab?.text ?? "") as { preview: { script: string[] } };
     expect(preview.script.at(-1)).toContain(command.replace("STACK", "stack"));
 });
