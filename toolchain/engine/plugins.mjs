@@ -1,8 +1,8 @@
 // Plugins in Pulumi's home folder: Pulumi's own for an official engine if they can be downloaded, else those of this folder.
 import { copyFileSync, existsSync, linkSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { Failure, run, step } from "../steps.mjs";
-import { ensureBuilt } from "./build.mjs";
+import { builtDir, ensureBuilt } from "./build.mjs";
 import { isReachable, readMirror } from "./download.mjs";
 import { compareVersions, plugins } from "./versions.mjs";
 
@@ -74,10 +74,17 @@ function linkBuilt(from, home, name) {
   }
 }
 
+/** Whether the program was built from other sources than today's, and may expect other inputs. */
+function isOutdated(plugin, name) {
+  const file = join(dirname(plugin), mark);
+  return existsSync(file) && basename(readFileSync(file, "utf8")) !== basename(builtDir(name));
+}
+
 /** @param engine `isOfficial`: the engine is a release of Pulumi */
 export async function ensurePlugin(name, { program, home, isOfficial, log }) {
   if (isOfficial) {
-    if (findPlugin(home, name) || (await installPublished(program, home, name, { log }))) return;
+    const present = findPlugin(home, name);
+    if (present ? !isOutdated(present, name) : await installPublished(program, home, name, { log })) return;
   }
   linkBuilt(await ensureBuilt(name, { log }), home, name);
 }

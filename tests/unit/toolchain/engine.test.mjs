@@ -6,8 +6,9 @@ import { once } from "node:events";
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { after, before, beforeEach, describe, test } from "node:test";
+import { builtDir } from "../../../toolchain/engine/build.mjs";
 import { fetchFile, fetchText, isReachable, readMirror } from "../../../toolchain/engine/download.mjs";
 import { findPlugin } from "../../../toolchain/engine/plugins.mjs";
 import { findChecksum } from "../../../toolchain/engine/release.mjs";
@@ -114,6 +115,17 @@ describe("without an installed Pulumi", () => {
         const plugin = findPlugin(home, "openstack");
         const { published } = plugins.openstack;
         assert.equal(readFileSync(plugin, "utf8"), `plugin install resource openstack ${published} --server ${mirror}\n`);
+    });
+
+    test("a plugin that was built from older sources is replaced", async () => {
+        const { dir, home } = await findEngine();
+        const old = join(home, "plugins", `resource-openstack-v${plugins.openstack.built}`);
+        writeProgram(join(old, "pulumi-resource-openstack"), "echo old");
+        writeFileSync(join(old, ".built-by-pulumi-mesos"), join(dir, "cache", "engine", "openstack-0123"));
+        const current = join(dir, "cache", "engine", basename(builtDir("openstack")));
+        writeProgram(join(current, "bin", "pulumi-resource-openstack"), "echo current");
+        await findEngine({ dir }, ["openstack"]);
+        assert.match(readFileSync(findPlugin(home, "openstack"), "utf8"), /echo current/);
     });
 });
 
