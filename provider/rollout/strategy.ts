@@ -85,7 +85,8 @@ export const describeRestarts = (config: HostConfigInputs, before: HostConfigInp
 export const joinPreview = (lines: readonly string[]): string =>
     lines.length === 0 ? "no service restarts" : lines.join("; ");
 
-const POLL_MS = 500;
+/** Most services are healthy within seconds, so the pause starts short and grows. */
+const POLL_MS = { first: 100, longest: 500, growth: 1.15 };
 
 /** Polls until `probe` returns a value. @throws the result of `createError` after the time-out */
 export async function waitFor<T>(
@@ -95,11 +96,11 @@ export async function waitFor<T>(
     clock: Clock = realClock,
 ): Promise<T> {
     const deadline = clock.now() + timeoutSec * 1000;
-    for (;;) {
+    for (let pauseMs = POLL_MS.first; ; pauseMs = Math.min(pauseMs * POLL_MS.growth, POLL_MS.longest)) {
         const value = await probe();
         if (value !== undefined) return value;
         if (clock.now() >= deadline) throw createError();
-        await clock.sleep(POLL_MS);
+        await clock.sleep(pauseMs);
     }
 }
 
