@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { parseDocument } from "yaml";
 import type { SiteStatus } from "../../cli/status/model";
 import { schedulerSource } from "../../lab/schedulers";
-import { addressOf, lab, on, powerOn, PREFIX, QUORUM } from "../e2e/support/hosts";
-import { ROOT } from "../e2e/support/places";
+import { addressOf, AGENTS, lab, on, powerOn, PREFIX, QUORUM } from "../e2e/support/hosts";
+import { LAB, ROOT } from "../e2e/support/places";
 import { baseSite } from "../e2e/support/stack";
 import { Laptop, type Outcome } from "./support/laptop";
 
@@ -123,6 +123,18 @@ const canMakeHosts = process.getuid?.() === 0 && spawnSync("unshare", ["--mount"
         declare({}, 1);
         expect(mesos("up", ...NOW)).toContain("3 updated");
         await expectEverydayVerbs();
+    });
+
+    test("the masters come back from the backup, and the app keeps running", async () => {
+        const listTasks = (): Promise<string[]> => Promise.all(AGENTS.map((host) => on(host, "pgrep -x sleep; true")));
+        const before = await listTasks();
+        expect(before.join("")).not.toBe("");
+        for (const host of QUORUM) await lab("remove", host);
+        await lab("up", "7");
+        laptop.write(".ssh/known_hosts", readFileSync(join(LAB, "known_hosts"), "utf8"));
+        expect(mesos("restore", "-i", "../backup.key")).toContain("everything is as declared");
+        expect(readStatus()).toMatchObject({ problems: [], tasks: { running: 1 } });
+        expect(await listTasks()).toEqual(before);
     });
 
     test("a host that is off is down", async () => {
