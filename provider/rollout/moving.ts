@@ -53,6 +53,8 @@ export interface MoverTimes {
 const defaultTimes: MoverTimes = { roomSec: 30, checkSec: 5, followSec: 5 };
 /** How long a server may take to show that it answers. */
 const ANSWER_MS = 3000;
+/** To scale back; the last one only reads the result. */
+const MAX_ATTEMPTS = 4;
 
 const countInstances = (count: number): string => `${count} instance${count === 1 ? "" : "s"}`;
 
@@ -96,24 +98,52 @@ class Move {
 
     /** Starts the same number of tasks elsewhere, and ends these when all serve. @returns whether it did */
     private async replaceTasks(tasks: readonly string[], declared: number): Promise<boolean> {
-        const { kind, id } = this.placed;
-        const wanted = declared + tasks.length;
         const running = await this.readRunning();
         if (running === undefined) return false;
-        const accepted = running.instances === wanted ? {} : await this.tasks.scaleTo(kind, running.definition, wanted);
-        const problem = await this.waitForInstances(accepted);
+        const problem = await this.scaleUp(running, declared + tasks.length).catch(async (error: unknown) => {
+            await this.scaleBack(tasks, declared, false);
+            throw error;
+        });
         if (problem === undefined) await realClock.sleep(this.times.followSec * 1000);
-        const scaled = await this.readRunning();
-        // If another number was declared meanwhile, that one counts.
-        if (scaled?.instances !== wanted) return false;
+        if (!(await this.scaleBack(tasks, declared, problem === undefined))) return false;
         if (problem !== undefined)
-            this.agent.warn(`${id} will be short of ${countInstances(tasks.length)} until there is room: ${problem}`);
-        const deployment =
-            problem === undefined
-                ? await this.tasks.endTasks({ kind, id, tasks }, scaled.definition)
-                : await this.undoScaling(scaled, declared, tasks);
-        await this.connection.watch.waitUntilGone(deployment?.deploymentId, this.agent.timeoutSec);
+            this.agent.warn(
+                `${this.placed.id} will be short of ${countInstances(tasks.length)} until there is room: ${problem}`,
+            );
         return problem === undefined;
+    }
+
+    /** @returns why not all instances serve */
+    private async scaleUp({ instances, definition }: AppStatus, wanted: number): Promise<string | undefined> {
+        const accepted = instances === wanted ? {} : await this.tasks.scaleTo(this.placed.kind, definition, wanted);
+        return this.waitForInstances(accepted);
+    }
+
+    /**
+     * Removes the additional instances, and checks the result: the same run may restart Marathon, and a request is then lost.
+     *
+     * @returns whether the number is the declared one again
+     */
+    private async scaleBack(tasks: readonly string[], declared: number, areReplaced: boolean): Promise<boolean> {
+        const { kind, id } = this.placed;
+        let failure = "Marathon has not reduced their number";
+        for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt++)
+            try {
+                const scaled = await this.readRunning();
+                // If another number was declared meanwhile, that one counts.
+                if (scaled?.instances !== declared + tasks.length) return scaled?.instances === declared;
+                if (attempt === MAX_ATTEMPTS) break;
+                const deployment = areReplaced
+                    ? await this.tasks.endTasks({ kind, id, tasks }, scaled.definition)
+                    : await this.undoScaling(scaled, declared, tasks);
+                await this.connection.watch.waitUntilGone(deployment?.deploymentId, this.agent.timeoutSec);
+            } catch (error) {
+                failure = firstLine(error);
+            }
+        this.agent.warn(
+            `${id} may have ${countInstances(tasks.length)} more than declared: ${failure}\n  fix: run up --refresh`,
+        );
+        return false;
     }
 
     /** A deployment that waits for room locks the definition: it must be replaced or rolled back. */

@@ -1,4 +1,5 @@
 /** Services leave an agent without losing an instance: with the lab's Marathon and a cluster that runs everything that has room. */
+import type { ApiRequest, ApiResponse } from "../../../lab/marathon/http";
 import type { Marathon } from "../../../lab/marathon/marathon";
 import { targetOf } from "../../../lab/marathon/model";
 import { Connections } from "../../../provider/resources/connections";
@@ -154,6 +155,48 @@ test("two agents that are drained at the same time move the same app one after t
     });
     await Promise.all(["a", "b"].map((agentId) => mover.moveServices([{ urls: [url] }], leaving(agentId))));
     expect([placesOf("/web"), declared("/web"), fewest.get("/web")]).toEqual([["c"], 4, 4]);
+});
+
+describe("while Marathon's leader changes", () => {
+    const isEnding = ({ path }: ApiRequest): boolean => path === "/v2/tasks/delete";
+    const failure = { status: 500, body: { message: "leadership lost" } };
+
+    /** Answers the first matching requests in the server's place. */
+    function interrupt(matches: (request: ApiRequest) => boolean, answer: ApiResponse, times = 1, isServed = false) {
+        fake.interrupt = async (request, serve) => {
+            if (!matches(request) || times-- <= 0) return undefined;
+            if (isServed) await serve();
+            return answer;
+        };
+    }
+
+    beforeEach(async () => {
+        await begin("app", app("/web"), ["a"]);
+        cluster.agents = ["b"];
+    });
+
+    test.each([
+        ["fails", failure, false],
+        ["fails after it has taken effect", failure, true],
+        ["is accepted without an effect", { status: 200, body: {} }, false],
+    ])("the app ends at its declared number if the request to end the old tasks %s", async (_, answer, isServed) => {
+        interrupt(isEnding, answer, 1, isServed);
+        expect(await move("a")).toEqual(["/web: 3 instances moved"]);
+        expect([placesOf("/web"), declared("/web"), fewest.get("/web")]).toEqual([["b"], 3, 3]);
+    });
+
+    test("a scaling that fails after it has taken effect is undone", async () => {
+        interrupt(({ method }) => method === "PUT", failure, 1, true);
+        expect(await move("a")).toEqual([expect.stringMatching(/^warning: \/web is not started elsewhere first/)]);
+        expect(declared("/web")).toBe(3);
+    });
+
+    test("instances that cannot be removed are named, with the fix", async () => {
+        interrupt(isEnding, failure, Infinity);
+        expect(await move("a")).toEqual([
+            expect.stringMatching(/^warning: \/web may have 3 instances more than declared: .*\n.*up --refresh/),
+        ]);
+    });
 });
 
 test("additional instances of an interrupted run are ended by the next one", async () => {
