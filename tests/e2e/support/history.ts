@@ -21,7 +21,8 @@ const PAUSE_MS = 100;
 
 /** The role of each master by its own word: it answers, and whether it takes itself for the leader. */
 async function masterRole(host: string): Promise<Role> {
-    const { answers, leader } = await leaderBy(host);
+    // A stopped master refuses at once. On a busy machine, all three may be late.
+    const { answers, leader } = await leaderBy(host, 3000);
     return answers ? (leader === host ? "leader" : "follower") : undefined;
 }
 
