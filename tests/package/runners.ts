@@ -136,7 +136,7 @@ export function runGitlabPipeline({ repository, scratch, forgeUrl, token, settin
         CI_PROJECT_DIR: workspace,
         CI_PROJECT_ID: "42",
     };
-    const variables = { ...predefined, ...settings, GITLAB_TOKEN: token };
+    const variables = { ...settings, GITLAB_TOKEN: token };
     writeFileSync(join(workspace, ".gitlab-ci-local-variables.yml"), stringify(variables));
     return runProgram(
         workspace,
@@ -145,5 +145,7 @@ export function runGitlabPipeline({ repository, scratch, forgeUrl, token, settin
         ...["--require", join(root, "tests", "unit", "cli", "report", "setUnion.cjs")],
         join(root, "node_modules", "gitlab-ci-local", "dist", "index.js"),
         ...["--force-shell-executor", "--home", home, "--ignore-predefined-vars", Object.keys(predefined).join(",")],
+        // In the file, a path would mean the content of that path.
+        ...Object.entries(predefined).flatMap(([name, value]) => ["--variable", `${name}=${value}`]),
     );
 }
