@@ -53,7 +53,7 @@ export interface MoverTimes {
 const defaultTimes: MoverTimes = { roomSec: 30, checkSec: 5, followSec: 5 };
 /** How long a server may take to show that it answers. */
 const ANSWER_MS = 3000;
-/** To scale back; the last one only reads the result. */
+/** Attempts to scale back. The last one only reads the result. */
 const MAX_ATTEMPTS = 4;
 
 const countInstances = (count: number): string => `${count} instance${count === 1 ? "" : "s"}`;

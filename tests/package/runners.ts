@@ -145,7 +145,7 @@ export function runGitlabPipeline({ repository, scratch, forgeUrl, token, settin
         ...["--require", join(root, "tests", "unit", "cli", "report", "setUnion.cjs")],
         join(root, "node_modules", "gitlab-ci-local", "dist", "index.js"),
         ...["--force-shell-executor", "--home", home, "--ignore-predefined-vars", Object.keys(predefined).join(",")],
-        // In the file, a path would mean the content of that path.
+        // In the file of variables, a value that is a path would be read as a file.
         ...Object.entries(predefined).flatMap(([name, value]) => ["--variable", `${name}=${value}`]),
     );
 }

@@ -1,4 +1,4 @@
-/** What the log of a run says about a load. */
+/** Logs the outcome of a load. */
 import { tryOn } from "./hosts";
 import type { Outcome } from "./load";
 import { tell } from "./steps";
@@ -6,7 +6,7 @@ import { SERVERS } from "./work";
 
 const JOURNAL = "journalctl -q -o short-precise -n 60 -u haproxy -u pulumi-mesos-balance -u marathon";
 
-/** After a failed request it adds the journals that show the cause: they are gone when the test has ended. */
+/** If a request has failed, also logs the journals, which are gone once the test has ended. */
 export async function tellOutcome(outcome: Outcome): Promise<void> {
     tell(`load: ${JSON.stringify(outcome)}`);
     const [first] = outcome.failedAt;

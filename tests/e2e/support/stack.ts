@@ -93,7 +93,7 @@ export async function up(...more: string[]): Promise<string> {
     if (code !== 0) {
         throw new Error(`pulumi up: exit status ${code}\n${text}`);
     }
-    // They explain many a later failure.
+    // Warnings often explain a later failure.
     for (const [warning] of text.matchAll(/^ +warning: (?!in the site of stack).*/gm)) tell(warning);
     if (isBase && more.includes("--refresh")) {
         markConverged();
