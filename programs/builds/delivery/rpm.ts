@@ -1,5 +1,5 @@
 /** RPM packages and their repositories. */
-import { existsSync, readFileSync, rmSync, statSync } from "node:fs";
+import { existsSync, readFileSync, rmSync, statSync, utimesSync } from "node:fs";
 import { copyFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { moveDurably, putText } from "./files";
@@ -75,6 +75,9 @@ export class RpmFormat implements PackageFormat {
         await copyFile(file, copy);
         const macros = defineMacros({ _gpg_name: fingerprint, __gpg: "/usr/bin/gpg", _dbpath: scratch });
         await this.workspace.run("rpmsign", ["--resign", ...macros, copy], { env });
+        // createrepo_c keeps a package's old checksum if its size and its time, in whole seconds, are the same. Signing keeps the size.
+        const later = new Date(Math.max(Date.now(), statSync(file).mtimeMs + 1000));
+        utimesSync(copy, later, later);
         await moveDurably(copy, file);
         putText(note, describe());
     }

@@ -10,6 +10,7 @@ import { listNames, putText } from "../../../../../programs/builds/delivery/file
 import { answerDelivery } from "../../../../../programs/builds/delivery/serve";
 import { deliverySchema, type DeliveryText } from "../../../../../programs/builds/delivery/settings";
 import { readDeliveryTroubles } from "../../../../../programs/builds/delivery/watch";
+import { runTool, Workspace } from "../../../../../programs/builds/delivery/workspace";
 import { answerStorePath } from "../../../../../programs/builds/httpStore";
 import { startHttpServer } from "../../../../../programs/service/httpServer";
 import { buildPackages, publishRelease, runName, shell } from "./store";
@@ -40,6 +41,7 @@ beforeEach(async () => {
     await shell(`rm -rf ${dir} ${store}/releases; mkdir ${dir}`);
     publishRelease(store, runName(1), "1");
 });
+afterEach(() => jest.restoreAllMocks());
 afterAll(() => {
     server.close().closeAllConnections();
     rmSync(top, { recursive: true });
@@ -185,6 +187,21 @@ describe("packages", () => {
             expect(await listTimes()).toBe(before);
         },
     );
+
+    testIf(canInstall)("an RPM can be installed although it was packed and signed within one second", async () => {
+        const second = Math.floor(Date.now() / 1000);
+        jest.spyOn(Workspace.prototype, "run").mockImplementation(async (program, args, options) => {
+            const output = await runTool(program, args, options);
+            await shell(`find scratch -name '*.rpm' -exec touch -d @${second} {} +`, out);
+            return output;
+        });
+        const unsigned = { name: "sw", formats: ["rpm" as const] };
+        expect(await deliver({ packages: unsigned })).toBe("");
+        await makeKey();
+        expect(await deliver({ packages: { ...unsigned, signingKeyFile: join(dir, "key") } })).toBe("");
+        await managers.rpm("install sw-daily.el9");
+        expect(listNames(`${installed}/Packages/App`)).toEqual(["1-local1"]);
+    });
 
     testIf(has("dpkg-deb", "gpg-agent"))("with an unusable key, nothing is offered unsigned", async () => {
         await makeKey("locked");
