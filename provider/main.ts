@@ -5,7 +5,8 @@ import type { CloudRef } from "../clients/openstack/credentials";
 import { probeClient } from "../clients/probe";
 import { schedulerClient } from "../clients/schedulerHealth";
 import { routeOf } from "../clients/ssh/connection";
-import { endSshCommands, openSsh } from "../clients/ssh/ssh";
+import { sessionSsh } from "../clients/ssh/pythonSession";
+import { endSshCommands } from "../clients/ssh/ssh";
 import { zookeeperClient } from "../clients/zookeeper/client";
 import { rootClient } from "../clients/zookeeper/root";
 import { checkCloud, serverFault } from "./functions/checkCloud";
@@ -53,8 +54,8 @@ function connectMesos(config: HostConfigInputs): HttpMesosClient {
 }
 
 const clients: Clients = {
-    ssh: openSsh,
-    changer: createHostChanger(openSsh),
+    ssh: sessionSsh,
+    changer: createHostChanger(sessionSsh),
     findReachFault,
     zookeeper: zookeeperClient,
     schedulers: schedulerClient,
@@ -87,7 +88,7 @@ async function startPlugin(): Promise<void> {
             GeneratedSecret: generatedSecretType,
             Lookup: lookupType(openSession),
             CloudProject: cloudProjectType(openSession),
-            Machine: machineType({ ssh: openSsh, openstack: openSession }),
+            Machine: machineType({ ssh: sessionSsh, openstack: openSession }),
             ZooKeeperOwner: zookeeperOwnerType(zookeeperClient),
             ZooKeeperRoot: zookeeperRootType(rootClient),
             ...createServiceTypes(connections),

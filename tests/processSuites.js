@@ -25,6 +25,7 @@ module.exports = [
     "unit/clients/http/https",
     "unit/clients/knownHosts",
     "unit/clients/sshKeys",
+    "unit/clients/pythonSession",
     "unit/clients/sshRoute",
     "unit/cli/report/workflows",
     "unit/programs/backup/hostBackup",

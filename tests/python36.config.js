@@ -5,6 +5,7 @@ const suites = [
     "engine/s3",
     "unit/cli/rescue/owners",
     "unit/cli/rescue/pieces",
+    "unit/clients/pythonSession",
     "unit/programs/backup/*",
     "unit/programs/builds/releases",
     "unit/programs/builds/retry",

@@ -1,6 +1,6 @@
 """Reads the state of a host and changes it to the planned one: users, directories, files, units and the data volume.
 
-The plugin sends it, with the files that it imports, to ``python3 -`` on the host, and so do exported playbooks.
+The plugin sends it, with the files that it imports, to Python on the host, and so do exported playbooks.
 ``inspect`` reads the state, and ``converge`` changes what differs.
 
 The files of this folder need only the standard library of Python 3.6, which EL 8 has.

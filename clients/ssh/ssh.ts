@@ -1,5 +1,5 @@
 /** Commands on hosts, through OpenSSH's client. */
-import { type ChildProcess, spawn } from "node:child_process";
+import { type ChildProcess, type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { createReadStream, existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -20,6 +20,14 @@ export interface Ssh {
     runCommand(host: string, connection: Connection, command: string, options: RunOptions): Promise<string>;
 
     /**
+     * Runs a program in a Python process that stays on the host for the next one. Without this method, each is a command of its own.
+     *
+     * @returns the program's standard output
+     * @throws {HostError} when the host cannot be reached or the program fails
+     */
+    runPython?(host: string, connection: Connection, program: PythonProgram): Promise<string>;
+
+    /**
      * Reads the public keys of an unknown host, whether it accepts the login or not.
      * @throws {HostError} when the host cannot be reached
      */
@@ -36,11 +44,19 @@ export interface RunOptions {
     readonly timeoutSec: number;
 }
 
-interface SshResult {
+export interface PythonProgram extends Pick<RunOptions, "step" | "timeoutSec"> {
+    /** Texts that only import and define. They share one namespace with the code. */
+    readonly modules: readonly string[];
+    readonly code: string;
+}
+
+export interface SshResult {
     readonly code: number | null;
     readonly stdout: string;
     readonly stderr: string;
     readonly isOverdue: boolean;
+    /** Why ssh could not be started. */
+    readonly startError: Error | undefined;
 }
 
 const running = new Set<ChildProcess>();
@@ -63,12 +79,37 @@ export async function loginArguments(host: string, connection: Connection, step:
     }
 }
 
-/** @throws {HostError} when ssh cannot be started, or the file to upload cannot be read */
+/**
+ * All arguments to run a command as root.
+ *
+ * @throws {HostError} when the host's bastion cannot be used
+ */
+export async function commandArguments(
+    host: string,
+    connection: Connection,
+    command: string,
+    step: string,
+): Promise<string[]> {
+    const asRoot = loginUser(connection) === "root" ? command : `sudo -n ${command}`;
+    return [...(await loginArguments(host, connection, step)), asRoot];
+}
+
+/** Starts ssh in a process group of its own, which {@link endSshCommands} ends. */
+export function startSsh(args: readonly string[]): ChildProcessWithoutNullStreams {
+    const child = spawn("ssh", args, { detached: true, env: process.env });
+    running.add(child);
+    child.on("close", () => running.delete(child));
+    // ssh may end before it has read everything: its exit status reports that.
+    child.stdin.on("error", () => undefined);
+    return child;
+}
+
+/** @throws {HostError} when the file to upload cannot be read */
 function runSsh(host: string, args: readonly string[], options: RunOptions): Promise<SshResult> {
     const { step, stdin, upload, timeoutSec } = options;
     return new Promise((resolve, reject) => {
-        const child = spawn("ssh", args, { detached: true, env: process.env });
-        running.add(child);
+        const child = startSsh(args);
+        let startError: Error | undefined;
         let stdout = "";
         let stderr = "";
         let isOverdue = false;
@@ -78,8 +119,6 @@ function runSsh(host: string, args: readonly string[], options: RunOptions): Pro
         }, timeoutSec * 1000);
         child.stdout.setEncoding("utf8").on("data", (text: string) => (stdout += text));
         child.stderr.setEncoding("utf8").on("data", (text: string) => (stderr += text));
-        // ssh may end before it has read everything: its exit status reports that.
-        child.stdin.on("error", () => undefined);
         child.stdin.write(stdin);
         const file = upload === undefined ? undefined : createReadStream(upload);
         if (file === undefined) child.stdin.end();
@@ -89,15 +128,11 @@ function runSsh(host: string, args: readonly string[], options: RunOptions): Pro
             reject(new HostError(host, step, `cannot read the file to upload (${message})`, fix));
             endGroup(child.pid);
         });
-        child.on("error", ({ message }) => {
-            clearTimeout(timer);
-            reject(new HostError(host, step, `cannot start ssh: ${message}`, "install the OpenSSH client"));
-        });
+        child.on("error", (error) => (startError = error));
         child.on("close", (code) => {
             clearTimeout(timer);
-            running.delete(child);
             file?.destroy();
-            resolve({ code, stdout, stderr, isOverdue });
+            resolve({ code, stdout, stderr, isOverdue, startError });
         });
     });
 }
@@ -119,23 +154,32 @@ async function describeHostKeys(host: string, connection: Connection): Promise<s
     }
 }
 
+const explainStartError = (host: string, step: string, { message }: Error): HostError =>
+    new HostError(host, step, `cannot start ssh: ${message}`, "install the OpenSSH client");
+
+/** The error of a command that has failed. */
+export async function explainResult(
+    host: string,
+    connection: Connection,
+    { code, stderr, isOverdue, startError }: SshResult,
+    { step, timeoutSec }: Pick<RunOptions, "step" | "timeoutSec">,
+): Promise<HostError> {
+    if (startError !== undefined) return explainStartError(host, step, startError);
+    if (isOverdue)
+        return new HostError(host, step, `no answer within ${timeoutSec} s`, "check the host's load and disk");
+    if (code !== 255)
+        return new HostError(host, step, stderr.trim().slice(-2000) || `exit status ${code ?? "unknown"}`);
+    // ssh itself has failed.
+    const { reason, fix, hasOtherHostKey, missingIn } = await diagnoseFailure(connection, stderr);
+    const fingerprints = missingIn === undefined ? "" : await describeHostKeys(host, connection);
+    return new HostError(host, step, `${reason}${fingerprints}`, fix, hasOtherHostKey);
+}
+
 export const openSsh: Ssh = {
     async runCommand(host, connection, command, options) {
-        const { step, timeoutSec } = options;
-        const remoteCommand = loginUser(connection) === "root" ? command : `sudo -n ${command}`;
-        const args = await loginArguments(host, connection, step);
-        const result = await runSsh(host, [...args, remoteCommand], options);
-        const { code, stdout, stderr, isOverdue } = result;
-        if (code === 0) return stdout;
-        if (isOverdue)
-            throw new HostError(host, step, `no answer within ${timeoutSec} s`, "check the host's load and disk");
-        // ssh itself has failed.
-        if (code === 255) {
-            const { reason, fix, hasOtherHostKey, missingIn } = await diagnoseFailure(connection, stderr);
-            const fingerprints = missingIn === undefined ? "" : await describeHostKeys(host, connection);
-            throw new HostError(host, step, `${reason}${fingerprints}`, fix, hasOtherHostKey);
-        }
-        throw new HostError(host, step, stderr.trim().slice(-2000) || `exit status ${code ?? "unknown"}`);
+        const result = await runSsh(host, await commandArguments(host, connection, command, options.step), options);
+        if (result.code !== 0) throw await explainResult(host, connection, result, options);
+        return result.stdout;
     },
 
     async fetchHostKeys(host, connection) {
@@ -148,7 +192,8 @@ export const openSsh: Ssh = {
             "GlobalKnownHostsFile=/dev/null",
         ]);
         const args = await loginArguments(host, { ...connection, hostKeys: undefined }, options.step);
-        const { stderr } = await runSsh(host, [...overrides, ...args, "true"], options);
+        const { stderr, startError } = await runSsh(host, [...overrides, ...args, "true"], options);
+        if (startError !== undefined) throw explainStartError(host, options.step, startError);
         const keys = readKeys(knownHostsFile);
         rmSync(knownHostsFile, { force: true });
         if (keys.length > 0) return keys;

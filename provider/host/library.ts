@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { HostError } from "../../clients/errors";
 import { TEMPLATES_DIR } from "../../clients/project";
 import type { Connection } from "../../clients/ssh/connection";
-import { pythonCommand } from "../../clients/ssh/python";
+import { pythonCommand, RUN_FIRST_LINE } from "../../clients/ssh/python";
 import type { RunOptions, Ssh } from "../../clients/ssh/ssh";
 
 type Module = "host_install" | "host_repair" | "host_survey";
@@ -27,16 +27,25 @@ function readModule(name: string): string {
     return text;
 }
 
-/** The library as one program, to which a call can be appended. */
-export function readLibrary(modules: readonly Module[]): string {
+function listTexts(modules: readonly Module[]): string[] {
     const names = [...CORE, ...modules];
-    // The modules arrive as one text, so they import from the program itself.
+    // The modules share the program's namespace, so they import from the program itself.
     const prelude = `import sys\nsys.modules.update(dict.fromkeys(${JSON.stringify(names)}, sys.modules[__name__]))`;
-    return [prelude, ...names.map(readModule)].join("\n");
+    return [prelude, ...names.map(readModule)];
 }
 
-/** Runs the program in the first line of standard input, and leaves the rest to that program. */
-const RUN_FIRST_LINE = "-c 'import json, sys; exec(json.loads(sys.stdin.buffer.readline()))'";
+/** The library as one program, to which a call can be appended. */
+export const readLibrary = (modules: readonly Module[]): string => listTexts(modules).join("\n");
+
+/** The program travels on standard input, so its secrets reach neither the host's disk nor its process list. */
+function sendProgram(ssh: Ssh, host: string, connection: Connection, program: HostProgram): Promise<string> {
+    const { modules = [], code, upload, step, timeoutSec } = program;
+    if (ssh.runPython !== undefined && upload === undefined)
+        return ssh.runPython(host, connection, { modules: listTexts(modules), code, step, timeoutSec });
+    const text = `${readLibrary(modules)}\n${code}\n`;
+    const [args, stdin] = upload === undefined ? ["-", text] : [RUN_FIRST_LINE, `${JSON.stringify(text)}\n`];
+    return ssh.runCommand(host, connection, `${pythonCommand} ${args}`, { step, stdin, upload, timeoutSec });
+}
 
 /** A Python expression for a JSON value. */
 export const toPython = (value: unknown): string => `json.loads(${JSON.stringify(JSON.stringify(value))})`;
@@ -46,18 +55,14 @@ export async function runOnHost(
     ssh: Ssh,
     host: string,
     connection: Connection,
-    { modules = [], code, upload, step, timeoutSec }: HostProgram,
+    program: HostProgram,
 ): Promise<unknown> {
-    // On standard input, secrets reach neither the host's disk nor its process list.
-    const program = `${readLibrary(modules)}\n${code}\n`;
-    const [args, stdin] = upload === undefined ? ["-", program] : [RUN_FIRST_LINE, `${JSON.stringify(program)}\n`];
-    const output = await ssh
-        .runCommand(host, connection, `${pythonCommand} ${args}`, { step, stdin, upload, timeoutSec })
-        .catch((error: unknown) => {
-            if (!(error instanceof HostError && /python3.*not found/.test(error.message))) throw error;
-            const fix = "install python3 on the host (apt-get install python3, or dnf install python3)";
-            throw new HostError(host, step, "Python 3 is missing", fix);
-        });
+    const { step } = program;
+    const output = await sendProgram(ssh, host, connection, program).catch((error: unknown) => {
+        if (!(error instanceof HostError && /python3.*not found/.test(error.message))) throw error;
+        const fix = "install python3 on the host (apt-get install python3, or dnf install python3)";
+        throw new HostError(host, step, "Python 3 is missing", fix);
+    });
     try {
         return JSON.parse(output);
     } catch {

@@ -1,0 +1,139 @@
+/** Python programs on a host share one login and one interpreter: starting those takes longer than most programs do. */
+import type { ChildProcessWithoutNullStreams } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { endGroup } from "../process";
+import { TEMPLATES_DIR } from "../project";
+import type { Connection } from "./connection";
+import { pythonCommand, RUN_FIRST_LINE } from "./python";
+import {
+    commandArguments,
+    explainResult,
+    openSsh,
+    type PythonProgram,
+    type Ssh,
+    type SshResult,
+    startSsh,
+} from "./ssh";
+
+/** host_session.py prints these around the output of each program. */
+const BEGIN = "\npulumi-mesos: begin\n";
+const END = "\npulumi-mesos: end\n";
+
+/** Longer than a host usually waits for its turn in a quorum. */
+const IDLE_MS = 60_000;
+/** Each is a process on this machine. */
+const MAX_IDLE_SESSIONS = 64;
+
+interface SessionResult extends SshResult {
+    /** Whether the host has confirmed the request. */
+    readonly hasBegun: boolean;
+}
+
+/** One ssh process, which runs one program at a time. A program that fails ends it. */
+class Session {
+    private readonly child: ChildProcessWithoutNullStreams;
+    private readonly loaded = new Set<string>();
+    private stdout = "";
+    private stderr = "";
+    private exitCode: number | null | undefined;
+    private startError: Error | undefined;
+    private onChange = (): void => undefined;
+
+    public constructor(args: readonly string[]) {
+        this.child = startSsh(args);
+        this.child.stdout.setEncoding("utf8").on("data", (text: string) => {
+            this.stdout += text;
+            this.onChange();
+        });
+        this.child.stderr.setEncoding("utf8").on("data", (text: string) => (this.stderr += text));
+        this.child.on("error", (error) => (this.startError = error));
+        this.child.on("close", (code) => {
+            this.exitCode = code;
+            this.onChange();
+        });
+        this.send(readFileSync(join(TEMPLATES_DIR, "library", "host_session.py"), "utf8"));
+    }
+
+    public get isOpen(): boolean {
+        return this.exitCode === undefined;
+    }
+
+    public run({ modules, code, timeoutSec }: PythonProgram): Promise<SessionResult> {
+        this.stdout = "";
+        this.stderr = "";
+        this.send({ modules: modules.filter((module) => !this.loaded.has(module)), code });
+        for (const module of modules) this.loaded.add(module);
+        return new Promise((resolve) => {
+            let isOverdue = false;
+            const timer = setTimeout(() => {
+                isOverdue = true;
+                endGroup(this.child.pid);
+            }, timeoutSec * 1000);
+            this.onChange = (): void => {
+                const isDone = this.stdout.endsWith(END);
+                if (!isDone && this.isOpen) return;
+                clearTimeout(timer);
+                // The login shell may print something first.
+                const begin = this.stdout.indexOf(BEGIN);
+                resolve({
+                    // Without its last line, the output is incomplete whatever the exit status says.
+                    code: isDone ? 0 : this.exitCode || null,
+                    stdout: isDone ? this.stdout.slice(begin + BEGIN.length, -END.length) : "",
+                    stderr: this.stderr,
+                    startError: this.startError,
+                    isOverdue,
+                    hasBegun: begin >= 0,
+                });
+            };
+        });
+    }
+
+    /** Python ends with its input, and ssh with Python. */
+    public close(): void {
+        this.child.stdin.end();
+    }
+
+    private send(value: unknown): void {
+        this.child.stdin.write(`${JSON.stringify(value)}\n`);
+    }
+}
+
+/** Sessions that wait for their next program, the oldest first. */
+const idle = new Map<Session, { readonly key: string; readonly timer: NodeJS.Timeout }>();
+
+function removeIdle(session: Session): Session {
+    clearTimeout(idle.get(session)?.timer);
+    idle.delete(session);
+    return session;
+}
+
+function keepIdle(session: Session, key: string): void {
+    idle.set(session, { key, timer: setTimeout(() => removeIdle(session).close(), IDLE_MS).unref() });
+    const [oldest] = idle.keys();
+    if (oldest !== undefined && idle.size > MAX_IDLE_SESSIONS) removeIdle(oldest).close();
+}
+
+function takeIdle(key: string): Session | undefined {
+    const [session] = [...idle].findLast(([other, entry]) => entry.key === key && other.isOpen) ?? [];
+    return session && removeIdle(session);
+}
+
+async function runPython(host: string, connection: Connection, program: PythonProgram): Promise<string> {
+    const args = await commandArguments(host, connection, `${pythonCommand} ${RUN_FIRST_LINE}`, program.step);
+    // The arguments name the accepted host keys, so a machine that has been replaced gets a new session.
+    const key = JSON.stringify(args);
+    let session = takeIdle(key);
+    let result = await session?.run(program);
+    // A session that has waited may have been cut off unnoticed, for example by a reboot.
+    if (session === undefined || result === undefined || !(result.hasBegun || result.isOverdue)) {
+        session = new Session(args);
+        result = await session.run(program);
+    }
+    if (result.code !== 0) throw await explainResult(host, connection, result, program);
+    keepIdle(session, key);
+    return result.stdout;
+}
+
+/** For the plugin, which runs many programs on each host. Its sessions keep this process alive until `endSshCommands`. */
+export const sessionSsh: Ssh = { ...openSsh, runPython };
