@@ -27,6 +27,14 @@ export function stateDir(env = process.env) {
   return env.PULUMI_MESOS_STATE || join(env.XDG_STATE_HOME || join(homedir(), ".local", "state"), "pulumi-mesos");
 }
 
+/** The relative paths of all files and folders below a folder. Node.js 20.0 ignores the option `recursive` of `readdirSync`. */
+export function listTree(folder) {
+  return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => [
+    entry.name,
+    ...(entry.isDirectory() ? listTree(join(folder, entry.name)) : []).map((path) => join(entry.name, path)),
+  ]);
+}
+
 /** A short digest of texts and of the contents of files. */
 export function digest({ texts = [], files = [] }) {
   const hash = createHash("sha256");

@@ -1,8 +1,9 @@
 /** A killed run leaves its lock in a file backend, and the next run refuses. */
-import { existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, readFileSync, rmSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { listTree } from "../../clients/listTree";
 import { isRunning } from "../../clients/process";
 
 /** Without /proc, as on macOS, any process with this pid counts, also one of another user. */
@@ -20,7 +21,7 @@ export function clearDeadLocks(backend: string | undefined, log: (line: string) 
     if (!backend?.startsWith("file:///")) return;
     const top = join(fileURLToPath(backend), ".pulumi", "locks");
     if (!existsSync(top)) return;
-    for (const name of readdirSync(top, { recursive: true, encoding: "utf8" })) {
+    for (const name of listTree(top)) {
         if (!name.endsWith(".json")) continue;
         const file = join(top, name);
         try {

@@ -1,9 +1,10 @@
 /**
  * Reports of real previews. Each preview's event log is what `tests/golden/report` renders; `RECORD=1` writes them anew.
  */
-import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
+import { listTree } from "../../clients/listTree";
 import type { Report } from "../../cli/report/report";
 import { type Services, startServices } from "./services";
 import { type Site, siteOf, Stack } from "./stack";
@@ -93,7 +94,7 @@ test("a first preview: what joins, folded, and the capacity to come", () => {
 /** When each file of the backend was written last. */
 function stateFiles(): string[] {
     const root = join(stack.dir, "state");
-    return readdirSync(root, { recursive: true, encoding: "utf8" })
+    return listTree(root)
         .map((file) => `${file} ${statSync(join(root, file)).mtimeMs}`)
         .sort();
 }

@@ -1,6 +1,7 @@
 /** An elastic pool from a backlog to an empty project, with a killed run in between. The state is in an S3 store. */
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { listTree } from "../../clients/listTree";
 import type { AutoscalerStatus } from "../../cli/autoscale/status";
 import { MetronomeClient } from "../../clients/metronome/client";
 import type { Status as CampaignStatus } from "../../programs/campaign/report";
@@ -26,7 +27,7 @@ const stack = new Stack("elastic", join(__dirname, STACK_FILE), undefined, backe
 
 function listLocks(): string[] {
     const folder = join(s3.folder, ".pulumi", "locks");
-    const names = existsSync(folder) ? readdirSync(folder, { recursive: true, encoding: "utf8" }) : [];
+    const names = existsSync(folder) ? listTree(folder) : [];
     return names.filter((name) => name.endsWith(".json"));
 }
 

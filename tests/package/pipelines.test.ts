@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, wr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
+import { listTree } from "../../clients/listTree";
 import { FakeForge } from "../fakes/forge";
 import { bundleFakes } from "../support/bundleFakes";
 import { type MergeRequest, runGithubJob, runGitlabPipeline, runProgram } from "./runners";
@@ -89,10 +90,7 @@ async function commit(): Promise<void> {
     await run(repository, "git", ...author, "commit", "--quiet", "--allow-empty", "--message", "Change the site");
 }
 
-const readBackend = (): string[] =>
-    readdirSync(backend, { recursive: true, encoding: "utf8" }).map(
-        (name) => `${name} ${statSync(join(backend, name)).mtimeMs}`,
-    );
+const readBackend = (): string[] => listTree(backend).map((name) => `${name} ${statSync(join(backend, name)).mtimeMs}`);
 
 let forge: FakeForge;
 let request: MergeRequest;

@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { which } from "../debian.mjs";
 import { withLock } from "../lock.mjs";
-import { cacheDir, digest } from "../places.mjs";
+import { cacheDir, digest, listTree } from "../places.mjs";
 import { ensureVenv } from "../python.mjs";
 import { Failure, run, step } from "../steps.mjs";
 import { reduceModule } from "./reduced.mjs";
@@ -43,7 +43,7 @@ const parts = {
 };
 
 const listSources = (dir) =>
-  readdirSync(dir, { recursive: true })
+  listTree(dir)
     .filter((name) => name.endsWith(".go") && !name.endsWith("_test.go"))
     .sort()
     .map((name) => join(dir, name));

@@ -2,6 +2,7 @@
 import { copyFileSync, mkdirSync, readdirSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { listTree } from "../places.mjs";
 
 const core = join(dirname(dirname(fileURLToPath(import.meta.url))), "core");
 const MODULE = "github.com/pulumi/pulumi/pkg/v3";
@@ -17,7 +18,7 @@ const omitted = [
 /** Copies what a build needs. Folders in Go's cache are read-only, the new ones are not. */
 function copySources(from, to) {
   mkdirSync(to);
-  for (const path of readdirSync(from, { recursive: true }).sort()) {
+  for (const path of listTree(from).sort()) {
     if (/(^|\/)testdata(\/|$)|_test\.go$/.test(path)) continue;
     if (statSync(join(from, path)).isDirectory()) mkdirSync(join(to, path));
     else copyFileSync(join(from, path), join(to, path));

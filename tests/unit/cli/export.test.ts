@@ -1,7 +1,8 @@
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
+import { listTree } from "../../../clients/listTree";
 import { checkFolder, writeExport } from "../../../cli/export/folder";
 import { readServices } from "../../../cli/export/services";
 import { parseExport } from "../../../clients/pulumiState";
@@ -39,7 +40,7 @@ afterEach(() => rmSync(folder, { recursive: true }));
 
 const read = (path: string): string => readFileSync(join(folder, path), "utf8");
 const readAll = (): string =>
-    readdirSync(folder, { recursive: true, encoding: "utf8" })
+    listTree(folder)
         .filter((path) => statSync(join(folder, path)).isFile())
         .map(read)
         .join("\n");

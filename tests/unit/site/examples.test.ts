@@ -1,6 +1,7 @@
 /** The examples are valid, and have only the expected warnings. */
-import { readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { listTree } from "../../../clients/listTree";
 import { planSite, planSiteWork, type WorkPlan } from "../../../site";
 import { parseStack } from "../../../site/load";
 
@@ -20,7 +21,7 @@ function workOf(file: string): WorkPlan {
 }
 
 test("every stack file in examples/ is tested here", () => {
-    const files = readdirSync(join(root, "examples"), { recursive: true, encoding: "utf8" });
+    const files = listTree(join(root, "examples"));
     expect(files.filter((name) => /Pulumi\..*\.yaml$/.test(name)).sort()).toEqual([
         "Pulumi.analysis.yaml",
         "Pulumi.builds.yaml",
