@@ -3,7 +3,7 @@ import jsdoc from "eslint-plugin-jsdoc";
 import tseslint from "typescript-eslint";
 
 /** From the top down: a folder may import from those after it. */
-const layers = ["cli", "components", "policy", "provider", "site", "programs", "clients"];
+const layers = ["cli", "components", "policy", "provider", "site", "programs", "clients", "common"];
 
 /** `site/` knows what a program can be told, not how it works; whatever runs on hosts has nothing to do with development. */
 const notFor = (folder) => [...layers.slice(0, layers.indexOf(folder)), ...["index", "lab", "tests", "toolchain"]];

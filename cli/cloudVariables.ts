@@ -5,11 +5,11 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
-import { UserError } from "../clients/errors";
-import { asObject, asString } from "../clients/json";
 import { currentEnvironment, type Environment, PLACEHOLDER_URL, readCloudsFile } from "../clients/openstack/cloudFiles";
 import { findDomainUse, readCloudSettings } from "../clients/openstack/credentials";
-import { PROJECT_DIR } from "../clients/project";
+import { UserError } from "../common/errors";
+import { asObject, asString } from "../common/json";
+import { PROJECT_DIR } from "../common/project";
 import { loadStack } from "../site/load";
 import type { StackLocation } from "./stack";
 

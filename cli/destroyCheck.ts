@@ -1,10 +1,10 @@
 /** `destroy` does not run the program, so its check of persistent volumes is made here. */
 import { spawnSync } from "node:child_process";
 import { parseExport, type RecordedResource } from "../clients/pulumiState";
+import { asString } from "../common/json";
 import { isLossConfirmed } from "../provider/resources/resource";
 import { readVolumeAccess } from "../provider/volumes/access";
 import { liveVolumeSources, takeInventory } from "../provider/volumes/inventory";
-import { asString } from "../clients/json";
 import { listExpectedVolumes, readDeployment } from "../site/change/volumes/deployment";
 import { findLoss, fixByEnvironment, formatConfirmedLoss, formatRefusal } from "../site/change/volumes/losses";
 import { findVolumeRisks } from "../site/change/volumes/risks";

@@ -1,7 +1,7 @@
 /** The modules of toolchain/ and lab/ that verbs call. They are not bundled, because they find their files from their own location. */
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { PROJECT_DIR } from "../clients/project";
+import { PROJECT_DIR } from "../common/project";
 
 export interface ProgramResult {
     readonly code: number;

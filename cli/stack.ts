@@ -2,7 +2,6 @@
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
-import { PROJECT_DIR } from "../clients/project";
 import {
     findPulumiProject,
     findSelectedStack,
@@ -10,6 +9,7 @@ import {
     type PulumiProject,
     stackFileOf,
 } from "../clients/pulumiProject";
+import { PROJECT_DIR } from "../common/project";
 import { formatIssues, planSite, type PlanResult, type SitePlan } from "../site";
 import { type LoadedStack, loadStack } from "../site/load";
 import type { SiteConfig } from "../site/schema";

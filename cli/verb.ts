@@ -7,7 +7,7 @@ import {
     Option,
     type ParseOptionsResult,
 } from "@commander-js/extra-typings";
-import { suggestName } from "../clients/definitions/nearest";
+import { suggestName } from "../common/nearest";
 import { isUsageError, setColors, warnOfUnusedOptions } from "./commandLine";
 
 export type ExitStatuses = Readonly<Record<number, string>>;

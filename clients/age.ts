@@ -1,6 +1,6 @@
 /** Encryption of files with the program `age`. */
-import { UserError } from "./errors";
-import { runProcess } from "./process";
+import { UserError } from "../common/errors";
+import { runProcess } from "../common/process";
 
 const TIMEOUT_SEC = 600;
 

@@ -1,5 +1,5 @@
 /** The output of `pulumi stack export`. */
-import { isObject, type JsonObject } from "./json";
+import { isObject, type JsonObject } from "../common/json";
 
 export interface RecordedResource {
     readonly urn: string;

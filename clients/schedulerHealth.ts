@@ -1,7 +1,7 @@
 /** Health of a server of Marathon, Metronome or one of the site's own frameworks, and the leader that it knows. */
+import { isObject } from "../common/json";
 import { authorizationHeader, type Credential } from "./credential";
 import { readText, sendRequest, timeoutFor } from "./http/request";
-import { isObject } from "./json";
 import type { Route } from "./ssh/connection";
 
 export type SchedulerKind = "marathon" | "metronome" | "workQueue" | "dds" | "analysis";

@@ -2,9 +2,9 @@
  * The rules of the policy pack, as pure functions of the resources that are about to be created. The defaults of their settings are
  * in index.ts; a site changes them with `--policy-pack-config FILE`.
  */
-import { escapePattern } from "../clients/formats/pattern";
-import { asNumber, asString, asObject, objectsIn } from "../clients/json";
 import { roundAmount } from "../clients/mesos/amounts";
+import { escapePattern } from "../common/formats/pattern";
+import { asNumber, asString, asObject, objectsIn } from "../common/json";
 import { readFlags } from "../site/change/plannedFlags";
 
 /** A resource as the engine has it. Unknown values are left out. */

@@ -2,7 +2,7 @@
  * Paths of the secrets in a resource. The engine marks secrets, but the pack's library unwraps them before a rule sees them, so their
  * paths are recorded at that moment.
  */
-import { isObject, UNKNOWN } from "../clients/json";
+import { isObject, UNKNOWN } from "../common/json";
 import { decodeProperties } from "../provider/wire";
 
 interface Library {

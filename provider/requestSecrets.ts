@@ -1,7 +1,7 @@
 /** Keeps a resource's secret inputs out of its messages, which quote commands on hosts, journals and the answers of servers. */
 import type { Struct } from "google-protobuf/google/protobuf/struct_pb";
-import { isObject, type Json } from "../clients/json";
-import { maskSecrets, passwordsIn } from "../clients/masking";
+import { isObject, type Json } from "../common/json";
+import { maskSecrets, passwordsIn } from "../common/masking";
 import { decodeStruct } from "./structs";
 import { valueAt } from "./wire";
 

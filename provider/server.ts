@@ -11,8 +11,8 @@ import { ResourceProviderService } from "@pulumi/pulumi/proto/provider_grpc_pb";
 import * as rpc from "@pulumi/pulumi/proto/provider_pb";
 import { Empty } from "google-protobuf/google/protobuf/empty_pb";
 import type { Struct } from "google-protobuf/google/protobuf/struct_pb";
-import { ChangeTracker } from "../clients/changeTracker";
-import { UnreachableError, UserError } from "../clients/errors";
+import { ChangeTracker } from "../common/changeTracker";
+import { UnreachableError, UserError } from "../common/errors";
 import { maskError } from "./requestSecrets";
 import { ResourceLog, type ResourceRequest } from "./resourceLog";
 import {

@@ -5,7 +5,7 @@
  * work with plain values; {@link DecodedProperties} records which paths were secret, so that they are secret again in the answer.
  * Whatever is returned in plain is written to the state in plain.
  */
-import { isObject, type Json } from "../clients/json";
+import { isObject, type Json } from "../common/json";
 
 const SIGNATURE = "4dabf18193072939515e22adb298388d";
 const SECRET = "1b47061264138c4ac30d75fd1eb44270";

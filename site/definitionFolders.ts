@@ -2,8 +2,8 @@
 import { readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { basename, extname, join, resolve } from "node:path";
 import type { SourceFile } from "../clients/definitions/files";
-import { type Issue, makeIssue } from "../clients/issue";
-import { decodeText } from "../clients/source/text";
+import { type Issue, makeIssue } from "../common/issue";
+import { decodeText } from "../common/source/text";
 
 export interface FolderContents {
     readonly files: SourceFile[];

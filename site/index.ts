@@ -1,18 +1,18 @@
 /** Public interface of `site/`: from the configuration in a stack file to a plan, or to all errors in it. */
-import type { Issue } from "../clients/issue";
+import type { Issue } from "../common/issue";
 import { mergeRepeated } from "./checks/report";
 import { readFolders } from "./definitionFolders";
 import { keepDeployedDefaults } from "./deployed/defaults";
 import type { ReadResources, StackState } from "./deployed/state";
 import { expandNames } from "./plan/hosts";
+import { type HostSetupPlan, planSetup } from "./plan/setup";
 import { makePlan } from "./plan/site";
 import type { SitePlan } from "./plan/types";
-import { type HostSetupPlan, planSetup } from "./plan/setup";
 import { planWork, type WorkPlan, type WorkSources } from "./plan/work";
 import type { SiteConfig } from "./schema";
 import { validateSite } from "./validate";
 
-export { formatIssues, type Issue } from "../clients/issue";
+export { formatIssues, type Issue } from "../common/issue";
 export { fillSecrets, secretMark, secretsIn } from "./plan/secrets";
 export type * from "./plan/types";
 export type { HostSetupPlan, SetupStepPlan } from "./plan/setup";

@@ -1,5 +1,5 @@
 /** What is open to whom: the ports of a site, who can connect to them, and what protects them. */
-import { groupBy } from "../clients/groupBy";
+import { groupBy } from "../common/groupBy";
 import { hostUses, type HostUse } from "./checks/hostUses";
 import { metronomeNetworks } from "./plan/firewall";
 import type { SitePlan } from "./plan/types";

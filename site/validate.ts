@@ -1,11 +1,11 @@
 /** Checks a whole stack file at once. */
-import type { Issue } from "../clients/issue";
+import type { Issue } from "../common/issue";
 import { checkAnalysis } from "./checks/analysis";
 import { checkAutoscale } from "./checks/autoscale";
 import { checkBackup } from "./checks/backup";
 import { checkBuilds } from "./checks/builds";
-import { checkDeliveries } from "./checks/delivery";
 import { checkDds } from "./checks/dds";
+import { checkDeliveries } from "./checks/delivery";
 import { checkDiscovery } from "./checks/discovery";
 import { checkDistributions } from "./checks/distributions";
 import { checkFlags } from "./checks/flags";
@@ -27,8 +27,8 @@ import { checkSchedulers } from "./checks/schedulers";
 import { checkSecrets } from "./checks/secrets";
 import { checkSetup } from "./checks/setup";
 import { translateErrors } from "./checks/shape";
-import { checkTaskUsers } from "./checks/taskUsers";
 import { correctSpellings } from "./checks/spellings";
+import { checkTaskUsers } from "./checks/taskUsers";
 import { checkVirtualMachines } from "./checks/virtualMachines";
 import { checkWork } from "./checks/work";
 import { checkWorkloads } from "./checks/workloads";

@@ -21,7 +21,7 @@ module.exports = [
     "unit/provider/certificates",
     "unit/provider/schema/packageReader",
     "unit/site/launchers",
-    "unit/clients/formats/readers",
+    "unit/common/formats/readers",
     "unit/clients/http/https",
     "unit/clients/knownHosts",
     "unit/clients/sshKeys",

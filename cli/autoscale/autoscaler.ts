@@ -1,5 +1,5 @@
 /** The rounds of the autoscaler: read, decide, and make at most one change. */
-import { firstLine } from "../../clients/errors";
+import { firstLine } from "../../common/errors";
 import type { SitePlan } from "../../site";
 import { type ElasticPool, findRecordedHosts, listElasticPools } from "../../site/plan/elastic";
 import type { PoolCloud } from "./cloud";

@@ -1,8 +1,8 @@
 /** `pulumi-mesos autoscale`: decides the size of elastic pools, and with `--serve` changes it. */
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { failureReason, runProcess } from "../../clients/process";
 import { findStateFolder } from "../../clients/pulumiProject";
+import { failureReason, runProcess } from "../../common/process";
 import { startHttpServer } from "../../programs/service/httpServer";
 import { answerStatus } from "../../programs/service/statusServer";
 import { prepareCloudVariables } from "../cloudVariables";

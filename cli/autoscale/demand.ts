@@ -1,6 +1,6 @@
 /** Work that waits for agents, from the answers of Work Queue, Dask, Marathon and Metronome. */
-import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../clients/json";
 import { type App, type Demand, demandOfApp, demandOfJob, demandOfPod } from "../../clients/marathon/definitions";
+import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import type { AnalysisStatus } from "../../programs/analysis/report";
 import { OVERHEAD_MIB } from "../../programs/workqueue/placing";
 import type { WorkQueueStatus } from "../../programs/workqueue/report";

@@ -2,8 +2,8 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
-import { isRunning, runProcess } from "../../clients/process";
-import { PROJECT_DIR } from "../../clients/project";
+import { isRunning, runProcess } from "../../common/process";
+import { PROJECT_DIR } from "../../common/project";
 import { nameOf } from "../../provider/urn";
 import type { SitePlan } from "../../site";
 import { type Resize, RESIZE_VARIABLE } from "../../site/plan/elastic";

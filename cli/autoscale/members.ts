@@ -1,6 +1,6 @@
 /** The current hosts of elastic pools, for commands that must not take absent hosts for lost ones. */
-import { firstLine } from "../../clients/errors";
 import { HttpOpenStack } from "../../clients/openstack/client";
+import { firstLine } from "../../common/errors";
 import { cloudRef } from "../../provider/sdk/cloudRef";
 import type { SitePlan } from "../../site";
 import { chooseMembers, findRecordedHosts, listElasticPools, RESIZE_VARIABLE } from "../../site/plan/elastic";

@@ -1,9 +1,9 @@
 /** Reads a site's agents and queues. */
-import { firstLine } from "../../clients/errors";
-import { asObject, objectsIn } from "../../clients/json";
 import { HttpMesosClient } from "../../clients/mesos/client";
 import { volumesIn } from "../../clients/mesos/volumes";
 import { openSsh } from "../../clients/ssh/ssh";
+import { firstLine } from "../../common/errors";
+import { asObject, objectsIn } from "../../common/json";
 import type { AnalysisStatus } from "../../programs/analysis/report";
 import type { WorkQueueStatus } from "../../programs/workqueue/report";
 import type { PoolPlan, SitePlan } from "../../site";

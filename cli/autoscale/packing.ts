@@ -1,7 +1,7 @@
 /** Finds the empty agents that waiting tasks would use. */
 import { allowsAnother, type Capacity, type Demand, hasPorts } from "../../clients/marathon/definitions";
 import { roundAmount } from "../../clients/mesos/amounts";
-import { subtractRanges } from "../../clients/ranges";
+import { subtractRanges } from "../../common/ranges";
 import { resourceKinds } from "../why/amounts";
 import type { Waiting } from "./demand";
 

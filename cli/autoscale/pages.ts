@@ -1,5 +1,5 @@
 /** The autoscaler's status as text, as a page and as metrics. */
-import { escapeHtml } from "../../clients/html";
+import { escapeHtml } from "../../common/html";
 import { formatPage } from "../../programs/service/html";
 import { createMetric, formatMetrics, type Metric } from "../../programs/service/prometheus";
 import type { StatusPages } from "../../programs/service/statusServer";

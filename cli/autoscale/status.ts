@@ -1,6 +1,6 @@
 /** Elastic pools as the autoscaler, `status` and `report` show them. */
-import { firstLine } from "../../clients/errors";
 import { readText, sendRequest } from "../../clients/http/request";
+import { firstLine } from "../../common/errors";
 import type { HostSpec, SitePlan } from "../../site";
 import { type ElasticPool, listElasticPools, listPoolHosts } from "../../site/plan/elastic";
 import type { AutoscaleLimits } from "../../site/schema/autoscale";

@@ -1,5 +1,5 @@
 /** The state of a run, from the answers of Metronome and the store. Pure. */
-import { isObject, type JsonObject, formatValue } from "../../clients/json";
+import { isObject, type JsonObject, formatValue } from "../../common/json";
 import { formatPackageCounts, type RunRecord } from "../../programs/builds/runs";
 
 export interface Observation {

@@ -1,7 +1,7 @@
 /** Selects the job for the build that a command line names. Pure. */
 import { z } from "zod";
-import { findNearest } from "../../clients/definitions/nearest";
-import type { JsonObject } from "../../clients/json";
+import type { JsonObject } from "../../common/json";
+import { findNearest } from "../../common/nearest";
 import { releaseFields } from "../../programs/builds/settings";
 import { isSecretName } from "../../programs/service/settings";
 import { buildDefinitions, buildName, buildJobId } from "../../site/plan/builds";

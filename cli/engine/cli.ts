@@ -6,13 +6,13 @@ import { spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { UserError } from "../../clients/errors";
-import { PROJECT_DIR } from "../../clients/project";
 import { findPulumiProject, findSelectedStack, shortStackName } from "../../clients/pulumiProject";
+import { UserError } from "../../common/errors";
+import { PROJECT_DIR } from "../../common/project";
 import { prepareCloudVariables } from "../cloudVariables";
 import { checkDestroy, DestroyRefused } from "../destroyCheck";
-import { locateStack, type StackLocation } from "../stack";
 import { importSteps } from "../importModule";
+import { locateStack, type StackLocation } from "../stack";
 import { PREVIEW_COMMANDS, readArguments, splitAtDashes } from "./arguments";
 import { runPulumi } from "./run";
 

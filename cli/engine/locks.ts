@@ -3,8 +3,8 @@ import { existsSync, readFileSync, rmSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { listTree } from "../../clients/listTree";
-import { isRunning } from "../../clients/process";
+import { listTree } from "../../common/listTree";
+import { isRunning } from "../../common/process";
 
 /** Without /proc, as on macOS, any process with this pid counts, also one of another user. */
 function isEngineRunning(pid: number): boolean {

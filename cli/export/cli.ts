@@ -1,7 +1,7 @@
 /** `pulumi-mesos export ansible`. */
 import { readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
-import { UserError } from "../../clients/errors";
+import { UserError } from "../../common/errors";
 import { prepareCloudVariables } from "../cloudVariables";
 import { UsageError } from "../commandLine";
 import { runPreview } from "../report/runPreview";

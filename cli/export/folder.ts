@@ -2,10 +2,10 @@
 import { cpSync, existsSync, mkdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { stringify } from "yaml";
-import { UserError } from "../../clients/errors";
-import { TEMPLATES_DIR } from "../../clients/project";
 import type { Connection } from "../../clients/ssh/connection";
 import { addKnownHost } from "../../clients/ssh/knownHosts";
+import { UserError } from "../../common/errors";
+import { TEMPLATES_DIR } from "../../common/project";
 import { readLibrary } from "../../provider/host/library";
 import { resourcePrefix } from "../../site/serviceKinds";
 import { buildInventory, buildPlaybook } from "./playbook";

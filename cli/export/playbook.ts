@@ -1,8 +1,8 @@
 /** The inventory and the playbook of an export. */
-import { quoteForShell } from "../../clients/formats/shell";
-import { groupBy } from "../../clients/groupBy";
 import { loginUser, sshOptions } from "../../clients/ssh/arguments";
 import type { Connection } from "../../clients/ssh/connection";
+import { quoteForShell } from "../../common/formats/shell";
+import { groupBy } from "../../common/groupBy";
 import type { HostConfigInputs } from "../../provider/host/config";
 import { hasLeader, resourcePrefix, serviceKinds } from "../../site/serviceKinds";
 import { compareNames } from "../text";

@@ -1,6 +1,6 @@
 /** The services in Pulumi's state, as the role of an exported playbook takes them. */
-import { asObject } from "../../clients/json";
 import { parseExport, type RecordedResource } from "../../clients/pulumiState";
+import { asObject } from "../../common/json";
 import { type HostConfigInputs, parseHostConfig } from "../../provider/host/config";
 import { buildHostRequest, type FileState, type HostRequest } from "../../provider/host/inspect";
 import { officialNode } from "../../provider/host/packages";

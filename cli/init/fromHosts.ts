@@ -1,8 +1,8 @@
 /** `init --from-hosts`: the stack file of a cluster that already runs. */
 import { Document, isScalar, visit } from "yaml";
-import { UserError } from "../../clients/errors";
-import { ConcurrencyLimit } from "../../clients/http/concurrencyLimit";
 import { openSsh } from "../../clients/ssh/ssh";
+import { ConcurrencyLimit } from "../../common/concurrencyLimit";
+import { UserError } from "../../common/errors";
 import { runOnHost } from "../../provider/host/library";
 import { proposeSite, type SurveyedHost } from "../../site/adopt/proposal";
 import type { SiteAnswers } from "./answers";

@@ -1,10 +1,10 @@
 /** Records the keys of new hosts, after somebody has compared their fingerprints. */
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { firstLine } from "../../clients/errors";
 import type { Connection } from "../../clients/ssh/connection";
 import { addKnownHost, fingerprintOf, isKnownHost } from "../../clients/ssh/knownHosts";
 import { openSsh } from "../../clients/ssh/ssh";
+import { firstLine } from "../../common/errors";
 
 const FILE = join(homedir(), ".ssh", "known_hosts");
 

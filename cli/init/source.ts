@@ -1,7 +1,7 @@
 /** Where this package came from. Its name in the npm registry is not ours, so a version alone could install somebody else's code. */
 import { existsSync, readFileSync } from "node:fs";
 import { relative, resolve, sep } from "node:path";
-import { asObject, asString, type JsonObject } from "../../clients/json";
+import { asObject, asString, type JsonObject } from "../../common/json";
 
 const NAME = "pulumi-mesos";
 

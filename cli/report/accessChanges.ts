@@ -1,5 +1,5 @@
 /** What changed security groups open to whom. */
-import { groupBy } from "../../clients/groupBy";
+import { groupBy } from "../../common/groupBy";
 import { sortNames } from "../text";
 import type { ResourceState } from "./events";
 import type { Step } from "./steps";

@@ -1,7 +1,7 @@
 /** The latest backup of each part of a site, whether the hosts' timer or `pulumi-mesos backup` has made it. */
 import type { BackupStore } from "../../clients/backups/store";
-import { firstLine } from "../../clients/errors";
 import type { Ssh } from "../../clients/ssh/ssh";
+import { firstLine } from "../../common/errors";
 import { planSite } from "../../site";
 import type { SitePlan } from "../../site/plan/types";
 import { type BackupRecord, readHostRecords, readStoreRecords } from "../rescue/backupRecords";

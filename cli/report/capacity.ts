@@ -1,7 +1,7 @@
 /** The capacity of the agents before and after, and without one zone. */
-import { groupBy } from "../../clients/groupBy";
-import { asNumber } from "../../clients/json";
 import { roundAmount } from "../../clients/mesos/amounts";
+import { groupBy } from "../../common/groupBy";
+import { asNumber } from "../../common/json";
 import { compareNames } from "../text";
 import { hostConfigType, knownInputs } from "./hostChanges";
 import type { Preview, Step } from "./steps";

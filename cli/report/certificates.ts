@@ -1,5 +1,5 @@
 /** Certificates of the site's own authority: when they expire, and what a preview changes. */
-import { groupBy } from "../../clients/groupBy";
+import { groupBy } from "../../common/groupBy";
 import type { Step } from "./steps";
 
 export interface CertificateGroup {

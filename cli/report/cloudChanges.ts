@@ -1,5 +1,5 @@
 /** Changes of virtual machines, volumes and other OpenStack resources. */
-import { UNKNOWN } from "../../clients/json";
+import { UNKNOWN } from "../../common/json";
 import { secretText } from "./events";
 import type { Step } from "./steps";
 

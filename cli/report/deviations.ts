@@ -1,5 +1,5 @@
 /** What has changed since a preview was reviewed: two previews of one stack, compared. */
-import { UNKNOWN } from "../../clients/json";
+import { UNKNOWN } from "../../common/json";
 import { sortNames } from "../text";
 import { secretText } from "./events";
 import { changedLines } from "./lineDiff";

@@ -1,5 +1,5 @@
 /** What changes for a service on a host, from the inputs of its HostConfig before and after. */
-import { UNKNOWN } from "../../clients/json";
+import { UNKNOWN } from "../../common/json";
 import { type HostConfigInputs, isControlOnly, planRestarts } from "../../provider/host/config";
 import { type AgentChange, classifyAgentChange } from "../../site/change/agentChange";
 import { secretText } from "./events";

@@ -1,6 +1,6 @@
 /** Hosts with the same changes, as one entry. */
-import { escapePattern } from "../../clients/formats/pattern";
-import { groupBy } from "../../clients/groupBy";
+import { escapePattern } from "../../common/formats/pattern";
+import { groupBy } from "../../common/groupBy";
 import { sortNames } from "../text";
 import type { HostChange } from "./hostChanges";
 

@@ -1,13 +1,13 @@
 /** The sections of the page about hosts: changes and restarts. */
-import { escapeHtml } from "../../clients/html";
+import { escapeHtml } from "../../common/html";
 import { formatNames, summarizeNames } from "../text";
-import { describeSetup } from "./setupChanges";
 import type { Piece } from "./fitSections";
 import type { FileChange } from "./hostChanges";
 import type { HostGroup } from "./hostGroups";
 import { escapeMarkdown, limitLines, renderCode, renderTable, toPieces } from "./markdownText";
 import type { Report } from "./report";
 import { formatDuration, isDrained, isNewAgent, type RolloutStep } from "./rollout";
+import { describeSetup } from "./setupChanges";
 
 const maxDiffLines = 80;
 /** A longer difference is shown once, because pools have many files in common. */

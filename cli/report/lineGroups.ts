@@ -1,5 +1,5 @@
 /** Lines about resources. */
-import { groupBy } from "../../clients/groupBy";
+import { groupBy } from "../../common/groupBy";
 import { sortNames } from "../text";
 
 export interface LineGroup {

@@ -1,5 +1,5 @@
 /** The errors of a refresh that failed, for a reader. Without credentials, a cloud has one for each of its resources. */
-import { groupBy } from "../../clients/groupBy";
+import { groupBy } from "../../common/groupBy";
 import { sortNames, summarizeNames } from "../text";
 import { failureSummary } from "./steps";
 

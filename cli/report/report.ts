@@ -1,5 +1,5 @@
 /** The report as data: what `--json` prints, and what the page shows. */
-import { groupBy } from "../../clients/groupBy";
+import { groupBy } from "../../common/groupBy";
 import type { PoolStatus } from "../autoscale/status";
 import { compareNames, sortNames, summarizeNames } from "../text";
 import { type AccessChange, findAccessChanges } from "./accessChanges";

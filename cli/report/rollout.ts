@@ -1,5 +1,5 @@
 /** The order in which services restart, how long it takes, and what it does to tasks. */
-import { groupBy } from "../../clients/groupBy";
+import { groupBy } from "../../common/groupBy";
 import { agentPaths } from "../../site/plan/paths";
 import { hasLeader, serviceKinds } from "../../site/serviceKinds";
 import { compareNames } from "../text";

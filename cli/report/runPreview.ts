@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { PROJECT_DIR } from "../../clients/project";
+import { PROJECT_DIR } from "../../common/project";
 import { parseEvents, removeFormatting } from "./events";
 import { type Preview, readPreview } from "./steps";
 

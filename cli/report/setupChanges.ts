@@ -1,7 +1,7 @@
 /** The site's own scripts: which run on hosts, and what is different in them. */
 import { decidesRun, ownVariableName, stepVariables } from "../../clients/setup/step";
-import { groupBy } from "../../clients/groupBy";
-import { UNKNOWN } from "../../clients/json";
+import { groupBy } from "../../common/groupBy";
+import { UNKNOWN } from "../../common/json";
 import { formatCount, formatNames, sortNames } from "../text";
 import { secretText } from "./events";
 import { changedLines } from "./lineDiff";

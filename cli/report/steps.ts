@@ -1,5 +1,5 @@
 /** Reads a preview from the engine's events: what happens to each resource, and the provider's messages about it. */
-import { groupBy } from "../../clients/groupBy";
+import { groupBy } from "../../common/groupBy";
 import { nameOf } from "../../provider/urn";
 import {
     type Diagnostic,

@@ -2,8 +2,8 @@
  * Adopts a running site whose Pulumi state is lost: a new stack gets the secrets that are on the hosts. Its first `pulumi up` then finds
  * everything as planned.
  */
-import { UserError } from "../../clients/errors";
 import { HttpOpenStack } from "../../clients/openstack/client";
+import { UserError } from "../../common/errors";
 import { adoptedCertificatesKey, formerAuthoritiesKey } from "../../site/plan/certificates";
 import { listServices } from "../../site/plan/services";
 import { UsageError } from "../commandLine";

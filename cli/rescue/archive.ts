@@ -3,9 +3,9 @@ import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { constants, createGunzip, gunzipSync } from "node:zlib";
 import { Parser } from "tar";
-import { UserError } from "../../clients/errors";
 import { readDataFiles } from "../../clients/zookeeper/dataFiles";
 import type { NodeTree } from "../../clients/zookeeper/tree";
+import { UserError } from "../../common/errors";
 import { type Facts, factsSchema, type Part } from "./manifest";
 
 /** Length of a tar header, bytes. */

@@ -2,8 +2,8 @@
 import { dirname } from "node:path/posix";
 import { manifestName } from "../../clients/backups/location";
 import type { BackupStore } from "../../clients/backups/store";
-import { quoteForShell } from "../../clients/formats/shell";
 import type { Ssh } from "../../clients/ssh/ssh";
+import { quoteForShell } from "../../common/formats/shell";
 import { lastBackupFile } from "../../site/plan/backup";
 import { backupParts, findLatest, hostParts, parseManifest } from "./manifest";
 import type { Member } from "./site";

@@ -1,11 +1,11 @@
 /** `pulumi-mesos backup`, `restore` and `adopt`. */
 import { resolve } from "node:path";
 import type { BackupStore } from "../../clients/backups/store";
-import { UserError } from "../../clients/errors";
-import { prepareCloudVariables } from "../cloudVariables";
-import { isUsageError, UsageError } from "../commandLine";
+import { UserError } from "../../common/errors";
 import { keepMembers } from "../../site/plan/elastic";
 import { recoverMembers } from "../autoscale/members";
+import { prepareCloudVariables } from "../cloudVariables";
+import { isUsageError, UsageError } from "../commandLine";
 import { locateStack } from "../stack";
 import { adoptSite, checkAdoption } from "./adopt";
 import { checkBackup, createBackup } from "./backup";

@@ -2,10 +2,10 @@
  * Reads the site's secrets back from the files on its hosts. The plan has a mark in place of each secret; the value is what a host's file
  * has there.
  */
-import { firstLine } from "../../clients/errors";
-import { unescapeJson } from "../../clients/formats/json";
-import { escapePattern } from "../../clients/formats/pattern";
-import { unescapeVariable } from "../../clients/formats/systemd";
+import { firstLine } from "../../common/errors";
+import { unescapeJson } from "../../common/formats/json";
+import { escapePattern } from "../../common/formats/pattern";
+import { unescapeVariable } from "../../common/formats/systemd";
 import { findKeyFault } from "../../site/checks/certificates";
 import {
     type AdoptedCertificates,

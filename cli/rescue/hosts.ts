@@ -1,12 +1,12 @@
 /** Runs `mesos_rescue.py` on hosts through SSH. The program is sent with each call: nothing needs to be installed there. */
 import { deflateSync } from "node:zlib";
-import { UserError } from "../../clients/errors";
-import { ConcurrencyLimit } from "../../clients/http/concurrencyLimit";
-import { failureReason, runProcess } from "../../clients/process";
 import { loginUser } from "../../clients/ssh/arguments";
 import { diagnoseFailure } from "../../clients/ssh/login";
 import { pythonCommand } from "../../clients/ssh/python";
 import { loginArguments } from "../../clients/ssh/ssh";
+import { ConcurrencyLimit } from "../../common/concurrencyLimit";
+import { UserError } from "../../common/errors";
+import { failureReason, runProcess } from "../../common/process";
 import copies from "../../programs/backup/mesos_copies.py";
 import holds from "../../programs/backup/mesos_holds.py";
 import program from "../../programs/backup/mesos_rescue.py";

@@ -5,7 +5,7 @@
  */
 import { createHash } from "node:crypto";
 import * as z from "zod";
-import { UserError } from "../../clients/errors";
+import { UserError } from "../../common/errors";
 
 export const backupParts = ["zookeeper", "registry", "pulumi"] as const;
 export type Part = (typeof backupParts)[number];

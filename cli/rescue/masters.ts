@@ -1,9 +1,9 @@
 /** Corrects what restored masters remember: masters that no longer run, and agents that will never return. */
-import { UserError } from "../../clients/errors";
-import { asObject, objectsIn, formatValue } from "../../clients/json";
 import { HttpMesosClient } from "../../clients/mesos/client";
 import { sessionOptionsVia } from "../../clients/zookeeper/client";
 import { ZooKeeperSession } from "../../clients/zookeeper/session";
+import { UserError } from "../../common/errors";
+import { asObject, objectsIn, formatValue } from "../../common/json";
 import { withAuthorities } from "../../site/plan/certificates";
 import { zookeeperSecret, zookeeperUser } from "../../site/plan/principals";
 import { routeTo, routeToMembers } from "../../site/plan/routes";

@@ -3,7 +3,7 @@ import { gunzipSync } from "node:zlib";
 import { decryptWith } from "../../clients/age";
 import { manifestName } from "../../clients/backups/location";
 import type { BackupStore } from "../../clients/backups/store";
-import { UserError } from "../../clients/errors";
+import { UserError } from "../../common/errors";
 import { readFacts } from "./archive";
 import {
     backupParts,

@@ -3,12 +3,12 @@
  * nobody has any more: masters and schedulers would find their state, but could not read it.
  */
 import { randomBytes } from "node:crypto";
-import { UserError } from "../../clients/errors";
 import { digestId, soleOwnerAcl } from "../../clients/zookeeper/acl";
 import { sessionOptionsVia, type ZooKeeperClient, zookeeperClient } from "../../clients/zookeeper/client";
 import { changeAcls } from "../../clients/zookeeper/owners";
 import { applyRootPolicy, type RootClient, rootClient, type RootPolicy } from "../../clients/zookeeper/root";
 import { ZooKeeperSession } from "../../clients/zookeeper/session";
+import { UserError } from "../../common/errors";
 import { zookeeperSecret, zookeeperUser } from "../../site/plan/principals";
 import { routeToMembers } from "../../site/plan/routes";
 import type { LoginPlan } from "../../site/plan/types";

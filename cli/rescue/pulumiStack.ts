@@ -2,11 +2,11 @@
 import { copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { UserError } from "../../clients/errors";
-import { PROJECT_DIR } from "../../clients/project";
-import { type ProcessOptions, type ProcessResult, runProcess } from "../../clients/process";
 import { findPulumiProject, stackFileOf } from "../../clients/pulumiProject";
 import { parseExport, type RecordedResource } from "../../clients/pulumiState";
+import { UserError } from "../../common/errors";
+import { type ProcessOptions, type ProcessResult, runProcess } from "../../common/process";
+import { PROJECT_DIR } from "../../common/project";
 import { ADOPTING } from "../../provider/functions/clearLeftovers";
 import { nameOf } from "../../provider/urn";
 import { REPAIR_VARIABLE } from "../../site/change/volumes/deployment";

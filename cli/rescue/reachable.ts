@@ -1,8 +1,8 @@
 /** Finds the services whose hosts can be reached. A refresh would wait for the others and then fail. */
 import { once } from "node:events";
-import { ConcurrencyLimit } from "../../clients/http/concurrencyLimit";
 import type { Connection } from "../../clients/ssh/connection";
 import { dialPort, timeoutVia } from "../../clients/ssh/dial";
+import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { nameOf } from "../../provider/urn";
 import { listServices } from "../../site/plan/services";
 import type { HostSpec } from "../../site/plan/types";

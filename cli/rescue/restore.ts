@@ -3,7 +3,7 @@
  * date. `pulumi up` starts the services, with its usual order and health checks.
  */
 import { HttpOpenStack } from "../../clients/openstack/client";
-import { UserError } from "../../clients/errors";
+import { UserError } from "../../common/errors";
 import { type Comparison, compareWithSite } from "./catchUp/compare";
 import { controlHolds } from "./catchUp/holds";
 import { type MissingMachines, recoverMachines } from "./cloud/recoverMachines";

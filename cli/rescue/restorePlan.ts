@@ -1,8 +1,8 @@
 /** Plans a restore: inspects all hosts, opens the backup, and refuses before anything is changed. */
-import { UserError } from "../../clients/errors";
+import { UserError } from "../../common/errors";
 import { readFacts } from "./archive";
-import { findHoldFaults, type HoldSurvey, surveyHolds } from "./catchUp/holds";
 import { findUnrecorded } from "./catchUp/frameworks";
+import { findHoldFaults, type HoldSurvey, surveyHolds } from "./catchUp/holds";
 import { decideRestore, type Decision } from "./decide";
 import { inspectMembers, packPart } from "./hosts";
 import { describeFacts, type HostPart, hostParts, type Part, partTitles, sha256 } from "./manifest";

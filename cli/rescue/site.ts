@@ -1,6 +1,6 @@
 /** The site of a stack file, and the hosts that hold the data of each part. */
-import { UserError } from "../../clients/errors";
 import type { Connection } from "../../clients/ssh/connection";
+import { UserError } from "../../common/errors";
 import { formatIssues, type SitePlan } from "../../site";
 import {
     type BackupPartSettings,

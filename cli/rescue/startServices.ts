@@ -1,6 +1,6 @@
 /** Starts ZooKeeper, the masters, the schedulers and then everything else, and corrects old data before it is used. */
-import { UserError } from "../../clients/errors";
 import { parseExport } from "../../clients/pulumiState";
+import { UserError } from "../../common/errors";
 import { nameOf } from "../../provider/urn";
 import { resourcePrefix } from "../../site/serviceKinds";
 import { completeSurvey, surveyAgents } from "./catchUp/agents";

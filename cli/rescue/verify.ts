@@ -1,7 +1,7 @@
 /** Verifies a restored site: agents, apps, the settings of the backup, and the declaration. */
 import { HttpGroup } from "../../clients/http/group";
-import { asObject, objectsIn } from "../../clients/json";
 import type { HttpMesosClient } from "../../clients/mesos/client";
+import { asObject, objectsIn } from "../../common/json";
 import { routeToMembers } from "../../site/plan/routes";
 import type { RegistryFacts } from "./manifest";
 import { addAuthorities, connectToMasters, readAgents, type RegisteredAgents } from "./masters";

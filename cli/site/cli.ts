@@ -1,8 +1,8 @@
 /** `pulumi-mesos check`, `plan` and `picture`, and the generated files. */
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { PROJECT_DIR } from "../../clients/project";
 import { findPulumiProject } from "../../clients/pulumiProject";
+import { PROJECT_DIR } from "../../common/project";
 import { formatIssues, type HostSetupPlan, planSiteWork, type Issue, type SitePlan } from "../../site";
 import { renderReference } from "../../site/generate/reference";
 import { renderStackSchema } from "../../site/generate/stackSchema";

@@ -1,8 +1,8 @@
 /** `pulumi-mesos status`: the state of a site. */
 import { renameSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { firstLine } from "../../clients/errors";
 import { openSsh } from "../../clients/ssh/ssh";
+import { firstLine } from "../../common/errors";
 import { keepMembers } from "../../site/plan/elastic";
 import { routeToOthers } from "../../site/plan/routes";
 import { schedulerServer } from "../../site/plan/schedulers";

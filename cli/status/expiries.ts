@@ -1,8 +1,8 @@
 /** When the certificates that a site depends on expire. */
-import { firstLine } from "../../clients/errors";
 import type { Route } from "../../clients/ssh/connection";
 import type { Ssh } from "../../clients/ssh/ssh";
 import { fetchCertificateValidity } from "../../clients/x509/validity";
+import { firstLine } from "../../common/errors";
 import { parseCertificates } from "../../site/checks/certificates";
 import { zookeeperPaths } from "../../site/plan/paths";
 import type { HostSpec, SitePlan } from "../../site/plan/types";

@@ -1,6 +1,6 @@
 /** The status page that `--serve` serves: it updates itself, and works without a script by a reload. */
 import { createHash } from "node:crypto";
-import { escapeHtml } from "../../clients/html";
+import { escapeHtml } from "../../common/html";
 import type { SiteStatus } from "./model";
 import { renderDocument, renderHeader, renderMain, titleOf } from "./page";
 import { refreshScript } from "./refreshScript";

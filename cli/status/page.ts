@@ -1,5 +1,5 @@
 /** The state of a site as one HTML file, without scripts and without anything to load. */
-import { escapeHtml } from "../../clients/html";
+import { escapeHtml } from "../../common/html";
 import { formatBackup } from "../report/backups";
 import { toGiB } from "../text";
 import { type HostStatus, servicesOnHosts, type ServiceStatus, type SiteStatus } from "./model";

@@ -1,6 +1,6 @@
 /** The picture of a site: its zones, each with its servers and the agents of each pool. */
-import { groupBy } from "../../clients/groupBy";
-import { escapeHtml } from "../../clients/html";
+import { groupBy } from "../../common/groupBy";
+import { escapeHtml } from "../../common/html";
 import { formatCount } from "../text";
 import { type HostStatus, type ServiceStatus, type SiteStatus, sumLoads, type Usage, type Zone } from "./model";
 

@@ -1,5 +1,5 @@
 /** The problems of a site: one sentence for each, worst first. */
-import { groupBy } from "../../clients/groupBy";
+import { groupBy } from "../../common/groupBy";
 import { warnDays } from "../../site/checks/certificates";
 import { serviceKinds } from "../../site/serviceKinds";
 import type { BackupStatus } from "../report/backups";

@@ -1,9 +1,9 @@
 /** Reads the state of a whole site from its endpoints. */
 import type { Credential } from "../../clients/credential";
-import { groupBy } from "../../clients/groupBy";
-import { asNumber } from "../../clients/json";
 import type { Route } from "../../clients/ssh/connection";
 import { openSsh, type Ssh } from "../../clients/ssh/ssh";
+import { groupBy } from "../../common/groupBy";
+import { asNumber } from "../../common/json";
 import { listServices } from "../../site/plan/services";
 import type { HostSpec, SitePlan } from "../../site/plan/types";
 import { listens } from "../../site/serviceKinds";

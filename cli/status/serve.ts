@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import type { Server } from "node:http";
 import type { AddressInfo } from "node:net";
-import { firstLine } from "../../clients/errors";
+import { firstLine } from "../../common/errors";
 import { type Answer, createHttpServer, type HttpRequest } from "../../programs/service/httpServer";
 import { UsageError } from "../commandLine";
 import { contentSecurityPolicy, renderLivePage } from "./livePage";

@@ -1,6 +1,5 @@
 /** The state of single services, from their endpoints. Every request has a time limit, because a dead host does not answer at all. */
 import type { Credential } from "../../clients/credential";
-import { asNumber } from "../../clients/json";
 import { roundAmount } from "../../clients/mesos/amounts";
 import { type MesosResponse, requestMesos } from "../../clients/mesos/request";
 import { probeClient } from "../../clients/probe";
@@ -8,6 +7,7 @@ import { schedulerClient } from "../../clients/schedulerHealth";
 import { testReach } from "../../clients/ssh/reach";
 import type { MesosTls } from "../../clients/tls";
 import { zookeeperClient } from "../../clients/zookeeper/client";
+import { asNumber } from "../../common/json";
 import type { HostSpec } from "../../site/plan/types";
 import { serviceKinds, servicePort } from "../../site/serviceKinds";
 import type { Load, ServiceStatus } from "./model";

@@ -1,5 +1,5 @@
 /** The whole site in a few facts, which table and page show before single hosts. */
-import { groupBy } from "../../clients/groupBy";
+import { groupBy } from "../../common/groupBy";
 import { warnDays } from "../../site/checks/certificates";
 import { serviceKinds } from "../../site/serviceKinds";
 import { describePool } from "../autoscale/status";

@@ -1,6 +1,6 @@
 /** `pulumi-mesos why`: why something does not run. */
-import { firstLine } from "../../clients/errors";
 import { openSsh } from "../../clients/ssh/ssh";
+import { firstLine } from "../../common/errors";
 import { keepMembers } from "../../site/plan/elastic";
 import { schedulerServer } from "../../site/plan/schedulers";
 import { listServices } from "../../site/plan/services";

@@ -1,6 +1,5 @@
 /** Apps, pods and jobs as the stack file declares them, to find what was never created and what differs. */
 import { changedFields } from "../../clients/definitions/compare";
-import { isObject, type Json, type JsonObject } from "../../clients/json";
 import {
     type App,
     classifyChange,
@@ -10,6 +9,7 @@ import {
     normalizePod,
 } from "../../clients/marathon/definitions";
 import { normalizeJob } from "../../clients/metronome/definitions";
+import { isObject, type Json, type JsonObject } from "../../common/json";
 import { planSiteWork, type SitePlan, secretsIn, type WorkPlan } from "../../site";
 import { loadStack } from "../../site/load";
 import type { SiteConfig } from "../../site/schema";

@@ -1,9 +1,9 @@
 /** Reads what a question needs, and has the reasons found. */
 import { HttpGroup } from "../../clients/http/group";
-import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../clients/json";
+import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import { routeToMembers } from "../../site/plan/routes";
-import { listServices } from "../../site/plan/services";
 import { schedulerRole } from "../../site/plan/schedulers";
+import { listServices } from "../../site/plan/services";
 import type { HostSpec, SchedulerPlan } from "../../site/plan/types";
 import { listens, serviceKinds } from "../../site/serviceKinds";
 import type { ServiceStatus } from "../status/model";

@@ -1,5 +1,5 @@
 /** Finds what a question is about, from a whole name or a part of it. */
-import { findNearest } from "../../clients/definitions/nearest";
+import { findNearest } from "../../common/nearest";
 import { UsageError } from "../commandLine";
 import { compareNames } from "../text";
 import type { TargetKind } from "./answer";

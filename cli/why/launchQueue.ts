@@ -1,6 +1,6 @@
 /** Marathon's launch queue: what waits for offers, and why the latest ones were refused (`GET /v2/queue`). */
-import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../clients/json";
 import type { Capacity } from "../../clients/marathon/definitions";
+import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import { makeCapacity, parseAttributes, sumByRole } from "./mesosState";
 
 /** The last offer of an agent that was not used. */

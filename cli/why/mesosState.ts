@@ -1,8 +1,8 @@
 /** What a leading Mesos master reports about agents, roles, frameworks and maintenance, in the terms of this site. */
-import { asNumber, asObject, asString, formatValue, isObject, type JsonObject, objectsIn } from "../../clients/json";
 import type { Capacity, Reserved } from "../../clients/marathon/definitions";
 import { roundAmount } from "../../clients/mesos/amounts";
-import { type NumberRange, parseRange, subtractRanges } from "../../clients/ranges";
+import { asNumber, asObject, asString, formatValue, isObject, type JsonObject, objectsIn } from "../../common/json";
+import { type NumberRange, parseRange, subtractRanges } from "../../common/ranges";
 import type { LeadingMaster } from "../status/serviceStatus";
 
 export interface AgentState {

@@ -1,6 +1,6 @@
 /** Tasks that the site's own frameworks want to start, from their `/status.json` and the stack file. */
-import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../clients/json";
 import type { Demand } from "../../clients/marathon/definitions";
+import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import type { AnalysisStatus } from "../../programs/analysis/report";
 import { OVERHEAD_MIB } from "../../programs/workqueue/placing";
 import { roleOfProject } from "../../programs/workqueue/settings";

@@ -1,12 +1,12 @@
 /** The connections to a site's servers, and what they know by name. */
 import type { Credential } from "../../clients/credential";
-import { firstLine } from "../../clients/errors";
 import type { Endpoint } from "../../clients/http/group";
-import { asObject, asString, type JsonObject, objectsIn } from "../../clients/json";
 import { MarathonClient } from "../../clients/marathon/client";
 import { HttpMesosClient } from "../../clients/mesos/client";
 import { MetronomeClient } from "../../clients/metronome/client";
 import type { Ssh } from "../../clients/ssh/ssh";
+import { firstLine } from "../../common/errors";
+import { asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import type { SitePlan, WorkPlan } from "../../site";
 import { routeTo, routeToScheduler } from "../../site/plan/routes";
 import type { SchedulerPlan, ServerPlan } from "../../site/plan/types";

@@ -1,7 +1,7 @@
 /** The systemd units of a service, read on its host. */
-import { firstLine } from "../../clients/errors";
-import { maskPasswords } from "../../clients/masking";
 import type { Ssh } from "../../clients/ssh/ssh";
+import { firstLine } from "../../common/errors";
+import { maskPasswords } from "../../common/masking";
 import type { HostSpec } from "../../site/plan/types";
 
 export interface UnitState {

@@ -1,7 +1,7 @@
 /** Backups in a folder of this machine, or of another one through SSH. The same shell commands work for both. */
-import { UserError } from "../errors";
-import { quoteForShell } from "../formats/shell";
-import { failureReason, runProcess } from "../process";
+import { UserError } from "../../common/errors";
+import { quoteForShell } from "../../common/formats/shell";
+import { failureReason, runProcess } from "../../common/process";
 import type { Connection } from "../ssh/connection";
 import { storeKindOf } from "./location";
 import { findSshLogin, parseSshLocation } from "./sshLogin";

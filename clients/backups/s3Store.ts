@@ -9,7 +9,7 @@ import {
     PutObjectCommand,
     S3Client,
 } from "@aws-sdk/client-s3";
-import { UserError } from "../errors";
+import { UserError } from "../../common/errors";
 import { manifestName } from "./location";
 import type { BackupStore } from "./store";
 

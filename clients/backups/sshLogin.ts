@@ -1,6 +1,6 @@
 /** Finds the settings with which ssh can log in to the machine of a store: the site's, or the administrator's own. */
-import { firstLine, UserError } from "../errors";
-import { failureReason, runProcess } from "../process";
+import { firstLine, UserError } from "../../common/errors";
+import { failureReason, runProcess } from "../../common/process";
 import { CONNECT_TIMEOUT_SEC } from "../ssh/arguments";
 import { BastionError } from "../ssh/bastion";
 import type { Connection } from "../ssh/connection";

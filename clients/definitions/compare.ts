@@ -1,5 +1,5 @@
 /** Compares definitions in their normal forms. */
-import { isObject, type Json, type JsonObject } from "../json";
+import { isObject, type Json, type JsonObject } from "../../common/json";
 
 /** JSON with sorted keys. */
 export function stableText(value: Json | undefined): string {

@@ -2,11 +2,11 @@
  * Field tables describe what an API object may hold. Reading a value with a table checks it and returns its normal form: unknown
  * keys and nulls are dropped, defaults are filled in, and enumerations get the server's letter case.
  */
-import { isObject, type Json, type JsonObject, omitUndefined, UNKNOWN } from "../json";
+import { isObject, type Json, type JsonObject, omitUndefined, UNKNOWN } from "../../common/json";
+import { suggestName } from "../../common/nearest";
+import { convertAmount } from "../../common/units";
 import type { FindingDetails, Findings } from "./finding";
-import { suggestName } from "./nearest";
 import { FILL_IN, findImageFix } from "./placeholders";
-import { convertAmount } from "./units";
 
 interface CommonField {
     readonly required?: boolean;

@@ -2,13 +2,13 @@
  * Reads the definitions that sites keep in folders: Marathon's and Metronome's own JSON or YAML. The keys of each document tell
  * its kind; wrappers that APIs and tools put around definitions are removed.
  */
+import { isObject, type Json, type JsonObject } from "../../common/json";
+import { findJsonFault } from "../../common/source/jsonSyntax";
+import { normalizeText, type SourceFault } from "../../common/source/text";
+import { YamlReader } from "../../common/source/yamlReader";
 import { flattenGroup, type GroupSettings } from "../marathon/definitions/group";
 import type { MarathonFacts } from "../marathon/definitions/server";
 import { type Finding, Findings } from "./finding";
-import { isObject, type Json, type JsonObject } from "../json";
-import { findJsonFault } from "../source/jsonSyntax";
-import { normalizeText, type SourceFault } from "../source/text";
-import { YamlReader } from "../source/yamlReader";
 import { checkVariables } from "./placeholders";
 import { DefinitionSources } from "./sources";
 import { type StackValues, ValueFiller } from "./stackValues";

@@ -1,6 +1,6 @@
 /** Errors and warnings about the definition of an app, pod, group, job or schedule. */
-import type { Issue, IssueDetails } from "../issue";
-import { stringifyForMessage } from "../urlCredentials";
+import type { Issue, IssueDetails } from "../../common/issue";
+import { stringifyForMessage } from "../../common/urlCredentials";
 
 /** The two kinds of refusal of Marathon; Metronome has only the second. */
 type ServerMessage = "Invalid JSON" | "Object is not valid";

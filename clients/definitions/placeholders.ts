@@ -1,5 +1,5 @@
 /** What templates leave behind when nothing fills them in, in the names of images and in variables. */
-import { asObject, type Json, type JsonObject, objectsIn } from "../json";
+import { asObject, type Json, type JsonObject, objectsIn } from "../../common/json";
 import type { Findings } from "./finding";
 
 export const FILL_IN = "fill it in: ${config:NAME} and ${secret:NAME} are replaced from the stack's configuration";

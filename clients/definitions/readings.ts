@@ -2,8 +2,8 @@
  * Whether a value is escaped for its place in a text, or inserted as it is. Released versions have done either, so a reference
  * without a format is read as in the deployed definition.
  */
-import { applyEscapes } from "../formats/escapes";
-import { isObject, type Json } from "../json";
+import { applyEscapes } from "../../common/formats/escapes";
+import { isObject, type Json } from "../../common/json";
 import { escapeValue, type Reference } from "./references";
 
 export type Reading = "raw" | "escaped";

@@ -1,7 +1,7 @@
 /** Finds `${config:NAME}` and its like in a text, and how each value must be escaped to arrive unchanged. */
-import { applyEscapes, type Escape } from "../formats/escapes";
-import { ShellScanner } from "../formats/shellScanner";
-import type { Json } from "../json";
+import { applyEscapes, type Escape } from "../../common/formats/escapes";
+import { ShellScanner } from "../../common/formats/shellScanner";
+import type { Json } from "../../common/json";
 
 export interface Reference {
     /** As it is written. */

@@ -1,7 +1,7 @@
 /** Finds the file and the line of an issue in a definition. */
-import type { Issue } from "../issue";
-import type { Json } from "../json";
-import { locateIssues, type Place, type Positions } from "../source/positions";
+import type { Issue } from "../../common/issue";
+import type { Json } from "../../common/json";
+import { locateIssues, type Place, type Positions } from "../../common/source/positions";
 
 interface Source {
     readonly file: string;

@@ -1,6 +1,6 @@
 /** Fills the stack's values into definitions. */
-import type { Escape } from "../formats/escapes";
-import { isObject, type Json, type JsonObject } from "../json";
+import type { Escape } from "../../common/formats/escapes";
+import { isObject, type Json, type JsonObject } from "../../common/json";
 import { absoluteId } from "../marathon/definitions/paths";
 import type { Findings } from "./finding";
 import {

@@ -1,5 +1,5 @@
 /** Requests to the REST APIs of GitHub and GitLab. */
-import { type Clock, realClock } from "../clock";
+import { type Clock, realClock } from "../../common/clock";
 import { isRateLimited, readWaitMs } from "./rateLimit";
 
 export class RequestError extends Error {

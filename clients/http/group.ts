@@ -1,11 +1,11 @@
 /** JSON over HTTP or HTTPS to a group of servers with one leader. Requests are repeated while the leader changes. */
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
-import { sendChange } from "../changeTracker";
+import { sendChange } from "../../common/changeTracker";
+import { ConcurrencyLimit } from "../../common/concurrencyLimit";
+import { UnreachableError, UserError } from "../../common/errors";
 import { authorizationHeader } from "../credential";
-import { UnreachableError, UserError } from "../errors";
 import type { Route } from "../ssh/connection";
-import { ConcurrencyLimit } from "./concurrencyLimit";
 import { type HttpRequest, readText, type RequestError, sendRequest, timeoutFor } from "./request";
 
 export interface Endpoint {

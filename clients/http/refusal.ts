@@ -1,5 +1,5 @@
 /** Errors for the refusals of Marathon and Metronome, which give their reasons in the same form. */
-import { asString, isObject, objectsIn } from "../json";
+import { asString, isObject, objectsIn } from "../../common/json";
 import { type HttpResponse, HttpError } from "./group";
 
 /** The reasons in the body of an answer that refuses a request, one per line. */

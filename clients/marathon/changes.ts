@@ -1,7 +1,7 @@
 /** Sends changes to Marathon. They wait for the deployments of others, and replace this stack's own unfinished ones. */
-import { quoteForShell } from "../formats/shell";
-import { asString, asObject } from "../json";
-import { ConcurrencyLimit } from "../http/concurrencyLimit";
+import { ConcurrencyLimit } from "../../common/concurrencyLimit";
+import { quoteForShell } from "../../common/formats/shell";
+import { asString, asObject } from "../../common/json";
 import { type Endpoint, HttpError, type HttpGroup, type HttpResponse } from "../http/group";
 import { formatReasons, refusalError } from "../http/refusal";
 import { listIds } from "./status";

@@ -1,11 +1,11 @@
 /** A client for Marathon's REST API. */
-import { type App, classifyChange, factsFromInfo, type MarathonFacts } from "./definitions";
-import { isResident } from "./definitions/defaults";
-import { asNumber, asString, type JsonObject, asObject, objectsIn, omitKeys } from "../json";
-import { type Endpoint, HttpGroup, type HttpResponse, type HttpTimeouts } from "../http/group";
+import { asNumber, asString, type JsonObject, asObject, objectsIn, omitKeys } from "../../common/json";
 import { EventStream } from "../http/eventStream";
+import { type Endpoint, HttpGroup, type HttpResponse, type HttpTimeouts } from "../http/group";
 import { refusalError } from "../http/refusal";
 import { type Accepted, type ChangeOptions, ChangeSender, type LockPatience, parseAccepted } from "./changes";
+import { type App, classifyChange, factsFromInfo, type MarathonFacts } from "./definitions";
+import { isResident } from "./definitions/defaults";
 import { type AppStatus, parseAppStatus, parsePodStatus } from "./status";
 
 export type DefinitionKind = "app" | "pod";

@@ -1,5 +1,5 @@
 /** Waits for deployments: until all instances of an app or pod run the new version and are healthy. */
-import { objectsIn } from "../json";
+import { objectsIn } from "../../common/json";
 import type { Accepted } from "./changes";
 import type { DefinitionKind, MarathonClient } from "./client";
 import { countOld, explainDelay, explainExits, formatProgress } from "./progress";

@@ -1,5 +1,5 @@
 /** The instances of an app or pod, of all versions. */
-import { asObject, asString, type JsonObject, objectsIn } from "../json";
+import { asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import { type DefinitionKind, type MarathonClient, truncateVersion } from "./client";
 import type { App } from "./definitions";
 import { isTaskHealthy } from "./taskHealth";

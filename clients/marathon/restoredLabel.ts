@@ -2,7 +2,7 @@
  * A restore adds this label to an app or pod whose running tasks may have another definition. It then differs from its declaration, so
  * `up` replaces the tasks as in any update.
  */
-import { asObject } from "../json";
+import { asObject } from "../../common/json";
 import type { App } from "./definitions";
 
 const LABEL = "PULUMI_MESOS_RESTORED";

@@ -1,5 +1,5 @@
 /** The status of apps and pods, read from Marathon's answers into one form. */
-import { asNumber, asString, isObject, type JsonObject, asObject, objectsIn } from "../json";
+import { asNumber, asString, isObject, type JsonObject, asObject, objectsIn } from "../../common/json";
 import { healthResultsOf, isTaskHealthy } from "./taskHealth";
 
 /** Instances of the newest version alone. */

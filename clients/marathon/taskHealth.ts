@@ -1,5 +1,5 @@
 /** The results of a task's health checks. */
-import { asString, type JsonObject, objectsIn } from "../json";
+import { asString, type JsonObject, objectsIn } from "../../common/json";
 
 /**
  * The results that say something about the task. Marathon 1.11 (HealthCheckActor) lists two other kinds: checks that

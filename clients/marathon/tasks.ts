@@ -1,8 +1,8 @@
 /** The tasks of apps and pods on one agent, and how to move them before a drain. */
-import { asString, type JsonObject, asObject, objectsIn } from "../json";
-import { classifyChange, instancesOf } from "./definitions";
+import { asString, type JsonObject, asObject, objectsIn } from "../../common/json";
 import type { Accepted, ChangeOptions } from "./changes";
 import { type DefinitionKind, type MarathonClient, withoutVersion } from "./client";
+import { classifyChange, instancesOf } from "./definitions";
 
 /** The tasks of an app or pod on an agent. */
 export interface TasksOnAgent {

@@ -2,7 +2,7 @@
  * Attributes of agents as Mesos reads them, after `values::parse` in src/common/values.cpp and src/common/attributes.cpp of
  * Mesos 1.8 to 1.11.
  */
-import { mergeRanges, type NumberRange } from "../ranges";
+import { mergeRanges, type NumberRange } from "../../common/ranges";
 
 export type AttributeValue =
     | { readonly type: "scalar"; readonly scalar: number }

@@ -1,9 +1,9 @@
 /** The operator API of Mesos, as far as the provisioner uses it: leader, agents, frameworks and tasks. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { noteChange } from "../changeTracker";
+import { noteChange } from "../../common/changeTracker";
+import { UnreachableError, UserError } from "../../common/errors";
+import type { Json, JsonObject } from "../../common/json";
 import type { Credential } from "../credential";
-import { UnreachableError, UserError } from "../errors";
-import type { Json, JsonObject } from "../json";
 import { type Leader, LeaderFinder, type MasterAddress } from "./leader";
 import { changeInTurn, windowsIn, withoutMachine } from "./maintenance";
 import { type MesosRequest, type MesosResponse, type MesosTransport, NotSentError, requestMesos } from "./request";

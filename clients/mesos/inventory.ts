@@ -1,6 +1,6 @@
 /** The tasks and volumes on agents, from `/state` of an agent, which answers without a master, or of the leading master. */
-import { groupBy } from "../groupBy";
-import { asNumber, asObject, asString, formatValue, type JsonObject, objectsIn } from "../json";
+import { groupBy } from "../../common/groupBy";
+import { asNumber, asObject, asString, formatValue, type JsonObject, objectsIn } from "../../common/json";
 
 export interface AgentDescription {
     readonly id: string;

@@ -1,5 +1,5 @@
 /** Finds the leading master and remembers it, so that a call needs one request. */
-import { UnreachableError } from "../errors";
+import { UnreachableError } from "../../common/errors";
 import type { MesosRequest, MesosResponse } from "./request";
 
 export interface MasterAddress {

@@ -1,5 +1,5 @@
 /** The maintenance schedule of a cluster: one document, which every change replaces as a whole. */
-import { type JsonObject, asObject, formatValue, objectsIn } from "../json";
+import { type JsonObject, asObject, formatValue, objectsIn } from "../../common/json";
 
 export interface Machine {
     readonly hostname: string;

@@ -1,5 +1,5 @@
 /** Persistent volumes, as the masters report them and as they lie on an agent's disk. */
-import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../json";
+import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import { parseVolumeId } from "../marathon/storage/ids";
 
 export interface PersistentVolume {

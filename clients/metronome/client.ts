@@ -1,5 +1,5 @@
 /** A client for Metronome's REST API. It avoids the requests that Metronome 0.6 never answers, and repairs what its updates break. */
-import { isObject, type JsonObject, asObject, objectsIn, formatValue } from "../json";
+import { isObject, type JsonObject, asObject, objectsIn, formatValue } from "../../common/json";
 import { type Endpoint, HttpError, HttpGroup, type HttpResponse, type HttpTimeouts, lacksLeader } from "../http/group";
 import { formatReasons, refusalError } from "../http/refusal";
 import { normalizeJob } from "./definitions";

@@ -3,7 +3,7 @@
  * every job whose dependencies finish next. The watcher of that job then fails, and restarts with the definition that it first had.
  * Any change of a schedule is an update of its job; creating or deleting a job is not.
  */
-import { formatValue, type JsonObject, objectsIn } from "../json";
+import { formatValue, type JsonObject, objectsIn } from "../../common/json";
 
 /** Jobs with dependencies, after an update of any job. */
 export interface DependentJobs {

@@ -2,8 +2,8 @@
 import { readFileSync } from "node:fs";
 import { request as httpRequest } from "node:http";
 import { request as httpsRequest } from "node:https";
-import { UserError } from "../errors";
-import { asString, isObject, type JsonObject } from "../json";
+import { UserError } from "../../common/errors";
+import { asString, isObject, type JsonObject } from "../../common/json";
 import type { CloudSettings } from "./credentials";
 
 /** A service cannot be reached, or does not accept the credentials. This says nothing about the resource. A preview continues without it. */

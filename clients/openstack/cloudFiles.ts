@@ -3,8 +3,8 @@ import { existsSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { type DocumentOptions, parse, type ParseOptions, type SchemaOptions, type ToJSOptions } from "yaml";
-import { UserError } from "../errors";
-import { asObject, isObject, type JsonObject, objectsIn } from "../json";
+import { UserError } from "../../common/errors";
+import { asObject, isObject, type JsonObject, objectsIn } from "../../common/json";
 
 /** Replaced in tests. */
 export interface Environment {

@@ -4,8 +4,8 @@
  * The rules are those of openstacksdk. Where the OpenStack plugin for Pulumi (gophercloud) has others, its rules decide which project is
  * meant, because it creates the machines: a variable counts only where clouds.yaml has no value.
  */
-import { UserError } from "../errors";
-import { asObject, asString, type JsonObject } from "../json";
+import { UserError } from "../../common/errors";
+import { asObject, asString, type JsonObject } from "../../common/json";
 import { currentEnvironment, type Environment, readCloud } from "./cloudFiles";
 
 /** A project in a region, without secrets, so that it can be in the state. */

@@ -1,5 +1,5 @@
-import { type Clock, realClock } from "../clock";
-import { UserError } from "../errors";
+import { type Clock, realClock } from "../../common/clock";
+import { UserError } from "../../common/errors";
 import type { OpenStack } from "./client";
 
 const TIMEOUT_SEC = 180;

@@ -4,8 +4,7 @@
  * Scalars are counted in whole thousandths, as in Mesos (`values.cpp`), so that sums of many small parts are exact. Amounts are added
  * only when everything else is equal: name, reservations, disk, revocable, shared, provider, and the role they are allocated to.
  */
-import { stableText } from "../definitions/compare";
-import type { Json } from "../json";
+import type { Json } from "../../common/json";
 import {
     containsRanges,
     countNumbers,
@@ -16,7 +15,8 @@ import {
     type NumberRange,
     type Ranges,
     subtractRanges,
-} from "../ranges";
+} from "../../common/ranges";
+import { stableText } from "../definitions/compare";
 import type { Resource } from "./messages";
 
 export type Resources = readonly Resource[];

@@ -1,6 +1,6 @@
 /** The shell program that runs a script on a host and reports its result. */
 import { createHash } from "node:crypto";
-import { quoteForShell } from "../formats/shell";
+import { quoteForShell } from "../../common/formats/shell";
 
 /** Lines of a script's output that an error shows. */
 const SHOWN_LINES = 30;

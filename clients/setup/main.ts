@@ -6,7 +6,7 @@
  * write standard error to the log as well.
  */
 import { text } from "node:stream/consumers";
-import { UserError } from "../errors";
+import { UserError } from "../../common/errors";
 import { openSsh } from "../ssh/ssh";
 import { runStep, undoStep } from "./runStep";
 import { digestStep, parseStep } from "./step";

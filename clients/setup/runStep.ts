@@ -1,6 +1,6 @@
 /** Runs a step on its host, or removes it. */
-import { HostError } from "../errors";
-import { maskSecrets, passwordsIn } from "../masking";
+import { HostError } from "../../common/errors";
+import { maskSecrets, passwordsIn } from "../../common/masking";
 import type { Ssh } from "../ssh/ssh";
 import { composeHostScript, readFailure } from "./hostScript";
 import type { Step } from "./step";

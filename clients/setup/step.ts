@@ -4,8 +4,8 @@
  */
 import { createHash } from "node:crypto";
 import { homedir } from "node:os";
-import { UserError } from "../errors";
-import { omitUndefined } from "../json";
+import { UserError } from "../../common/errors";
+import { omitUndefined } from "../../common/json";
 import type { Connection } from "../ssh/connection";
 
 /** What the step is, apart from the script and its own variables. */

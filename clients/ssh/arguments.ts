@@ -2,9 +2,9 @@
 import { createHash } from "node:crypto";
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { quoteForShell } from "../formats/shell";
-import { escapeSshTokens, quoteForSsh } from "../formats/sshConfig";
-import { UNKNOWN } from "../json";
+import { quoteForShell } from "../../common/formats/shell";
+import { escapeSshTokens, quoteForSsh } from "../../common/formats/sshConfig";
+import { UNKNOWN } from "../../common/json";
 import type { Connection, Route } from "./connection";
 import { privateFolder } from "./privateFolder";
 

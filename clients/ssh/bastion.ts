@@ -5,7 +5,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
-import { ConcurrencyLimit } from "../http/concurrencyLimit";
+import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { asOptions, type Bastion, CONNECT_TIMEOUT_SEC, formatFile, formatForward } from "./arguments";
 import { privateFolder } from "./privateFolder";
 

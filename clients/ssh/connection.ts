@@ -1,4 +1,4 @@
-import { omitUndefined } from "../json";
+import { omitUndefined } from "../../common/json";
 
 /** How to reach a host by SSH. Defaults are those of `ssh` itself. */
 export interface Connection {

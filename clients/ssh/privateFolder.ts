@@ -2,7 +2,7 @@
 import { accessSync, constants, mkdtempSync, readdirSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { isRunning } from "../process";
+import { isRunning } from "../../common/process";
 
 /** The process id follows, so that a later run can remove what a killed one has left. */
 const PREFIX = "pulumi-mesos-plugin-";

@@ -2,8 +2,8 @@
 import type { ChildProcessWithoutNullStreams } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { endGroup } from "../process";
-import { TEMPLATES_DIR } from "../project";
+import { endGroup } from "../../common/process";
+import { TEMPLATES_DIR } from "../../common/project";
 import type { Connection } from "./connection";
 import { pythonCommand, RUN_FIRST_LINE } from "./python";
 import {

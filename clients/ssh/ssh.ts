@@ -3,8 +3,8 @@ import { type ChildProcess, type ChildProcessWithoutNullStreams, spawn } from "n
 import { randomBytes } from "node:crypto";
 import { createReadStream, existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { HostError } from "../errors";
-import { endGroup } from "../process";
+import { HostError } from "../../common/errors";
+import { endGroup } from "../../common/process";
 import { asOptions, CONNECT_TIMEOUT_SEC, formatFile, loginUser, sshArguments } from "./arguments";
 import { BastionError } from "./bastion";
 import type { Connection } from "./connection";

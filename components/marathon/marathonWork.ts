@@ -1,4 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
+import { factsFromFlags, normalizeApp, normalizePod } from "../../clients/marathon/definitions";
+import { isResident } from "../../clients/marathon/definitions/defaults";
+import { omitKeys } from "../../common/json";
 import {
     MarathonApp,
     type MarathonDefinitionArgs,
@@ -6,12 +9,9 @@ import {
     MarathonPod,
     type MastersArgs,
 } from "../../provider/sdk";
-import { omitKeys } from "../../clients/json";
-import { factsFromFlags, normalizeApp, normalizePod } from "../../clients/marathon/definitions";
-import { isResident } from "../../clients/marathon/definitions/defaults";
 import type { WorkPlan } from "../../site/plan/work";
-import type { IScheduler } from "../shared/schedulerService";
 import { protectIf } from "../shared/protection";
+import type { IScheduler } from "../shared/schedulerService";
 import { areVolumesGuarded, declaredDeployment } from "../shared/volumeGuard";
 import { createInOrder, fillDefinition, type RoutedServer, type SecretLookup, serverArgs } from "../shared/work";
 

@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { formatRanges } from "../../clients/ranges";
+import { formatRanges } from "../../common/ranges";
 import { type MastersArgs, MesosMaintenance, MesosQuota, MesosReservation, MesosWeight } from "../../provider/sdk";
 import type { WorkPlan } from "../../site/plan/work";
 import { protectIf } from "../shared/protection";

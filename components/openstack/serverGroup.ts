@@ -1,7 +1,7 @@
 /** Server groups. Their policy is a string for the plugin, but a list in the npm package and in older states. */
 import * as openstack from "@pulumi/openstack";
 import * as pulumi from "@pulumi/pulumi";
-import { asString } from "../../clients/json";
+import { asString } from "../../common/json";
 import { readOwnResources } from "../shared/ownState";
 
 const TYPE = "openstack:compute/serverGroup:ServerGroup";

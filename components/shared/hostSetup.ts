@@ -2,10 +2,10 @@
 import { join, relative } from "node:path";
 import { local } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
-import { quoteForShell } from "../../clients/formats/shell";
-import { PROJECT_DIR } from "../../clients/project";
-import type { Connection } from "../../clients/ssh/connection";
 import { formatConnection, formatSettings, ownVariable, stepVariables } from "../../clients/setup/step";
+import type { Connection } from "../../clients/ssh/connection";
+import { quoteForShell } from "../../common/formats/shell";
+import { PROJECT_DIR } from "../../common/project";
 import type { HostSetupPlan, SetupStepPlan } from "../../site";
 import { secretsIn } from "../../site/plan/secrets";
 import { fillMarks } from "./secrets";

@@ -1,7 +1,7 @@
 /** The site that a program declares, checked and planned before the engine registers anything. */
 import { homedir } from "node:os";
 import * as pulumi from "@pulumi/pulumi";
-import { type Issue, makeIssue } from "../../clients/issue";
+import { type Issue, makeIssue } from "../../common/issue";
 import {
     formatIssues,
     type HostSetupPlan,

@@ -1,7 +1,7 @@
 /** Shared by the components for apps, pods and jobs. */
 import * as pulumi from "@pulumi/pulumi";
+import { isObject, type Json, type JsonObject } from "../../common/json";
 import type { ServerArgs } from "../../provider/sdk";
-import { isObject, type Json, type JsonObject } from "../../clients/json";
 import { secretsIn } from "../../site/plan/secrets";
 import type { ServerPlan } from "../../site/plan/types";
 import { fillMarks } from "./secrets";

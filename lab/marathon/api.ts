@@ -1,6 +1,6 @@
 /** Routes the requests of Marathon's REST API. Apps, groups and pods have their own files. */
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { type JsonObject, formatValue } from "../../clients/json";
+import { type JsonObject, formatValue } from "../../common/json";
 import { absoluteId } from "../../clients/marathon/definitions/paths";
 import { AppsApi } from "./apiApps";
 import { GroupsApi } from "./apiGroups";

@@ -1,5 +1,5 @@
 /** `/v2/apps` and the paths below it. */
-import { isObject, type Json, type JsonObject, objectsIn, omitKeys, formatValue } from "../../clients/json";
+import { isObject, type Json, type JsonObject, objectsIn, omitKeys, formatValue } from "../../common/json";
 import { inspectApp } from "../../clients/marathon/definitions/checkApp";
 import { findCycles } from "../../clients/definitions/cycles";
 import { type App } from "../../clients/marathon/definitions/normalizeApp";

@@ -1,5 +1,5 @@
 /** `/v2/groups`: trees of definitions. */
-import { isObject, type Json, type JsonObject, formatValue } from "../../clients/json";
+import { isObject, type Json, type JsonObject, formatValue } from "../../common/json";
 import { predictRefusal } from "../../clients/definitions/finding";
 import { flattenGroup, parentOf } from "../../clients/marathon/definitions";
 import { absoluteId } from "../../clients/marathon/definitions/paths";

@@ -1,5 +1,5 @@
 /** Response bodies in the format of the real Marathon. */
-import { isObject, type JsonObject, objectsIn } from "../../clients/json";
+import { isObject, type JsonObject, objectsIn } from "../../common/json";
 import { actionBody, type Marathon } from "./marathon";
 import { scalarsOf } from "./matching";
 import { type Deployment, type Instance, isHealthy, isRunning, type Spec } from "./model";

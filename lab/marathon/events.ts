@@ -1,6 +1,6 @@
 /** The event stream at `/v2/events`. */
 import type { ServerResponse } from "node:http";
-import type { JsonObject } from "../../clients/json";
+import type { JsonObject } from "../../common/json";
 
 /** A listener with more unread bytes is disconnected. */
 const MAX_UNREAD_BYTES = 4 * 1024 * 1024;

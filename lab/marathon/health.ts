@@ -2,7 +2,7 @@
 import { request as httpRequest } from "node:http";
 import { request as httpsRequest } from "node:https";
 import { connect } from "node:net";
-import type { JsonObject } from "../../clients/json";
+import type { JsonObject } from "../../common/json";
 import type { Marathon } from "./marathon";
 import { type Health, healthChecksOf, type Instance, isHealthy, isOwnCheck, isRunning } from "./model";
 

@@ -2,7 +2,7 @@
 import { createServer, type IncomingMessage, type RequestListener, type Server, type ServerResponse } from "node:http";
 import { createServer as createSecureServer } from "node:https";
 import { Refused } from "./marathon";
-import type { Json, JsonObject } from "../../clients/json";
+import type { Json, JsonObject } from "../../common/json";
 
 export interface ApiRequest {
     readonly method: string;

@@ -10,7 +10,7 @@ import {
     type TaskReference,
     type TaskStatus,
 } from "../../clients/scheduler";
-import { isObject, objectsIn, formatValue } from "../../clients/json";
+import { isObject, objectsIn, formatValue } from "../../common/json";
 import { isOutdated } from "./control";
 import { afterProbe } from "./health";
 import type { TaskRunner } from "./instances";

@@ -2,7 +2,7 @@
  * Stores the stand-in's documents where the real Marathon has them, and instances in its format, because a restore reads and writes these
  * nodes. What only the stand-in needs is in the field `standIn`.
  */
-import { asObject, type JsonObject, omitKeys } from "../../clients/json";
+import { asObject, type JsonObject, omitKeys } from "../../common/json";
 import type { App } from "../../clients/marathon/definitions";
 import { parseTaskId } from "../../clients/marathon/storage/ids";
 import { formatInstance, type InstanceRecord, parseInstance } from "../../clients/marathon/storage/instances";

@@ -1,6 +1,6 @@
 /** Definitions and deployments, and the loop that makes the instances match them. */
 import { randomUUID } from "node:crypto";
-import { isObject, type JsonObject, objectsIn } from "../../clients/json";
+import { isObject, type JsonObject, objectsIn } from "../../common/json";
 import type { MarathonFacts } from "../../clients/marathon/definitions/server";
 import { isReplaced, isScaled, planInstances, planReplacement } from "./control";
 import type { Events } from "./events";

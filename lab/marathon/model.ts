@@ -1,5 +1,5 @@
 /** The data of the stand-in: versions of definitions, instances, deployments. */
-import { isObject, type JsonObject, objectsIn } from "../../clients/json";
+import { isObject, type JsonObject, objectsIn } from "../../common/json";
 import { type App } from "../../clients/marathon/definitions/normalizeApp";
 
 /** An app or pod at one version. */

@@ -1,6 +1,6 @@
 /** What Marathon 1.11 refuses to change in an app or pod with persistent volumes (residentUpdateIsValid). It shares no code with our checks. */
 import { isDeepStrictEqual } from "node:util";
-import { type JsonObject, objectsIn } from "../../clients/json";
+import { type JsonObject, objectsIn } from "../../common/json";
 import { hostPortsOf, scalarsOf } from "./matching";
 import type { Spec } from "./model";
 import type { Change } from "./plan";

@@ -10,7 +10,7 @@ import {
     takeResources,
     type TaskInfo,
 } from "../../clients/scheduler";
-import { isObject, type Json, type JsonObject, objectsIn, formatValue } from "../../clients/json";
+import { isObject, type Json, type JsonObject, objectsIn, formatValue } from "../../common/json";
 import { type Instance, isOwnCheck, type Spec } from "./model";
 import { isVolume } from "./volumes";
 

@@ -1,6 +1,6 @@
 /** Persistent volumes as in Marathon 1.11: an instance reserves its resources on one agent, and from then on runs only there. */
 import { randomUUID } from "node:crypto";
-import { asNumber, asObject, asString, objectsIn } from "../../clients/json";
+import { asNumber, asObject, asString, objectsIn } from "../../common/json";
 import {
     asVolume,
     createVolumes,

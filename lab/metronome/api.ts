@@ -1,6 +1,6 @@
 /** Metronome's REST API. */
-import type { Json, JsonObject } from "../../clients/json";
-import { isObject, formatValue } from "../../clients/json";
+import type { Json, JsonObject } from "../../common/json";
+import { isObject, formatValue } from "../../common/json";
 import { checkJobs, checkSchedule, inspectJob, type Job, normalizeSchedule, predictRefusal, type Schedule } from "../../clients/metronome/definitions";
 import { type ApiResponse, isTrue, type ApiRequest, refuse } from "../marathon/http";
 import { formatTime } from "./cronTimes";

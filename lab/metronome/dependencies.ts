@@ -2,7 +2,7 @@
  * Starts jobs when the jobs that they depend on have finished, with the faults of the real Metronome
  * (JobSpecDependencyActor.scala and JobSpecServiceActor.scala, dcos/metronome at de4174db).
  */
-import { asString, objectsIn } from "../../clients/json";
+import { asString, objectsIn } from "../../common/json";
 import type { Job } from "../../clients/metronome/definitions";
 
 export interface RunEvent {

@@ -1,6 +1,6 @@
 /** Runs jobs on Mesos. */
 import { killPolicy, isTerminal, launchTasks, type Offer, type Operation, type Resource, type Scheduler, takeResources, type TaskInfo, type TaskReference, type TaskStatus } from "../../clients/scheduler";
-import { isObject, type JsonObject, objectsIn, formatValue } from "../../clients/json";
+import { isObject, type JsonObject, objectsIn, formatValue } from "../../common/json";
 import { isSatisfied } from "../marathon/constraints";
 import type { TaskRunner } from "../marathon/instances";
 import { agentOf } from "../marathon/matching";

@@ -1,7 +1,7 @@
 /** Jobs with their schedules and runs. */
 import { randomBytes, randomUUID } from "node:crypto";
-import type { JsonObject } from "../../clients/json";
-import { isObject } from "../../clients/json";
+import type { JsonObject } from "../../common/json";
+import { isObject } from "../../common/json";
 import type { Job, Schedule } from "../../clients/metronome/definitions";
 import { parseCron } from "../../clients/metronome/definitions";
 import type { TaskRunner } from "../marathon/instances";

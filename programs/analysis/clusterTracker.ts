@@ -1,6 +1,6 @@
 /** Decides which workers of the users' clusters are started and ended. */
-import { groupBy } from "../../clients/groupBy";
 import { type Offer, type Resource, sumScalar, type TaskStatus } from "../../clients/scheduler";
+import { groupBy } from "../../common/groupBy";
 import { recordFailure, recordSuccess, remainingAvoidanceMs } from "../service/hosts";
 import { type MissingTasks, type Placement, placeTasks, REFUSE_SEC } from "../service/placing";
 import { isStuck } from "../service/tasks";

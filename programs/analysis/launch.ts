@@ -1,5 +1,5 @@
 /** How notebooks and workers start in a user's Python environment. */
-import { quoteForShell } from "../../clients/formats/shell";
+import { quoteForShell } from "../../common/formats/shell";
 import type { Volume } from "../service/settings";
 import type { Software } from "./settings";
 

@@ -1,5 +1,5 @@
 /** The framework's status, as a page and as metrics. */
-import { groupBy } from "../../clients/groupBy";
+import { groupBy } from "../../common/groupBy";
 import { formatStatusPage, type FrameworkStatus, statusMetrics } from "../service/frameworkStatus";
 import { formatSection } from "../service/html";
 import { createMetric, formatMetrics, type Sample } from "../service/prometheus";

@@ -1,5 +1,5 @@
 /** Mesos divides free resources by weight, but takes none back. This chooses the workers that make room for a user who comes later. */
-import { groupBy } from "../../clients/groupBy";
+import { groupBy } from "../../common/groupBy";
 import { QuotaUse } from "./quotas";
 import type { UserConfig } from "./settings";
 import { dominantShare, fitsInto, NOTHING, type Size, subtractSize, sumSizes } from "./sizes";

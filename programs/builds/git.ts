@@ -1,8 +1,8 @@
 /** Keeps copies of git repositories: on the store for all builders, and on each builder for its builds. */
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { quoteForShell } from "../../clients/formats/shell";
-import { maskPasswords, maskSecrets, passwordsIn } from "../../clients/masking";
+import { quoteForShell } from "../../common/formats/shell";
+import { maskPasswords, maskSecrets, passwordsIn } from "../../common/masking";
 import { type CommandResult, runCommand } from "../service/command";
 
 const ENVIRONMENT: NodeJS.ProcessEnv = {

@@ -1,5 +1,5 @@
 /** The store's status as pages and as metrics. */
-import { escapeHtml } from "../../clients/html";
+import { escapeHtml } from "../../common/html";
 import { formatPage, formatSection, formatTable, formatTroubles, linkTo } from "../service/html";
 import { createMetric, formatMetrics } from "../service/prometheus";
 import { CHECK_STATES } from "./checks/queue";

@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { z } from "zod";
-import { ConcurrencyLimit } from "../../clients/http/concurrencyLimit";
+import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import type { CommandResult } from "../service/command";
 import { writeText } from "../service/files";
 import { describeGitError, listRefs, updateCopy } from "./git";

@@ -1,9 +1,9 @@
 /** The sources of one run: which copy on the builder stands for each package's repository, and at which tag. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { findNearest } from "../../clients/definitions/nearest";
-import { ConcurrencyLimit } from "../../clients/http/concurrencyLimit";
-import { maskPasswords } from "../../clients/masking";
+import { ConcurrencyLimit } from "../../common/concurrencyLimit";
+import { maskPasswords } from "../../common/masking";
+import { findNearest } from "../../common/nearest";
 import type { CommandResult } from "../service/command";
 import { BuildFailure } from "./failure";
 import { describeGitError, listRefs, updateCopy } from "./git";

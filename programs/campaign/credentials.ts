@@ -1,7 +1,7 @@
 /** Credentials that travel with tasks. They are no part of a run's identity, and may be renewed while it runs. */
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { asObject } from "../../clients/json";
+import { asObject } from "../../common/json";
 import { messageOf } from "../service/process";
 import { remainingDays } from "./checks";
 import type { TaskCredential } from "./settings";

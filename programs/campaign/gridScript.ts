@@ -1,5 +1,5 @@
 /** The script around `task.sh` for campaigns with credentials, XRootD or `requires.onWorkers`. */
-import { quoteForShell } from "../../clients/formats/shell";
+import { quoteForShell } from "../../common/formats/shell";
 import { credentialName } from "./credentials";
 import { isXrootdUrl, type Work } from "./settings";
 import { formatTaskWait } from "./workerPaths";

@@ -1,5 +1,5 @@
 /** A campaign's status as a page with a plot, and as metrics. */
-import { escapeHtml } from "../../clients/html";
+import { escapeHtml } from "../../common/html";
 import { formatPage, formatTable, formatTroubles } from "../service/html";
 import { createMetric, formatMetrics } from "../service/prometheus";
 import type { Counts, Summary } from "./accounting";

@@ -4,7 +4,7 @@
  */
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { quoteForShell } from "../../clients/formats/shell";
+import { quoteForShell } from "../../common/formats/shell";
 import { writeText } from "../service/files";
 import type { Work } from "./settings";
 

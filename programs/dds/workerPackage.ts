@@ -3,7 +3,7 @@
  * The archive contains the session's id, which is a secret: whoever has it can run tasks in the session.
  */
 import { gunzipSync, gzipSync } from "node:zlib";
-import { escapeInSingleQuotes } from "../../clients/formats/shell";
+import { escapeInSingleQuotes } from "../../common/formats/shell";
 
 const PAYLOAD_LINE = Buffer.from("\nPAYLOAD:\n");
 const BLOCK_BYTES = 512;

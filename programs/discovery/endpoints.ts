@@ -1,5 +1,5 @@
 /** Where clients reach the ports of a task. It depends on the network of its app. */
-import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../clients/json";
+import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 
 /** A task's addresses and ports. A balancer saves them to a file, so fields keep their names. */
 export interface Endpoints {

@@ -1,8 +1,8 @@
 /** Follows the apps of Marathon. It reads them after each event, and regularly if there are no events. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { firstLine } from "../../clients/errors";
 import { EventStream } from "../../clients/http/eventStream";
 import { type Endpoint, HttpGroup } from "../../clients/http/group";
+import { firstLine } from "../../common/errors";
 import { parseServices, type Service } from "./services";
 
 export interface FollowOptions {

@@ -1,6 +1,6 @@
 /** The ports and running tasks of Marathon's apps. A balancer saves them to a file, so fields keep their names. */
-import { asNumber, asObject, asString, isObject, type JsonObject, objectsIn } from "../../clients/json";
 import { healthResultsOf } from "../../clients/marathon/taskHealth";
+import { asNumber, asObject, asString, isObject, type JsonObject, objectsIn } from "../../common/json";
 import { type Endpoints, portMappingsOf, readEndpoints } from "./endpoints";
 
 export interface Task extends Endpoints {

@@ -1,5 +1,5 @@
 /** Metrics of Mesos, ZooKeeper and Marathon in the text format of Prometheus. */
-import { escapeLabel } from "../../clients/formats/prometheus";
+import { escapeLabel } from "../../common/formats/prometheus";
 
 /** The current value of a metric. */
 export interface Sample {

@@ -1,5 +1,5 @@
 /** The status that every framework reports, as a page and as metrics. */
-import { escapeHtml } from "../../clients/html";
+import { escapeHtml } from "../../common/html";
 import { formatPage, formatSection, formatTroubles } from "./html";
 import type { Answer } from "./httpServer";
 import { createMetric, type Metric } from "./prometheus";

@@ -1,6 +1,6 @@
 /** Status pages in HTML. */
-import { encodeUrlPath } from "../../clients/formats/url";
-import { escapeHtml } from "../../clients/html";
+import { encodeUrlPath } from "../../common/formats/url";
+import { escapeHtml } from "../../common/html";
 
 /** Markup that {@link formatTable} does not escape. */
 export interface Html {

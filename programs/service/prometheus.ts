@@ -1,5 +1,5 @@
 /** Prometheus' text format, version 0.0.4. */
-import { escapeLabel } from "../../clients/formats/prometheus";
+import { escapeLabel } from "../../common/formats/prometheus";
 
 export interface Sample {
     readonly value: number;

@@ -4,7 +4,7 @@
  * Nothing may be taken for granted: fields differ between releases, and a catalog accepts records from anyone.
  */
 import { isIP } from "node:net";
-import { asObject, asString, type JsonObject, objectsIn } from "../../clients/json";
+import { asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import type { TaskSize } from "./sizes";
 import { DEBIAN, type Software, type System } from "./versions";
 

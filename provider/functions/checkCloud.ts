@@ -1,6 +1,4 @@
 /** Compares an OpenStack project with what the plan needs of it: quotas, flavors, and servers that exist already. */
-import { suggestName } from "../../clients/definitions/nearest";
-import { UserError } from "../../clients/errors";
 import { CloudUnreachable } from "../../clients/openstack/api";
 import type {
     CloudResourceKind,
@@ -12,6 +10,8 @@ import type {
     Usage,
 } from "../../clients/openstack/client";
 import type { CloudRef } from "../../clients/openstack/credentials";
+import { UserError } from "../../common/errors";
+import { suggestName } from "../../common/nearest";
 import { listNames } from "../resources/lookup";
 import type { PluginFunction } from "../resources/resource";
 

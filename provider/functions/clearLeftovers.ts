@@ -2,11 +2,11 @@
  * Removes what an interrupted run has created without recording it: a server on a port that the state has, or a port with an address
  * that is needed now. Only resources with the site's mark are removed.
  */
-import { type Clock, realClock } from "../../clients/clock";
-import { UserError } from "../../clients/errors";
 import type { OpenStack } from "../../clients/openstack/client";
 import type { CloudRef } from "../../clients/openstack/credentials";
 import { deleteServerAndWait } from "../../clients/openstack/deleteServer";
+import { type Clock, realClock } from "../../common/clock";
+import { UserError } from "../../common/errors";
 import type { PluginFunction } from "../resources/resource";
 
 /** Set while a lost state is rebuilt: resources that it does not contain yet are not leftovers. */

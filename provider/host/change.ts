@@ -1,7 +1,7 @@
 /** Brings hosts to their plan over SSH: files, packages and units. */
-import { HostError } from "../../clients/errors";
-import { ConcurrencyLimit } from "../../clients/http/concurrencyLimit";
 import type { Ssh } from "../../clients/ssh/ssh";
+import { ConcurrencyLimit } from "../../common/concurrencyLimit";
+import { HostError } from "../../common/errors";
 import type { Artifact } from "../../site/plan/types";
 import type { HostConfigInputs } from "./config";
 import {

@@ -1,8 +1,8 @@
 /** The inputs of a HostConfig: the plan of one service on one host, with its secrets filled in. */
 import type { Credential } from "../../clients/credential";
 import type { Endpoint } from "../../clients/http/group";
-import { UNKNOWN } from "../../clients/json";
 import type { MesosTls } from "../../clients/tls";
+import { UNKNOWN } from "../../common/json";
 import type { HostSpec, ManagedFile } from "../../site/plan/types";
 import type { Path, Properties } from "../wire";
 

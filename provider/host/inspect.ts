@@ -1,7 +1,7 @@
 /** Reads the state of a host through one SSH command, and compares it with the plan. */
 import { createHash } from "node:crypto";
-import { HostError } from "../../clients/errors";
 import type { Ssh } from "../../clients/ssh/ssh";
+import { HostError } from "../../common/errors";
 import { isAdoptable, type RunningServer } from "../../site/adopt/runningServer";
 import type { ManagedPackage } from "../../site/plan/types";
 import type { HostConfigInputs } from "./config";

@@ -1,11 +1,11 @@
 /** Runs the Python code of ansible-templates/library on a host. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { HostError } from "../../clients/errors";
-import { TEMPLATES_DIR } from "../../clients/project";
 import type { Connection } from "../../clients/ssh/connection";
 import { pythonCommand, RUN_FIRST_LINE } from "../../clients/ssh/python";
 import type { RunOptions, Ssh } from "../../clients/ssh/ssh";
+import { HostError } from "../../common/errors";
+import { TEMPLATES_DIR } from "../../common/project";
 
 type Module = "host_install" | "host_repair" | "host_survey";
 

@@ -2,7 +2,7 @@
  * Detects a running site whose Pulumi state was lost: the new state has generated other secrets. A rollout would change them host by
  * host while nobody knows the old ones, and masters, agents and frameworks would lose each other.
  */
-import { HostError } from "../../clients/errors";
+import { HostError } from "../../common/errors";
 import type { HostConfigInputs } from "./config";
 import { type Observation, sha256Of } from "./inspect";
 

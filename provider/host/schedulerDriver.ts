@@ -5,7 +5,7 @@
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { PROJECT_DIR } from "../../clients/project";
+import { PROJECT_DIR } from "../../common/project";
 import type { HostConfigInputs } from "./config";
 
 /** What `host_driver.py` takes. */

@@ -1,5 +1,5 @@
 /** Replaces a server that somebody else has started with the planned one, if that keeps its data and its tasks. */
-import { HostError } from "../../clients/errors";
+import { HostError } from "../../common/errors";
 import { findConflicts, isSameServer, plannedPort } from "../../site/adopt/conflicts";
 import { dataDirOf, isAdoptable, type RunningServer } from "../../site/adopt/runningServer";
 import type { HostConfigInputs } from "./config";

@@ -1,6 +1,6 @@
 /** A key and its certificate, signed by the site's authority: renewed when a third of its lifetime is left, and never without need. */
-import { UNKNOWN } from "../../clients/json";
 import { certificateExpiry, type KeyPair, makeCertificate } from "../../clients/x509/issue";
+import { UNKNOWN } from "../../common/json";
 import { daysUntil, isDue } from "../../site/change/certificateChange";
 import { type Difference, findDifferences, type Properties } from "../wire";
 import { checkThat, isWholeNumber, keptInState, type ResourceType, type State } from "./resource";

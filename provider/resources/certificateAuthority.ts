@@ -2,8 +2,8 @@
  * The site's certificate authority. Its key is kept in the state, encrypted. It is replaced in three runs, see {@link authorityStep}:
  * a new authority is trusted beside the old one, then signs in its place, then the old one is no longer trusted.
  */
-import { UNKNOWN } from "../../clients/json";
 import { certificateExpiry, type KeyPair, makeAuthority } from "../../clients/x509/issue";
+import { UNKNOWN } from "../../common/json";
 import {
     type AuthorityState,
     nextAuthorityStep,

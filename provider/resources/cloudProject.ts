@@ -2,10 +2,10 @@
  * The OpenStack project that the site's machines are in. Its id is recorded at the first run with credentials; a run with those of another
  * project is refused, because it would take all machines for lost.
  */
-import { firstLine, UserError } from "../../clients/errors";
 import { CloudUnreachable } from "../../clients/openstack/api";
 import type { CloudProject, OpenStack } from "../../clients/openstack/client";
 import type { CloudRef } from "../../clients/openstack/credentials";
+import { firstLine, UserError } from "../../common/errors";
 import type { Properties } from "../wire";
 import {
     checkThat,

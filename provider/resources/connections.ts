@@ -1,15 +1,15 @@
 /** One connection per server for all resources: they share its bundled reads, its event stream and its limits. */
 import { readFileSync } from "node:fs";
-import { UserError } from "../../clients/errors";
-import { ConcurrencyLimit } from "../../clients/http/concurrencyLimit";
 import type { Endpoint, HttpTimeouts } from "../../clients/http/group";
-import { omitUndefined } from "../../clients/json";
-import { DeploymentWatch } from "../../clients/marathon/deploymentWatch";
 import type { LockPatience } from "../../clients/marathon/changes";
 import { MarathonClient } from "../../clients/marathon/client";
+import { DeploymentWatch } from "../../clients/marathon/deploymentWatch";
 import { HttpMesosClient, type OperatorApi } from "../../clients/mesos/client";
 import { changeInTurn } from "../../clients/mesos/maintenance";
 import { MetronomeClient } from "../../clients/metronome/client";
+import { ConcurrencyLimit } from "../../common/concurrencyLimit";
+import { UserError } from "../../common/errors";
+import { omitUndefined } from "../../common/json";
 import type { Path, Properties } from "../wire";
 import { type LiveAgent, readLiveAgents } from "./liveAgents";
 import type { MarathonConnection, MarathonDependencies, ServerInputs } from "./marathonServer";

@@ -1,6 +1,6 @@
 /** A random value, kept in the state, encrypted. It stays the same until its generation changes or the resource is deleted. */
 import { randomInt } from "node:crypto";
-import { UNKNOWN } from "../../clients/json";
+import { UNKNOWN } from "../../common/json";
 import { describeSecretRenewal } from "../../site/change/secretChange";
 import type { Properties } from "../wire";
 import { checkThat, diffProperties, isWholeNumber, keptInState, type ResourceType, type State } from "./resource";

@@ -1,17 +1,17 @@
 /** One service on one host: its files, packages and units, rolled out with the rest of its tier. */
-import { firstLine, HostError } from "../../clients/errors";
-import { formatIssues, type Issue, makeIssue } from "../../clients/issue";
-import { type Json, UNKNOWN } from "../../clients/json";
 import type { Ssh } from "../../clients/ssh/ssh";
+import { firstLine, HostError } from "../../common/errors";
+import { formatIssues, type Issue, makeIssue } from "../../common/issue";
+import { type Json, UNKNOWN } from "../../common/json";
 import { classifyAgentChange } from "../../site/change/agentChange";
 import { checkAuthenticationStep } from "../../site/change/authenticationChange";
 import { checkMasterChange } from "../../site/change/masterChange";
-import { checkZooKeeperChange } from "../../site/change/zookeeperChange";
 import { checkSchedulerChange } from "../../site/change/schedulerChange";
 import { checkSecretsTogether } from "../../site/change/secretChange";
 import { checkTlsStep, mesosLadder, zookeeperLadder } from "../../site/change/tlsChange";
 import { checkVersionChange } from "../../site/change/versionChange";
 import { findAgentCause } from "../../site/change/volumes/risks";
+import { checkZooKeeperChange } from "../../site/change/zookeeperChange";
 import { type HostConfigInputs, isControlOnly, parseHostConfig, withPreviousAccess } from "../host/config";
 import { findDrift, inspectHost, type Observation } from "../host/inspect";
 import { readObservedInputs } from "../host/observedInputs";

@@ -1,9 +1,9 @@
 /** Running agents as the masters report them: a preview checks apps against them where the stack declares no agents. */
-import { asNumber, asString, type JsonObject, asObject, objectsIn } from "../../clients/json";
 import type { Capacity, Demand } from "../../clients/marathon/definitions";
 import { formatAttribute } from "../../clients/mesos/attributes";
 import type { OperatorApi } from "../../clients/mesos/client";
-import type { NumberRange } from "../../clients/ranges";
+import { asNumber, asString, type JsonObject, asObject, objectsIn } from "../../common/json";
+import type { NumberRange } from "../../common/ranges";
 
 /** An agent in an answer of the operator API. */
 export type LiveAgent = JsonObject;

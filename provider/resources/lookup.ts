@@ -2,11 +2,11 @@
  * An image or a network of OpenStack, by id or by name. The id is recorded and stays the same until `generation` changes: an image
  * that is renamed, replaced or deleted replaces no host.
  */
-import { suggestName } from "../../clients/definitions/nearest";
-import { firstLine, UserError } from "../../clients/errors";
-import { UNKNOWN } from "../../clients/json";
 import type { CloudResourceKind, OpenStack } from "../../clients/openstack/client";
 import type { CloudRef } from "../../clients/openstack/credentials";
+import { firstLine, UserError } from "../../common/errors";
+import { UNKNOWN } from "../../common/json";
+import { suggestName } from "../../common/nearest";
 import type { Properties } from "../wire";
 import { checkThat, type Context, keptInState, type ResourceType, type State } from "./resource";
 

@@ -4,15 +4,15 @@
  * The keys are read from the console log, where cloud-init prints them: it comes through Nova, not through the network that the keys
  * protect. If the console shows none, the keys of the first contact are recorded, with a warning. No other key is accepted later.
  */
-import { type Clock, realClock } from "../../clients/clock";
-import { firstLine, HostError } from "../../clients/errors";
-import { UNKNOWN } from "../../clients/json";
 import type { OpenStack } from "../../clients/openstack/client";
 import type { CloudRef } from "../../clients/openstack/credentials";
 import { deleteServerAndWait } from "../../clients/openstack/deleteServer";
-import type { Connection } from "../../clients/ssh/connection";
 import { replaceHostKeys } from "../../clients/ssh/arguments";
+import type { Connection } from "../../clients/ssh/connection";
 import type { Ssh } from "../../clients/ssh/ssh";
+import { type Clock, realClock } from "../../common/clock";
+import { firstLine, HostError } from "../../common/errors";
+import { UNKNOWN } from "../../common/json";
 import { ADOPTING } from "../functions/clearLeftovers";
 import { findDifferences, type Properties } from "../wire";
 import { type Context, InitError, keptInState, type ResourceType, type State } from "./resource";

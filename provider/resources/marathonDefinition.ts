@@ -1,17 +1,6 @@
 /** Marathon's apps and pods: one resource type each, with the same life cycle. */
 import { sortLists } from "../../clients/definitions/compare";
 import { Findings } from "../../clients/definitions/finding";
-import { UserError } from "../../clients/errors";
-import {
-    isObject,
-    type Json,
-    type JsonObject,
-    asObject,
-    omitUndefined,
-    UNKNOWN,
-    formatValue,
-} from "../../clients/json";
-import { isHealthy, type Outcome } from "../../clients/marathon/deploymentWatch";
 import type { Accepted } from "../../clients/marathon/changes";
 import type { DefinitionKind } from "../../clients/marathon/client";
 import {
@@ -31,14 +20,17 @@ import {
     normalizePod,
     unorderedAppFields,
 } from "../../clients/marathon/definitions";
-import { isMarkedAsRestored } from "../../clients/marathon/restoredLabel";
 import { findReservationChanges } from "../../clients/marathon/definitions/reservation";
+import { isHealthy, type Outcome } from "../../clients/marathon/deploymentWatch";
+import { isMarkedAsRestored } from "../../clients/marathon/restoredLabel";
+import { UserError } from "../../common/errors";
+import { isObject, type Json, type JsonObject, asObject, omitUndefined, UNKNOWN, formatValue } from "../../common/json";
 import { findDifferences, type Properties } from "../wire";
 import { capacitiesFor } from "./liveAgents";
 import { type LiveDefinition, MarathonDeployer, readOwnDeployments, recordDeployments } from "./marathonDeployer";
 import { type MarathonConnection, type MarathonDependencies, parseServer, type ServerInputs } from "./marathonServer";
-import { type MastersInputs, mastersOf } from "./mesosOperator";
 import { checkRename, checkVolumeLoss } from "./marathonVolumes";
+import { type MastersInputs, mastersOf } from "./mesosOperator";
 import {
     type CheckFailure,
     type CheckResult,

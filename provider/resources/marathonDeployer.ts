@@ -3,8 +3,6 @@
  * help in two cases. If it finds more instances than declared, it ends the excess at once, often those that serve. If it may add no
  * instance, it starts only when it knows of more healthy ones than it must keep.
  */
-import { UserError } from "../../clients/errors";
-import { asObject, asString, type JsonObject, omitKeys } from "../../clients/json";
 import type { Accepted, ChangeOptions } from "../../clients/marathon/changes";
 import type { DefinitionKind } from "../../clients/marathon/client";
 import { type App, classifyChange, instancesOf, keepAssignedPorts } from "../../clients/marathon/definitions";
@@ -21,6 +19,8 @@ import { isHealthy, type Outcome } from "../../clients/marathon/deploymentWatch"
 import { findServedDefinition, type Instance, listInstances, wipeInstances } from "../../clients/marathon/instances";
 import { countOld } from "../../clients/marathon/progress";
 import type { AppStatus } from "../../clients/marathon/status";
+import { UserError } from "../../common/errors";
+import { asObject, asString, type JsonObject, omitKeys } from "../../common/json";
 import type { Properties } from "../wire";
 import type { MarathonConnection } from "./marathonServer";
 

@@ -1,7 +1,7 @@
 /** The few settings of a group itself. Its apps, pods and subgroups are never touched: the document that is sent does not name them. */
-import { UserError } from "../../clients/errors";
-import { type JsonObject, asObject, objectsIn, omitKeys, omitUndefined, formatValue } from "../../clients/json";
 import { absoluteId } from "../../clients/marathon/definitions";
+import { UserError } from "../../common/errors";
+import { type JsonObject, asObject, objectsIn, omitKeys, omitUndefined, formatValue } from "../../common/json";
 import type { Properties } from "../wire";
 import { type MarathonDependencies, parseServer, SERVER_PROPERTIES, type ServerInputs } from "./marathonServer";
 import { type CheckFailure, checkThat, type Context, diffProperties, type ResourceType } from "./resource";

@@ -1,9 +1,9 @@
 /** How resources reach a Marathon server, and what the stack declares about it. */
-import type { ConcurrencyLimit } from "../../clients/http/concurrencyLimit";
 import type { Endpoint } from "../../clients/http/group";
-import { isObject, type Json } from "../../clients/json";
-import type { DeploymentWatch } from "../../clients/marathon/deploymentWatch";
 import type { MarathonClient } from "../../clients/marathon/client";
+import type { DeploymentWatch } from "../../clients/marathon/deploymentWatch";
+import type { ConcurrencyLimit } from "../../common/concurrencyLimit";
+import { isObject, type Json } from "../../common/json";
 import type { LiveAgent } from "./liveAgents";
 import type { MastersInputs } from "./mesosOperator";
 

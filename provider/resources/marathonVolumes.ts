@@ -1,8 +1,8 @@
 /** Persistent volumes of apps and pods. Marathon deletes them, with their data, together with the app: it can neither rename nor move one. */
-import { asObject, asString, formatValue, objectsIn } from "../../clients/json";
 import type { MarathonClient } from "../../clients/marathon/client";
 import { type App, classifyChange, keepAssignedPorts } from "../../clients/marathon/definitions";
 import { isResident } from "../../clients/marathon/definitions/defaults";
+import { asObject, asString, formatValue, objectsIn } from "../../common/json";
 import { listItemVolumes } from "../../site/change/volumes/deployment";
 import { isEmptyApp, mayDeleteVolumes, refuseLoss } from "../volumes/consent";
 import { findDifferences, type Properties } from "../wire";

@@ -1,7 +1,7 @@
 /** Maintenance windows: agents that are announced to be away for some time, so that frameworks avoid them. */
-import { UserError } from "../../clients/errors";
-import { type JsonObject, asObject, omitKeys, omitUndefined, formatValue } from "../../clients/json";
 import { type Machine, machineKey, parseMachines, windowsIn } from "../../clients/mesos/maintenance";
+import { UserError } from "../../common/errors";
+import { type JsonObject, asObject, omitKeys, omitUndefined, formatValue } from "../../common/json";
 import type { Properties } from "../wire";
 import { MASTERS_PROPERTIES, mastersOf, type OperatorDependencies } from "./mesosOperator";
 import { appliedInputs, checkThat, diffProperties, type ResourceType } from "./resource";

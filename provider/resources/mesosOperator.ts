@@ -1,7 +1,10 @@
 /** Settings of Mesos itself that an operator keeps in code: quotas and weights. */
-import { realClock } from "../../clients/clock";
 import type { Credential } from "../../clients/credential";
-import { UserError } from "../../clients/errors";
+import type { MasterAddress, OperatorApi } from "../../clients/mesos/client";
+import type { Route } from "../../clients/ssh/connection";
+import type { MesosTls } from "../../clients/tls";
+import { realClock } from "../../common/clock";
+import { UserError } from "../../common/errors";
 import {
     isObject,
     type JsonObject,
@@ -11,10 +14,7 @@ import {
     omitUndefined,
     UNKNOWN,
     formatValue,
-} from "../../clients/json";
-import type { MasterAddress, OperatorApi } from "../../clients/mesos/client";
-import type { Route } from "../../clients/ssh/connection";
-import type { MesosTls } from "../../clients/tls";
+} from "../../common/json";
 import type { Properties } from "../wire";
 import { appliedInputs, type CheckFailure, checkThat, diffProperties, type ResourceType } from "./resource";
 

@@ -1,7 +1,7 @@
 /** Resources that an agent keeps for a role, and persistent volumes on them: reserved by the operator, one resource per role and agent. */
-import { UserError } from "../../clients/errors";
-import { asNumber, type Json, asObject, omitUndefined, formatValue } from "../../clients/json";
-import { mergeRanges, formatRanges, type NumberRange } from "../../clients/ranges";
+import { UserError } from "../../common/errors";
+import { asNumber, type Json, asObject, omitUndefined, formatValue } from "../../common/json";
+import { mergeRanges, formatRanges, type NumberRange } from "../../common/ranges";
 import { findDifferences, type Properties } from "../wire";
 import { MASTERS_PROPERTIES, mastersOf, type OperatorDependencies } from "./mesosOperator";
 import { explainLoss, ReservationChange, type ReservationInputs } from "./reservationChange";

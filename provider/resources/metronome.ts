@@ -1,10 +1,6 @@
 /** Metronome's jobs and schedules. They are separate resources, because a job may have no schedule, and schedules change more often. */
-import { realClock } from "../../clients/clock";
 import { changedFields } from "../../clients/definitions/compare";
-import { UserError } from "../../clients/errors";
 import type { Endpoint } from "../../clients/http/group";
-import { formatIssues } from "../../clients/issue";
-import { isObject, type JsonObject, asObject, objectsIn, formatValue } from "../../clients/json";
 import type { MetronomeClient } from "../../clients/metronome/client";
 import {
     checkJob,
@@ -17,6 +13,10 @@ import {
     runsAsDeclared,
 } from "../../clients/metronome/definitions";
 import { type DependentJobs, describeMissedRuns } from "../../clients/metronome/dependents";
+import { realClock } from "../../common/clock";
+import { UserError } from "../../common/errors";
+import { formatIssues } from "../../common/issue";
+import { isObject, type JsonObject, asObject, objectsIn, formatValue } from "../../common/json";
 import type { Properties } from "../wire";
 import { SERVER_PROPERTIES } from "./marathonServer";
 import type { MetronomePreview } from "./metronomePreview";

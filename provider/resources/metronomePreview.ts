@@ -1,6 +1,6 @@
 /** Predicts which jobs miss a run because of the changes in a preview. The engine previews no deletion: the program reports those. */
-import { formatValue, type JsonObject } from "../../clients/json";
 import { describeMissedRuns, findDependentJobs } from "../../clients/metronome/dependents";
+import { formatValue, type JsonObject } from "../../common/json";
 import type { Context } from "./resource";
 
 /** One for each server, shared by its jobs and schedules. */

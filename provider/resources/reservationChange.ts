@@ -1,11 +1,10 @@
 /** Changes what an agent holds for a role, one call of the operator API at a time. */
-import { realClock } from "../../clients/clock";
-import { UserError } from "../../clients/errors";
-import { type JsonObject, omitUndefined } from "../../clients/json";
 import type { OperatorApi } from "../../clients/mesos/client";
-import { mergeRanges, type NumberRange } from "../../clients/ranges";
+import { realClock } from "../../common/clock";
+import { UserError } from "../../common/errors";
+import { type JsonObject, omitUndefined } from "../../common/json";
+import { mergeRanges, type NumberRange } from "../../common/ranges";
 import { mayDeleteVolumes } from "../volumes/consent";
-import { isLossConfirmed } from "./resource";
 import {
     type Amounts,
     findReservation,
@@ -17,6 +16,7 @@ import {
     subtractAmounts,
     type Volume,
 } from "./reservedResources";
+import { isLossConfirmed } from "./resource";
 
 /** How long an accepted call may take to show, and an agent that is starting to register, milliseconds. */
 const TIMEOUT_MS = 30_000;

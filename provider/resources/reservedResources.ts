@@ -1,6 +1,6 @@
 /** What an agent holds for a role, from the master's answers. */
-import { asNumber, asString, type JsonObject, asObject, objectsIn, omitKeys } from "../../clients/json";
-import { mergeRanges, type NumberRange, subtractRanges } from "../../clients/ranges";
+import { asNumber, asString, type JsonObject, asObject, objectsIn, omitKeys } from "../../common/json";
+import { mergeRanges, type NumberRange, subtractRanges } from "../../common/ranges";
 
 /** What can be reserved, by Mesos' names. */
 export const SCALARS = ["cpus", "mem", "disk", "gpus"] as const;

@@ -1,7 +1,7 @@
 /** What a resource type must do, and what several of them share. The protocol is in `provider/server.ts`. */
 import type { Finding } from "../../clients/definitions/finding";
-import { firstLine } from "../../clients/errors";
-import { formatIssue, formatIssues } from "../../clients/issue";
+import { firstLine } from "../../common/errors";
+import { formatIssue, formatIssues } from "../../common/issue";
 import { type Difference, findDifferences, type Path, type Properties } from "../wire";
 
 export interface CheckFailure {

@@ -1,8 +1,8 @@
 /** Restricts a part of ZooKeeper to its owner's current password, so that a previous one no longer opens it. */
 import type { Credential } from "../../clients/credential";
-import { UserError } from "../../clients/errors";
 import type { Connection } from "../../clients/ssh/connection";
 import type { ZooKeeperClient } from "../../clients/zookeeper/client";
+import { UserError } from "../../common/errors";
 import type { Properties } from "../wire";
 import { diffProperties, keptAsRecorded, type ResourceType } from "./resource";
 

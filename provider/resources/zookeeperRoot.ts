@@ -1,7 +1,7 @@
 /** Makes the site the owner of ZooKeeper's root. */
-import { firstLine, UserError } from "../../clients/errors";
 import type { Connection } from "../../clients/ssh/connection";
 import type { Ensemble, RootClient, RootPolicy } from "../../clients/zookeeper/root";
+import { firstLine, UserError } from "../../common/errors";
 import type { Properties } from "../wire";
 import { type Context, diffProperties, keptAsRecorded, type ResourceType } from "./resource";
 

@@ -1,6 +1,6 @@
 /** Changes services whose hosts do not depend on each other: a few at a time, so that one of several always serves. */
-import { type Clock, realClock } from "../../clients/clock";
 import type { ProbeClient } from "../../clients/probe";
+import { type Clock, realClock } from "../../common/clock";
 import type { AccessService } from "../../site/plan/types";
 import { titleInSentence } from "../../site/serviceKinds";
 import type { HostConfigInputs } from "../host/config";

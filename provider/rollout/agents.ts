@@ -1,8 +1,8 @@
 /** Changes Mesos agents: most changes restart an agent in place, others drain it first, and some give it a new id. */
-import { type Clock, realClock } from "../../clients/clock";
-import { firstLine, HostError } from "../../clients/errors";
-import { type Issue, makeIssue } from "../../clients/issue";
 import type { Agent, HeldTask, MesosClient } from "../../clients/mesos/client";
+import { type Clock, realClock } from "../../common/clock";
+import { firstLine, HostError } from "../../common/errors";
+import { type Issue, makeIssue } from "../../common/issue";
 import { classifyAgentChange, cutsTcpOnly } from "../../site/change/agentChange";
 import { startsRequiringTokens } from "../../site/change/authenticationChange";
 import { isRefusedByMasters, refusesExecutors } from "../../site/change/secretChange";

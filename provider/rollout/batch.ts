@@ -1,6 +1,6 @@
 /** Requests that the engine sends for one tier at the same time, and the work on their hosts. */
-import type { HostError } from "../../clients/errors";
 import type { Ssh } from "../../clients/ssh/ssh";
+import type { HostError } from "../../common/errors";
 import type { HostChanger, HostJob } from "../host/change";
 import type { HostConfigInputs } from "../host/config";
 import type { Observation } from "../host/inspect";

@@ -1,6 +1,6 @@
 /** Errors of drains, with their fixes. */
-import { HostError } from "../../clients/errors";
 import type { HeldTask } from "../../clients/mesos/client";
+import { HostError } from "../../common/errors";
 import type { PreparedHost } from "./strategy";
 
 const MAX_NAMED_TASKS = 5;

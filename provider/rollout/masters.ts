@@ -1,11 +1,11 @@
 /** The Mesos masters of a site, as a quorum. */
-import type { Issue } from "../../clients/issue";
 import type { MasterAddress, MasterHealth, MesosClient } from "../../clients/mesos/client";
 import type { ZooKeeperClient } from "../../clients/zookeeper/client";
+import type { Issue } from "../../common/issue";
 import { requiresAgents } from "../../site/adopt/runningServer";
 import { checkAnonymousFrameworks, startsRequiringFrameworks } from "../../site/change/authenticationChange";
-import { checkPrincipalsChange, findRemovedPrincipals, keepPrincipals } from "../../site/change/principalChange";
 import { checkMasterChange } from "../../site/change/masterChange";
+import { checkPrincipalsChange, findRemovedPrincipals, keepPrincipals } from "../../site/change/principalChange";
 import { refusesAgents } from "../../site/change/secretChange";
 import { masterPaths } from "../../site/plan/paths";
 import type { MasterService } from "../../site/plan/types";

@@ -4,14 +4,14 @@
  * A drain ends an agent's tasks, and only then does Marathon start others. So the same number is started elsewhere first, as in one of
  * Marathon's own updates, and the old tasks end when the new ones serve.
  */
-import { realClock } from "../../clients/clock";
-import { firstLine } from "../../clients/errors";
 import type { Endpoint } from "../../clients/http/group";
 import type { Accepted } from "../../clients/marathon/changes";
 import { maxExtraInstances } from "../../clients/marathon/definitions";
 import { explainDelay } from "../../clients/marathon/progress";
 import type { AppStatus } from "../../clients/marathon/status";
 import { MarathonTasks, type TasksOnAgent } from "../../clients/marathon/tasks";
+import { realClock } from "../../common/clock";
+import { firstLine } from "../../common/errors";
 import type { MarathonConnection } from "../resources/marathonServer";
 
 /** An agent that is about to be drained, and gets no new tasks. */

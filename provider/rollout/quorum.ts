@@ -1,7 +1,7 @@
 /** Changes the members of a quorum: never without a quorum, followers first, the leader last. */
-import { type Clock, realClock } from "../../clients/clock";
-import { HostError, UserError } from "../../clients/errors";
-import type { Issue } from "../../clients/issue";
+import { type Clock, realClock } from "../../common/clock";
+import { HostError, UserError } from "../../common/errors";
+import type { Issue } from "../../common/issue";
 import type { QuorumMember } from "../../site/plan/types";
 import type { HostConfigInputs } from "../host/config";
 import {

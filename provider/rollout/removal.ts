@@ -1,7 +1,7 @@
 /** Removes the services of one batch from their hosts. */
-import { firstLine, HostError, UserError } from "../../clients/errors";
-import { inspectHost, type Observation } from "../host/inspect";
+import { firstLine, HostError, UserError } from "../../common/errors";
 import type { HostJob } from "../host/change";
+import { inspectHost, type Observation } from "../host/inspect";
 import { type PendingRequest, runJobs, type Tools } from "./batch";
 import type { PreparedHost, Strategy } from "./strategy";
 

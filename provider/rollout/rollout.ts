@@ -1,7 +1,8 @@
 /** Changes the hosts of one batch, in the order and with the health checks of their strategy. */
-import { ChangeTracker } from "../../clients/changeTracker";
-import { HostError, UserError } from "../../clients/errors";
-import { maskPasswords } from "../../clients/masking";
+import { ChangeTracker } from "../../common/changeTracker";
+import { HostError, UserError } from "../../common/errors";
+import { maskPasswords } from "../../common/masking";
+import type { HostJob } from "../host/change";
 import type { HostConfigInputs } from "../host/config";
 import {
     findDrift,
@@ -15,7 +16,6 @@ import {
     surveyHost,
 } from "../host/inspect";
 import { isStateLost, lostStateError } from "../host/lostState";
-import type { HostJob } from "../host/change";
 import { findPreflightFaults, findPreflightWarnings } from "../host/preflight";
 import { refuseCollisions } from "../host/takeOver";
 import { type PendingRequest, runJobs, type Tools } from "./batch";

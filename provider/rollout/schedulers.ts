@@ -1,9 +1,9 @@
 /** Changes Marathon, Metronome and our own frameworks: one server at a time, the leader last. Their tasks keep running. */
-import { type Clock, realClock } from "../../clients/clock";
-import { firstLine, HostError } from "../../clients/errors";
 import type { Framework, MesosClient } from "../../clients/mesos/client";
 import type { SchedulerClient, SchedulerHealth } from "../../clients/schedulerHealth";
 import type { ZooKeeperClient } from "../../clients/zookeeper/client";
+import { type Clock, realClock } from "../../common/clock";
+import { firstLine, HostError } from "../../common/errors";
 import { sharesAuthority } from "../../site/change/certificateChange";
 import { isInScope } from "../../site/change/volumes/losses";
 import type { SchedulerService } from "../../site/plan/types";

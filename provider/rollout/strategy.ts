@@ -1,7 +1,7 @@
 /** What a tier's rollout must know about the service that it changes. One implementation per kind of service. */
-import { type Clock, realClock } from "../../clients/clock";
-import { HostError } from "../../clients/errors";
-import type { Issue } from "../../clients/issue";
+import { type Clock, realClock } from "../../common/clock";
+import { HostError } from "../../common/errors";
+import type { Issue } from "../../common/issue";
 import type { Service } from "../../site/plan/types";
 import { type HostConfigInputs, planRestarts } from "../host/config";
 import type { Observation } from "../host/inspect";

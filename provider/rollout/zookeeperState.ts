@@ -1,8 +1,8 @@
 /** While the password of a part of ZooKeeper changes, servers with the old and with the new one must both have access. */
 import type { Credential } from "../../clients/credential";
-import { HostError } from "../../clients/errors";
 import { parseZooKeeperAddress } from "../../clients/zookeeper/address";
 import type { ZooKeeperClient } from "../../clients/zookeeper/client";
+import { HostError } from "../../common/errors";
 import { masterPaths } from "../../site/plan/paths";
 import type { HostConfigInputs } from "../host/config";
 import type { PreparedHost } from "./strategy";

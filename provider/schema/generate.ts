@@ -5,7 +5,7 @@
  */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { PROJECT_DIR } from "../../clients/project";
+import { PROJECT_DIR } from "../../common/project";
 import { definitionFields } from "./definitionFields";
 import { PREFIX, readPackage } from "./packageReader";
 import type { PackageSpec, ResourceSpec } from "./spec";

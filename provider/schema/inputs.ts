@@ -2,8 +2,8 @@
  * Holds inputs against the schema. Compilers and YAML's own checks find most mistakes before, but Python passes any dictionary, and
  * only some languages keep a nested password secret.
  */
-import { suggestName } from "../../clients/definitions/nearest";
-import { isObject, type Json, UNKNOWN } from "../../clients/json";
+import { isObject, type Json, UNKNOWN } from "../../common/json";
+import { suggestName } from "../../common/nearest";
 import type { CheckFailure } from "../resources/resource";
 import { formatPath, type Path, type Properties } from "../wire";
 import {

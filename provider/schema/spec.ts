@@ -1,5 +1,5 @@
 /** The parts of Pulumi's package schema that this plugin uses. */
-import type { Json } from "../../clients/json";
+import type { Json } from "../../common/json";
 
 /** A type, as far as it says which values are allowed. */
 export interface TypeSpec {

@@ -1,6 +1,6 @@
 /** Describes TypeScript types as Pulumi's schema does. Comments of properties become their descriptions. */
 import * as ts from "typescript";
-import type { Json } from "../../clients/json";
+import type { Json } from "../../common/json";
 import { ANY, type EnumSpec, type ObjectSpec, type PropertySpec, TYPE_REFERENCE, type TypeSpec } from "./spec";
 
 /** Parts of `pulumi.Input` that say when a value is known, not what it is. */

@@ -1,7 +1,7 @@
 /** How to find a site's volumes. It comes from the state, because a run may change addresses and passwords. */
-import { asObject } from "../../clients/json";
 import type { RecordedResource } from "../../clients/pulumiState";
 import type { Connection } from "../../clients/ssh/connection";
+import { asObject } from "../../common/json";
 import type { HostConfigInputs } from "../host/config";
 import type { MastersInputs } from "../resources/mesosOperator";
 

@@ -2,8 +2,8 @@
  * Whether this run may lose volumes. A deletion gets only the inputs of the last run, whose `confirmed` may be out of date either
  * way, so the program's check leaves its verdict here.
  */
-import { UserError } from "../../clients/errors";
 import { formatVolume, type PersistentVolume } from "../../clients/mesos/volumes";
+import { UserError } from "../../common/errors";
 import { fixByEnvironment, formatRefusal } from "../../site/change/volumes/losses";
 import { isLossConfirmed } from "../resources/resource";
 

@@ -1,10 +1,10 @@
 /** Finds the volumes that exist: at the masters, and on the disks of agents that the masters do not list. */
-import { firstLine } from "../../clients/errors";
-import { quoteForShell } from "../../clients/formats/shell";
-import { ConcurrencyLimit } from "../../clients/http/concurrencyLimit";
 import { type Agent, HttpMesosClient } from "../../clients/mesos/client";
 import { parseVolumeListing, type PersistentVolume, volumesDirectory, volumesIn } from "../../clients/mesos/volumes";
 import { openSsh, type Ssh } from "../../clients/ssh/ssh";
+import { ConcurrencyLimit } from "../../common/concurrencyLimit";
+import { firstLine } from "../../common/errors";
+import { quoteForShell } from "../../common/formats/shell";
 import type { Inventory } from "../../site/change/volumes/losses";
 import type { VolumeScope } from "../../site/change/volumes/risks";
 import type { MastersInputs } from "../resources/mesosOperator";

@@ -1,8 +1,8 @@
 /** Proposes the declaration under which a running cluster can be adopted without losing a task. */
 import { isIP } from "node:net";
 import { posix } from "node:path";
-import { UserError } from "../../clients/errors";
-import { asObject, asString } from "../../clients/json";
+import { UserError } from "../../common/errors";
+import { asObject, asString } from "../../common/json";
 import {
     dataDirOf,
     explainUndeclarable,

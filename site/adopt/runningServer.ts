@@ -1,6 +1,6 @@
 /** A ZooKeeper server, master or agent that somebody else has started, as host_survey.py reports it. */
 import { posix } from "node:path";
-import { formatRanges } from "../../clients/ranges";
+import { formatRanges } from "../../common/ranges";
 import type {
     AgentResources,
     AgentService,

@@ -1,6 +1,6 @@
 /** What a change of an agent's settings means for Mesos. It is known at preview, from the old and the new plan. */
 import { type AttributeValue, formatAttribute, parseAttribute } from "../../clients/mesos/attributes";
-import { containsRanges, formatRanges } from "../../clients/ranges";
+import { containsRanges, formatRanges } from "../../common/ranges";
 import type { AgentService } from "../plan/types";
 
 /**

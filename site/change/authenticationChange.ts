@@ -1,6 +1,6 @@
 /** How a running site turns authentication on without locking out its clients. */
-import { type Issue, makeIssue } from "../../clients/issue";
 import type { Framework } from "../../clients/mesos/client";
+import { type Issue, makeIssue } from "../../common/issue";
 import { agentPaths, masterPaths } from "../plan/paths";
 import { frameworkPrincipals } from "../plan/principals";
 import type { MasterService } from "../plan/types";

@@ -1,5 +1,5 @@
 /** What a change of the masters does to their registry. It is known at preview, from the old and the new plan. */
-import { type Issue, makeIssue } from "../../clients/issue";
+import { type Issue, makeIssue } from "../../common/issue";
 import type { MasterService } from "../plan/types";
 
 /** The steps from one number of masters to another, each of which needs a `pulumi up`. */

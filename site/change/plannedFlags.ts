@@ -1,5 +1,5 @@
 /** Reads settings back from the files of a plan or a state. */
-import { parseVariables } from "../../clients/formats/systemd";
+import { parseVariables } from "../../common/formats/systemd";
 
 export type Files = Readonly<Record<string, { readonly content: string }>>;
 

@@ -1,7 +1,7 @@
 /** What happens to frameworks whose principal is removed from the stack file. */
-import { type Issue, makeIssue } from "../../clients/issue";
-import { type JsonObject, omitKeys } from "../../clients/json";
 import type { Framework } from "../../clients/mesos/client";
+import { type Issue, makeIssue } from "../../common/issue";
+import { type JsonObject, omitKeys } from "../../common/json";
 import { formatPath } from "../fieldPath";
 import { masterPaths } from "../plan/paths";
 import { type Acl, type Acls, formatAcls, frameworkPrincipals } from "../plan/principals";

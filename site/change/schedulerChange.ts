@@ -1,5 +1,5 @@
 /** Settings of Marathon and Metronome that cannot change while they are registered with Mesos. */
-import { type Issue, makeIssue } from "../../clients/issue";
+import { type Issue, makeIssue } from "../../common/issue";
 import type { SchedulerService } from "../plan/types";
 
 /** What would happen, by setting (docs/framework-id.md of Marathon). */

@@ -5,7 +5,7 @@
  * Mesos reads secrets when it starts, and accepts only one for each principal (of two entries, the last one). Masters and their
  * clients therefore cannot change one by one: the first leader with a new secret refuses the old one.
  */
-import { type Issue, makeIssue } from "../../clients/issue";
+import { type Issue, makeIssue } from "../../common/issue";
 import { isAnalysisToken } from "../plan/analysisTokens";
 import { agentPaths, masterPaths } from "../plan/paths";
 import {

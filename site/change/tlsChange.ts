@@ -1,5 +1,5 @@
 /** How servers that are connected to each other turn TLS on or off without refusing one another in between. */
-import { type Issue, makeIssue } from "../../clients/issue";
+import { type Issue, makeIssue } from "../../common/issue";
 
 /** The steps from plain text to TLS only. */
 export interface TlsLadder {

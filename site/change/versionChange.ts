@@ -1,5 +1,5 @@
 /** A service's version and configuration never change in the same run: if it then failed, the cause would be unclear. */
-import { type Issue, makeIssue } from "../../clients/issue";
+import { type Issue, makeIssue } from "../../common/issue";
 import type { Artifact, HostSpec, ManagedPackage, ManagedUnit } from "../plan/types";
 
 /** The parts of a service on a host that are compared. */

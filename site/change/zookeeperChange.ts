@@ -1,5 +1,5 @@
 /** What a change of the ZooKeeper members puts at risk. It is known at preview, from the old and the new members. */
-import { type Issue, makeIssue } from "../../clients/issue";
+import { type Issue, makeIssue } from "../../common/issue";
 import { majority } from "../plan/quorum";
 import type { ZooKeeperMember } from "../plan/types";
 

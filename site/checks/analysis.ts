@@ -1,7 +1,7 @@
 /** `workloads.analysis` against the site's services and pools. */
-import { suggestName } from "../../clients/definitions/nearest";
-import { groupBy } from "../../clients/groupBy";
-import { countNumbers, parseRange } from "../../clients/ranges";
+import { groupBy } from "../../common/groupBy";
+import { suggestName } from "../../common/nearest";
+import { countNumbers, parseRange } from "../../common/ranges";
 import { describeSize, findMisfit, fitsInto, sumSizes } from "../../programs/analysis/settings";
 import { isSecretName } from "../../programs/service/settings";
 import { formatPath } from "../fieldPath";

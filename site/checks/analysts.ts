@@ -1,5 +1,5 @@
 /** Analysts run arbitrary code. Nothing in the stack file may let them act as each other, or as a service. */
-import { groupBy } from "../../clients/groupBy";
+import { groupBy } from "../../common/groupBy";
 import { USER_NAME } from "../../programs/analysis/settings";
 import { type AnalysisConfig, listAnalysts } from "../plan/analysts";
 import { schedulerRole, schedulerUser } from "../plan/schedulers";

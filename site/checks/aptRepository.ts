@@ -1,5 +1,5 @@
 /** Lines for apt, in the one-line format of sources.list(5). With one malformed line, apt reads none of a host's lists. */
-import { hideUrlCredentials } from "../../clients/urlCredentials";
+import { hideUrlCredentials } from "../../common/urlCredentials";
 import type { Report } from "./report";
 
 interface LineFault {

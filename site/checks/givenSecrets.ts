@@ -1,5 +1,5 @@
 /** Passwords from the stack's configuration that their readers cannot take, however they are written. */
-import { type Issue, makeIssue } from "../../clients/issue";
+import { type Issue, makeIssue } from "../../common/issue";
 import { isAnalysisToken } from "../plan/analysisTokens";
 import { zookeeperSecret } from "../plan/principals";
 import type { SecretPlan } from "../plan/types";

@@ -1,5 +1,5 @@
 /** Finds the hosts that an unknown name or range was meant to be. */
-import { findNearest } from "../../clients/definitions/nearest";
+import { findNearest } from "../../common/nearest";
 import { expandRange } from "../hostRanges";
 
 /** A search for a similar name compares it with every host. */

@@ -1,5 +1,4 @@
 /** Whether the declared build of Mesos knows the flags and isolators in the stack file, and accepts the values of the flags. */
-import { findNearest } from "../../clients/definitions/nearest";
 import {
     findMisspelt,
     findValueFault,
@@ -9,6 +8,7 @@ import {
     type MesosProgram,
     presentName,
 } from "../../clients/mesos/flags";
+import { findNearest } from "../../common/nearest";
 import { formatPath } from "../fieldPath";
 import { declaredVersion } from "../plan/distribution";
 import type { Distribution, PoolConfig } from "../schema";

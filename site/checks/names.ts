@@ -1,5 +1,5 @@
 /** Checks of names and references that several parts of the stack file have. */
-import { suggestName } from "../../clients/definitions/nearest";
+import { suggestName } from "../../common/nearest";
 import type { Report } from "./report";
 
 /** Checks the name of a pool, principal, builder or the like: it becomes part of host files, ids and host names. */

@@ -1,5 +1,5 @@
 /** Ports: no two services on the same one, and none of them among those that tasks are offered. */
-import { mergeRanges, formatRanges, includesNumber, parseRange } from "../../clients/ranges";
+import { mergeRanges, formatRanges, includesNumber, parseRange } from "../../common/ranges";
 import { formatPath } from "../fieldPath";
 import { expandRanges } from "../hostRanges";
 import type { SiteConfig } from "../schema";

@@ -1,5 +1,5 @@
 /** Principals of the frameworks that this site runs. */
-import { suggestName } from "../../clients/definitions/nearest";
+import { suggestName } from "../../common/nearest";
 import { formatPath } from "../fieldPath";
 import type { SiteConfig } from "../schema";
 import type { Report } from "./report";

@@ -1,5 +1,5 @@
 /** Where the stack file names hosts: that they exist, and that what runs on a host fits together. */
-import { groupBy } from "../../clients/groupBy";
+import { groupBy } from "../../common/groupBy";
 import { formatPath, parsePath } from "../fieldPath";
 import { expandRange } from "../hostRanges";
 import type { SiteConfig } from "../schema";

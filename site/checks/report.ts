@@ -1,6 +1,6 @@
 /** What checks get, and where they report what they find. */
-import { groupBy } from "../../clients/groupBy";
-import { type Issue, type IssueDetails, makeIssue } from "../../clients/issue";
+import { groupBy } from "../../common/groupBy";
+import { type Issue, type IssueDetails, makeIssue } from "../../common/issue";
 import type { Host } from "../plan/hosts";
 import type { SiteConfig } from "../schema";
 import type { HostUse } from "./hostUses";

@@ -1,5 +1,5 @@
 /** `secrets`: which secrets can be replaced. */
-import { suggestName } from "../../clients/definitions/nearest";
+import { suggestName } from "../../common/nearest";
 import { isHeldByTasks, siteSecrets } from "../plan/generations";
 import type { CheckInput, Report } from "./report";
 

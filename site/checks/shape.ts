@@ -1,8 +1,8 @@
 /** Errors in the shape of the stack file: what zod reports, in plain words. */
 import type * as z from "zod";
-import { findNearest, suggestName } from "../../clients/definitions/nearest";
-import { type Issue, makeIssue } from "../../clients/issue";
-import { stringifyForMessage } from "../../clients/urlCredentials";
+import { type Issue, makeIssue } from "../../common/issue";
+import { findNearest, suggestName } from "../../common/nearest";
+import { stringifyForMessage } from "../../common/urlCredentials";
 import { formatPath } from "../fieldPath";
 import { describeBounds, type JsonSchema, listVariants, siteJsonSchema } from "../jsonSchema";
 import { suggestType } from "./typeFixes";

@@ -2,9 +2,9 @@
  * Values in the spelling of other tools. Amounts and times whose meaning is certain are accepted. Ranges and lists of hosts are
  * refused with the right spelling, and the other checks see that spelling, so that they report no consequences.
  */
-import { convertAmount } from "../../clients/definitions/units";
-import { type Issue, makeIssue } from "../../clients/issue";
-import { isObject } from "../../clients/json";
+import { type Issue, makeIssue } from "../../common/issue";
+import { isObject } from "../../common/json";
+import { convertAmount } from "../../common/units";
 import { formatPath } from "../fieldPath";
 import { restoreTime } from "../stackFile/engineScalars";
 import { type FieldPath, typesAt } from "./shape";

@@ -1,7 +1,7 @@
 /** What to write instead of a value of the wrong type. */
-import { convertAmount } from "../../clients/definitions/units";
-import { isObject } from "../../clients/json";
-import { hideUrlCredentials } from "../../clients/urlCredentials";
+import { isObject } from "../../common/json";
+import { convertAmount } from "../../common/units";
+import { hideUrlCredentials } from "../../common/urlCredentials";
 
 /** The items of `a,b,c` or `a b c`. Commas within a range do not separate. */
 export const splitList = (text: string): string[] => text.match(/(?:\[[^\]]*\]|\{[^}]*\}|[^\s,;])+/g) ?? [];

@@ -1,6 +1,6 @@
 /** Fields whose default differs between released versions. Where one is not set, hosts keep the value that they have. */
-import { type Issue, makeIssue } from "../../clients/issue";
-import { asObject, asString, type JsonObject, objectsIn } from "../../clients/json";
+import { type Issue, makeIssue } from "../../common/issue";
+import { asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import { formatPath } from "../fieldPath";
 import { overridesByHost } from "../plan/agents";
 import { hasUnknownBinDir, prefixOf } from "../plan/distribution";

@@ -1,6 +1,6 @@
 /** Deletions that make other jobs miss a run. The plugin reports other changes, but it does not see deletions in a preview. */
-import { asString } from "../../clients/json";
 import { dependenciesOf, describeMissedRuns, findDependentJobs } from "../../clients/metronome/dependents";
+import { asString } from "../../common/json";
 import type { JobItem } from "../plan/workItems";
 import { type ReadResources, recordedDefinition, recordedId } from "./state";
 

@@ -1,5 +1,5 @@
 /** An editor or a full disk can leave a file of apps or jobs empty, which must not remove what it declared. */
-import { makeIssue } from "../../clients/issue";
+import { makeIssue } from "../../common/issue";
 import type { WorkReport } from "../plan/workItems";
 import type { SiteConfig } from "../schema";
 import { isWork, recordedId, type StackState } from "./state";

@@ -1,6 +1,6 @@
 /** What a stack has deployed. It decides where released versions read a declaration differently (docs/upgrading.md). */
-import { asObject, asString, type JsonObject } from "../../clients/json";
 import type { RecordedResource } from "../../clients/pulumiState";
+import { asObject, asString, type JsonObject } from "../../common/json";
 
 /** Called only when the result matters, because reading takes time. @returns undefined if the state cannot be read */
 export type ReadResources = () => readonly RecordedResource[] | undefined;

@@ -1,5 +1,5 @@
 /** Plans the Mesos agents of a pool. */
-import { parseRange } from "../../clients/ranges";
+import { parseRange } from "../../common/ranges";
 import { expandRange } from "../hostRanges";
 import { renderTemplate } from "../render/templates";
 import type { Distribution, PoolConfig, ResourcesConfig, SiteConfig } from "../schema";

@@ -1,7 +1,7 @@
 /** Interactive analysis: the framework's hosts, a JupyterLab app for each user, and what notebooks and workers need on agents. */
 import type { Definition } from "../../clients/definitions/files";
-import { type JsonObject, omitUndefined } from "../../clients/json";
 import { portLabel } from "../../clients/marathon/definitions/reach";
+import { type JsonObject, omitUndefined } from "../../common/json";
 import {
     AGENT_DIR,
     type ConfigText,

@@ -1,7 +1,7 @@
 /** Release builds: the store as an app, and each build and each check of pull requests as a job. */
 import type { Definition } from "../../clients/definitions/files";
-import { type JsonObject, omitUndefined } from "../../clients/json";
 import { readAttribute } from "../../clients/mesos/attributes";
+import { type JsonObject, omitUndefined } from "../../common/json";
 import { type BuildText, CHECK_LOGIN, type StoreText } from "../../programs/builds/settings";
 import { formatPath } from "../fieldPath";
 import type { PoolConfig, SiteConfig } from "../schema";

@@ -1,5 +1,5 @@
 /** Building blocks of a {@link HostSpec}: files, directories and units. */
-import { escapeVariable, quoteVariable } from "../../clients/formats/systemd";
+import { escapeVariable, quoteVariable } from "../../common/formats/systemd";
 import { renderTemplate } from "../render/templates";
 import { escapeSecrets, secretsIn, valuesIn } from "./secrets";
 import type { ManagedDirectory, ManagedFile, ManagedUnit } from "./types";

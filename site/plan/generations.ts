@@ -1,5 +1,5 @@
 /** Every secret of a site, with its generation. */
-import { omitUndefined } from "../../clients/json";
+import { omitUndefined } from "../../common/json";
 import type { SiteConfig } from "../schema";
 import { analysisSecrets } from "./analysis";
 import { isAnalysisToken } from "./analysisTokens";

@@ -1,7 +1,7 @@
 /** The hosts of a stack file: ranges expanded, zones assigned, connections completed. */
-import { type Issue, makeIssue } from "../../clients/issue";
 import type { Connection } from "../../clients/ssh/connection";
-import { omitUndefined } from "../../clients/json";
+import { type Issue, makeIssue } from "../../common/issue";
+import { omitUndefined } from "../../common/json";
 import { formatPath } from "../fieldPath";
 import { expandRange, type RangeItem } from "../hostRanges";
 import type { Distribution, HostConfigEntry, SiteConfig, SshConfig } from "../schema";

@@ -1,8 +1,8 @@
 /** Plans the maintenance windows of the site's agents. */
+import { type Issue, makeIssue } from "../../common/issue";
 import { HostSuggestions } from "../checks/hostSuggestions";
 import type { SiteConfig } from "../schema";
 import type { SitePlan } from "./types";
-import { type Issue, makeIssue } from "../../clients/issue";
 
 export interface WindowPlan {
     readonly name: string;

@@ -1,5 +1,5 @@
 /** Completes the plan of a service on a host with what follows from the host: connection, zone and data volume. */
-import { quoteForUnit } from "../../clients/formats/systemd";
+import { quoteForUnit } from "../../common/formats/systemd";
 import { managedFile } from "./files";
 import type { Host, VirtualMachineEntry } from "./hosts";
 import { releaseArtifact } from "./systems";

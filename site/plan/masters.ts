@@ -1,5 +1,5 @@
 /** Plans the Mesos masters. */
-import { omitUndefined } from "../../clients/json";
+import { omitUndefined } from "../../common/json";
 import { renderTemplate } from "../render/templates";
 import type { Distribution, SiteConfig } from "../schema";
 import type { PlanContext } from "./context";

@@ -1,5 +1,5 @@
 /** Plans name servers that run the package of Mesos-DNS instead of the site's own program. */
-import { quoteUnitArgument } from "../../clients/formats/systemd";
+import { quoteUnitArgument } from "../../common/formats/systemd";
 import { renderTemplate } from "../render/templates";
 import type { SiteConfig } from "../schema";
 import type { PlanContext } from "./context";

@@ -1,6 +1,6 @@
 /** Plans Prometheus with its exporter on the monitoring hosts, and the node exporter on every host. */
 import { stringify } from "yaml";
-import { omitUndefined } from "../../clients/json";
+import { omitUndefined } from "../../common/json";
 import type { ExporterFile, Target } from "../../programs/exporter/settings";
 import { renderTemplate } from "../render/templates";
 import type { SiteConfig } from "../schema";

@@ -1,6 +1,6 @@
 /** Plans the virtual machines of a site and the OpenStack objects that they need. */
 import { createHash } from "node:crypto";
-import { omitUndefined } from "../../clients/json";
+import { omitUndefined } from "../../common/json";
 import { expandRange } from "../hostRanges";
 import type { SiteConfig } from "../schema";
 import { uuidPattern } from "../schema/openstack";

@@ -1,6 +1,6 @@
 /** Plans dynamic reservations: resources of agents that are kept for a role, and the persistent volumes on them. */
-import { type Issue, type IssueDetails, makeIssue } from "../../clients/issue";
-import { suggestName } from "../../clients/definitions/nearest";
+import { type Issue, type IssueDetails, makeIssue } from "../../common/issue";
+import { suggestName } from "../../common/nearest";
 import {
     mergeRanges,
     intersectRanges,
@@ -8,7 +8,7 @@ import {
     formatRanges,
     type NumberRange,
     parseRange,
-} from "../../clients/ranges";
+} from "../../common/ranges";
 import { HostSuggestions } from "../checks/hostSuggestions";
 import { formatPath } from "../fieldPath";
 import type { SiteConfig } from "../schema";

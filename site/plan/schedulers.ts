@@ -1,5 +1,5 @@
 /** Plans the hosts of Marathon and Metronome. */
-import { quoteUnitArgument } from "../../clients/formats/systemd";
+import { quoteUnitArgument } from "../../common/formats/systemd";
 import { renderTemplate } from "../render/templates";
 import type { SiteConfig } from "../schema";
 import { certificateKeySecrets, serverCertificate, trustedAuthorities } from "./certificates";

@@ -2,7 +2,7 @@
  * Marks in the texts of files for values that are known only when the engine runs. The value is inserted when the file is
  * written to its host.
  */
-import { applyEscapes, type Escape, escapeNames } from "../../clients/formats/escapes";
+import { applyEscapes, type Escape, escapeNames } from "../../common/formats/escapes";
 
 const name = "[A-Za-z0-9][A-Za-z0-9._-]*";
 const escapeList = `(?::(?:${escapeNames.join("|")}))*`;

@@ -4,7 +4,7 @@
  * Every machine of a project has one common group, and one more for each kind of service on it. Rules refer to machines of the
  * same project by their group, and to all others (bare metal, other projects) by the fewest networks that contain them.
  */
-import { mergeRanges, type NumberRange, parseRange } from "../../clients/ranges";
+import { mergeRanges, type NumberRange, parseRange } from "../../common/ranges";
 import type { PoolConfig, SiteConfig } from "../schema";
 import { coveringNetworks } from "./addresses";
 import type { SecurityGroupPlan, SecurityRulePlan } from "./types";

@@ -2,9 +2,9 @@
 import { readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { referenceFormats, replaceReferences } from "../../clients/definitions/references";
-import { applyEscapes } from "../../clients/formats/escapes";
-import { type Issue, makeIssue } from "../../clients/issue";
-import { decodeText } from "../../clients/source/text";
+import { applyEscapes } from "../../common/formats/escapes";
+import { type Issue, makeIssue } from "../../common/issue";
+import { decodeText } from "../../common/source/text";
 import { formatPath } from "../fieldPath";
 import { expandRanges } from "../hostRanges";
 import type { StackValues } from "../load";

@@ -1,5 +1,5 @@
 /** Makes the plan of a whole site. */
-import type { Issue } from "../../clients/issue";
+import type { Issue } from "../../common/issue";
 import type { SiteConfig } from "../schema";
 import { planAgents } from "./agents";
 import { withAnalysisFiles } from "./analysis";

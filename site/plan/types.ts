@@ -4,10 +4,10 @@
  * `site/` makes it from the stack file, and `components/` turns it into resources. It does not depend on the Pulumi engine, so
  * it can be printed, compared and tested.
  */
-import type { Issue } from "../../clients/issue";
 import type { Connection } from "../../clients/ssh/connection";
 import type { MesosTls } from "../../clients/tls";
 import type { RootMode } from "../../clients/zookeeper/root";
+import type { Issue } from "../../common/issue";
 import type { AutoscaleLimits } from "../schema/autoscale";
 import type { Endpoint, HostSpec, SchedulerService } from "./hostSpec";
 

@@ -1,8 +1,8 @@
 /** Plans the site's work: apps, pods and jobs from files, quotas, weights, reservations and maintenance windows. */
-import { type Issue, makeIssue } from "../../clients/issue";
 import { type Definition, readDefinitions, type SourceFile } from "../../clients/definitions/files";
-import type { JsonObject } from "../../clients/json";
 import { dependenciesOf, factsFromFlags } from "../../clients/marathon/definitions";
+import { type Issue, makeIssue } from "../../common/issue";
+import type { JsonObject } from "../../common/json";
 import { checkDefinitions } from "../checks/definitions";
 import { checkEmptyFiles } from "../deployed/emptyFiles";
 import { findDeployedDefinition, type StackState } from "../deployed/state";

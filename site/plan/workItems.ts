@@ -1,9 +1,6 @@
 /** Checks definitions of apps, pods and jobs: each one, all together, and against the resources of the agents. */
-import { type Issue, makeIssue } from "../../clients/issue";
 import type { Definition } from "../../clients/definitions/files";
 import { type Finding, Findings, isRefused } from "../../clients/definitions/finding";
-import { groupBy } from "../../clients/groupBy";
-import { type JsonObject, objectsIn, omitKeys, formatValue } from "../../clients/json";
 import {
     type Capacity,
     checkFit,
@@ -18,6 +15,9 @@ import {
     type MarathonFacts,
 } from "../../clients/marathon/definitions";
 import { checkJobs, inspectJob } from "../../clients/metronome/definitions";
+import { groupBy } from "../../common/groupBy";
+import { type Issue, makeIssue } from "../../common/issue";
+import { type JsonObject, objectsIn, omitKeys, formatValue } from "../../common/json";
 import type { DeclaredJob } from "../checks/definitions/work";
 
 export interface JobItem {

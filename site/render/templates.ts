@@ -22,8 +22,8 @@ import schedulerUnit from "../../ansible-templates/templates/scheduler.service.j
 import workloadUnit from "../../ansible-templates/templates/workload.service.j2";
 import zooCfg from "../../ansible-templates/templates/zoo.cfg.j2";
 import zookeeperUnit from "../../ansible-templates/templates/zookeeper.service.j2";
-import { escapeProperty } from "../../clients/formats/properties";
-import { quoteUnitArgument } from "../../clients/formats/systemd";
+import { escapeProperty } from "../../common/formats/properties";
+import { quoteUnitArgument } from "../../common/formats/systemd";
 
 const environment = new nunjucks.Environment([], {
     autoescape: false,

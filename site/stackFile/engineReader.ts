@@ -1,10 +1,10 @@
 /** Reads a stack file as the engine does, and refuses what its parser refuses (`scannerc.go` and `readerc.go` in gopkg.in/yaml.v3). */
 import { isCollection, isPair, isScalar, type ParsedNode, type Scalar, type YAMLMap } from "yaml";
-import type { Json } from "../../clients/json";
-import type { Key } from "../../clients/source/positions";
-import { lineAt } from "../../clients/source/text";
-import { YamlReader } from "../../clients/source/yamlReader";
-import { syntaxFault } from "../../clients/source/yamlSyntax";
+import type { Json } from "../../common/json";
+import type { Key } from "../../common/source/positions";
+import { lineAt } from "../../common/source/text";
+import { YamlReader } from "../../common/source/yamlReader";
+import { syntaxFault } from "../../common/source/yamlSyntax";
 import { readPlainScalar, type ScalarValue } from "./engineScalars";
 
 /** A value or a name that the engine passes on with another text than it has in the file. */

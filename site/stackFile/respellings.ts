@@ -1,5 +1,5 @@
 /** Warnings about values that the engine reads in another way than they were probably meant. */
-import { type Issue, makeIssue } from "../../clients/issue";
+import { type Issue, makeIssue } from "../../common/issue";
 import { schemasAt } from "../checks/shape";
 import { formatPath } from "../fieldPath";
 import type { Respelling } from "./engineReader";

@@ -4,7 +4,7 @@
  */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { isObject, type Json, type JsonObject, omitUndefined } from "../../clients/json";
+import { isObject, type Json, type JsonObject, omitUndefined } from "../../common/json";
 import type { Exchange } from "./recordings";
 
 /** Name, method and path; status and body of the answer; the rest of the request and of the answer's headers. */

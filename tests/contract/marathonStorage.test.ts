@@ -2,11 +2,11 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { findInstances, recordInstances } from "../../cli/rescue/catchUp/instances";
-import { asObject, type JsonObject } from "../../clients/json";
 import { formatInstance, parseInstance } from "../../clients/marathon/storage/instances";
 import { definitionPath, frameworkIdPath, readFrameworkId, recordPath } from "../../clients/marathon/storage/layout";
 import { decodeMessage } from "../../clients/marathon/storage/messages";
 import { parseAgentState } from "../../clients/mesos/inventory";
+import { asObject, type JsonObject } from "../../common/json";
 
 const { path, record, agentState } = JSON.parse(
     readFileSync(join(__dirname, "facts", "marathon-1.11-instance.json"), "utf8"),

@@ -1,11 +1,11 @@
 /** The reasons that `why` finds in the recorded answers of real servers. */
-import { asObject, asString, type JsonObject } from "../../clients/json";
 import type { Answer } from "../../cli/why/answer";
 import { findQueueEntry } from "../../cli/why/launchQueue";
 import { readApp } from "../../cli/why/reasons/app";
 import { explainJob } from "../../cli/why/reasons/job";
 import { readPod } from "../../cli/why/reasons/pod";
 import { explainWorkload } from "../../cli/why/reasons/workload";
+import { asObject, asString, type JsonObject } from "../../common/json";
 import { exchanges } from "./recordings";
 
 function answerTo(server: string, name: string): JsonObject {

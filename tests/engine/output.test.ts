@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
-import { quoteForShell } from "../../clients/formats/shell";
+import { quoteForShell } from "../../common/formats/shell";
 import { type Services, startServices } from "./services";
 import { shared } from "./shared";
 import { type Site, siteOf, Stack } from "./stack";

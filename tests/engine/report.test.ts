@@ -4,8 +4,8 @@
 import { mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { listTree } from "../../clients/listTree";
 import type { Report } from "../../cli/report/report";
+import { listTree } from "../../common/listTree";
 import { type Services, startServices } from "./services";
 import { type Site, siteOf, Stack } from "./stack";
 

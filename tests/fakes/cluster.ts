@@ -1,5 +1,5 @@
 /** A cluster for the lab's Marathon without Mesos: whatever has room runs at once, unless a label says otherwise. */
-import { isObject, type JsonObject } from "../../clients/json";
+import { isObject, type JsonObject } from "../../common/json";
 import { isSatisfied } from "../../lab/marathon/constraints";
 import type { TaskRunner } from "../../lab/marathon/instances";
 import type { Marathon } from "../../lab/marathon/marathon";

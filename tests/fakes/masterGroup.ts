@@ -3,8 +3,8 @@
  * Source: src/master/http.cpp and 3rdparty/libprocess/src/metrics/metrics.cpp of Mesos.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { formatValue, type JsonObject } from "../../clients/json";
 import type { MasterAddress } from "../../clients/mesos/client";
+import { formatValue, type JsonObject } from "../../common/json";
 import { HttpFake } from "./httpFake";
 
 /** Interval between two answers of `/metrics/snapshot`, milliseconds. */

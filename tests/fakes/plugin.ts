@@ -4,23 +4,23 @@
  */
 import { appendFileSync, existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { HostJob } from "../../provider/host/change";
 import type { Agent, Framework } from "../../clients/mesos/client";
 import type { OpenStack } from "../../clients/openstack/client";
-import { sha256Of, type FileState, type HostRequest, type Observation } from "../../provider/host/inspect";
+import { HostError } from "../../common/errors";
 import { checkVolumes } from "../../provider/functions/checkVolumes";
+import type { HostJob } from "../../provider/host/change";
+import { sha256Of, type FileState, type HostRequest, type Observation } from "../../provider/host/inspect";
 import { certificateType } from "../../provider/resources/certificate";
 import { certificateAuthorityType } from "../../provider/resources/certificateAuthority";
-import { generatedSecretType } from "../../provider/resources/generatedSecret";
-import { Connections, readPluginConfig } from "../../provider/resources/connections";
-import { hostConfigType } from "../../provider/resources/hostConfig";
 import { cloudProjectType } from "../../provider/resources/cloudProject";
+import { Connections, readPluginConfig } from "../../provider/resources/connections";
+import { generatedSecretType } from "../../provider/resources/generatedSecret";
+import { hostConfigType } from "../../provider/resources/hostConfig";
 import { lookupType } from "../../provider/resources/lookup";
 import { machineType } from "../../provider/resources/machine";
 import { createServiceTypes } from "../../provider/resources/serviceTypes";
 import { zookeeperOwnerType } from "../../provider/resources/zookeeperOwner";
 import { zookeeperRootType } from "../../provider/resources/zookeeperRoot";
-import { HostError } from "../../clients/errors";
 import { type Clients, hostDependencies } from "../../provider/rollout/tiers";
 import { ProviderServer } from "../../provider/server";
 

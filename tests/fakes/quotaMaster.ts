@@ -1,6 +1,6 @@
 /** A leading master over HTTP, as far as quotas go. */
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { asObject, type JsonObject, objectsIn } from "../../clients/json";
+import { asObject, type JsonObject, objectsIn } from "../../common/json";
 import { HttpFake } from "./httpFake";
 
 const METRICS = { "master/elected": 1, "registrar/log/recovered": 1, "master/slaves_active": 0 };

@@ -1,9 +1,9 @@
 /** A master with one agent, as far as reservations go: what was asked of a real Mesos 1.11, and what it answered. */
 import type { OperatorApi } from "../../clients/mesos/client";
-import { UserError } from "../../clients/errors";
+import { UserError } from "../../common/errors";
+import type { Json } from "../../common/json";
+import { mergeRanges, containsRanges, formatRanges, type NumberRange, subtractRanges } from "../../common/ranges";
 import type { Properties } from "../../provider/wire";
-import { mergeRanges, containsRanges, formatRanges, type NumberRange, subtractRanges } from "../../clients/ranges";
-import type { Json } from "../../clients/json";
 
 interface Resource {
     readonly name: string;

@@ -1,5 +1,5 @@
 /** Resources as GET_AGENTS reports them: with the stack of reservations, and the older fields beside it. */
-import type { JsonObject } from "../../clients/json";
+import type { JsonObject } from "../../common/json";
 
 const UUID = "0f6b1c52-e285-11f1-9d1e-02420ad5000b";
 

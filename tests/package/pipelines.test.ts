@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, wr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
-import { listTree } from "../../clients/listTree";
+import { listTree } from "../../common/listTree";
 import { FakeForge } from "../fakes/forge";
 import { bundleFakes } from "../support/bundleFakes";
 import { type MergeRequest, runGithubJob, runGitlabPipeline, runProgram } from "./runners";

@@ -1,5 +1,5 @@
 /** Dangers for quorums and agents. */
-import { groupBy } from "../../../clients/groupBy";
+import { groupBy } from "../../../common/groupBy";
 import { formatCount, formatNames } from "../../text";
 import type { HostAction, HostChange } from "../hostChanges";
 import { isNewAgent } from "../rollout";

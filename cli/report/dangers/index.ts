@@ -1,5 +1,5 @@
 /** What a reviewer must not overlook, worst first. */
-import { groupBy } from "../../../clients/groupBy";
+import { groupBy } from "../../../common/groupBy";
 import { nameOf } from "../../../provider/urn";
 import { formatNames } from "../../text";
 import { backupProblems } from "../backups";

@@ -1,5 +1,5 @@
 /** Dangers for virtual machines, volumes, secrets, apps and capacity. */
-import { groupBy } from "../../../clients/groupBy";
+import { groupBy } from "../../../common/groupBy";
 import { nameOf } from "../../../provider/urn";
 import { describeSecretRenewal } from "../../../site/change/secretChange";
 import { parseLosses } from "../../../site/change/volumes/losses";

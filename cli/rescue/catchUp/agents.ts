@@ -1,7 +1,7 @@
 /** Asks the agents what they run and store. Each is asked on its own host, which needs neither a master nor Pulumi's state. */
-import { asObject, isObject } from "../../../clients/json";
 import type { HttpMesosClient } from "../../../clients/mesos/client";
 import { type Inventory, parseAgentState, parseMasterState } from "../../../clients/mesos/inventory";
+import { asObject, isObject } from "../../../common/json";
 import { expandHosts } from "../../../site/plan/hosts";
 import { agentPaths } from "../../../site/plan/paths";
 import { operatorPrincipal } from "../../../site/plan/principals";

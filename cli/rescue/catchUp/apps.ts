@@ -1,6 +1,4 @@
 /** Decides which definition and which instances each app and pod has when Marathon registers again. */
-import { groupBy } from "../../../clients/groupBy";
-import { asString, type JsonObject } from "../../../clients/json";
 import type { DefinitionKind } from "../../../clients/marathon/client";
 import { factsFromFlags, instancesOf } from "../../../clients/marathon/definitions";
 import { isResident } from "../../../clients/marathon/definitions/defaults";
@@ -8,6 +6,8 @@ import { parseVolumeId } from "../../../clients/marathon/storage/ids";
 import type { InstanceRecord } from "../../../clients/marathon/storage/instances";
 import { readDefinitions, readInstances, type StoredDefinition } from "../../../clients/marathon/storage/layout";
 import type { RecordedResource } from "../../../clients/pulumiState";
+import { groupBy } from "../../../common/groupBy";
+import { asString, type JsonObject } from "../../../common/json";
 import { listItemVolumes } from "../../../site/change/volumes/deployment";
 import { recordedDefinition } from "../../../site/deployed/state";
 import type { WorkItem } from "../../../site/plan/work";

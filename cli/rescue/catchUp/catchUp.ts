@@ -1,7 +1,5 @@
 /** Brings the state of the held frameworks up to date with the agents and the repository, before they register with Mesos. */
-import { UserError } from "../../../clients/errors";
 import type { Endpoint } from "../../../clients/http/group";
-import type { JsonObject } from "../../../clients/json";
 import { MarathonClient } from "../../../clients/marathon/client";
 import { frameworkIdPath } from "../../../clients/marathon/storage/layout";
 import { encodeMessage } from "../../../clients/marathon/storage/messages";
@@ -11,6 +9,8 @@ import { sessionOptionsVia } from "../../../clients/zookeeper/client";
 import { ifNodeExists } from "../../../clients/zookeeper/errors";
 import { ZooKeeperSession } from "../../../clients/zookeeper/session";
 import { type NodeTree, readTree, writeNode } from "../../../clients/zookeeper/tree";
+import { UserError } from "../../../common/errors";
+import type { JsonObject } from "../../../common/json";
 import { routeToMembers } from "../../../site/plan/routes";
 import { fillSecrets } from "../../../site/plan/secrets";
 import { addAuthorities } from "../masters";

@@ -1,7 +1,7 @@
 /** Compares a backup with the site as it is now. Changes nothing. */
-import { UserError } from "../../../clients/errors";
 import { parseExport, type RecordedResource } from "../../../clients/pulumiState";
 import { nodesBelow, type NodeTree } from "../../../clients/zookeeper/tree";
+import { UserError } from "../../../common/errors";
 import { isLossConfirmed } from "../../../provider/resources/resource";
 import { formatIssues, planSiteWork, type WorkPlan } from "../../../site";
 import { loadStack } from "../../../site/load";

@@ -1,7 +1,7 @@
 /** The frameworks that the site runs, and their ids. */
-import { asObject } from "../../../clients/json";
 import { readFrameworkId } from "../../../clients/marathon/storage/layout";
 import { type FoundTask, isActive } from "../../../clients/mesos/inventory";
+import { asObject } from "../../../common/json";
 import type { SchedulerPlan, SitePlan } from "../../../site/plan/types";
 import { titleInSentence } from "../../../site/serviceKinds";
 import { formatCount } from "../../text";

@@ -1,5 +1,5 @@
 /** Keeps schedulers, and the programs that follow Marathon, from acting on the state of a backup. */
-import { UserError } from "../../../clients/errors";
+import { UserError } from "../../../common/errors";
 import { followerPaths } from "../../../site/plan/discovery";
 import type { HostSpec, SitePlan } from "../../../site/plan/types";
 import { HostDownError, runOnEach, runOnHost } from "../hosts";

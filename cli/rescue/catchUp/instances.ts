@@ -1,10 +1,10 @@
 /** Rebuilds a scheduler's records of instances from the tasks and volumes on the agents. */
-import { groupBy } from "../../../clients/groupBy";
-import { asObject, asString, type JsonObject, objectsIn } from "../../../clients/json";
 import { instancesOf } from "../../../clients/marathon/definitions";
 import { APP_CONTAINER, parseTaskId, reservationLabels } from "../../../clients/marathon/storage/ids";
 import type { InstanceRecord } from "../../../clients/marathon/storage/instances";
 import { type FoundVolume, type Inventory, isActive, type TaskDescription } from "../../../clients/mesos/inventory";
+import { groupBy } from "../../../common/groupBy";
+import { asObject, asString, type JsonObject, objectsIn } from "../../../common/json";
 
 export interface FoundInstance extends Omit<InstanceRecord, "version" | "goal"> {
     /** Empty for an instance that only the backup knows. */

@@ -1,8 +1,8 @@
 /** Decides which jobs and runs Metronome has when it registers again. */
 import { changedFields } from "../../../clients/definitions/compare";
-import { asObject } from "../../../clients/json";
 import { normalizeSchedule } from "../../../clients/metronome/definitions";
 import { type ActiveRun, listJobNodes, listRunNodes, runOfTask } from "../../../clients/metronome/storage";
+import { asObject } from "../../../common/json";
 import type { JobItem } from "../../../site/plan/workItems";
 import { findJobDifferences, listJobs } from "../../why/declaredWork";
 import { type Difference, type Evidence, findOrigin, resourcesOf } from "./evidence";

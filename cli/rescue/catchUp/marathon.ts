@@ -1,6 +1,4 @@
 /** Brings a Marathon that is detached from Mesos up to date: definitions through its API, instances as nodes for ZooKeeper. */
-import { UserError } from "../../../clients/errors";
-import { asObject, asString, type JsonObject, objectsIn, omitKeys } from "../../../clients/json";
 import type { ChangeOptions } from "../../../clients/marathon/changes";
 import type { DefinitionKind, MarathonClient } from "../../../clients/marathon/client";
 import {
@@ -12,11 +10,13 @@ import {
     normalizePod,
 } from "../../../clients/marathon/definitions";
 import { isResident } from "../../../clients/marathon/definitions/defaults";
+import { withInstances } from "../../../clients/marathon/definitions/upgrade";
 import { markAsRestored } from "../../../clients/marathon/restoredLabel";
 import { formatInstance, type InstanceRecord } from "../../../clients/marathon/storage/instances";
 import { definitionPath, listRecords, recordPath } from "../../../clients/marathon/storage/layout";
-import { withInstances } from "../../../clients/marathon/definitions/upgrade";
 import { nodesBelow, type NodeTree } from "../../../clients/zookeeper/tree";
+import { UserError } from "../../../common/errors";
+import { asObject, asString, type JsonObject, objectsIn, omitKeys } from "../../../common/json";
 import type { AppPlan } from "./apps";
 import { isRunning, recordInstances } from "./instances";
 

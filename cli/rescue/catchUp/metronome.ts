@@ -1,10 +1,10 @@
 /** Brings a Metronome that is detached from Mesos up to date: jobs through its API, runs as nodes for ZooKeeper. */
 import { changedFields } from "../../../clients/definitions/compare";
-import { UserError } from "../../../clients/errors";
-import { asString } from "../../../clients/json";
 import type { MetronomeClient } from "../../../clients/metronome/client";
 import { normalizeJob, normalizeSchedule } from "../../../clients/metronome/definitions";
 import { encodeActiveRun, jobPath, listRunNodes, runPath } from "../../../clients/metronome/storage";
+import { UserError } from "../../../common/errors";
+import { asString } from "../../../common/json";
 import type { JobItem } from "../../../site/plan/workItems";
 import type { JobsPlan } from "./jobs";
 import { type FillSecrets, replaceInstances, type Rewrite } from "./marathon";

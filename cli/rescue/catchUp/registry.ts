@@ -1,9 +1,9 @@
 /** Agents, quotas, weights and maintenance windows that differ from the masters' registry in a backup. */
 import { isDeepStrictEqual } from "node:util";
-import { asObject, asString, type JsonObject } from "../../../clients/json";
 import type { OperatorApi } from "../../../clients/mesos/client";
 import { isActive } from "../../../clients/mesos/inventory";
 import type { RecordedResource } from "../../../clients/pulumiState";
+import { asObject, asString, type JsonObject } from "../../../common/json";
 import { mesosMaintenanceType } from "../../../provider/resources/mesosMaintenance";
 import { mesosQuotaType, mesosWeightType, type OperatorDependencies } from "../../../provider/resources/mesosOperator";
 import type { SitePlan } from "../../../site";

@@ -1,7 +1,7 @@
 /** Records existing virtual machines, and the resources around them, in an empty state. */
 import type { OpenStack, Server } from "../../../clients/openstack/client";
 import type { CloudRef } from "../../../clients/openstack/credentials";
-import { firstLine, UserError } from "../../../clients/errors";
+import { firstLine, UserError } from "../../../common/errors";
 import { findIdByName } from "../../../provider/resources/lookup";
 import { cloudRef } from "../../../provider/sdk/cloudRef";
 import type { ImagePlan, OpenStackPlan } from "../../../site/plan/types";

@@ -1,6 +1,6 @@
 /** Mounts the data volumes of virtual machines. The volume of a recreated machine is attached, but not mounted yet. */
-import { UserError } from "../../../clients/errors";
 import { openSsh } from "../../../clients/ssh/ssh";
+import { UserError } from "../../../common/errors";
 import type { DataVolume } from "../../../provider/host/config";
 import { mountVolume } from "../../../provider/host/volume";
 import type { InstancePlan } from "../../../site/plan/types";

@@ -1,7 +1,7 @@
 /** Reads an app from Marathon's answers. */
-import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../../clients/json";
-import { healthResultsOf } from "../../../clients/marathon/taskHealth";
 import { type App, demandOfApp } from "../../../clients/marathon/definitions";
+import { healthResultsOf } from "../../../clients/marathon/taskHealth";
+import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../../common/json";
 import type { QueueEntry } from "../launchQueue";
 import type { Instance } from "./instances";
 import type { TaskEnd } from "./taskEnd";

@@ -1,5 +1,5 @@
 /** Explains why agents are ruled out for an instance, whatever their free resources. */
-import { groupBy } from "../../../clients/groupBy";
+import { groupBy } from "../../../common/groupBy";
 import { summarizeNames } from "../../text";
 import type { Reason } from "../answer";
 import type { Exclusion, Judgement } from "./obstacles";

@@ -1,5 +1,5 @@
 /** Explains why a framework gets no work done: Marathon, Metronome, the site's own frameworks, and others that use Mesos. */
-import type { JsonObject } from "../../../clients/json";
+import type { JsonObject } from "../../../common/json";
 import { formatMoment } from "../amounts";
 import { type Answer, makeAnswer, type Reason } from "../answer";
 import type { FrameworkState, MesosState } from "../mesosState";

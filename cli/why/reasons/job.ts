@@ -1,6 +1,6 @@
 /** Explains why a job of Metronome does not run, or why its last run failed. */
-import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../../clients/json";
 import { demandOfJob } from "../../../clients/marathon/definitions";
+import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../../common/json";
 import { formatCount } from "../../text";
 import { formatMoment } from "../amounts";
 import { type Answer, makeAnswer, type Reason } from "../answer";

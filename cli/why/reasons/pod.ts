@@ -1,6 +1,6 @@
 /** Reads a pod from Marathon's answers. */
-import { asObject, asString, type JsonObject, objectsIn } from "../../../clients/json";
 import { type App, demandOfPod } from "../../../clients/marathon/definitions";
+import { asObject, asString, type JsonObject, objectsIn } from "../../../common/json";
 import { findDeployments, type WorkloadContext } from "./app";
 import type { Instance } from "./instances";
 import type { TaskEnd } from "./taskEnd";

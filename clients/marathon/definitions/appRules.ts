@@ -1,5 +1,5 @@
 /** Rules about an app that its field table cannot express: between fields, and about the server's flags. */
-import { asObject, objectsIn, UNKNOWN } from "../../json";
+import { asObject, objectsIn, UNKNOWN } from "../../../common/json";
 import type { Findings } from "../../definitions/finding";
 import {
     checkAcceptedRoles,

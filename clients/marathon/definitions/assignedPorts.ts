@@ -1,5 +1,5 @@
 /** Ports that the server assigns where an app declares 0. */
-import { isObject, type Json, type JsonObject, asObject, objectsIn } from "../../json";
+import { isObject, type Json, type JsonObject, asObject, objectsIn } from "../../../common/json";
 import type { App } from "./normalizeApp";
 
 function keepPorts(declared: Json[], live: Json | undefined, key: "port" | "servicePort"): JsonObject[] {

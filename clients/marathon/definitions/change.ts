@@ -1,6 +1,6 @@
 /** Predicts what a change of an app or pod does to its tasks, from the two normal forms. */
+import { isObject, type JsonObject } from "../../../common/json";
 import { changedFields, stableText } from "../../definitions/compare";
-import { isObject, type JsonObject } from "../../json";
 import { isResident, volumesOf } from "./defaults";
 import type { App } from "./normalizeApp";
 

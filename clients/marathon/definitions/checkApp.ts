@@ -1,11 +1,11 @@
 /** Checks apps: reports every error at once, and returns the normal form. */
+import { asObject, UNKNOWN } from "../../../common/json";
 import { readFields } from "../../definitions/fields";
 import { type Finding, Findings } from "../../definitions/finding";
 import { appDialect, appFields } from "./appFields";
 import { checkAppRules } from "./appRules";
 import { type App, normalizeFields } from "./normalizeApp";
 import type { MarathonFacts } from "./server";
-import { asObject, UNKNOWN } from "../../json";
 
 /** An app or a pod that was checked. */
 export interface CheckedApp {

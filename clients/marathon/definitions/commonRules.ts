@@ -1,5 +1,5 @@
 /** Rules that apps and pods share. */
-import { type Json, type JsonObject, asObject, asString, formatValue, UNKNOWN } from "../../json";
+import { type Json, type JsonObject, asObject, asString, formatValue, UNKNOWN } from "../../../common/json";
 import type { Findings } from "../../definitions/finding";
 import { isResident, rolesFor } from "./defaults";
 import type { App } from "./normalizeApp";

@@ -1,8 +1,8 @@
 /** Checks apps and pods against each other: ids, ports and dependencies. */
-import { asObject, objectsIn } from "../../json";
+import { asObject, objectsIn } from "../../../common/json";
+import { suggestName } from "../../../common/nearest";
 import { findCycles } from "../../definitions/cycles";
 import type { Findings } from "../../definitions/finding";
-import { suggestName } from "../../definitions/nearest";
 import { demandOfApp, demandOfPod } from "./demand";
 import type { App } from "./normalizeApp";
 import { dependenciesOf, parentOf } from "./paths";

@@ -1,7 +1,7 @@
 /** Placement constraints. */
-import { type Json, formatValue } from "../../json";
+import { type Json, formatValue } from "../../../common/json";
+import { suggestName } from "../../../common/nearest";
 import type { Findings } from "../../definitions/finding";
-import { suggestName } from "../../definitions/nearest";
 
 export const operators = ["UNIQUE", "CLUSTER", "GROUP_BY", "LIKE", "UNLIKE", "MAX_PER", "IS"] as const;
 export type Operator = (typeof operators)[number];

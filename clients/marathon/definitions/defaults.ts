@@ -1,5 +1,5 @@
 /** What the server fills into apps and pods, where it depends on other settings or on the server's flags. */
-import { isObject, type Json, type JsonObject, asObject, objectsIn } from "../../json";
+import { isObject, type Json, type JsonObject, asObject, objectsIn } from "../../../common/json";
 import { topGroup } from "./paths";
 import { isAtLeast, type MarathonFacts } from "./server";
 

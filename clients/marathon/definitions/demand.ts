@@ -1,5 +1,5 @@
 /** The resources and the placement that apps, pods and jobs ask for. */
-import { asNumber, type Json, type JsonObject, asObject, objectsIn, formatValue } from "../../json";
+import { asNumber, type Json, type JsonObject, asObject, objectsIn, formatValue } from "../../../common/json";
 import { roundAmount } from "../../mesos/amounts";
 import { type Constraint, constraintsOf, type Operator } from "./constraints";
 import { isResident, volumesOf } from "./defaults";

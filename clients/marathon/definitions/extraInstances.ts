@@ -1,4 +1,4 @@
-import type { JsonObject } from "../../json";
+import type { JsonObject } from "../../../common/json";
 import { instancesOf } from "./change";
 import { isResident } from "./defaults";
 import { upgradeLimitsOf } from "./upgrade";

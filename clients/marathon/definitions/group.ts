@@ -1,9 +1,9 @@
 /** Groups: trees of apps and pods, and the few settings of the groups themselves. */
+import { asString, type JsonObject, objectsIn, formatValue } from "../../../common/json";
 import { booleanField, listField, numberField } from "../../definitions/basicFields";
-import { type Dialect, type Fields, readFields } from "../../definitions/fields";
 import { findCycles } from "../../definitions/cycles";
+import { type Dialect, type Fields, readFields } from "../../definitions/fields";
 import { type Finding, Findings } from "../../definitions/finding";
-import { asString, type JsonObject, objectsIn, formatValue } from "../../json";
 import { pathId } from "./appFields";
 import { checkApp } from "./checkApp";
 import { absoluteId, dependenciesOf } from "./paths";

@@ -1,5 +1,5 @@
 /** Health checks, the Mesos check and readiness checks of apps. */
-import { asString, isObject, type JsonObject, asObject, objectsIn, formatValue } from "../../json";
+import { asString, isObject, type JsonObject, asObject, objectsIn, formatValue } from "../../../common/json";
 import type { Findings } from "../../definitions/finding";
 import { checkTimeout } from "./commonRules";
 import type { Rule } from "./rule";

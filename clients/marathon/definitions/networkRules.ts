@@ -1,5 +1,5 @@
 /** Networks and ports of apps, in the current and the deprecated fields. */
-import { asString, isObject, type Json, type JsonObject, asObject, objectsIn, formatValue } from "../../json";
+import { asString, isObject, type Json, type JsonObject, asObject, objectsIn, formatValue } from "../../../common/json";
 import type { Findings } from "../../definitions/finding";
 import { checkNetworkModes, checkNetworkNames } from "./commonRules";
 import type { Rule } from "./rule";

@@ -2,8 +2,6 @@
  * The normal form of an app: the server's answer to a GET, without its reports. Two apps are equal if their normal forms are,
  * whether they are declared or live.
  */
-import { readFields } from "../../definitions/fields";
-import { Findings } from "../../definitions/finding";
 import {
     asString,
     isObject,
@@ -14,7 +12,9 @@ import {
     omitKeys,
     omitUndefined,
     formatValue,
-} from "../../json";
+} from "../../../common/json";
+import { readFields } from "../../definitions/fields";
+import { Findings } from "../../definitions/finding";
 import { appDialect, appFields } from "./appFields";
 import { defaultUpgrade, fillNetworkNames, fillUnreachable, isResident, rolesFor } from "./defaults";
 import { absoluteId, dependenciesOf } from "./paths";

@@ -1,5 +1,5 @@
 /** Ids of apps, pods and groups, which are paths. */
-import { type JsonObject, formatValue } from "../../json";
+import { type JsonObject, formatValue } from "../../../common/json";
 
 /** The absolute id as the server forms it: `.` and `..` resolved, no slash at the end. */
 export function absoluteId(id: string, base = "/"): string {

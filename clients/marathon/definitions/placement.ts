@@ -1,6 +1,6 @@
 /** Which agents can take an instance, by their resources, roles and attributes. */
+import { type NumberRange, subtractRanges } from "../../../common/ranges";
 import { readAttribute } from "../../mesos/attributes";
-import { type NumberRange, subtractRanges } from "../../ranges";
 import type { Constraint } from "./constraints";
 import type { Resources } from "./demand";
 

@@ -1,7 +1,15 @@
 /** Checks pods and returns their normal form. */
+import {
+    asString,
+    isObject,
+    type JsonObject,
+    asObject,
+    objectsIn,
+    omitUndefined,
+    formatValue,
+} from "../../../common/json";
 import { readFields } from "../../definitions/fields";
 import { type Finding, Findings } from "../../definitions/finding";
-import { asString, isObject, type JsonObject, asObject, objectsIn, omitUndefined, formatValue } from "../../json";
 import { type CheckedApp, joinFindings } from "./checkApp";
 import {
     checkAcceptedRoles,

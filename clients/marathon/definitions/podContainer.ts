@@ -1,5 +1,5 @@
 /** Checks the containers of pods. After `PodsValidation.scala` of Marathon 1.11. */
-import { type Json, type JsonObject, asObject, formatValue, isObject, objectsIn } from "../../json";
+import { type Json, type JsonObject, asObject, formatValue, isObject, objectsIn } from "../../../common/json";
 import type { Findings } from "../../definitions/finding";
 import { checkEnvironment, checkSecretReference, checkTimeout, checkUri } from "./commonRules";
 import type { App } from "./normalizeApp";

@@ -1,5 +1,5 @@
 /** An instance with persistent volumes keeps what was reserved for it (residentUpdateIsValid of apps and pods in Marathon 1.11). */
-import { asObject, formatValue, type Json, objectsIn, UNKNOWN } from "../../json";
+import { asObject, formatValue, type Json, objectsIn, UNKNOWN } from "../../../common/json";
 import { classifyChange, isPod } from "./change";
 import { isResident } from "./defaults";
 import type { App } from "./normalizeApp";

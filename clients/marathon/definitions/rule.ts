@@ -1,4 +1,4 @@
-import type { JsonObject } from "../../json";
+import type { JsonObject } from "../../../common/json";
 import type { Findings } from "../../definitions/finding";
 import type { App } from "./normalizeApp";
 import type { MarathonFacts } from "./server";

@@ -1,5 +1,5 @@
 /** Facts about a Marathon server that decide whether it accepts a definition. */
-import { asString, asObject } from "../../json";
+import { asString, asObject } from "../../../common/json";
 
 export interface MarathonFacts {
     /** Decides defaults, e.g. "1.11.0". @default - the newest */

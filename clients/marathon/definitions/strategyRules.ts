@@ -1,5 +1,5 @@
 /** Upgrade and unreachable strategies: what the server refuses, and what it accepts although no update could ever finish. */
-import { asNumber, isObject, asObject } from "../../json";
+import { asNumber, isObject, asObject } from "../../../common/json";
 import type { Findings } from "../../definitions/finding";
 import { checkUnreachable } from "./commonRules";
 import { hasExternalVolumes, isResident } from "./defaults";

@@ -1,5 +1,5 @@
 /** The arithmetic of an update, after TaskReplaceActor.computeRestartStrategy in Marathon 1.11. */
-import { asObject, asString, type JsonObject, objectsIn } from "../../json";
+import { asObject, asString, type JsonObject, objectsIn } from "../../../common/json";
 import { instancesOf, isPod } from "./change";
 import { isResident } from "./defaults";
 import { demandOfApp, demandOfPod } from "./demand";

@@ -1,5 +1,5 @@
 /** Volumes and containers of apps. */
-import { type Json, type JsonObject, isObject, asObject, objectsIn } from "../../json";
+import { type Json, type JsonObject, isObject, asObject, objectsIn } from "../../../common/json";
 import type { Findings } from "../../definitions/finding";
 import { checkSecretReference, type Kind } from "./commonRules";
 import { isRegex } from "./constraints";

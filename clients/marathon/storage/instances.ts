@@ -2,7 +2,7 @@
  * Marathon's record of an instance (`state/Instance.scala` of Marathon 1.11; Metronome's Marathon 1.7 reads the same). Marathon kills a
  * task and destroys a volume that no record names, and its API cannot add one.
  */
-import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../json";
+import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../../common/json";
 import type { AgentDescription, TaskDescription } from "../../mesos/inventory";
 import { parseVolumeId } from "./ids";
 import { decodeMessage, encodeMessage } from "./messages";

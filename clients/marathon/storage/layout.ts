@@ -1,6 +1,6 @@
 /** Where Marathon keeps its state in ZooKeeper (`ZkStoreSerialization.scala` and `ZkPersistenceStore.scala` of Marathon 1.11). */
-import { groupBy } from "../../groupBy";
-import { asObject } from "../../json";
+import { groupBy } from "../../../common/groupBy";
+import { asObject } from "../../../common/json";
 import { nodesBelow, type NodeTree, type TreeNode } from "../../zookeeper/tree";
 import type { DefinitionKind } from "../client";
 import { fromSafePath, toSafePath } from "./ids";

@@ -1,9 +1,9 @@
 /** Checks jobs and returns their normal form. */
+import { asString, isObject, type JsonObject, asObject, objectsIn, omitKeys, formatValue } from "../../../common/json";
 import { type Dependent, findCycles } from "../../definitions/cycles";
 import { readFields } from "../../definitions/fields";
 import { type Finding, Findings } from "../../definitions/finding";
 import { isRegex } from "../../marathon/definitions/constraints";
-import { asString, isObject, type JsonObject, asObject, objectsIn, omitKeys, formatValue } from "../../json";
 import { jobDialect, jobFields } from "./fields";
 import { checkSchedule } from "./schedule";
 

@@ -1,8 +1,8 @@
 /** Checks schedules: cron expressions by the days on which they run, and time zones. */
+import { asString, type JsonObject } from "../../../common/json";
+import { suggestName } from "../../../common/nearest";
 import { readFields } from "../../definitions/fields";
 import { type Finding, Findings } from "../../definitions/finding";
-import { suggestName } from "../../definitions/nearest";
-import { asString, type JsonObject } from "../../json";
 import { type Cron, CronError, DAY_MS, isSameCron, listRunDays, parseCron } from "./cron";
 import { scheduleDialect, scheduleFields } from "./fields";
 

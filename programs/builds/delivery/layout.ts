@@ -5,8 +5,8 @@
 import { copyFileSync, existsSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { readFile, rm, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { escapePattern } from "../../../clients/formats/pattern";
-import { quoteForShell } from "../../../clients/formats/shell";
+import { escapePattern } from "../../../common/formats/pattern";
+import { quoteForShell } from "../../../common/formats/shell";
 import { formatJson } from "../../service/statusServer";
 import { putText, withParent } from "./files";
 import type { Package, Release, ReleaseName } from "./release";

@@ -1,9 +1,9 @@
 /** The parts of a site that persistent volumes depend on, in one form for the state and for the program. */
-import { asNumber, asObject, asString, type JsonObject } from "../../../clients/json";
 import { instancesOf } from "../../../clients/marathon/definitions/change";
 import { volumesOf } from "../../../clients/marathon/definitions/defaults";
 import type { PersistentVolume } from "../../../clients/mesos/volumes";
 import type { RecordedResource } from "../../../clients/pulumiState";
+import { asNumber, asObject, asString, type JsonObject } from "../../../common/json";
 import type { ReservationPlan } from "../../plan/reservations";
 import type { HostSpec } from "../../plan/types";
 

@@ -1,6 +1,6 @@
 /** Predicts from the state which virtual machines a run replaces. */
-import { asObject } from "../../../clients/json";
 import type { RecordedResource } from "../../../clients/pulumiState";
+import { asObject } from "../../../common/json";
 import type { InstancePlan, OpenStackPlan } from "../../plan/types";
 
 const INSTANCE = "openstack:compute/instance:Instance";

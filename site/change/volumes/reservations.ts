@@ -1,6 +1,6 @@
 /** Whether an agent can keep its reservations under new settings. */
-import { asNumber, asObject, type JsonObject, objectsIn } from "../../../clients/json";
-import { containsRanges, type NumberRange } from "../../../clients/ranges";
+import { asNumber, asObject, type JsonObject, objectsIn } from "../../../common/json";
+import { containsRanges, type NumberRange } from "../../../common/ranges";
 import type { AgentResources } from "../../plan/types";
 
 /**

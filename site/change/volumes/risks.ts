@@ -1,10 +1,10 @@
 /** The changes that can end persistent volumes, if there are any where they apply. docs/runbooks/storage.md lists them. */
 import { stableText } from "../../../clients/definitions/compare";
-import { asObject, asString, objectsIn } from "../../../clients/json";
 import { classifyChange } from "../../../clients/marathon/definitions/change";
 import { isResident } from "../../../clients/marathon/definitions/defaults";
 import type { App } from "../../../clients/marathon/definitions/normalizeApp";
 import { type PersistentVolume, volumesDirectory } from "../../../clients/mesos/volumes";
+import { asObject, asString, objectsIn } from "../../../common/json";
 import { agentPaths, masterPaths } from "../../plan/paths";
 import type { AgentService, SchedulerService } from "../../plan/types";
 import { classifyAgentChange } from "../agentChange";

@@ -1,5 +1,5 @@
 /** An app, pod or job that runs as an analyst shares all files and secrets with that analyst. */
-import { asObject, objectsIn } from "../../../clients/json";
+import { asObject, objectsIn } from "../../../common/json";
 import { listAnalysts } from "../../plan/analysts";
 import type { DeclaredWork, DefinitionReport } from "./work";
 

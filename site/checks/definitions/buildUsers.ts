@@ -1,5 +1,5 @@
 /** Apps, pods and jobs must not run as the users of release builds. */
-import { asObject, objectsIn } from "../../../clients/json";
+import { asObject, objectsIn } from "../../../common/json";
 import { buildJobId, storeAppId } from "../../plan/builds";
 import { buildUserRisk, reservedUsers } from "../taskUsers";
 import type { DeclaredWork, DefinitionReport } from "./work";

@@ -1,5 +1,5 @@
 /** Checks that apps, pods and jobs fit the rest of the stack file. */
-import type { Issue } from "../../../clients/issue";
+import type { Issue } from "../../../common/issue";
 import { checkAnalystUsers } from "./analystUsers";
 import { checkBuildUsers } from "./buildUsers";
 import { checkQuotaFit } from "./quotas";

@@ -1,5 +1,4 @@
 /** Ports, host names and DNS names of apps against each other, and against the services on the load balancers' hosts. */
-import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../../clients/json";
 import {
     appLabel,
     balancerPort,
@@ -9,7 +8,8 @@ import {
     portLabel,
     servedPath,
 } from "../../../clients/marathon/definitions/reach";
-import { includesNumber, parseRange } from "../../../clients/ranges";
+import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../../common/json";
+import { includesNumber, parseRange } from "../../../common/ranges";
 import { formatPath } from "../../fieldPath";
 import { expandRanges } from "../../hostRanges";
 import { expandHosts } from "../../plan/hosts";

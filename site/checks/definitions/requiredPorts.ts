@@ -2,7 +2,7 @@
  * Fixed ports that Marathon does not reserve. Without `requirePorts`, `port` is only the app's service port: the task gets another one in
  * `$PORT0`, to which health checks and load balancers connect.
  */
-import { asNumber, asObject, type JsonObject, objectsIn } from "../../../clients/json";
+import { asNumber, asObject, type JsonObject, objectsIn } from "../../../common/json";
 import type { DeclaredWork, DefinitionReport } from "./work";
 
 /** Whether the app most likely listens on the port itself, because nothing tells it the assigned one. */

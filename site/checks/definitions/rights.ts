@@ -2,7 +2,7 @@
  * Roles and users of apps, pods and jobs against the rights of the framework that starts them. A role that Mesos does not grant is worse
  * than a failed task: the master answers 403, on which Marathon's driver ends the whole process.
  */
-import { asObject, objectsIn } from "../../../clients/json";
+import { asObject, objectsIn } from "../../../common/json";
 import { formatPath } from "../../fieldPath";
 import type { SiteConfig } from "../../schema";
 import type { DeclaredWork, DefinitionReport } from "./work";

@@ -1,7 +1,7 @@
 /** Declared apps, pods and jobs, and where checks report what does not fit the rest of the stack file. */
-import { type Issue, type IssueDetails, makeIssue } from "../../../clients/issue";
-import type { JsonObject } from "../../../clients/json";
 import type { DeclaredApp } from "../../../clients/marathon/definitions";
+import { type Issue, type IssueDetails, makeIssue } from "../../../common/issue";
+import type { JsonObject } from "../../../common/json";
 import type { SiteConfig } from "../../schema";
 
 export interface DeclaredJob {

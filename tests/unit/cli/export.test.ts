@@ -2,10 +2,10 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { listTree } from "../../../clients/listTree";
 import { checkFolder, writeExport } from "../../../cli/export/folder";
 import { readServices } from "../../../cli/export/services";
 import { parseExport } from "../../../clients/pulumiState";
+import { listTree } from "../../../common/listTree";
 import { agentService, hostConfig, masterService, zookeeperService } from "../../fakes/host";
 
 const SECRET = "correct-horse";

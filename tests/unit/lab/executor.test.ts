@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
-import { asObject, asString, type JsonObject } from "../../../clients/json";
+import { asObject, asString, type JsonObject } from "../../../common/json";
 import { startServer, stopServer } from "../../fakes/httpFake";
 
 let calls: EventEmitter;

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { PROJECT_DIR } from "../../../clients/project";
+import { PROJECT_DIR } from "../../../common/project";
 import { declareRealSchedulers } from "../../../lab/schedulers";
 import { sha256Of } from "../../../provider/host/inspect";
 import { planOf } from "../site/sites";

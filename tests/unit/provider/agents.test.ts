@@ -1,11 +1,11 @@
 import type { Agent, HeldTask, MesosClient } from "../../../clients/mesos/client";
+import type { Clock } from "../../../common/clock";
 import { AgentStrategy } from "../../../provider/rollout/agents";
 import type { ServiceMover } from "../../../provider/rollout/moving";
 import type { PreparedHost } from "../../../provider/rollout/strategy";
 import type { AgentService } from "../../../site/plan/types";
 import { agentService, hostConfig, observation } from "../../fakes/host";
 import { resourcesWithVolume } from "../../fakes/volumes";
-import type { Clock } from "../../../clients/clock";
 
 /** A master with one agent, which follows each command one poll later. */
 class FakeMaster implements MesosClient {

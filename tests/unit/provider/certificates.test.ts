@@ -4,12 +4,12 @@ import { createPrivateKey, X509Certificate } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { UNKNOWN } from "../../../common/json";
 import { certificateType } from "../../../provider/resources/certificate";
 import { certificateAuthorityType } from "../../../provider/resources/certificateAuthority";
 import type { Context, ResourceType, State } from "../../../provider/resources/resource";
 import { type Properties } from "../../../provider/wire";
 import { parseCertificates } from "../../../site/checks/certificates";
-import { UNKNOWN } from "../../../clients/json";
 
 const DAY = 86_400_000;
 const HOUR = DAY / 24;

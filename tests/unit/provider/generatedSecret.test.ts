@@ -1,4 +1,4 @@
-import { UNKNOWN } from "../../../clients/json";
+import { UNKNOWN } from "../../../common/json";
 import { generatedSecretType, generateSecret } from "../../../provider/resources/generatedSecret";
 
 describe("a generated secret", () => {

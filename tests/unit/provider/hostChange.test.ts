@@ -1,5 +1,5 @@
-import { HostError } from "../../../clients/errors";
 import type { Ssh } from "../../../clients/ssh/ssh";
+import { HostError } from "../../../common/errors";
 import { createHostChanger, type HostJob, planSteps } from "../../../provider/host/change";
 import { findObsolete } from "../../../provider/host/inspect";
 import { hostConfig, observation, zookeeperService } from "../../fakes/host";

@@ -1,7 +1,7 @@
 /** Any sequence of good and bad updates ends at the declared definition and count. */
 import fc from "fast-check";
-import { asObject, type JsonObject } from "../../../clients/json";
 import { instancesOf } from "../../../clients/marathon/definitions";
+import { asObject, type JsonObject } from "../../../common/json";
 import { Connections } from "../../../provider/resources/connections";
 import { marathonDefinitionType } from "../../../provider/resources/marathonDefinition";
 import { type CheckResult, type Context, InitError } from "../../../provider/resources/resource";

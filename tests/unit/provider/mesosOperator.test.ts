@@ -1,10 +1,10 @@
-import { realClock } from "../../../clients/clock";
 import type { OperatorApi } from "../../../clients/mesos/client";
+import { realClock } from "../../../common/clock";
+import type { Json } from "../../../common/json";
 import { mesosMaintenanceType } from "../../../provider/resources/mesosMaintenance";
 import { mesosQuotaType, mesosWeightType, type OperatorDependencies } from "../../../provider/resources/mesosOperator";
 import type { CheckFailure, Context } from "../../../provider/resources/resource";
 import type { Properties } from "../../../provider/wire";
-import type { Json } from "../../../clients/json";
 
 /** Answers like a master: one maintenance schedule for all, limits as scalars. */
 class FakeMaster implements OperatorApi {

@@ -1,4 +1,4 @@
-import { UserError } from "../../../clients/errors";
+import { UserError } from "../../../common/errors";
 import type { OperatorDependencies } from "../../../provider/resources/mesosOperator";
 import { mesosReservationType } from "../../../provider/resources/mesosReservation";
 import type { CheckFailure, Context } from "../../../provider/resources/resource";

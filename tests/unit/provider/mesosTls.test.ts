@@ -3,9 +3,9 @@ import { createServer as createPlain, type RequestListener, type Server } from "
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { HttpMesosClient } from "../../../clients/mesos/client";
-import { resolveMastersTls, withPreviousAccess } from "../../../provider/host/config";
-import { UNKNOWN } from "../../../clients/json";
 import type { MesosTls } from "../../../clients/tls";
+import { UNKNOWN } from "../../../common/json";
+import { resolveMastersTls, withPreviousAccess } from "../../../provider/host/config";
 import { Authority } from "../../fakes/authority";
 import { hostConfig, masterService } from "../../fakes/host";
 

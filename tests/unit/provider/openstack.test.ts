@@ -1,5 +1,6 @@
 import { CloudUnreachable } from "../../../clients/openstack/api";
 import type { CloudResource, OpenStack, Port } from "../../../clients/openstack/client";
+import { UNKNOWN } from "../../../common/json";
 import {
     inspectProject,
     countNetworkNeeds,
@@ -8,11 +9,10 @@ import {
     findShortfalls,
 } from "../../../provider/functions/checkCloud";
 import { clearLeftovers } from "../../../provider/functions/clearLeftovers";
-import type { CheckResult, Context } from "../../../provider/resources/resource";
 import { cloudProjectType } from "../../../provider/resources/cloudProject";
 import { findIdByName, lookupType } from "../../../provider/resources/lookup";
 import { parseConsoleKeys, machineType } from "../../../provider/resources/machine";
-import { UNKNOWN } from "../../../clients/json";
+import type { CheckResult, Context } from "../../../provider/resources/resource";
 
 /** A cloud whose functions can be replaced. */
 function cloud(parts: Partial<OpenStack> = {}): OpenStack {

@@ -1,5 +1,6 @@
 import type { Framework, MasterHealth, MesosClient } from "../../../clients/mesos/client";
 import type { ServerMode, ZooKeeperClient } from "../../../clients/zookeeper/client";
+import type { Clock } from "../../../common/clock";
 import { MasterQuorum } from "../../../provider/rollout/masters";
 import { QuorumStrategy } from "../../../provider/rollout/quorum";
 import type { PreparedHost } from "../../../provider/rollout/strategy";
@@ -7,7 +8,6 @@ import { ZooKeeperEnsemble } from "../../../provider/rollout/zookeeper";
 import { masterPaths } from "../../../site/plan/paths";
 import { hostConfig, masterService, observation, zookeeperService } from "../../fakes/host";
 import { changed, planOf, textOf } from "../site/sites";
-import type { Clock } from "../../../clients/clock";
 
 /** Time passes only during a sleep. */
 function fakeClock(onSleep: () => void = () => undefined): Clock {

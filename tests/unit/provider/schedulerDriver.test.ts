@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { PROJECT_DIR, TEMPLATES_DIR } from "../../../clients/project";
+import { PROJECT_DIR, TEMPLATES_DIR } from "../../../common/project";
 import { buildDriverRequest, driverFiles } from "../../../provider/host/schedulerDriver";
 import { changed, faultsOf, planOf, warningsOf } from "../site/sites";
 

@@ -1,7 +1,7 @@
-import type { HostChanger, HostJob } from "../../../provider/host/change";
 import type { Ssh } from "../../../clients/ssh/ssh";
+import { HostError } from "../../../common/errors";
+import type { HostChanger, HostJob } from "../../../provider/host/change";
 import type { HostConfigInputs } from "../../../provider/host/config";
-import { HostError } from "../../../clients/errors";
 import { agentIdentityPaths, sha256Of, type Observation } from "../../../provider/host/inspect";
 import { planPoolWaves, planQuorumWaves, type Role } from "../../../provider/rollout/order";
 import type { PreparedHost, Strategy } from "../../../provider/rollout/strategy";

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { JsonObject } from "../../../clients/json";
+import type { JsonObject } from "../../../common/json";
 import { formatIssues, type HostSpec, planSite } from "../../../site";
 import { listServices } from "../../../site/plan/services";
 import { changed, type Tree } from "./sites";

@@ -1,7 +1,7 @@
 /** The examples are valid, and have only the expected warnings. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { listTree } from "../../../clients/listTree";
+import { listTree } from "../../../common/listTree";
 import { planSite, planSiteWork, type WorkPlan } from "../../../site";
 import { parseStack } from "../../../site/load";
 

@@ -1,8 +1,8 @@
 /** Passwords that users choose, on their way to hosts and back. */
 import { extractSecrets } from "../../../cli/rescue/hostSecrets";
 import { parseUnits } from "../../../cli/why/unitState";
-import { maskSecrets, passwordsIn } from "../../../clients/masking";
 import { parseZooKeeperAddress } from "../../../clients/zookeeper/address";
+import { maskSecrets, passwordsIn } from "../../../common/masking";
 import { fillSecrets } from "../../../site";
 import { checkGivenSecrets } from "../../../site/checks/givenSecrets";
 import { isMaskList } from "../../../site/plan/launchers";

@@ -1,3 +1,4 @@
+import { UNKNOWN } from "../../../common/json";
 import {
     checkSecretsTogether,
     isRefusedByMasters,
@@ -6,9 +7,8 @@ import {
     describeSecretRenewal,
 } from "../../../site/change/secretChange";
 import { siteSecrets } from "../../../site/plan/generations";
-import { UNKNOWN } from "../../../clients/json";
-import { changed, faultsOf, planOf, type Tree } from "./sites";
 import { validateSite } from "../../../site/validate";
+import { changed, faultsOf, planOf, type Tree } from "./sites";
 
 const credentials = (agent: string, more: object[] = []) => ({
     "/etc/mesos/credentials.json": {

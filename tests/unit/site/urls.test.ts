@@ -1,5 +1,5 @@
 import { checkApp, plainMarathon } from "../../../clients/marathon/definitions";
-import { hideUrlCredentials } from "../../../clients/urlCredentials";
+import { hideUrlCredentials } from "../../../common/urlCredentials";
 import { formatIssues } from "../../../site";
 import { changed, faultsOf } from "./sites";
 

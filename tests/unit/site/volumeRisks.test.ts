@@ -1,7 +1,7 @@
 /** Which changes endanger which persistent volumes. */
-import type { JsonObject } from "../../../clients/json";
 import { factsFromFlags, normalizeApp, normalizePod } from "../../../clients/marathon/definitions";
 import { volumesIn } from "../../../clients/mesos/volumes";
+import type { JsonObject } from "../../../common/json";
 import { type DeployedItem, type Deployment, readDeployment } from "../../../site/change/volumes/deployment";
 import { isInScope } from "../../../site/change/volumes/losses";
 import { findReplacedMachines } from "../../../site/change/volumes/machines";

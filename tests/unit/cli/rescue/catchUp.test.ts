@@ -5,11 +5,11 @@ import { recordInstances } from "../../../../cli/rescue/catchUp/instances";
 import { planJobs } from "../../../../cli/rescue/catchUp/jobs";
 import { compareRegistry, findRemovedAgents } from "../../../../cli/rescue/catchUp/registry";
 import type { RegistryFacts } from "../../../../cli/rescue/manifest";
-import type { JsonObject } from "../../../../clients/json";
 import { formatInstance } from "../../../../clients/marathon/storage/instances";
 import { definitionPath, recordPath } from "../../../../clients/marathon/storage/layout";
 import type { FoundTask, Inventory } from "../../../../clients/mesos/inventory";
 import { jobPath, runPath } from "../../../../clients/metronome/storage";
+import type { JsonObject } from "../../../../common/json";
 import type { SitePlan, WorkPlan } from "../../../../site";
 
 const ROOT = "/scheduler";

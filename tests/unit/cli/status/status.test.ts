@@ -1,19 +1,18 @@
 /** Reading the status of a site, and showing it. */
 import { createServer, type RequestListener, type Server } from "node:http";
-import { createServer as createTcpServer, type Server as TcpServer } from "node:net";
-import type { AddressInfo } from "node:net";
-import { makeAuthority } from "../../../../clients/x509/issue";
-import type { HostSpec, SitePlan } from "../../../../site";
-import { escapeHtml } from "../../../../clients/html";
+import { type AddressInfo, createServer as createTcpServer, type Server as TcpServer } from "node:net";
+import { readBackups } from "../../../../cli/report/backups";
+import { authorityExpiries, readMemberExpiries, readServerExpiry } from "../../../../cli/status/expiries";
 import type { HostStatus, ServiceStatus, SiteStatus } from "../../../../cli/status/model";
 import { renderPage } from "../../../../cli/status/page";
 import { problemsOf } from "../../../../cli/status/problems";
-import { readBackups } from "../../../../cli/report/backups";
-import { Authority } from "../../../fakes/authority";
-import { authorityExpiries, readMemberExpiries, readServerExpiry } from "../../../../cli/status/expiries";
 import { readStatus } from "../../../../cli/status/readStatus";
 import { agentStatus } from "../../../../cli/status/serviceStatus";
 import { formatTable } from "../../../../cli/status/table";
+import { makeAuthority } from "../../../../clients/x509/issue";
+import { escapeHtml } from "../../../../common/html";
+import type { HostSpec, SitePlan } from "../../../../site";
+import { Authority } from "../../../fakes/authority";
 import { bigSite } from "./samples";
 
 const servers: (Server | TcpServer)[] = [];

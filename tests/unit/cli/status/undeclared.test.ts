@@ -10,8 +10,8 @@ import { formatTable } from "../../../../cli/status/table";
 import { readUndeclared } from "../../../../cli/status/undeclared";
 import { planDeclaredWork } from "../../../../cli/why/declaredWork";
 import { SiteServers } from "../../../../cli/why/servers";
-import { PROJECT_DIR } from "../../../../clients/project";
 import { openSsh } from "../../../../clients/ssh/ssh";
+import { PROJECT_DIR } from "../../../../common/project";
 import { formatIssues } from "../../../../site";
 import { AnsweringServer } from "../../../fakes/answers";
 

@@ -1,6 +1,6 @@
 /** Answers in the form in which Mesos 1.11, Marathon 1.11 and Metronome 0.6 give them. */
-import type { JsonObject } from "../../../../clients/json";
 import { type MesosAnswers, type MesosState, parseMesosState } from "../../../../cli/why/mesosState";
+import type { JsonObject } from "../../../../common/json";
 
 export const now = Date.parse("2026-12-19T12:00:00Z");
 

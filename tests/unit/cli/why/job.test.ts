@@ -1,7 +1,7 @@
 /** Why jobs of Metronome do not run. */
-import type { JsonObject } from "../../../../clients/json";
 import { explainJob, type JobFacts } from "../../../../cli/why/reasons/job";
 import { findCause, type TaskEnd } from "../../../../cli/why/reasons/taskEnd";
+import type { JsonObject } from "../../../../common/json";
 import { cluster, now, slave } from "./answers";
 
 const failedRun = {

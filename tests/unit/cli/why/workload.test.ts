@@ -1,11 +1,11 @@
 /** Why apps and pods of Marathon do not run. */
-import type { JsonObject } from "../../../../clients/json";
 import { type Answer, exitStatusOf, formatAnswer } from "../../../../cli/why/answer";
 import { findQueueEntry } from "../../../../cli/why/launchQueue";
 import type { MesosState } from "../../../../cli/why/mesosState";
 import { readApp } from "../../../../cli/why/reasons/app";
 import { readPod } from "../../../../cli/why/reasons/pod";
 import { explainWorkload } from "../../../../cli/why/reasons/workload";
+import type { JsonObject } from "../../../../common/json";
 import { app, cluster, lastTaskFailure, now, queue, role, slave, task, unusedOffer, window } from "./answers";
 
 interface Question {

@@ -1,6 +1,6 @@
 import { readDefinitions, type ReadFiles } from "../../../../clients/definitions/files";
-import { formatValue } from "../../../../clients/json";
 import { checkApp, plainMarathon } from "../../../../clients/marathon/definitions";
+import { formatValue } from "../../../../common/json";
 
 const values = {
     config: (name: string) => ({ version: "1.2", cpus: "0.5", word: "x" })[name],

@@ -1,4 +1,4 @@
-import { editDistance, findNearest } from "../../../../clients/definitions/nearest";
+import { editDistance, findNearest } from "../../../../common/nearest";
 
 test.each([
     ["", "abc", 3],

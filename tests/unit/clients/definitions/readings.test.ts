@@ -1,8 +1,8 @@
 /** References without a format are read as in the deployed definition. */
 import fc from "fast-check";
 import { readDefinitions } from "../../../../clients/definitions/files";
-import { asString, type JsonObject } from "../../../../clients/json";
 import { plainMarathon } from "../../../../clients/marathon/definitions";
+import { asString, type JsonObject } from "../../../../common/json";
 import { fillSecrets, secretMark } from "../../../../site/plan/secrets";
 
 function read(document: JsonObject, stack: Record<string, string>, definitions: Record<string, JsonObject>) {

@@ -1,6 +1,6 @@
 import { readDefinitions } from "../../../../clients/definitions/files";
-import type { JsonObject } from "../../../../clients/json";
 import { plainMarathon } from "../../../../clients/marathon/definitions";
+import type { JsonObject } from "../../../../common/json";
 import { fillSecrets, secretMark } from "../../../../site/plan/secrets";
 import { awkwardTexts } from "../../../support/awkwardTexts";
 

@@ -2,7 +2,7 @@
 import { type AddressInfo, createServer } from "node:net";
 import { HttpGroup } from "../../../../clients/http/group";
 import { HttpMesosClient } from "../../../../clients/mesos/client";
-import { UnreachableError } from "../../../../clients/errors";
+import { UnreachableError } from "../../../../common/errors";
 
 /** A port of the loopback address without a server. */
 async function closedPort(): Promise<number> {

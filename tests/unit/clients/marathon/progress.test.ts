@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { MarathonClient } from "../../../../clients/marathon/client";
 import { explainDelay } from "../../../../clients/marathon/progress";
-import type { JsonObject } from "../../../../clients/json";
+import type { JsonObject } from "../../../../common/json";
 import { HttpFake } from "../../../fakes/httpFake";
 
 const [OLD, NEW] = ["2026-11-25T02:47:16.561Z", "2026-11-25T03:00:00.000Z"];

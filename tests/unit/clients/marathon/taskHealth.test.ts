@@ -1,6 +1,6 @@
-import type { JsonObject } from "../../../../clients/json";
 import { parseAppStatus } from "../../../../clients/marathon/status";
 import { healthResultsOf } from "../../../../clients/marathon/taskHealth";
+import type { JsonObject } from "../../../../common/json";
 
 const inGrace = { alive: false, consecutiveFailures: 0 };
 const failedAt = (time: string): JsonObject => ({

@@ -1,5 +1,5 @@
 import { HttpMesosClient } from "../../../../clients/mesos/client";
-import { type JsonObject, asObject, formatValue, objectsIn } from "../../../../clients/json";
+import { type JsonObject, asObject, formatValue, objectsIn } from "../../../../common/json";
 import { answerVersion, MasterGroup } from "../../../fakes/masterGroup";
 
 const windowOf = (...names: string[]): JsonObject => ({

@@ -1,6 +1,5 @@
 /** Steps as a host's shell runs them: the shell of this machine stands for the host. */
 import { spawnSync } from "node:child_process";
-import { HostError } from "../../../../clients/errors";
 import { composeHostScript, readFailure } from "../../../../clients/setup/hostScript";
 import { runStep, undoStep } from "../../../../clients/setup/runStep";
 import {
@@ -14,6 +13,7 @@ import {
     stepVariables,
 } from "../../../../clients/setup/step";
 import type { Ssh } from "../../../../clients/ssh/ssh";
+import { HostError } from "../../../../common/errors";
 import { hostTest } from "../../../support/hostTest";
 
 const connection = { address: "10.0.0.4", privateKeyFile: "/home/ann/.ssh/site", user: "root" };

@@ -4,7 +4,7 @@ import { tmpdir, userInfo } from "node:os";
 import { dirname, join } from "node:path";
 import { readFacts } from "../../../../cli/rescue/archive";
 import { readAgentId, readFiles } from "../../../../cli/rescue/hosts";
-import { runProcess } from "../../../../clients/process";
+import { runProcess } from "../../../../common/process";
 import { AnsweringServer } from "../../../fakes/answers";
 import { hasSshd, startSshd } from "../../../support/sshd";
 

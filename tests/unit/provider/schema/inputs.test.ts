@@ -1,5 +1,5 @@
 /** Inputs of programs in languages whose compilers do not know the schema. */
-import { UNKNOWN } from "../../../../clients/json";
+import { UNKNOWN } from "../../../../common/json";
 import { checkInputs, type InputFindings } from "../../../../provider/schema/inputs";
 import { loadPackageSchema } from "../../../../provider/schema/packageSchema";
 import type { Properties } from "../../../../provider/wire";

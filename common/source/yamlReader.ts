@@ -15,8 +15,8 @@ import {
     type YAMLMap,
     type YAMLSeq,
 } from "yaml";
-import { suggestName } from "../definitions/nearest";
 import { isObject, type Json } from "../json";
+import { suggestName } from "../nearest";
 import { type Key, type Position, Positions } from "./positions";
 import type { SourceFault } from "./text";
 import { explainYamlErrors, syntaxFault } from "./yamlSyntax";

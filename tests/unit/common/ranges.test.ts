@@ -7,8 +7,8 @@ import {
     mergeRanges,
     type NumberRange,
     subtractRanges,
-} from "../../../clients/ranges";
-import { below, chance, SEEDS } from "./scheduler/random";
+} from "../../../common/ranges";
+import { below, chance, SEEDS } from "../clients/scheduler/random";
 
 const listNumbers = (ranges: readonly NumberRange[]): number[] =>
     ranges.flatMap(([first, last]) => Array.from({ length: last - first + 1 }, (_, index) => first + index));
