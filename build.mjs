@@ -70,7 +70,7 @@ export const bundles = {
     "bin/start.js": { entry: "toolchain/start/program.ts" },
     "bin/sdk.js": { entry: "toolchain/start/sdk.ts", ...lean, external: ["typescript", "@npmcli/arborist"] },
     "bin/api.js": {
-        entry: "components/index.ts",
+        entry: "api.ts",
         ...lean,
         external: ["@pulumi/pulumi", "@pulumi/pulumi/*", "@pulumi/command", "@pulumi/openstack"],
     },
@@ -97,15 +97,15 @@ export const bundles = {
     "bin/labSchedulers.js": { entry: "lab/schedulers.ts", ...lean },
     "bin/lab/marathon-stand-in.js": { entry: "lab/marathon/main.ts", ...debian12 },
     "bin/lab/metronome-stand-in.js": { entry: "lab/metronome/main.ts", ...debian12 },
-    "bin/programs/mesos-workqueue.js": { entry: "programs/workqueue/main.ts", ...debian12 },
-    "bin/programs/mesos-campaign.js": { entry: "programs/campaign/main.ts", ...debian12 },
-    "bin/programs/mesos-analysis.js": { entry: "programs/analysis/main.ts", ...debian12 },
-    "bin/programs/mesos-dds.js": { entry: "programs/dds/main.ts", ...debian12 },
-    "bin/programs/mesos-builds.js": { entry: "programs/builds/main.ts", ...debian12 },
+    "bin/programs/mesos-workqueue.js": { entry: "workloads/workQueue/program/main.ts", ...debian12 },
+    "bin/programs/mesos-campaign.js": { entry: "workloads/campaigns/program/main.ts", ...debian12 },
+    "bin/programs/mesos-analysis.js": { entry: "workloads/analysis/program/main.ts", ...debian12 },
+    "bin/programs/mesos-dds.js": { entry: "workloads/dds/program/main.ts", ...debian12 },
+    "bin/programs/mesos-builds.js": { entry: "workloads/builds/program/main.ts", ...debian12 },
     "bin/host/discovery.js": { entry: "programs/discovery/main.ts", ...debian12 },
     "bin/host/exporter.js": { entry: "programs/exporter/main.ts", ...debian12 },
     "bin/plugin/plugin.js": { entry: "toolchain/start/plugin.ts" },
-    "bin/plugin/provider.js": { entry: "provider/main.ts", ...lean },
+    "bin/plugin/provider.js": { entry: "plugin.ts", ...lean },
 };
 
 /** @param {string} folder builds only the bundles below it */

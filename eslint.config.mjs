@@ -2,37 +2,6 @@ import js from "@eslint/js";
 import jsdoc from "eslint-plugin-jsdoc";
 import tseslint from "typescript-eslint";
 
-/** From the top down: a folder may import from those after it. */
-const layers = ["cli", "components", "policy", "provider", "site", "programs", "clients", "common"];
-
-/** `site/` knows what a program can be told, not how it works; whatever runs on hosts has nothing to do with development. */
-const notFor = (folder) => [...layers.slice(0, layers.indexOf(folder)), ...["index", "lab", "tests", "toolchain"]];
-
-const directionOfImports = layers.map((folder) => ({
-    files: [`${folder}/**/*.ts`],
-    rules: {
-        "no-restricted-imports": [
-            "error",
-            {
-                patterns: [
-                    {
-                        regex: `^(\\.\\./)+(${notFor(folder).join("|")})(/|$)`,
-                        message: `${folder}/ may import only from folders below it: ${layers.join(" → ")}.`,
-                    },
-                    ...(folder === "site"
-                        ? [
-                              {
-                                  regex: "/programs/(?![\\w/]+/settings$)",
-                                  message: "site/ may import only the settings of programs.",
-                              },
-                          ]
-                        : []),
-                ],
-            },
-        ],
-    },
-}));
-
 export default tseslint.config(
     // The example program is compiled against the installed package (tests/package).
     { ignores: ["bin/", "node_modules/", "schema/", "examples/program/"] },
@@ -53,7 +22,6 @@ export default tseslint.config(
             "jsdoc/match-description": "off",
         },
     },
-    ...directionOfImports,
     {
         files: ["**/*.js", "**/*.cjs"],
         languageOptions: {

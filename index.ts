@@ -1,6 +1,7 @@
 /** The program of a stack: declares its site and exports what people and tools need to know. */
-import { quietShutdown } from "./components/shared/quietShutdown";
 import { MesosSite } from "./components/mesosSite";
+import { quietShutdown } from "./components/shared/quietShutdown";
+import "./workloads/components";
 
 // The SDK takes a stack trace for every promise and every resource and looks each frame up in source maps: on a large site that
 // is most of the program's time. This variable shows the traces of errors that are not the user's.

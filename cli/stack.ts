@@ -14,6 +14,7 @@ import { formatIssues, planSite, type PlanResult, type SitePlan } from "../site"
 import { type LoadedStack, loadStack } from "../site/load";
 import type { SiteConfig } from "../site/schema";
 import { UsageError } from "./commandLine";
+import "../workloads";
 
 export interface StackLocation {
     /** As Pulumi accepts it: `NAME`, `ORGANIZATION/NAME` or `ORGANIZATION/PROJECT/NAME`. */

@@ -3,20 +3,14 @@ import { type DecodedPacket, streamDecode, streamEncode } from "dns-packet";
 import type { Route } from "./ssh/connection";
 import { dialPort, timeoutVia } from "./ssh/dial";
 
-interface HttpService {
-    readonly kind:
-        "loadBalancer" | "workQueueCatalog" | "campaign" | "delivery" | "monitoring" | "nodeExporter" | "autoscaler";
+export interface ProbedService {
+    readonly kind: string;
     readonly port: number;
+    /** Set for a name server: a domain that it is responsible for. */
+    readonly domain?: string;
+    /** @default - the usual one of its kind, or "/" */
+    readonly healthPath?: string;
 }
-
-interface NameServer {
-    readonly kind: "nameServer";
-    readonly port: number;
-    /** A domain that the server is responsible for. */
-    readonly domain: string;
-}
-
-export type ProbedService = HttpService | NameServer;
 
 export interface ProbeClient {
     /** Never throws. */
@@ -25,13 +19,9 @@ export interface ProbeClient {
 
 const TIMEOUT_MS = 3000;
 
-const HEALTH_PATHS: Readonly<Record<HttpService["kind"], string>> = {
+const HEALTH_PATHS: Readonly<Record<string, string>> = {
     loadBalancer: "/healthy",
-    workQueueCatalog: "/",
-    campaign: "/health",
-    delivery: "/health",
     monitoring: "/-/ready",
-    nodeExporter: "/",
     autoscaler: "/health",
 };
 
@@ -42,12 +32,13 @@ interface Probe {
 }
 
 function createProbe(service: ProbedService, address: string): Probe {
-    if (service.kind === "nameServer") {
+    if (service.domain !== undefined) {
         const question = { type: "SOA", name: service.domain } as const;
         return { request: streamEncode({ type: "query", id: 1, questions: [question] }), isPassed: isDnsAnswer };
     }
+    const path = service.healthPath ?? HEALTH_PATHS[service.kind] ?? "/";
     return {
-        request: Buffer.from(`GET ${HEALTH_PATHS[service.kind]} HTTP/1.0\r\nHost: ${address}\r\n\r\n`),
+        request: Buffer.from(`GET ${path} HTTP/1.0\r\nHost: ${address}\r\n\r\n`),
         isPassed: (received) => /^HTTP\/1\.\d 200 /.test(received.toString("latin1")),
     };
 }

@@ -4,15 +4,13 @@ import { authorizationHeader, type Credential } from "./credential";
 import { readText, sendRequest, timeoutFor } from "./http/request";
 import type { Route } from "./ssh/connection";
 
-export type SchedulerKind = "marathon" | "metronome" | "workQueue" | "dds" | "analysis";
-
 export interface SchedulerHealth {
     /** `host:port`; undefined when the server knows no leader. */
     readonly leader: string | undefined;
 }
 
 export interface SchedulerServer {
-    readonly kind: SchedulerKind;
+    readonly kind: string;
     /** Base URL of its API. */
     readonly url: string;
     /** Certificates of the authorities to trust, PEM. @default - those that Node.js trusts */
@@ -28,13 +26,9 @@ export interface SchedulerClient {
 
 const TIMEOUT_MS = 3000;
 
-const LEADER_PATHS: Readonly<Record<SchedulerKind, string>> = {
-    marathon: "/v2/leader",
-    metronome: "/leader",
-    workQueue: "/status.json",
-    dds: "/status.json",
-    analysis: "/status.json",
-};
+const LEADER_PATHS: Readonly<Record<string, string>> = { marathon: "/v2/leader", metronome: "/leader" };
+/** Of all the site's own frameworks. */
+const OWN_STATUS_PATH = "/status.json";
 
 /** @param text `{"leader": "10.0.0.1:8080"}`, `"10.0.0.1:8080"` or `10.0.0.1:8080` */
 export function parseLeader(text: string): string | undefined {
@@ -52,7 +46,12 @@ export const schedulerClient: SchedulerClient = {
         const headers = { Accept: "application/json", ...authorizationHeader(credential) };
         const signal = AbortSignal.timeout(timeoutFor(url, route, TIMEOUT_MS));
         try {
-            const response = await sendRequest(new URL(LEADER_PATHS[kind], url), { headers, ca, route, signal });
+            const response = await sendRequest(new URL(LEADER_PATHS[kind] ?? OWN_STATUS_PATH, url), {
+                headers,
+                ca,
+                route,
+                signal,
+            });
             const text = await readText(response);
             return { leader: response.statusCode === 200 ? parseLeader(text) : undefined };
         } catch {

@@ -1,7 +1,7 @@
 /** A whole site from one declaration. */
 import * as pulumi from "@pulumi/pulumi";
+import type { MastersArgs, RouteArgs } from "../provider/sdk";
 import type { HostSetupPlan, SchedulerPlan, SitePlan } from "../site";
-import type { MastersArgs, RouteArgs, ServerArgs } from "../provider/sdk";
 import { findAbsentHosts, keepMembers, listElasticPools } from "../site/plan/elastic";
 import { routeTo, routeToScheduler } from "../site/plan/routes";
 import { listServices } from "../site/plan/services";
@@ -31,12 +31,7 @@ import { readStackSecret } from "./shared/stackConfig";
 import { readSite, readWork, requireOwnKeys, requireSecrets, type SiteDeclaration } from "./shared/stackFile";
 import { guardVolumes, type VolumeCheck } from "./shared/volumeGuard";
 import { endpointArgs } from "./shared/work";
-import { DaskClusters, Notebooks } from "./workloads/analysis";
-import { MonteCarlo, ReleaseValidation } from "./workloads/campaign";
-import { ReleaseDelivery } from "./workloads/delivery";
-import { DdsSession } from "./workloads/ddsSession";
-import { ReleaseBuilder } from "./workloads/releaseBuilder";
-import { WorkQueue } from "./workloads/workQueue";
+import { workloadComponents, type WorkloadOutputs, type WorkloadSite } from "./workload";
 import { type IZooKeeperEnsemble, ZooKeeperEnsemble } from "./zookeeper/zooKeeperEnsemble";
 
 export interface MesosSiteArgs {
@@ -45,27 +40,6 @@ export interface MesosSiteArgs {
      * @default - `site` in the stack's configuration
      */
     readonly site?: SiteDeclaration;
-}
-
-/** URLs of the site's frameworks, and what managers of Work Queue projects need. */
-export interface WorkloadOutputs {
-    /** With the login. */
-    readonly marathon?: ServerArgs;
-    readonly metronome?: ServerArgs;
-    readonly dds?: readonly string[];
-    readonly analysis?: readonly string[];
-    /** Each analyst's JupyterLab, and the token to log in with. */
-    readonly notebooks?: Readonly<Record<string, { readonly url: string; readonly token: pulumi.Output<string> }>>;
-    /** `host:port` of the catalog servers. */
-    readonly catalogs?: readonly string[];
-    readonly workQueue?: readonly string[];
-    /** Of Work Queue's managers and workers. */
-    readonly password?: pulumi.Output<string>;
-    readonly builds?: SitePlan["workloads"]["builds"];
-    /** URLs of the deliveries' pages, by name. */
-    readonly deliveries?: Readonly<Record<string, string>>;
-    /** URLs of the campaigns' pages, by `KIND/NAME`. */
-    readonly campaigns: Readonly<Record<string, string>>;
 }
 
 type Options = Pick<pulumi.ComponentResourceOptions, "parent">;
@@ -233,19 +207,23 @@ export class MesosSite {
             const confirmation = { cluster: plan.cluster, confirmed: plan.confirm === plan.cluster };
             new MarathonWork("marathon", { ...work, ...marathon, ...agents, ...confirmation }, options);
         }
-        const outputs = this.createFrameworks(settings);
         if (metronome !== undefined) new MetronomeWork("metronome", { ...work, ...metronome }, options);
-        if (work.builds !== undefined && marathon !== undefined && metronome !== undefined) {
-            const pools = [...this.fixedPools.values()];
-            new ReleaseBuilder("builds", { ...work.builds, marathon, metronome, pools }, options);
-        }
-        if (work.notebooks !== undefined && marathon !== undefined)
-            new Notebooks(
-                "notebooks",
-                { apps: work.notebooks, marathon, pools: [...this.fixedPools.values()] },
-                options,
-            );
-        return outputs;
+        const site: WorkloadSite = {
+            plan: plan.workloads,
+            core: { zookeeper: this.zookeeper, masters: this.masters, site: this.context },
+            work: work.workloads,
+            marathon,
+            metronome,
+            pools: [...this.fixedPools.values()],
+            settings,
+            offered: [],
+            options,
+        };
+        const outputs: Partial<WorkloadOutputs> = {
+            ...(marathon && { marathon: endpointArgs(marathon.server, secret) }),
+            ...(metronome && { metronome: endpointArgs(metronome.server, secret) }),
+        };
+        return Object.assign(outputs, ...workloadComponents.list().map((create) => create(site))) as WorkloadOutputs;
     }
 
     private createOperatorSettings(): pulumi.Resource[] {
@@ -287,41 +265,6 @@ export class MesosSite {
         if (loadBalancers.length > 0)
             new LoadBalancer("load-balancer", { members: loadBalancers, ...args }, this.options);
         if (nameServers.length > 0) new Discovery("discovery", { members: nameServers, ...args }, this.options);
-    }
-
-    private createFrameworks(settings: readonly pulumi.Resource[]): WorkloadOutputs {
-        const { zookeeper, masters, context: site, options } = this;
-        const { workQueue, dds, analysis, campaigns, builds, deliveries } = this.plan.workloads;
-        if (dds !== undefined) new DdsSession("dds", { ...dds, zookeeper, masters, site }, options);
-        if (analysis !== undefined) new DaskClusters("analysis", { ...analysis, zookeeper, masters, site }, options);
-        if (workQueue !== undefined) {
-            const queue = new WorkQueue("work-queue", { ...workQueue, zookeeper, masters, site }, options);
-            const after = [...this.fixedPools.values(), ...settings];
-            for (const { name, kind, member } of campaigns) {
-                const Campaign = kind === "validation" ? ReleaseValidation : MonteCarlo;
-                new Campaign(name, { member, queue, after, site }, options);
-            }
-        }
-        if (deliveries !== undefined)
-            new ReleaseDelivery("deliveries", { members: deliveries.members, site, after: this.quorum }, options);
-        const password = workQueue?.password;
-        const { servers, readSecret } = this;
-        return {
-            ...(servers.marathon && { marathon: endpointArgs(servers.marathon, readSecret) }),
-            ...(servers.metronome && { metronome: endpointArgs(servers.metronome, readSecret) }),
-            ...(dds && { dds: dds.urls }),
-            ...(analysis && {
-                analysis: analysis.urls,
-                notebooks: Object.fromEntries(
-                    analysis.notebooks.map(({ name, url, secret }) => [name, { url, token: readSecret(secret) }]),
-                ),
-            }),
-            ...(workQueue && { catalogs: workQueue.catalogAddresses, workQueue: workQueue.urls }),
-            ...(password !== undefined && { password: this.secrets.value(password) }),
-            ...(builds && { builds }),
-            ...(deliveries && { deliveries: deliveries.urls }),
-            campaigns: Object.fromEntries(campaigns.map(({ kind, name, url }) => [`${kind}/${name}`, url])),
-        };
     }
 
     /** Nothing may depend on an elastic pool: the engine would refuse to delete its agents alone. */

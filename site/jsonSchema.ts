@@ -1,6 +1,6 @@
 /** The schema of a site as JSON Schema, for editors, the reference and messages. */
 import * as z from "zod";
-import { siteSchema } from "./schema";
+import { siteSchema } from "./workloads/siteSchema";
 
 export type JsonSchema = z.core.JSONSchema.JSONSchema;
 
@@ -20,7 +20,7 @@ let schema: JsonSchema | undefined;
 /** Describes a site as written in the stack file: fields with defaults are optional. */
 export function siteJsonSchema(): JsonSchema {
     schema ??= removeIntegerLimits({
-        ...z.toJSONSchema(siteSchema, { io: "input" }),
+        ...z.toJSONSchema(siteSchema(), { io: "input" }),
         $schema: undefined,
     }) as JsonSchema;
     return schema;

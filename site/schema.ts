@@ -3,13 +3,14 @@ import * as z from "zod";
 import { autoscalerSchema } from "./schema/autoscale";
 import { backupSchema } from "./schema/backup";
 import { certificatesSchema } from "./schema/certificates";
+import { discoverySchema, loadBalancerSchema } from "./schema/discovery";
 import { distributionSchema, releaseArchive } from "./schema/distribution";
 import { hostsSchema, sshSchema } from "./schema/hosts";
-import { discoverySchema, loadBalancerSchema } from "./schema/discovery";
-import { monitoringSchema } from "./schema/monitoring";
 import { mastersSchema } from "./schema/masters";
+import { monitoringSchema } from "./schema/monitoring";
 import { openstackSchema } from "./schema/openstack";
 import { poolSchema } from "./schema/pools";
+import { secretsSchema } from "./schema/secrets";
 import {
     definitionFolders,
     maintenanceSchema,
@@ -19,9 +20,7 @@ import {
     reservationsSchema,
     weightsSchema,
 } from "./schema/services";
-import { secretsSchema } from "./schema/secrets";
 import { booleanField, nonEmptyText } from "./schema/values";
-import { workloadsSchema } from "./schema/workloads";
 import { zookeeperSchema } from "./schema/zookeeper";
 
 const requirement = (meaning: string) =>
@@ -64,64 +63,96 @@ const frameworkSchema = z
     })
     .describe("A framework's principal and its rights. Its secret is generated.");
 
-export const siteSchema = z
-    .strictObject({
-        cluster: z
-            .string()
-            .regex(/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/, {
-                error: "must be lower-case letters, digits and dashes, up to 63",
-            })
-            .describe("Name of the cluster, as Mesos shows it."),
-        confirm: nonEmptyText(
-            "The cluster's name again, to allow a change that loses data. Remove it afterwards.",
-        ).optional(),
-        ssh: sshSchema.prefault({}).describe("How the hosts are reached over SSH. A host can have its own settings."),
-        distribution: distributionSchema,
-        nodejs: releaseArchive(
-            "Archive of Node.js for the site's own programs. It is installed below `/opt/pulumi-mesos`, and only on hosts whose system has no Node.js 18 or newer. Default: an official release of Node.js 22, which these hosts download.",
+/** The schemas of the fields of `workloads`. Each workload adds its own to this interface. */
+// eslint-disable-next-line @typescript-eslint/no-empty-object-type
+export interface WorkloadSchemas {}
+
+type WorkloadsSchema = z.ZodObject<Pick<WorkloadSchemas, keyof WorkloadSchemas>, z.core.$strict>;
+
+const fieldsBeforeWorkloads = {
+    cluster: z
+        .string()
+        .regex(/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/, {
+            error: "must be lower-case letters, digits and dashes, up to 63",
+        })
+        .describe("Name of the cluster, as Mesos shows it."),
+    confirm: nonEmptyText(
+        "The cluster's name again, to allow a change that loses data. Remove it afterwards.",
+    ).optional(),
+    ssh: sshSchema.prefault({}).describe("How the hosts are reached over SSH. A host can have its own settings."),
+    distribution: distributionSchema,
+    nodejs: releaseArchive(
+        "Archive of Node.js for the site's own programs. It is installed below `/opt/pulumi-mesos`, and only on hosts whose system has no Node.js 18 or newer. Default: an official release of Node.js 22, which these hosts download.",
+    ),
+    domain: z
+        .strictObject({
+            region: nonEmptyText("Region of the masters, and of every host without its own `region`."),
+        })
+        .optional()
+        .describe("Give every master and agent a fault domain (region and zone). Default: none."),
+    authentication: authenticationSchema.prefault({}),
+    taskUsers: z
+        .enum(["separate", "shared"])
+        .default("shared")
+        .describe(
+            "Users of tasks for which this file names none. `separate`, which `init` writes: each framework, the builds and their store get a user of their own, and other work may not use the last two. `shared`: all run as `nobody`.",
         ),
-        domain: z
-            .strictObject({
-                region: nonEmptyText("Region of the masters, and of every host without its own `region`."),
-            })
-            .optional()
-            .describe("Give every master and agent a fault domain (region and zone). Default: none."),
-        authentication: authenticationSchema.prefault({}),
-        taskUsers: z
-            .enum(["separate", "shared"])
-            .default("shared")
-            .describe(
-                "Users of tasks for which this file names none. `separate`, which `init` writes: each framework, the builds and their store get a user of their own, and other work may not use the last two. `shared`: all run as `nobody`.",
-            ),
-        certificates: certificatesSchema.prefault({}),
-        secrets: secretsSchema.optional(),
-        openstack: openstackSchema.optional(),
-        hosts: hostsSchema,
-        zookeeper: zookeeperSchema,
-        masters: mastersSchema,
-        pools: z.record(z.string(), poolSchema).default({}).describe("Agent pools by name."),
-        autoscaler: autoscalerSchema.optional(),
-        frameworks: z.record(z.string(), frameworkSchema).default({}).describe("Frameworks by principal."),
-        marathon: marathonSchema.optional(),
-        metronome: metronomeSchema.optional(),
-        loadBalancer: loadBalancerSchema.optional(),
-        discovery: discoverySchema.optional(),
-        workloads: workloadsSchema.prefault({}),
-        apps: definitionFolders("Marathon apps, pods and groups"),
-        jobs: definitionFolders("Metronome jobs"),
-        quotas: quotasSchema,
-        weights: weightsSchema,
-        reservations: reservationsSchema,
-        maintenance: maintenanceSchema,
-        backup: backupSchema.optional(),
-        monitoring: monitoringSchema.optional(),
-    })
-    .describe("A whole Apache Mesos site.");
+    certificates: certificatesSchema.prefault({}),
+    secrets: secretsSchema.optional(),
+    openstack: openstackSchema.optional(),
+    hosts: hostsSchema,
+    zookeeper: zookeeperSchema,
+    masters: mastersSchema,
+    pools: z.record(z.string(), poolSchema).default({}).describe("Agent pools by name."),
+    autoscaler: autoscalerSchema.optional(),
+    frameworks: z.record(z.string(), frameworkSchema).default({}).describe("Frameworks by principal."),
+    marathon: marathonSchema.optional(),
+    metronome: metronomeSchema.optional(),
+    loadBalancer: loadBalancerSchema.optional(),
+    discovery: discoverySchema.optional(),
+};
+
+const fieldsAfterWorkloads = {
+    apps: definitionFolders("Marathon apps, pods and groups"),
+    jobs: definitionFolders("Metronome jobs"),
+    quotas: quotasSchema,
+    weights: weightsSchema,
+    reservations: reservationsSchema,
+    maintenance: maintenanceSchema,
+    backup: backupSchema.optional(),
+    monitoring: monitoringSchema.optional(),
+};
+
+/** Spelt out, so that the package's type declarations refer to `WorkloadSchemas` instead of copying it. */
+export type SiteSchema = z.ZodObject<
+    typeof fieldsBeforeWorkloads & typeof fieldsAfterWorkloads & { workloads: z.ZodPrefault<WorkloadsSchema> },
+    z.core.$strict
+>;
+
+/** What a workload adds to the schema. */
+export interface WorkloadFields {
+    /** For a list in the manual, e.g. "release builds". */
+    readonly title: string;
+    /** Its fields of `workloads` in the stack file, as it adds them to {@link WorkloadSchemas}. */
+    readonly fields: z.ZodRawShape;
+}
+
+export function makeSiteSchema(registered: readonly WorkloadFields[]): SiteSchema {
+    const fields = Object.assign({}, ...registered.map((workload) => workload.fields)) as WorkloadsSchema["shape"];
+    const titles = registered
+        .map(({ title }) => title)
+        .join(", ")
+        .replace(/, ([^,]*)$/, " and $1");
+    const workloads = z.strictObject(fields).describe(`The site's own work: ${titles}.`).prefault({});
+    return z
+        .strictObject({ ...fieldsBeforeWorkloads, workloads, ...fieldsAfterWorkloads })
+        .describe("A whole Apache Mesos site.");
+}
 
 /** A site as written in the stack file. */
-export type SiteDeclaration = z.input<typeof siteSchema>;
+export type SiteDeclaration = z.input<SiteSchema>;
 /** A site as declared in the stack file, with all defaults. */
-export type SiteConfig = z.output<typeof siteSchema>;
+export type SiteConfig = z.output<SiteSchema>;
 export type HostConfigEntry = SiteConfig["hosts"][string];
 export type Distribution = SiteConfig["distribution"];
 export type SshConfig = SiteConfig["ssh"];

@@ -1,36 +1,12 @@
 /** The kinds of service on hosts. Whatever differs only by kind is read from this table, so that a new kind is described once. */
-import type { Tier } from "./plan/securityGroups";
-import type { HostSpec, Service } from "./plan/types";
+import type { ProbedService } from "../clients/probe";
+import type { AccessService, HostSpec, Service } from "./plan/types";
+import type { ServiceKind } from "./serviceKind";
+import { workloadTraits } from "./workloads/traits";
 
 export type ServiceKindName = Service["kind"];
 
-export interface ServiceKind {
-    /** Without an article, as in "load balancer". */
-    readonly title: string;
-    /** The title is a name and takes no article. @default false */
-    readonly isName?: true;
-    /**
-     * How the servers of a site depend on each other, which decides how they are restarted:
-     *
-     * - `quorum`: a majority must serve. One at a time, the leader last.
-     * - `leader`: one leads, the others stand by. One at a time, the leader last.
-     * - `agent`: tasks run there. Several at a time, drained first where a change would end the tasks.
-     * - `independent`: each serves alone. Several at a time.
-     * - `timer`: nothing listens.
-     */
-    readonly servers: "quorum" | "leader" | "agent" | "independent" | "timer";
-    /** First part of the names of its Pulumi resources. They are addresses in people's states: never change one. */
-    readonly resource: string;
-    /** Seconds from the restart to healthy: an estimate for the report. */
-    readonly restartSec: number;
-    /** Security group of virtual machines with the service. @default - the group of all machines is enough */
-    readonly securityGroup?: Tier;
-    /** Job in Prometheus, and how it gets the metrics: from the service itself or from the site's exporter. @default - not watched */
-    readonly job?: { readonly name: string; readonly from: "service" | "exporter" };
-}
-
-/** In the order in which services depend on each other, which is also the order of a rollout. */
-export const serviceKinds: Readonly<Record<ServiceKindName, ServiceKind>> = {
+const kindsBeforeWorkloads: Readonly<Record<string, ServiceKind>> = {
     zookeeper: {
         title: "ZooKeeper",
         isName: true,
@@ -91,57 +67,9 @@ export const serviceKinds: Readonly<Record<ServiceKindName, ServiceKind>> = {
         restartSec: 15,
         job: { name: "mesos-agent", from: "exporter" },
     },
-    workQueueCatalog: {
-        title: "Work Queue catalog",
-        servers: "independent",
-        resource: "catalog",
-        securityGroup: "workloads",
-        restartSec: 5,
-        job: { name: "work-queue-catalog", from: "exporter" },
-    },
-    workQueue: {
-        title: "Work Queue",
-        isName: true,
-        servers: "leader",
-        resource: "workQueue",
-        securityGroup: "workloads",
-        restartSec: 15,
-        job: { name: "work-queue", from: "service" },
-    },
-    campaign: {
-        title: "campaign",
-        servers: "independent",
-        resource: "campaign",
-        securityGroup: "workloads",
-        restartSec: 5,
-        job: { name: "campaign", from: "service" },
-    },
-    dds: {
-        title: "DDS",
-        isName: true,
-        servers: "leader",
-        resource: "dds",
-        securityGroup: "workloads",
-        restartSec: 15,
-        job: { name: "dds", from: "service" },
-    },
-    delivery: {
-        title: "delivery",
-        servers: "independent",
-        resource: "delivery",
-        securityGroup: "workloads",
-        restartSec: 5,
-        job: { name: "delivery", from: "service" },
-    },
-    analysis: {
-        title: "Dask",
-        isName: true,
-        servers: "leader",
-        resource: "analysis",
-        securityGroup: "workloads",
-        restartSec: 15,
-        job: { name: "analysis", from: "service" },
-    },
+};
+
+const kindsAfterWorkloads: Readonly<Record<string, ServiceKind>> = {
     autoscaler: {
         title: "autoscaler",
         servers: "independent",
@@ -162,14 +90,27 @@ export const serviceKinds: Readonly<Record<ServiceKindName, ServiceKind>> = {
     },
 };
 
+let table: Readonly<Record<ServiceKindName, ServiceKind>> | undefined;
+
+/** In the order in which services depend on each other, which is also the order of a rollout. */
+export function serviceKinds(): Readonly<Record<ServiceKindName, ServiceKind>> {
+    table ??= Object.fromEntries(
+        [kindsBeforeWorkloads, ...workloadTraits.list().map(({ kinds }) => kinds), kindsAfterWorkloads].flatMap(
+            (kinds) => Object.entries(kinds),
+        ),
+    ) as Record<ServiceKindName, ServiceKind>;
+    return table;
+}
+
 /** The title as the subject of a sentence: "the load balancer", "Marathon". */
 export function titleInSentence(kind: ServiceKindName): string {
-    const { title, isName } = serviceKinds[kind];
+    const { title, isName } = serviceKinds()[kind];
     return isName ? title : `the ${title}`;
 }
 
 /** Kinds whose servers elect a leader. */
-export const hasLeader = (kind: ServiceKindName): boolean => ["quorum", "leader"].includes(serviceKinds[kind].servers);
+export const hasLeader = (kind: ServiceKindName): boolean =>
+    ["quorum", "leader"].includes(serviceKinds()[kind].servers);
 
 /** The port for clients; undefined for a kind without one. */
 export function servicePort(service: Service): number | undefined {
@@ -178,11 +119,16 @@ export function servicePort(service: Service): number | undefined {
 }
 
 /** Kinds that have a port. */
-export const listens = (kind: ServiceKindName): boolean => serviceKinds[kind].servers !== "timer";
+export const listens = (kind: ServiceKindName): boolean => serviceKinds()[kind].servers !== "timer";
 
-/** Kinds of which a host can run several, each in a tier like `production/NAME`. */
-export const hasNamedInstances = (kind: string): boolean => kind === "campaign" || kind === "delivery";
+/** What a probe needs to know of a service without a quorum or a leader. */
+export const toProbed = (service: AccessService): ProbedService => ({
+    ...service,
+    healthPath: serviceKinds()[service.kind].healthPath,
+});
 
 /** First part of the name of a service's resource. */
 export const resourcePrefix = ({ service, rollout }: Pick<HostSpec, "service" | "rollout">): string =>
-    hasNamedInstances(service.kind) ? rollout.tier.replace("/", "-") : serviceKinds[service.kind].resource;
+    serviceKinds()[service.kind].hasNamedInstances
+        ? rollout.tier.replace("/", "-")
+        : serviceKinds()[service.kind].resource;

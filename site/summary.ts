@@ -2,7 +2,7 @@
 import { listServices } from "./plan/services";
 import type { HostSetupPlan } from "./plan/setup";
 import type { HostSpec, SitePlan } from "./plan/types";
-import { hasNamedInstances, serviceKinds } from "./serviceKinds";
+import { serviceKinds } from "./serviceKinds";
 
 function describeHost({ host, connection, service }: HostSpec): string {
     const details: string[] = [];
@@ -25,7 +25,7 @@ function describeTier({ zookeeper, masters, pools }: SitePlan, tier: string, hos
     const limits = pools.find(({ name }) => tier === `pool/${name}`)?.autoscale;
     if (limits !== undefined) return `${tier.replace("/", " ")}: ${limits.min} to ${limits.max} agents, elastic`;
     if (kind === "mesosAgent") return `${tier.replace("/", " ")}: ${hosts.length} agents`;
-    const name = hasNamedInstances(kind) ? tier.replace("/", " ") : serviceKinds[kind].title;
+    const name = serviceKinds()[kind].hasNamedInstances ? tier.replace("/", " ") : serviceKinds()[kind].title;
     return `${name}: ${hosts.length} host${hosts.length === 1 ? "" : "s"}`;
 }
 

@@ -1,11 +1,7 @@
 /** Checks a whole stack file at once. */
 import type { Issue } from "../common/issue";
-import { checkAnalysis } from "./checks/analysis";
 import { checkAutoscale } from "./checks/autoscale";
 import { checkBackup } from "./checks/backup";
-import { checkBuilds } from "./checks/builds";
-import { checkDds } from "./checks/dds";
-import { checkDeliveries } from "./checks/delivery";
 import { checkDiscovery } from "./checks/discovery";
 import { checkDistributions } from "./checks/distributions";
 import { checkFlags } from "./checks/flags";
@@ -31,14 +27,14 @@ import { correctSpellings } from "./checks/spellings";
 import { checkTaskUsers } from "./checks/taskUsers";
 import { checkVirtualMachines } from "./checks/virtualMachines";
 import { checkWork } from "./checks/work";
-import { checkWorkloads } from "./checks/workloads";
 import { checkDomains } from "./checks/zones";
 import { checkZooKeeper } from "./checks/zookeeper";
 import { formatPath } from "./fieldPath";
-import { withAnalystRights } from "./plan/analysts";
 import { expandHosts, type Host } from "./plan/hosts";
 import { withTaskUsers } from "./plan/taskUsers";
-import { siteSchema, type SiteConfig, type SiteDeclaration } from "./schema";
+import type { SiteConfig, SiteDeclaration } from "./schema";
+import { siteSchema } from "./workloads/siteSchema";
+import { workloads } from "./workloads/workload";
 
 export interface ValidatedSite {
     /** Undefined if the shape of the file has errors. Without issues, it can be planned. */
@@ -70,11 +66,7 @@ const checks: readonly Check[] = [
     checkDiscovery,
     checkWork,
     checkWorkloads,
-    checkDds,
-    checkAnalysis,
     checkBackup,
-    checkBuilds,
-    checkDeliveries,
     checkTaskUsers,
     checkMesosTls,
     checkMesosVersion,
@@ -82,6 +74,10 @@ const checks: readonly Check[] = [
     checkFlags,
     checkConfirm,
 ];
+
+function checkWorkloads(input: CheckInput, report: Report): void {
+    for (const { check } of workloads.list()) check(input, report);
+}
 
 function checkConfirm({ site: { confirm, cluster } }: CheckInput, report: Report): void {
     if (confirm === undefined) return;
@@ -128,23 +124,22 @@ export function validateSite(value: unknown): ValidatedSite {
     return { site, hosts, issues: mergeRepeated([...spelling.issues, ...issues]), warnings: mergeRepeated(warnings) };
 }
 
-/** The section in which each error has looked for a name. The repair may have dropped an entry that has errors of its own. */
-const referencedSections: Readonly<Record<string, string>> = {
-    HOST_UNKNOWN: "hosts",
-    BUILDER_POOL: "pools",
-    ANALYSIS_POOL: "pools",
-    RELEASE_BUILDER: "workloads.builds.builders",
-    RELEASE_SIZE: "workloads.builds.builders",
-    RELEASE_RECIPES: "workloads.builds.mirror",
-    CHECK_SOURCE: "workloads.builds.mirror",
-    DELIVERY_RELEASE: "workloads.builds.releases",
-};
+/** The section in which an error has looked for a name. The repair may have dropped an entry that has errors of its own. */
+function findReferencedSection(code: string): string | undefined {
+    if (code === "HOST_UNKNOWN") return "hosts";
+    return workloads.list().flatMap(({ referencedSections }) => referencedSections?.[code] ?? [])[0];
+}
+
+/** Last to first: the masters' files record the order of each principal's users. */
+const completeSite = (parsed: SiteConfig, declared: SiteDeclaration): SiteConfig =>
+    workloads
+        .list()
+        .reduceRight((site, { complete }) => complete?.(site, declared) ?? site, withTaskUsers(parsed, declared));
 
 function validateConfig(config: unknown): ValidatedSite {
-    const completeSite = (site: SiteConfig) => withAnalystRights(withTaskUsers(site, config as SiteDeclaration));
-    const parsed = siteSchema.safeParse(config);
+    const parsed = siteSchema().safeParse(config);
     if (parsed.success) {
-        const site = completeSite(parsed.data);
+        const site = completeSite(parsed.data, config as SiteDeclaration);
         const { hosts, report } = checkSite(site);
         return { site, hosts, issues: report.errors, warnings: report.warnings };
     }
@@ -163,9 +158,9 @@ function validateConfig(config: unknown): ValidatedSite {
             changedPaths.push(formatPath(error.path.slice(0, -1)));
     const hasErrors = (section: string | undefined): boolean =>
         section !== undefined && issues.some(({ path }) => isSameOrInside(path, section));
-    const others = checkSite(completeSite(repaired)).report.errors.filter(
+    const others = checkSite(completeSite(repaired, config as SiteDeclaration)).report.errors.filter(
         ({ code, path }) =>
-            !hasErrors(referencedSections[code]) && !changedPaths.some((changed) => isSameOrInside(changed, path)),
+            !hasErrors(findReferencedSection(code)) && !changedPaths.some((changed) => isSameOrInside(changed, path)),
     );
     return { hosts: new Map(), issues: [...issues, ...others], warnings: [] };
 }

@@ -7,8 +7,8 @@ const suites = [
     "unit/cli/rescue/pieces",
     "unit/clients/pythonSession",
     "unit/programs/backup/*",
-    "unit/programs/builds/releases",
-    "unit/programs/builds/retry",
+    "unit/workloads/builds/releases",
+    "unit/workloads/builds/retry",
     "unit/provider/hostLibrary",
     "unit/provider/schedulerDriver",
 ];

@@ -12,5 +12,6 @@ module.exports.tier = (name) => ({
     testEnvironment: "node",
     runtime: "<rootDir>/tests/runtime.js",
     transform,
+    setupFiles: ["<rootDir>/tests/workloads.js"],
     testMatch: [`<rootDir>/tests/${name}/**/*.test.ts`],
 });

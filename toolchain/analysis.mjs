@@ -11,7 +11,7 @@ const needed = ["distributed", "jupyterlab", "cryptography"];
 /** The texts of pulumi_mesos_dask, by their paths in the package mesos-analysis. */
 export function readDaskModule() {
   const folder = "python/pulumi_mesos_dask";
-  const dir = join(projectDir, "programs", "analysis", folder);
+  const dir = join(projectDir, "workloads", "analysis", "program", folder);
   const names = readdirSync(dir).filter((name) => name.endsWith(".py")).sort();
   return Object.fromEntries(names.map((name) => [`${folder}/${name}`, readFileSync(join(dir, name), "utf8")]));
 }

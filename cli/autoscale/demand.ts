@@ -1,67 +1,12 @@
-/** Work that waits for agents, from the answers of Work Queue, Dask, Marathon and Metronome. */
-import { type App, type Demand, demandOfApp, demandOfJob, demandOfPod } from "../../clients/marathon/definitions";
+/** Work that waits for agents, from the answers of Marathon and Metronome. */
+import { type App, demandOfApp, demandOfJob, demandOfPod } from "../../clients/marathon/definitions";
 import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
-import type { AnalysisStatus } from "../../programs/analysis/report";
-import { OVERHEAD_MIB } from "../../programs/workqueue/placing";
-import type { WorkQueueStatus } from "../../programs/workqueue/report";
-import { roleOfProject } from "../../programs/workqueue/settings";
-import { expandNames } from "../../site/plan/hosts";
-import { schedulerRole } from "../../site/plan/schedulers";
-import type { SiteConfig } from "../../site/schema";
+import type { MissingTasks } from "../../site/workloads/needs";
 import { resourceKinds } from "../why/amounts";
 import type { RoleState } from "../why/mesosState";
 
 /** Equal tasks that have no agent yet. */
-export interface Waiting {
-    /** E.g. "app /shop/web". */
-    readonly name: string;
-    readonly count: number;
-    /** Of one task. */
-    readonly demand: Demand;
-    /** Its framework leaves agents with GPUs to tasks that need them. @default false */
-    readonly avoidsGpus?: boolean;
-    /** The hosts that its framework uses. @default all */
-    readonly hosts?: readonly string[];
-}
-
-/** Workers that the backlog needs, within the framework's ceiling. */
-export function findWaitingWorkers({ missing = [] }: Pick<WorkQueueStatus, "missing">, site: SiteConfig): Waiting[] {
-    const config = site.workloads.workQueue;
-    if (config === undefined) return [];
-    const roleOf = roleOfProject({ role: schedulerRole(site, config), roles: config.roles });
-    const containerizer = config.container?.containerizer ?? "mesos";
-    const images = config.container?.containerizer === "mesos" ? "docker" : undefined;
-    return missing.flatMap(({ project, size: sizeName, count }) => {
-        const size = config.sizes.find(({ name }) => name === sizeName);
-        if (size === undefined) return [];
-        const demand: Demand = {
-            instances: count,
-            cpus: size.cpus ?? size.cores,
-            memMiB: size.memMiB + OVERHEAD_MIB,
-            diskMiB: size.diskMiB,
-            gpus: size.gpus,
-            role: roleOf(project),
-            constraints: [],
-            hostPorts: [],
-            container: { containerizer, images },
-        };
-        return [{ name: `Work Queue project ${project}`, count, demand, avoidsGpus: size.gpus === 0 }];
-    });
-}
-
-export function findWaitingDaskWorkers(
-    { clusters = [] }: Pick<AnalysisStatus, "clusters">,
-    site: SiteConfig,
-): Waiting[] {
-    const ranges = site.workloads.analysis?.pools?.flatMap((pool) => site.pools[pool]?.hosts ?? []);
-    const hosts = ranges && expandNames(ranges, "").map(({ name }) => name);
-    return clusters
-        .filter(({ missing }) => missing > 0)
-        .map(({ user, role, size, missing: count }) => {
-            const demand: Demand = { ...size, instances: count, gpus: 0, role, constraints: [], hostPorts: [] };
-            return { name: `Dask cluster of ${user}`, count, demand, avoidsGpus: true, hosts };
-        });
-}
+export type Waiting = Omit<MissingTasks, "noun">;
 
 /**
  * Leaves out apps and pods that are delayed after failures: more agents would not help them.

@@ -3,9 +3,7 @@ import { HttpMesosClient } from "../../clients/mesos/client";
 import { volumesIn } from "../../clients/mesos/volumes";
 import { openSsh } from "../../clients/ssh/ssh";
 import { firstLine } from "../../common/errors";
-import { asObject, objectsIn } from "../../common/json";
-import type { AnalysisStatus } from "../../programs/analysis/report";
-import type { WorkQueueStatus } from "../../programs/workqueue/report";
+import { asObject, type JsonObject, objectsIn } from "../../common/json";
 import type { PoolPlan, SitePlan } from "../../site";
 import { agentCapacities } from "../../site/plan/capacities";
 import { withAuthorities } from "../../site/plan/certificates";
@@ -13,20 +11,16 @@ import { findRecordedHosts } from "../../site/plan/elastic";
 import { routeTo } from "../../site/plan/routes";
 import { schedulerRole, schedulerServer } from "../../site/plan/schedulers";
 import type { SiteConfig } from "../../site/schema";
+import { serviceKinds } from "../../site/serviceKinds";
+import type { DeclaredFramework } from "../../site/workloads/needs";
+import { listNeeds, listParts } from "../../site/workloads/workload";
 import { connectBastion } from "../rescue/cloud/connections";
 import { PulumiStack } from "../rescue/pulumiStack";
 import { planStack, type StackLocation } from "../stack";
 import type { AgentState, MesosState } from "../why/mesosState";
 import { SiteServers } from "../why/servers";
 import type { Slot } from "./decide";
-import {
-    findWaitingDaskWorkers,
-    findWaitingInstances,
-    findWaitingRuns,
-    findWaitingWorkers,
-    limitToRoleQuotas,
-    type Waiting,
-} from "./demand";
+import { findWaitingInstances, findWaitingRuns, limitToRoleQuotas, type Waiting } from "./demand";
 import type { RecordedState } from "./engine";
 import { agentResource } from "./guard";
 import { fetchStatus } from "./status";
@@ -91,18 +85,15 @@ export class SiteObserver {
         return mesos;
     }
 
-    private async readWorkers(kind: "workQueue" | "analysis"): Promise<Waiting[]> {
-        const { plan, site } = this.servers.access;
-        const members = plan.workloads[kind]?.members;
-        if (members === undefined) return [];
+    private async readMissingTasks({ kind, listMissingTasks }: DeclaredFramework): Promise<Waiting[]> {
+        const { members = [] } =
+            listParts(this.servers.access.plan, "frameworks").find((one) => one.kind === kind) ?? {};
         const answers = await Promise.all(
-            members.map((member) =>
-                fetchStatus<Omit<WorkQueueStatus & AnalysisStatus, "counters">>(member).catch(() => undefined),
-            ),
+            members.map((member) => fetchStatus<JsonObject>(member).catch(() => undefined)),
         );
-        const leader = answers.find((status) => status?.leads === true);
+        const leader = answers.find((status) => status?.["leads"] === true);
         if (leader === undefined) throw new Error("no leader answers");
-        return kind === "analysis" ? findWaitingDaskWorkers(leader, site) : findWaitingWorkers(leader, site);
+        return listMissingTasks(leader);
     }
 
     /** @throws {Error} when the masters do not answer */
@@ -120,8 +111,9 @@ export class SiteObserver {
         };
         const [mesos, ...queues] = await Promise.all([
             this.readMesos(),
-            tryQueue("Work Queue", this.readWorkers("workQueue")),
-            tryQueue("Dask", this.readWorkers("analysis")),
+            ...listNeeds(access.site, "frameworks")
+                .filter(({ growsPools }) => growsPools)
+                .map((framework) => tryQueue(serviceKinds()[framework.kind].title, this.readMissingTasks(framework))),
             tryQueue("Marathon", marathon?.readPath("/v2/queue").then(findWaitingInstances)),
             tryQueue(
                 "Metronome",

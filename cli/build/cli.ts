@@ -1,13 +1,13 @@
 /** `pulumi-mesos build`: runs one declared build immediately. */
 import type { Endpoint } from "../../clients/http/group";
 import { MetronomeClient } from "../../clients/metronome/client";
-import { planBuilds } from "../../site/plan/builds";
 import { withAuthorities } from "../../site/plan/certificates";
-import type { SitePlan } from "../../site/plan/types";
 import { routeToMembers, routeToScheduler } from "../../site/plan/routes";
-import { listServices } from "../../site/plan/services";
 import { schedulerServer } from "../../site/plan/schedulers";
+import { listServices } from "../../site/plan/services";
+import type { SitePlan } from "../../site/plan/types";
 import type { SiteConfig } from "../../site/schema";
+import { planBuilds } from "../../workloads/builds/plan/definitions";
 import { UsageError } from "../commandLine";
 import { connectBastion } from "../rescue/cloud/connections";
 import { PulumiStack } from "../rescue/pulumiStack";

@@ -3,8 +3,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { HttpGroup } from "../../clients/http/group";
 import type { MetronomeClient } from "../../clients/metronome/client";
 import type { Route } from "../../clients/ssh/connection";
-import type { RunRecord } from "../../programs/builds/runs";
-import type { StoreStatus } from "../../programs/builds/store";
+import type { RunRecord } from "../../workloads/builds/program/runs";
+import type { StoreStatus } from "../../workloads/builds/program/store";
 import { type RunState, runStateOf } from "./runState";
 import type { SelectedBuild } from "./selectBuild";
 

@@ -1,6 +1,6 @@
 /** The state of a run, from the answers of Metronome and the store. Pure. */
 import { isObject, type JsonObject, formatValue } from "../../common/json";
-import { formatPackageCounts, type RunRecord } from "../../programs/builds/runs";
+import { formatPackageCounts, type RunRecord } from "../../workloads/builds/program/runs";
 
 export interface Observation {
     /** Metronome's id of the run. */

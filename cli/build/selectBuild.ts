@@ -2,11 +2,11 @@
 import { z } from "zod";
 import type { JsonObject } from "../../common/json";
 import { findNearest } from "../../common/nearest";
-import { releaseFields } from "../../programs/builds/settings";
 import { isSecretName } from "../../programs/service/settings";
-import { buildDefinitions, buildName, buildJobId } from "../../site/plan/builds";
 import type { SitePlan } from "../../site/plan/types";
 import type { SiteConfig } from "../../site/schema";
+import { buildDefinitions, buildJobId, buildName, temporaryRelease } from "../../workloads/builds/plan/definitions";
+import { releaseFields } from "../../workloads/builds/program/settings";
 import { UsageError } from "../commandLine";
 
 /** What differs from the declared release. */
@@ -47,9 +47,6 @@ const optionsSchema = z
         }),
     })
     .partial();
-
-/** Under its own name, a changed build does not become the latest of its release. */
-export const temporaryRelease = (release: string): string => `${release}.now`;
 
 function findRelease(name: string, releases: readonly string[]): string {
     // Names of releases may contain dots: the longest match counts.

@@ -46,7 +46,7 @@ export function buildInventory(
 
 /** Two plays for each service. Servers that are down come first, and together: a quorum can only form that way. */
 export function buildPlaybook(configs: readonly HostConfigInputs[]): object[] {
-    const kinds = Object.keys(serviceKinds);
+    const kinds = Object.keys(serviceKinds());
     const sorted = [...configs].sort((a, b) => kinds.indexOf(a.service.kind) - kinds.indexOf(b.service.kind));
     return [...groupBy(sorted, resourcePrefix)].flatMap(([name, members]) => {
         const limits = members.map(({ service, rollout }) => (hasLeader(service.kind) ? 1 : rollout.maxUnavailable));

@@ -86,7 +86,7 @@ function planProbe({ host, service, connection }: HostConfigInputs): Probe | und
 
 export function describeService({ config, files }: DeployedService): ExportedService {
     const { service, host } = config;
-    const isQuorum = serviceKinds[service.kind].servers === "quorum" && "members" in service;
+    const isQuorum = serviceKinds()[service.kind].servers === "quorum" && "members" in service;
     const members = isQuorum ? service.members.map(({ name }) => name) : [];
     const permissions = Object.entries(config.files).map(
         ([path, { mode, owner, group }]) => [path, { mode, owner, group }] as const,

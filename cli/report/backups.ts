@@ -1,5 +1,5 @@
 /** The latest backup of each part of a site, whether the hosts' timer or `pulumi-mesos backup` has made it. */
-import type { BackupStore } from "../../clients/backups/store";
+import type { BackupStore } from "../../clients/backups/backupStore";
 import type { Ssh } from "../../clients/ssh/ssh";
 import { firstLine } from "../../common/errors";
 import { planSite } from "../../site";

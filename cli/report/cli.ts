@@ -1,21 +1,22 @@
 /** `pulumi-mesos report`: reports what a preview would change. */
 import { appendFileSync, writeFileSync } from "node:fs";
-import { prepareCloudVariables } from "../cloudVariables";
-import { UsageError, warnOfUnusedOptions } from "../commandLine";
 import { shortStackName } from "../../clients/pulumiProject";
 import { openSsh } from "../../clients/ssh/ssh";
+import { prepareCloudVariables } from "../cloudVariables";
+import { UsageError, warnOfUnusedOptions } from "../commandLine";
 import { locateStack } from "../stack";
 import { formatNames } from "../text";
 import { readDeclaredBackups } from "./backups";
 import { findDeviations } from "./deviations";
 import { readElasticPools } from "./elasticPools";
 import { findFailures, parsePolicy, type PolicyWord } from "./policy";
-import { renderMarkdown } from "./renderMarkdown";
 import { postComment } from "./postComment";
+import { renderMarkdown } from "./renderMarkdown";
 import { createReport } from "./report";
 import { readRecordedPreview, runPreview } from "./runPreview";
 import type { Preview } from "./steps";
 import type { ReportOptions } from "./verb";
+import "../../workloads";
 
 function write(file: string, text: string): void {
     if (file === "-") process.stdout.write(text);

@@ -62,7 +62,7 @@ const sumOfLongest = (waves: readonly (readonly HostChange[])[], secondsOf: (hos
     waves.reduce((sum, wave) => sum + Math.max(...wave.map(secondsOf)), 0);
 
 const expectedSecOf = (host: HostChange): number =>
-    serviceKinds[host.kind].restartSec + (isMoved(host) ? newMachineSec.usual : 0);
+    serviceKinds()[host.kind].restartSec + (isMoved(host) ? newMachineSec.usual : 0);
 
 const atMostSecOf = (host: HostChange): number =>
     host.healthTimeoutSec +
@@ -108,7 +108,7 @@ export function planRollout(changes: readonly HostChange[]): RolloutStep[] {
         (change) =>
             isMoved(change) || (change.action === "changes" && (change.restarts.length > 0 || isNewAgent(change))),
     );
-    const kinds = Object.keys(serviceKinds);
+    const kinds = Object.keys(serviceKinds());
     return [...groupBy(restarting, ({ tier }) => tier)]
         .sort(([a, [x]], [b, [y]]) => kinds.indexOf(x.kind) - kinds.indexOf(y.kind) || a.localeCompare(b))
         .map(([tier, hosts]) => planTier(tier, hosts));

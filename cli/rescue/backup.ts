@@ -2,8 +2,8 @@
 import { readFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
 import { encryptFor } from "../../clients/age";
+import type { BackupStore } from "../../clients/backups/backupStore";
 import { manifestName } from "../../clients/backups/location";
-import type { BackupStore } from "../../clients/backups/store";
 import { openSsh } from "../../clients/ssh/ssh";
 import { firstLine, UserError } from "../../common/errors";
 import { readFacts } from "./archive";

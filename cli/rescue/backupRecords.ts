@@ -1,7 +1,7 @@
 /** When each part was last backed up, according to the hosts and to the store. */
 import { dirname } from "node:path/posix";
+import type { BackupStore } from "../../clients/backups/backupStore";
 import { manifestName } from "../../clients/backups/location";
-import type { BackupStore } from "../../clients/backups/store";
 import type { Ssh } from "../../clients/ssh/ssh";
 import { quoteForShell } from "../../common/formats/shell";
 import { lastBackupFile } from "../../site/plan/backup";

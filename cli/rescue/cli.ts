@@ -1,6 +1,6 @@
 /** `pulumi-mesos backup`, `restore` and `adopt`. */
 import { resolve } from "node:path";
-import type { BackupStore } from "../../clients/backups/store";
+import type { BackupStore } from "../../clients/backups/backupStore";
 import { UserError } from "../../common/errors";
 import { keepMembers } from "../../site/plan/elastic";
 import { recoverMembers } from "../autoscale/members";

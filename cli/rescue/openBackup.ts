@@ -1,8 +1,8 @@
 /** Reads backups. The data is used only if checksums, encryption and contents agree. */
 import { gunzipSync } from "node:zlib";
 import { decryptWith } from "../../clients/age";
+import type { BackupStore } from "../../clients/backups/backupStore";
 import { manifestName } from "../../clients/backups/location";
-import type { BackupStore } from "../../clients/backups/store";
 import { UserError } from "../../common/errors";
 import { readFacts } from "./archive";
 import {

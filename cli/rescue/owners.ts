@@ -13,6 +13,7 @@ import { zookeeperSecret, zookeeperUser } from "../../site/plan/principals";
 import { routeToMembers } from "../../site/plan/routes";
 import type { LoginPlan } from "../../site/plan/types";
 import { frameworkStates } from "../../site/plan/zookeeperRoot";
+import { listSchedulerPlans } from "../../site/workloads/workload";
 import { setAdministrator } from "./hosts";
 import type { PulumiStack } from "./pulumiStack";
 import type { RescueSite } from "./site";
@@ -32,7 +33,7 @@ export interface OwnedPath {
 /** The paths at which the site's own masters and schedulers keep their state. */
 export function listOwnedPaths({ site, plan }: Pick<RescueSite, "site" | "plan">): OwnedPath[] {
     const masters = { path: site.masters.zkPath, user: zookeeperUser, secret: zookeeperSecret };
-    return [...(plan.masters.members.length > 0 ? [masters] : []), ...frameworkStates(plan)];
+    return [...(plan.masters.members.length > 0 ? [masters] : []), ...frameworkStates(listSchedulerPlans(plan))];
 }
 
 /** Without the frameworks that have no password yet: `up` adds them. */

@@ -2,14 +2,11 @@
 import type { Connection } from "../../clients/ssh/connection";
 import { UserError } from "../../common/errors";
 import { formatIssues, type SitePlan } from "../../site";
-import {
-    type BackupPartSettings,
-    registryBackupSettings,
-    frameworkStatePaths,
-    zookeeperBackupSettings,
-} from "../../site/plan/backup";
+import { type BackupPartSettings, registryBackupSettings, zookeeperBackupSettings } from "../../site/plan/backup";
 import { expandHosts, resolveHosts } from "../../site/plan/hosts";
+import { frameworkStates } from "../../site/plan/zookeeperRoot";
 import type { SiteConfig } from "../../site/schema";
+import { listSchedulerPlans } from "../../site/workloads/workload";
 import { planStackFile, type StackLocation } from "../stack";
 import type { HostPart, Requirements } from "./manifest";
 import type { Progress } from "./progress";
@@ -38,7 +35,8 @@ export interface RescueContext {
 
 export function findMembers(site: SiteConfig, plan: SitePlan): RescueSite["members"] {
     const masters = resolveHosts(site.masters.members ?? [], expandHosts(site).hosts);
-    const zookeeper = zookeeperBackupSettings(site, frameworkStatePaths(plan.schedulers, plan.workloads));
+    const statePaths = frameworkStates(listSchedulerPlans(plan)).map(({ path }) => path);
+    const zookeeper = zookeeperBackupSettings(site, statePaths);
     return {
         zookeeper: plan.zookeeper.members.map(({ host, connection }) => ({ host, connection, settings: zookeeper })),
         registry: masters.map((host) => ({

@@ -1,8 +1,9 @@
 /** Opens a store of backups with the site's settings and secrets. */
+import type { BackupStore } from "../../clients/backups/backupStore";
 import { storeKindOf } from "../../clients/backups/location";
 import type { S3Access } from "../../clients/backups/s3Store";
 import { parseSshLocation } from "../../clients/backups/sshLogin";
-import { type BackupStore, openStore } from "../../clients/backups/store";
+import { openStore } from "../../clients/backups/store";
 import type { Connection } from "../../clients/ssh/connection";
 import { UserError } from "../../common/errors";
 import { s3Secrets } from "../../site/plan/backup";

@@ -12,6 +12,7 @@ import { drawSite, insertPicture } from "../../site/picture";
 import { describePlan } from "../../site/summary";
 import { warnOfUnusedOptions } from "../commandLine";
 import { findProject, locateStack, planStackFile } from "../stack";
+import "../../workloads";
 
 /** @param options `stack`: a stack, or the path of a file. In this project's own checkout, the lab's files are found too. */
 function findStackFile({ stack, cwd }: { readonly stack?: string; readonly cwd?: string }): string {

@@ -1,10 +1,10 @@
 /** The state of a site as data: what `pulumi-mesos status --json` prints, and what table and page show. */
 import type { CertificateValidity } from "../../clients/x509/validity";
 import { serviceKinds } from "../../site/serviceKinds";
+import type { ServicePage } from "../../site/workloads/workload";
 import type { AutoscalerStatus } from "../autoscale/status";
 import type { BackupStatus } from "../report/backups";
 import type { WorkIds } from "../why/declaredWork";
-import type { ServicePage } from "./pages";
 
 export type State = "leader" | "follower" | "serving" | "active" | "drained" | "inactive" | "down" | "unknown";
 
@@ -111,10 +111,9 @@ export interface ServiceOnHost {
 export const servicesOnHosts = ({ zones }: Pick<SiteStatus, "zones">): ServiceOnHost[] =>
     zones.flatMap(({ hosts }) => hosts.flatMap((host) => host.services.map((service) => ({ host, service }))));
 
-const titles = Object.values(serviceKinds).map(({ title }) => title);
-
 /** Services that others depend on have a low rank. */
-export const rankOf = ({ what }: Pick<ServiceStatus, "what">): number => titles.indexOf(what);
+export const rankOf = ({ what }: Pick<ServiceStatus, "what">): number =>
+    Object.values(serviceKinds()).findIndex(({ title }) => title === what);
 
 export function sumLoads(loads: readonly Load[]): Load {
     const sum = (valueOf: (load: Load) => number): number =>

@@ -2,12 +2,7 @@
 import type { HostSpec, SitePlan } from "../../site/plan/types";
 import type { SiteConfig } from "../../site/schema";
 import { serviceKinds } from "../../site/serviceKinds";
-
-export interface ServicePage {
-    /** E.g. "Marathon on bm1". */
-    readonly title: string;
-    readonly url: string;
-}
+import { listParts, type ServicePage } from "../../site/workloads/workload";
 
 /** Where the page is not at the root. Metronome has no page for people, but a browser can show its list of jobs. */
 const paths = { metronome: "/v1/jobs", monitoring: "/alerts" } as const;
@@ -16,7 +11,7 @@ function masterPages({ masters }: SitePlan): ServicePage[] {
     // During the change to TLS, some masters still accept plain text only.
     const scheme = masters.tls?.mode === "required" ? "https" : "http";
     return masters.endpoints.map(({ name, address, port }) => ({
-        title: `${serviceKinds.mesosMaster.title} on ${name}`,
+        title: `${serviceKinds().mesosMaster.title} on ${name}`,
         url: `${scheme}://${address}:${port}/`,
     }));
 }
@@ -25,7 +20,7 @@ function masterPages({ masters }: SitePlan): ServicePage[] {
 function memberPages(members: readonly HostSpec[], urls: readonly string[], path = "/"): ServicePage[] {
     return members.flatMap(({ host, service }, index) => {
         const base = urls[index];
-        const title = `${serviceKinds[service.kind].title} on ${host}`;
+        const title = `${serviceKinds()[service.kind].title} on ${host}`;
         return base === undefined ? [] : [{ title, url: new URL(path, base).href }];
     });
 }
@@ -35,13 +30,12 @@ function existingPages({ marathon, metronome }: SiteConfig): ServicePage[] {
     const pagesOf = (title: string, urls: readonly string[] = [], path = "/"): ServicePage[] =>
         urls.map((base) => ({ title: `${title} at ${new URL(base).host}`, url: new URL(path, base).href }));
     return [
-        ...pagesOf(serviceKinds.marathon.title, marathon?.existing?.urls),
-        ...pagesOf(serviceKinds.metronome.title, metronome?.existing?.urls, paths.metronome),
+        ...pagesOf(serviceKinds().marathon.title, marathon?.existing?.urls),
+        ...pagesOf(serviceKinds().metronome.title, metronome?.existing?.urls, paths.metronome),
     ];
 }
 
 export function listPages(plan: SitePlan, site: SiteConfig): ServicePage[] {
-    const { workQueue, dds, analysis, campaigns, builds } = plan.workloads;
     const monitors = plan.monitoring?.monitors ?? [];
     const monitorUrls = monitors.map(({ connection, service }) =>
         "port" in service ? `http://${connection.address}:${service.port}` : "",
@@ -52,16 +46,8 @@ export function listPages(plan: SitePlan, site: SiteConfig): ServicePage[] {
             memberPages(members, urls, kind === "metronome" ? paths.metronome : undefined),
         ),
         ...existingPages(site),
-        ...[workQueue, dds, analysis].flatMap((framework) =>
-            framework === undefined ? [] : memberPages(framework.members, framework.urls),
-        ),
-        ...(analysis?.notebooks ?? []).map(({ name, url }) => ({ title: `JupyterLab of ${name}`, url })),
-        ...campaigns.map(({ name, url }) => ({ title: `${serviceKinds.campaign.title} ${name}`, url })),
-        ...(builds === undefined ? [] : [{ title: "release builds", url: builds.url }]),
-        ...Object.entries(plan.workloads.deliveries?.urls ?? {}).map(([name, url]) => ({
-            title: `delivery ${name}`,
-            url,
-        })),
+        ...listParts(plan, "frameworks").flatMap(({ members, urls }) => memberPages(members, urls)),
+        ...listParts(plan, "pages"),
         ...memberPages(monitors, monitorUrls, paths.monitoring),
     ];
 }

@@ -34,7 +34,7 @@ function quorumProblems(what: string, members: readonly ServiceStatus[]): string
 
 function serverProblems(status: Pick<SiteStatus, "zones">): string[] {
     const services = servicesOnHosts(status).map(({ service }) => service);
-    return Object.values(serviceKinds).flatMap(({ title, servers }) => {
+    return Object.values(serviceKinds()).flatMap(({ title, servers }) => {
         const members = services.filter(({ what }) => what === title);
         if (members.some(isUnreached)) return [];
         if (servers === "quorum") return quorumProblems(title, members);
@@ -45,7 +45,7 @@ function serverProblems(status: Pick<SiteStatus, "zones">): string[] {
 /** The likely cause when all services fail at once is on the way to them. Without masters, nothing is known of agents. */
 function reachProblems(status: Pick<SiteStatus, "zones">): string[] {
     const services = servicesOnHosts(status).map(({ service }) => service);
-    const agent = serviceKinds.mesosAgent.title;
+    const agent = serviceKinds().mesosAgent.title;
     const isSilent = ({ what, state }: ServiceStatus): boolean =>
         state === "down" || (what === agent && state === "unknown");
     const isDoubted = services.some((service) => isUnreached(service) && service.reach === "silent");

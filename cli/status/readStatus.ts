@@ -7,11 +7,11 @@ import { asNumber } from "../../common/json";
 import { listServices } from "../../site/plan/services";
 import type { HostSpec, SitePlan } from "../../site/plan/types";
 import { listens } from "../../site/serviceKinds";
+import type { ServicePage } from "../../site/workloads/workload";
 import type { BackupReader } from "../report/backups";
 import { compareNames } from "../text";
 import { authorityExpiries, readMemberExpiries, readMesosExpiries, readServerExpiry } from "./expiries";
 import { type HostStatus, type ServiceStatus, type SiteStatus, sumLoads, type Zone } from "./model";
-import type { ServicePage } from "./pages";
 import { problemsOf } from "./problems";
 import { agentStatus, doubtSilence, readMaster, readService } from "./serviceStatus";
 

@@ -9,7 +9,7 @@ import type { MesosTls } from "../../clients/tls";
 import { zookeeperClient } from "../../clients/zookeeper/client";
 import { asNumber } from "../../common/json";
 import type { HostSpec } from "../../site/plan/types";
-import { serviceKinds, servicePort } from "../../site/serviceKinds";
+import { serviceKinds, servicePort, toProbed } from "../../site/serviceKinds";
 import type { Load, ServiceStatus } from "./model";
 
 const timeoutMs = 3000;
@@ -41,7 +41,7 @@ const loadOf = ({ resources = {}, used_resources: used = {} }: RegisteredAgent):
 export function agentStatus({ host, service }: HostSpec, leader: LeadingMaster | undefined): ServiceStatus {
     if (service.kind !== "mesosAgent") throw new Error(`${host} is not an agent`);
     const { pool, hostname, port } = service;
-    const agent = { what: serviceKinds.mesosAgent.title, pool };
+    const agent = { what: serviceKinds().mesosAgent.title, pool };
     if (leader === undefined) return { ...agent, state: "unknown", trouble: "no leading master answers" };
     const matches = leader.agents.filter((one) => one.hostname === hostname && one.pid.endsWith(`:${port}`));
     const registered = matches.find(({ active }) => active) ?? matches[0];
@@ -60,7 +60,7 @@ export function agentStatus({ host, service }: HostSpec, leader: LeadingMaster |
 
 /** The status of a service that has not answered: it is down only if the way to it is clear. */
 async function explainSilence({ service, connection }: HostSpec, trouble: string): Promise<ServiceStatus> {
-    const what = serviceKinds[service.kind].title;
+    const what = serviceKinds()[service.kind].title;
     const reach = await testReach(connection, servicePort(service) ?? 0);
     if (reach.kind === "blocked") return { what, state: "unknown", trouble: reach.reason, reach: "blocked" };
     return reach.kind === "silent"
@@ -85,7 +85,7 @@ export async function readMaster(
             { path, credential: operator },
             { route: connection, tls, answerMs: timeoutMs },
         );
-    const what = serviceKinds.mesosMaster.title;
+    const what = serviceKinds().mesosMaster.title;
     try {
         const [snapshot, about] = await Promise.all([ask("/metrics/snapshot"), ask("/version")]);
         const version = about.status === 200 ? (JSON.parse(about.body) as { version: string }).version : undefined;
@@ -107,7 +107,7 @@ export async function readMaster(
 export async function readService(spec: HostSpec): Promise<ServiceStatus> {
     const { host, service, connection } = spec;
     const { address } = connection;
-    const what = serviceKinds[service.kind].title;
+    const what = serviceKinds()[service.kind].title;
     if (service.kind === "zookeeper") {
         const mode = await zookeeperClient.getMode(address, service.clientPort, connection);
         if (mode === undefined) return explainSilence(spec, "does not serve");
@@ -130,7 +130,7 @@ export async function readService(spec: HostSpec): Promise<ServiceStatus> {
         service.kind === "firewall"
     )
         throw new Error(`the ${what} on ${host} does not report its state`);
-    return (await probeClient.isHealthy(service, address, connection))
+    return (await probeClient.isHealthy(toProbed(service), address, connection))
         ? { what, state: "serving" }
         : explainSilence(spec, "does not answer");
 }

@@ -22,7 +22,7 @@ const formatPercent = ({ used, total }: Usage): string =>
 
 function serverFacts(status: SiteStatus): Fact[] {
     const services = servicesOnHosts(status);
-    const titles = Object.values(serviceKinds).flatMap(({ title, servers }) =>
+    const titles = Object.values(serviceKinds()).flatMap(({ title, servers }) =>
         servers === "quorum" || servers === "leader" ? [title] : [],
     );
     return titles.flatMap((title): Fact[] => {
@@ -47,7 +47,7 @@ function serverFacts(status: SiteStatus): Fact[] {
 }
 
 function agentFacts(status: SiteStatus): Fact[] {
-    const agents = servicesOnHosts(status).filter(({ service }) => service.what === serviceKinds.mesosAgent.title);
+    const agents = servicesOnHosts(status).filter(({ service }) => service.what === serviceKinds().mesosAgent.title);
     if (agents.length === 0) return [];
     const hostsIn = (...states: string[]): string[] =>
         agents.filter(({ service }) => states.includes(service.state)).map(({ host }) => host.name);
@@ -124,7 +124,7 @@ const workKinds = [
 export function listUndeclared({ undeclared }: SiteStatus): string[] {
     if (undeclared === undefined) return [];
     return workKinds.flatMap(({ key, noun, server }) => {
-        const note = undeclared.shared.includes(server) ? ` (on an existing ${serviceKinds[server].title})` : "";
+        const note = undeclared.shared.includes(server) ? ` (on an existing ${serviceKinds()[server].title})` : "";
         return undeclared[key].map((id) => `${noun} ${id}${note}`);
     });
 }

@@ -1,17 +1,9 @@
 /** Apps, pods and jobs that the servers have, but the site does not declare. No `up` changes or removes those that are not in its state. */
-import { buildJobId } from "../../site/plan/builds";
-import type { SiteConfig } from "../../site/schema";
-import { temporaryRelease } from "../build/selectBuild";
+import { listNeeds } from "../../site/workloads/workload";
 import { compareNames } from "../text";
 import { listDeclaredIds } from "../why/declaredWork";
 import type { SiteServers } from "../why/servers";
 import type { UndeclaredWork } from "./model";
-
-/** The jobs that `pulumi-mesos build` creates for a single run. */
-const listTemporaryJobs = ({ workloads }: SiteConfig): string[] =>
-    Object.entries(workloads.builds?.releases ?? {}).flatMap(([release, { builders }]) =>
-        builders.map((builder) => buildJobId(temporaryRelease(release), builder)),
-    );
 
 function subtract(ids: readonly string[], declared: readonly string[]): string[] {
     const known = new Set(declared);
@@ -36,7 +28,7 @@ export async function readUndeclared(servers: SiteServers): Promise<UndeclaredWo
     return {
         apps: subtract(apps, declared.apps),
         pods: subtract(pods, declared.pods),
-        jobs: subtract(jobs, [...declared.jobs, ...listTemporaryJobs(site)]),
+        jobs: subtract(jobs, [...declared.jobs, ...listNeeds(site, "temporaryJobs")]),
         shared,
         unchecked: [...servers.failures.values()].sort(),
     };

@@ -12,6 +12,7 @@ import { normalizeJob } from "../../clients/metronome/definitions";
 import { isObject, type Json, type JsonObject } from "../../common/json";
 import { planSiteWork, type SitePlan, secretsIn, type WorkPlan } from "../../site";
 import { loadStack } from "../../site/load";
+import { listAllWork } from "../../site/plan/work";
 import type { SiteConfig } from "../../site/schema";
 
 /**
@@ -24,13 +25,8 @@ export function planDeclaredWork(file: string, folder: string, site: SiteConfig,
     return "work" in result ? result.work : undefined;
 }
 
-/** Notebooks, and the store and the jobs of release builds, are planned apart from the others. */
-export const listItems = ({ items, builds, notebooks = [] }: WorkPlan): WorkPlan["items"] => [
-    ...items,
-    ...notebooks,
-    ...(builds ? [builds.store] : []),
-];
-export const listJobs = ({ jobs, builds }: WorkPlan): WorkPlan["jobs"] => [...jobs, ...(builds?.jobs ?? [])];
+export const listItems = (work: WorkPlan): WorkPlan["items"] => listAllWork(work).items;
+export const listJobs = (work: WorkPlan): WorkPlan["jobs"] => listAllWork(work).jobs;
 
 /** Ids as the servers report them: `/shop/web` in Marathon, `nightly` in Metronome. */
 export type WorkIds = Readonly<Record<"apps" | "pods" | "jobs", readonly string[]>>;

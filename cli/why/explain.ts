@@ -6,6 +6,7 @@ import { schedulerRole } from "../../site/plan/schedulers";
 import { listServices } from "../../site/plan/services";
 import type { HostSpec, SchedulerPlan } from "../../site/plan/types";
 import { listens, serviceKinds } from "../../site/serviceKinds";
+import { listSchedulerPlans } from "../../site/workloads/workload";
 import type { ServiceStatus } from "../status/model";
 import { agentStatus, doubtSilence, readMaster, readService } from "../status/serviceStatus";
 import { type Answer, makeAnswer } from "./answer";
@@ -34,13 +35,9 @@ export interface Surroundings {
 const serverTitles = { app: "Marathon", pod: "Marathon", job: "Metronome" } as const;
 type WorkKind = keyof typeof serverTitles;
 
-/** Everything that the site itself runs of Marathon, Metronome, Work Queue, DDS or Dask. */
-export function listSchedulers({ access: { plan } }: SiteServers): { title: string; scheduler: SchedulerPlan }[] {
-    const { workQueue, dds, analysis } = plan.workloads;
-    return [...plan.schedulers, workQueue, dds, analysis].flatMap((scheduler) =>
-        scheduler === undefined ? [] : [{ title: serviceKinds[scheduler.kind].title, scheduler }],
-    );
-}
+/** The frameworks that the site itself runs. */
+export const listSchedulers = ({ access: { plan } }: SiteServers): { title: string; scheduler: SchedulerPlan }[] =>
+    listSchedulerPlans(plan).map((scheduler) => ({ title: serviceKinds()[scheduler.kind].title, scheduler }));
 
 /** Asks the host about the units of a service that is not in order. */
 async function addUnits(
@@ -196,7 +193,7 @@ async function readLeaderStatus({ kind, urls, ca, members }: SchedulerPlan): Pro
     const route = routeToMembers(members);
     const pages = await Promise.all(
         urls.map((url) =>
-            new HttpGroup(serviceKinds[kind].title, { urls: [url], ca, route }).tryGet("/status.json", 3000),
+            new HttpGroup(serviceKinds()[kind].title, { urls: [url], ca, route }).tryGet("/status.json", 3000),
         ),
     );
     return pages.map(asObject).find(({ leads }) => leads === true);
@@ -228,7 +225,7 @@ export async function explainScheduler(
     const service = scheduler.members[0]?.service;
     const { frameworkName, principal } = service !== undefined && "frameworkName" in service ? service : {};
     const roles = mesos?.frameworks.find((one) => one.name === frameworkName)?.roles ?? [];
-    const waiting = listMissingTasks(servers.access.site, status);
+    const waiting = listMissingTasks(servers.access.site, scheduler.kind, status);
     return explainFramework(
         { title, frameworkName, principal, roles, services, status, waiting, wantsOffers: false },
         mesos,

@@ -3,9 +3,9 @@ import { UserError } from "../../common/errors";
 import { quoteForShell } from "../../common/formats/shell";
 import { failureReason, runProcess } from "../../common/process";
 import type { Connection } from "../ssh/connection";
+import type { BackupStore } from "./backupStore";
 import { storeKindOf } from "./location";
 import { findSshLogin, parseSshLocation } from "./sshLogin";
-import type { BackupStore } from "./store";
 
 export class FolderStore implements BackupStore {
     private readonly folder: string;

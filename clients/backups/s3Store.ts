@@ -10,8 +10,8 @@ import {
     S3Client,
 } from "@aws-sdk/client-s3";
 import { UserError } from "../../common/errors";
+import type { BackupStore } from "./backupStore";
 import { manifestName } from "./location";
-import type { BackupStore } from "./store";
 
 const CONNECT_MS = 10_000;
 const PROBE_KEY = ".write-test";

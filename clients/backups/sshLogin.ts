@@ -3,8 +3,7 @@ import { firstLine, UserError } from "../../common/errors";
 import { failureReason, runProcess } from "../../common/process";
 import { CONNECT_TIMEOUT_SEC } from "../ssh/arguments";
 import { BastionError } from "../ssh/bastion";
-import type { Connection } from "../ssh/connection";
-import type { SshFailure } from "../ssh/failure";
+import type { Connection, SshFailure } from "../ssh/connection";
 import { diagnoseFailure, loginOptions } from "../ssh/login";
 
 /** The exit status of ssh when it has failed itself. */

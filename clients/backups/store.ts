@@ -2,25 +2,10 @@
 import { homedir } from "node:os";
 import { resolve } from "node:path";
 import type { Connection } from "../ssh/connection";
+import type { BackupStore } from "./backupStore";
 import { FolderStore } from "./folderStore";
 import { storeKindOf } from "./location";
 import { type S3Access, S3Store } from "./s3Store";
-
-export interface BackupStore {
-    /** As in the stack file, for messages. */
-    readonly location: string;
-    /** @returns the names of the backups */
-    listFolders(): Promise<string[]>;
-    /** @throws {UserError} when there is no such file */
-    readFile(folder: string, file: string): Promise<Buffer>;
-    /**
-     * @param isDryRun writes nothing, and checks only what is possible without
-     * @throws {UserError} when no backup could be stored
-     */
-    checkWritable(isDryRun: boolean): Promise<void>;
-    publishFolder(folder: string, files: Readonly<Record<string, Buffer>>): Promise<void>;
-    removeFolder(folder: string): Promise<void>;
-}
 
 export interface StoreOptions {
     /** Ways to the machine of `ssh://…`, besides the administrator's own SSH configuration. @default - none */

@@ -42,3 +42,15 @@ export function routeOf(connection: Connection, host = connection.address): Rout
     if (isBastion === true) return { jump: { host, ...login, ...settings }, tryDirect: proxyJump === undefined };
     return proxyJump === undefined ? {} : settings;
 }
+
+/** Why a connection could not be made. */
+export interface SshFailure {
+    readonly reason: string;
+    readonly fix?: string;
+    /** The host key is not the recorded one: another machine may be answering. */
+    readonly hasOtherHostKey?: boolean;
+    /** The file that has no key of this host yet. */
+    readonly missingIn?: string;
+    /** The host itself has not answered at all, not even with a refusal. */
+    readonly isSilent?: boolean;
+}

@@ -1,19 +1,8 @@
 /** Explains why OpenSSH's client could not connect. */
 import { loginUser } from "./arguments";
 import { BastionError, findLastMessage, type ForwardResult, NO_MESSAGE, PROXY_COMMAND_END } from "./bastion";
-import type { Connection } from "./connection";
+import type { Connection, SshFailure } from "./connection";
 import { explainKeyFailure } from "./keyFailure";
-
-export interface SshFailure {
-    readonly reason: string;
-    readonly fix?: string;
-    /** The host key is not the recorded one: another machine may be answering. */
-    readonly hasOtherHostKey?: boolean;
-    /** The file that has no key of this host yet. */
-    readonly missingIn?: string;
-    /** The host itself has not answered at all, not even with a refusal. */
-    readonly isSilent?: boolean;
-}
 
 const UNREACHABLE =
     /timed out|no route to host|connection refused|could not resolve|not responding|closed by|connection reset|broken pipe/i;

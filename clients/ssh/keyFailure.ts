@@ -1,6 +1,6 @@
 /** Explains why OpenSSH's client could not use the private key. It then tries without one, and reports that the host refuses it. */
 import { readFileSync } from "node:fs";
-import type { SshFailure } from "./failure";
+import type { SshFailure } from "./connection";
 
 function readKey(file: string): string {
     try {

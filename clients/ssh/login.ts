@@ -1,8 +1,8 @@
 /** The options with which ssh logs in to a host, and why it could not. */
 import { sshOptions } from "./arguments";
 import { isForwardRefused, shareLogin, testForward } from "./bastion";
-import type { Connection } from "./connection";
-import { explainFailure, explainForwardFailure, type SshFailure } from "./failure";
+import type { Connection, SshFailure } from "./connection";
+import { explainFailure, explainForwardFailure } from "./failure";
 import { findBastion } from "./route";
 
 /** A bastion that has just refused a connection does so again at once, or when the search for the host on its network ends. */

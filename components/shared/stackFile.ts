@@ -17,6 +17,7 @@ import { describeJobDeletions } from "../../site/deployed/deletedJobs";
 import { expandHome } from "../../site/load";
 import { fitMesosLaunchers } from "../../site/plan/launchers";
 import { zookeeperSecret } from "../../site/plan/principals";
+import { listAllWork } from "../../site/plan/work";
 import type { SiteDeclaration } from "../../site/schema";
 import { isStackSecret, readStackSource, readStackValue, type StackSource } from "./stackConfig";
 import { stackState } from "./stackState";
@@ -65,8 +66,8 @@ export function readSite(declaration?: unknown): PlannedSite {
     return { ...result, source, plan: fitMesosLaunchers(result.plan, readStackValue(zookeeperSecret)) };
 }
 
-function warnOfJobDeletions({ jobs, builds }: WorkPlan): void {
-    const warning = describeJobDeletions([...jobs, ...(builds?.jobs ?? [])], stackState.resources);
+function warnOfJobDeletions(work: WorkPlan): void {
+    const warning = describeJobDeletions(listAllWork(work).jobs, stackState.resources);
     if (warning !== undefined) void pulumi.log.warn(warning);
 }
 

@@ -1,6 +1,7 @@
 /** Plans name packages as Debian 12 does. This is what they are on other systems. */
 import { javaPackage, releaseArtifact } from "../../site/plan/systems";
 import type { Artifact, ManagedPackage } from "../../site/plan/types";
+import { workloadTraits } from "../../site/workloads/traits";
 
 export type PackageManager = "apt" | "dnf";
 
@@ -29,7 +30,7 @@ export const withOtherNames = (wanted: ManagedPackage): RequestedPackage => ({
 
 /** Whether the site's own programs come with this package, or run on it. */
 export const needsNode = ({ name }: ManagedPackage): boolean =>
-    /^(nodejs|mesos-(workqueue|campaign|dds|analysis|builds))$/.test(name);
+    name === "nodejs" || workloadTraits.list().some(({ program }) => program === name);
 
 /** Its releases run with glibc 2.28, which EL 8 has. */
 const NODE_VERSION = "v22.22.0";

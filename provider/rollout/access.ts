@@ -2,7 +2,7 @@
 import type { ProbeClient } from "../../clients/probe";
 import { type Clock, realClock } from "../../common/clock";
 import type { AccessService } from "../../site/plan/types";
-import { titleInSentence } from "../../site/serviceKinds";
+import { titleInSentence, toProbed } from "../../site/serviceKinds";
 import type { HostConfigInputs } from "../host/config";
 import { planPoolWaves, type Role } from "./order";
 import { healthError, type PreparedHost, type Strategy, waitFor } from "./strategy";
@@ -30,12 +30,12 @@ export const timerStrategy = (): Strategy =>
         () => Promise.resolve(),
     );
 
-/** Load balancers, name servers, catalogs, campaigns and monitoring. */
+/** Load balancers, name servers, monitoring, and such services of workloads. */
 export function accessStrategy(client: ProbeClient, clock: Clock = realClock): Strategy {
     function isServing(config: HostConfigInputs): Promise<boolean> {
         const service = config.service as AccessService;
         const member = service.members.find(({ name }) => name === config.host);
-        return client.isHealthy(service, member?.address ?? config.connection.address, config.connection);
+        return client.isHealthy(toProbed(service), member?.address ?? config.connection.address, config.connection);
     }
 
     async function waitUntilHealthy({ config, info }: PreparedHost): Promise<void> {

@@ -3,7 +3,8 @@ import type { MesosClient } from "../../clients/mesos/client";
 import type { ProbeClient } from "../../clients/probe";
 import type { SchedulerClient } from "../../clients/schedulerHealth";
 import type { ZooKeeperClient } from "../../clients/zookeeper/client";
-import { type ServiceKind, type ServiceKindName, serviceKinds } from "../../site/serviceKinds";
+import type { ServiceKind } from "../../site/serviceKind";
+import { type ServiceKindName, serviceKinds } from "../../site/serviceKinds";
 import { type HostConfigInputs, planRestarts } from "../host/config";
 import { getOrCreate } from "../resources/connections";
 import type { HostConfigDependencies } from "../resources/hostConfig";
@@ -117,7 +118,7 @@ export function hostDependencies(clients: Clients, quietMs?: QuietMs): HostConfi
     const tiers = new Map<string, TierEntry>();
     const findTier = ({ rollout, service: { kind } }: HostConfigInputs): TierEntry =>
         getOrCreate(tiers, rollout.tier, () => {
-            const strategy = strategies[serviceKinds[kind].servers](kind);
+            const strategy = strategies[serviceKinds()[kind].servers](kind);
             return { strategy, tier: new Tier(strategy, clients, quietMs), orderPreview: new OrderPreview(strategy) };
         });
     return {

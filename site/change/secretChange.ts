@@ -6,16 +6,15 @@
  * clients therefore cannot change one by one: the first leader with a new secret refuses the old one.
  */
 import { type Issue, makeIssue } from "../../common/issue";
-import { isAnalysisToken } from "../plan/analysisTokens";
 import { agentPaths, masterPaths } from "../plan/paths";
 import {
     agentPrincipal,
     executorKeySecret,
     operatorPrincipal,
     principalSecret,
-    workQueuePasswordSecret,
     zookeeperSecret,
 } from "../plan/principals";
+import { findSecretTraits } from "../workloads/traits";
 
 type Files = Readonly<Record<string, { readonly content: string }>>;
 
@@ -78,15 +77,13 @@ export function describeSecretRenewal(name: string): string {
             return "masters and agents restart; other users of the secret find the new one in the stack's outputs";
         case executorKeySecret:
             return "agents are drained, at most maxUnavailable of a pool at a time, because running executors have the old key";
-        case workQueuePasswordSecret:
-            return "running workers have the old password: managers with the new one refuse them, and new workers are started; give it to managers outside this site";
         case "marathon-http":
             return "the Marathon servers restart, the leader last; clients outside this site then need the new password";
         default:
             break;
     }
-    if (isAnalysisToken(name))
-        return "the user's JupyterLab restarts, which ends its logins, kernels and Dask clusters; the new token is in the stack's outputs";
+    const renewal = findSecretTraits(name)?.renewal;
+    if (renewal !== undefined) return renewal;
     if (name.startsWith("principal-"))
         return "when the leading master changes, the framework is refused until it uses the new secret; its tasks keep running";
     if (name.endsWith("-zookeeper"))

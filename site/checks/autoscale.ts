@@ -2,6 +2,7 @@
 import { formatPath } from "../fieldPath";
 import { expandNames, type Host, resolveHosts } from "../plan/hosts";
 import type { AutoscaleLimits } from "../schema/autoscale";
+import { listNeeds } from "../workloads/workload";
 import type { CheckInput, Report } from "./report";
 
 /** Why a host cannot be created and deleted at any time. */
@@ -39,7 +40,7 @@ function checkLimits(pool: string, { min, max }: AutoscaleLimits, hostCount: num
 }
 
 function checkAutoscaler({ site, uses }: CheckInput, report: Report): void {
-    const { autoscaler, pools, marathon, metronome, workloads } = site;
+    const { autoscaler, pools, marathon, metronome } = site;
     const elastic = Object.keys(pools).find((name) => pools[name]?.autoscale !== undefined);
     if (autoscaler === undefined) {
         if (elastic !== undefined)
@@ -57,11 +58,14 @@ function checkAutoscaler({ site, uses }: CheckInput, report: Report): void {
             { value: autoscaler.host, allowed: "a host that is in no pool", fix: "use a master, or a host of its own" },
         );
     if (elastic === undefined) report.addWarning("AUTOSCALER_UNUSED", "autoscaler", "no pool has `autoscale`");
-    else if ((marathon ?? metronome ?? workloads.workQueue) === undefined)
+    else if (
+        (marathon ?? metronome) === undefined &&
+        !listNeeds(site, "frameworks").some(({ growsPools }) => growsPools)
+    )
         report.addWarning(
             "AUTOSCALER_UNUSED",
             "autoscaler",
-            "pools never grow, because the site has no Marathon, Metronome or Work Queue",
+            "pools never grow, because the site has no Marathon, no Metronome, and no workload that asks for agents",
         );
 }
 

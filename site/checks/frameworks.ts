@@ -1,8 +1,8 @@
 /** `frameworks` and `authentication`: principals, their roles and users. */
 import { formatPath } from "../fieldPath";
-import { listAnalysts } from "../plan/analysts";
 import { agentPrincipal, mesosDnsPrincipal, monitorPrincipal, operatorPrincipal } from "../plan/principals";
 import type { SiteConfig } from "../schema";
+import { listNeeds } from "../workloads/workload";
 import { checkName, checkRoleName } from "./names";
 import type { CheckInput, Report } from "./report";
 
@@ -52,7 +52,7 @@ function checkAuthentication({ authentication }: SiteConfig, report: Report): vo
 /** Checks `frameworks` and `authentication`. */
 export function checkFrameworks({ site }: CheckInput, report: Report): void {
     const poolUsers = Object.values(site.pools).flatMap(({ users }) => users.map(({ name }) => name));
-    const createdUsers = new Set(["root", "nobody", ...poolUsers, ...listAnalysts(site).map(({ user }) => user)]);
+    const createdUsers = new Set(["root", "nobody", ...poolUsers, ...listNeeds(site, "createdUsers")]);
     for (const principal of Object.keys(site.frameworks)) checkFramework(site, principal, createdUsers, report);
     checkAuthentication(site, report);
 }

@@ -1,8 +1,8 @@
 /** Passwords from the stack's configuration that their readers cannot take, however they are written. */
 import { type Issue, makeIssue } from "../../common/issue";
-import { isAnalysisToken } from "../plan/analysisTokens";
 import { zookeeperSecret } from "../plan/principals";
 import type { SecretPlan } from "../plan/types";
+import { findSecretTraits } from "../workloads/traits";
 
 /** From Mesos' zookeeper/url.hpp, and Marathon's ZookeeperConf.scala and HttpModule.scala. None of them has an escape. */
 const separators: Readonly<Record<string, readonly [character: string, reason: string]>> = {
@@ -14,13 +14,12 @@ const separators: Readonly<Record<string, readonly [character: string, reason: s
 
 /** Secrets that hosts keep in files with one entry in each line. */
 const isOneLine = (name: string): boolean =>
-    name in separators || name.endsWith("-keystore") || ["builds-password", "checks-password"].includes(name);
+    name in separators || name.endsWith("-keystore") || findSecretTraits(name)?.isOneLine === true;
 
 function findFault(name: string, value: string): string | undefined {
     if (isOneLine(name) && /[\r\n]/.test(value)) return "contains a line break";
-    // Keys are derived from it, so it can be guessed offline. It must also fit into an HTTP header.
-    if (isAnalysisToken(name) && !/^([!-~]{24,})?$/.test(value))
-        return "has fewer than 24 characters, spaces, or characters outside ASCII";
+    const fault = findSecretTraits(name)?.findFault?.(value);
+    if (fault !== undefined) return fault;
     const [character, reason = ""] = separators[name] ?? [];
     return character !== undefined && value.includes(character)
         ? `contains "${character}", which ${reason}`

@@ -2,28 +2,27 @@
 import { mergeRanges, formatRanges, includesNumber, parseRange } from "../../common/ranges";
 import { formatPath } from "../fieldPath";
 import { expandRanges } from "../hostRanges";
-import type { SiteConfig } from "../schema";
-import type { HostUse } from "./hostUses";
+import type { HostUse } from "../ports";
 import type { CheckInput, Report } from "./report";
 
 interface Listener {
     readonly port: number;
+    /** Of its setting. */
     readonly path: string;
+    /** For messages: the path, or `PATH + 1` for a port that follows from the setting. */
+    readonly name: string;
+    /** The value of the setting. */
+    readonly value: number;
     readonly role: HostUse["role"];
 }
 
-/** A service listens on every port that its section of the stack file has: the fields `port` and `…Port`. */
-export function listenersOf(site: SiteConfig, { role, section }: HostUse): Listener[] {
-    const settings = section.reduce<object>((inner, key) => (inner as Record<string, object>)[key] ?? {}, site);
-    return (
-        Object.entries(settings)
-            .filter(([name]) => /^port$|Port$/.test(name))
-            // Only this one of the ports under `monitoring` is on every host.
-            .filter(([name]) => (name === "nodeExporterPort") === (role === "nodeExporter"))
-            .flatMap(([name, port]: [string, unknown]) =>
-                typeof port === "number" ? [{ port, path: formatPath([...section, name]), role }] : [],
-            )
-    );
+/** The ports that a service binds on its host. */
+export function listenersOf({ role, section, ports }: HostUse): Listener[] {
+    return ports.flatMap(({ field, value, offset = 0 }) => {
+        if (typeof value !== "number") return [];
+        const path = formatPath([...section, field]);
+        return [{ port: value + offset, path, name: offset === 0 ? path : `${path} + ${offset}`, value, role }];
+    });
 }
 
 /** Reports each pair of settings once, not once for each host. */
@@ -31,8 +30,8 @@ function checkListeners({ site, uses }: CheckInput, report: Report): void {
     const listeners = new Map<string, Listener>();
     const reported = new Set<string>();
     for (const use of uses)
-        for (const listener of listenersOf(site, use)) {
-            const { port, path, role } = listener;
+        for (const listener of listenersOf(use)) {
+            const { port, path, value, role } = listener;
             const key = `${use.host}:${port}`;
             const first = listeners.get(key);
             listeners.set(key, first ?? listener);
@@ -40,8 +39,9 @@ function checkListeners({ site, uses }: CheckInput, report: Report): void {
             const isSame = first === undefined || first.path === path || (first.role === role && role === "mesosAgent");
             if (isSame || reported.has(`${first.path} ${path}`)) continue;
             reported.add(`${first.path} ${path}`);
-            report.addError("PORT_CLASH", path, `${use.host} already uses this port for ${first.path}`, {
-                value: port,
+            const taken = port === value ? "this port" : `port ${port}, which this service also takes,`;
+            report.addError("PORT_CLASH", path, `${use.host} already uses ${taken} for ${first.name}`, {
+                value,
                 fix: `change ${path} or ${first.path}`,
             });
         }
@@ -75,8 +75,8 @@ function checkOfferedPorts(
             fix: formatRanges(merged),
         });
     const members = new Set(expandRanges(site.pools[pool]?.hosts ?? []));
-    const listeners = uses.filter(({ host }) => members.has(host)).flatMap((use) => listenersOf(site, use));
-    for (const [setting, port] of new Map(listeners.map((listener) => [listener.path, listener.port])))
+    const listeners = uses.filter(({ host }) => members.has(host)).flatMap(listenersOf);
+    for (const [setting, port] of new Map(listeners.map((listener) => [listener.name, listener.port])))
         if (includesNumber(ranges, port))
             report.addError("PORTS_TAKEN", path, `port ${port} is offered to tasks, but used by ${setting}`, {
                 value: ports,

@@ -2,10 +2,12 @@
 import { groupBy } from "../../common/groupBy";
 import { formatPath, parsePath } from "../fieldPath";
 import { expandRange } from "../hostRanges";
+import { listPlacements } from "../plan/placements";
+import type { HostUse } from "../ports";
 import type { SiteConfig } from "../schema";
-import { hasLeader } from "../serviceKinds";
+import { hasLeader, serviceKinds } from "../serviceKinds";
 import { HostSuggestions } from "./hostSuggestions";
-import { type HostUse, hostLists } from "./hostUses";
+import { hostsPath } from "./hostUses";
 import type { CheckInput, Report } from "./report";
 import { valueAt } from "./shape";
 
@@ -20,12 +22,15 @@ function checkRange(range: string, path: string, report: Report): void {
 }
 
 function checkLists(site: SiteConfig, report: Report): void {
-    for (const { role, names, path } of hostLists(site)) {
+    for (const placement of listPlacements(site)) {
+        const { role, hosts } = placement;
+        if (!("list" in hosts)) continue;
+        const [names, path] = [hosts.list, hostsPath(placement)];
         names.forEach((name, index) => checkRange(name, `${path}[${index}]`, report));
         // Masters and pools have errors and warnings of their own.
         if (names.length === 0 && role !== "mesosMaster" && role !== "mesosAgent")
             report.addError("EMPTY", path, "must not be empty", {
-                fix: hasLeader(role) ? "name two hosts: one leads, the other stands by" : undefined,
+                fix: role !== "task" && hasLeader(role) ? "name two hosts: one leads, the other stands by" : undefined,
             });
     }
     for (const [pool, { overrides }] of Object.entries(site.pools))
@@ -53,12 +58,12 @@ function checkKnown({ site, hosts, uses }: CheckInput, report: Report): void {
     }
 }
 
-/** A host can run several campaigns, notebooks and deliveries, but only one instance of any other service. */
+/** A host can run only one instance of a service, unless the instances have names. */
 function checkRepeated(uses: readonly HostUse[], report: Report): void {
     const firstUses = new Map<string, HostUse>();
     for (const use of uses) {
         const { host, role, path } = use;
-        if (role === "campaign" || role === "notebook" || role === "delivery" || role === "bastion") continue;
+        if (role === "task" || role === "bastion" || serviceKinds()[role].hasNamedInstances) continue;
         const first = firstUses.get(`${role} ${host}`);
         if (first === undefined) firstUses.set(`${role} ${host}`, use);
         else report.addError("HOST_REUSED", path, `${host} is already in ${first.path}`, { value: host });

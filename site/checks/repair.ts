@@ -1,6 +1,7 @@
 /** Repairs a faulty stack file so far that its other parts can be checked in the same run. */
 import type * as z from "zod";
-import { siteSchema, type SiteConfig } from "../schema";
+import type { SiteConfig } from "../schema";
+import { siteSchema } from "../workloads/siteSchema";
 import { type FieldPath, schemasAt, valueAt } from "./shape";
 
 type ZodIssues = z.core.$ZodError["issues"];
@@ -59,7 +60,7 @@ export function repairSite(config: unknown, errors: ZodIssues): SiteConfig | und
     // A deleted value of a required field is a missing one in the next round.
     for (let round = 0; round < 4; round++) {
         repaired = repairOnce(repaired, remaining);
-        const parsed = siteSchema.safeParse(repaired);
+        const parsed = siteSchema().safeParse(repaired);
         if (parsed.success) return parsed.data;
         remaining = parsed.error.issues;
     }

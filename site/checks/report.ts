@@ -2,8 +2,8 @@
 import { groupBy } from "../../common/groupBy";
 import { type Issue, type IssueDetails, makeIssue } from "../../common/issue";
 import type { Host } from "../plan/hosts";
+import type { HostUse } from "../ports";
 import type { SiteConfig } from "../schema";
-import type { HostUse } from "./hostUses";
 
 /** Collects errors, which stop everything, and warnings, which are shown with the plan. */
 export class Report {

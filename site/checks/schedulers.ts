@@ -4,6 +4,7 @@ import { resolveMembers } from "../plan/hosts";
 import { marathonSettings, metronomeSettings } from "../plan/schedulers";
 import type { SiteConfig } from "../schema";
 import { marathonSchema, metronomeSchema } from "../schema/services";
+import { listNeeds } from "../workloads/workload";
 import { checkAuthorities, checkServerCertificate } from "./certificates";
 import { checkEitherOr } from "./names";
 import { checkPrincipal } from "./principals";
@@ -97,15 +98,14 @@ function checkLifetimes({ certificates: { days, authority } }: SiteConfig, repor
 }
 
 /** Each service protects its path in ZooKeeper with all parents that it creates, so no other service can write below them. */
-function checkZooKeeperPaths({ masters, marathon, metronome, workloads, zookeeper }: SiteConfig, report: Report): void {
+function checkZooKeeperPaths(site: SiteConfig, report: Report): void {
+    const { masters, marathon, metronome, zookeeper } = site;
     if (zookeeper.existing?.authenticated === false) return;
     const services = {
         masters,
         marathon: marathon?.members && marathon,
         metronome: metronome?.members && metronome,
-        "workloads.workQueue": workloads.workQueue,
-        "workloads.dds": workloads.dds,
-        "workloads.analysis": workloads.analysis,
+        ...Object.fromEntries(listNeeds(site, "frameworks").map(({ path, config }) => [path, config])),
     };
     const owners = new Map<string, { readonly section: string; readonly zkPath: string }>();
     for (const [section, config] of Object.entries(services)) {

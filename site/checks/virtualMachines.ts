@@ -5,9 +5,10 @@ import { isHostIn, parseCidr } from "../plan/addresses";
 import { type Host, type VirtualMachineEntry, possibleZones } from "../plan/hosts";
 import { isBelow } from "../plan/makeHostSpec";
 import { pairedAddress, resolveFailureDomain, resolveName } from "../plan/openstack";
+import type { HostUse } from "../ports";
 import type { SiteConfig } from "../schema";
 import { abbreviateList } from "./hosts";
-import { type HostUse, poolOf } from "./hostUses";
+import { poolOf } from "./hostUses";
 import { checkReference, type OpenStackConfig } from "./openstack";
 import type { CheckInput, Report } from "./report";
 

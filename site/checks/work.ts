@@ -2,6 +2,7 @@
 import { formatPath } from "../fieldPath";
 import { agentShapes } from "../plan/agents";
 import type { SiteConfig } from "../schema";
+import { listNeeds } from "../workloads/workload";
 import { checkRoleName } from "./names";
 import type { CheckInput, Report } from "./report";
 
@@ -36,10 +37,13 @@ function checkGuarantees({ quotas, pools, masters }: SiteConfig, report: Report)
     }
 }
 
-/** The analysis framework keeps to the quota of its parent role by itself. */
-function checkNestedRoles({ frameworks, quotas, workloads }: CheckInput["site"], report: Report): void {
+function checkNestedRoles(site: CheckInput["site"], report: Report): void {
+    const { frameworks, quotas } = site;
+    const exempt = listNeeds(site, "frameworks").flatMap(({ keepsParentQuota, config }) =>
+        keepsParentQuota ? config.principal : [],
+    );
     for (const [principal, { roles }] of Object.entries(frameworks))
-        for (const role of principal === workloads.analysis?.principal ? [] : roles) {
+        for (const role of exempt.includes(principal) ? [] : roles) {
             const [parent = ""] = role.split("/");
             if (role !== parent && quotas[parent] !== undefined)
                 report.addWarning(

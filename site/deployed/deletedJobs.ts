@@ -9,7 +9,7 @@ export function describeJobDeletions(jobs: readonly JobItem[], readResources: Re
     const dependents = findDependentJobs(jobs.map(({ definition }) => definition));
     if (dependents === undefined || dependents.replaced.length === 0) return undefined;
     const declared = new Map(jobs.map((job) => [job.name, job]));
-    const recorded = (readResources() ?? []).filter(({ urn }) => /:(MetronomeWork|ReleaseBuilder)\$/.test(urn));
+    const recorded = (readResources() ?? []).filter(({ urn }) => /:(MetronomeWork|workloads:\w+)\$/.test(urn));
     const schedules = recorded
         .filter(({ type }) => type === "mesos:index:MetronomeSchedule")
         .map(({ inputs }) => asString(inputs?.["jobId"]))

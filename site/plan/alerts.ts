@@ -1,4 +1,5 @@
 /** Alert rules for Prometheus. */
+import { groupBy } from "../../common/groupBy";
 
 /** The services of a site that the rules compare with what Prometheus sees. */
 export interface MonitoredServices {
@@ -14,8 +15,8 @@ export interface MonitoredServices {
     readonly backups: boolean;
     /** @default false */
     readonly autoscaler?: boolean;
-    /** @default false */
-    readonly deliveries?: boolean;
+    /** The alerts of workloads. @default - none */
+    readonly workloads?: readonly { readonly group: string; readonly alert: Alert }[];
     /** Some service uses TLS. */
     readonly certificates: boolean;
 }
@@ -51,7 +52,7 @@ export interface RuleGroup {
 }
 
 /** A rule without what all rules of a site have in common. */
-interface Alert {
+export interface Alert {
     readonly alert: string;
     readonly severity: Severity;
     readonly expr: string;
@@ -267,13 +268,6 @@ const autoscalerAlert = warning(
     `the autoscaler on ${host} has a problem; see pulumi-mesos status`,
 );
 
-const deliveryAlert = warning(
-    "DeliveryTrouble",
-    "storage",
-    "delivery_troubles > 0",
-    `a delivery on ${host} cannot deliver releases; see its page`,
-);
-
 const agentAlert = (services: MonitoredServices): Alert =>
     warning(
         "AgentDown",
@@ -293,6 +287,7 @@ const certificateAlert = (days: number): Alert =>
 /** The rules for the services that a site has. */
 export function alertRules(services: MonitoredServices, thresholds: Thresholds): RuleGroup[] {
     const { cluster, zookeeper, schedulers, access, backups, certificates } = services;
+    const ofWorkloads = groupBy(services.workloads ?? [], ({ group }) => group);
     const groups: Readonly<Record<string, readonly Alert[]>> = {
         monitoring: [exporterAlert],
         hosts: hostAlerts(services, thresholds),
@@ -301,7 +296,7 @@ export function alertRules(services: MonitoredServices, thresholds: Thresholds):
         agents: [agentAlert(services), ...(services.autoscaler === true ? [autoscalerAlert] : [])],
         ...Object.fromEntries(schedulers.map((kind) => [kind, schedulerAlerts(kind)])),
         access: access.map(accessAlert),
-        delivery: services.deliveries === true ? [deliveryAlert] : [],
+        ...Object.fromEntries([...ofWorkloads].map(([name, entries]) => [name, entries.map(({ alert }) => alert)])),
         backup: backups ? backupAlerts(thresholds.backupAgeHours) : [],
         certificates: certificates ? [certificateAlert(thresholds.certificateDays)] : [],
     };

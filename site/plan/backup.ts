@@ -10,9 +10,10 @@ import { makeHostSpec } from "./makeHostSpec";
 import { masterPaths } from "./paths";
 import { operatorPrincipal } from "./principals";
 import { secretMark } from "./secrets";
-import type { HostSpec, ManagedFile, SchedulerPlan, SecretPlan, WorkloadsPlan } from "./types";
-import { zookeeperInstall } from "./zookeeperInstall";
+import type { HostSpec, ManagedFile, SchedulerPlan, SecretPlan } from "./types";
 import { zookeeperMembers } from "./zookeeper";
+import { zookeeperInstall } from "./zookeeperInstall";
+import { frameworkStates } from "./zookeeperRoot";
 
 /** The stack's secret with the private key for an SSH target. The administrator creates it. */
 const backupKeySecret = "backup-key";
@@ -63,17 +64,6 @@ export function registryBackupSettings(site: SiteConfig, host: Host): BackupPart
         credentials: masterPaths.credentials,
         principal: operatorPrincipal,
     };
-}
-
-/** ZooKeeper paths below which the site's frameworks keep their ids. */
-export function frameworkStatePaths(
-    schedulers: readonly Pick<SchedulerPlan, "members">[],
-    { workQueue, dds, analysis }: Pick<WorkloadsPlan, "workQueue" | "dds" | "analysis">,
-): string[] {
-    return [...schedulers, workQueue, dds, analysis].flatMap((scheduler) => {
-        const service = scheduler?.members[0]?.service;
-        return service !== undefined && "frameworkName" in service ? [service.zookeeper.path] : [];
-    });
 }
 
 type BackupConfig = NonNullable<SiteConfig["backup"]>;
@@ -134,11 +124,7 @@ function targetAccess({ s3 }: BackupConfig, { to, hostKeys }: NonNullable<Backup
 }
 
 /** Plans a timer for every ZooKeeper member and every master. The leader of a part backs it up. */
-export function planBackups(
-    { site, hosts }: PlanContext,
-    schedulers: readonly SchedulerPlan[],
-    workloads: WorkloadsPlan,
-): HostSpec[] {
+export function planBackups({ site, hosts }: PlanContext, frameworks: readonly SchedulerPlan[]): HostSpec[] {
     const { cluster, backup } = site;
     if (backup?.timer === undefined) return [];
     const { at, to, healthTimeoutSec } = backup.timer;
@@ -147,7 +133,7 @@ export function planBackups(
     const masters = resolveHosts(site.masters.members ?? [], hosts).map(({ name }) => name);
     const names = [...new Set([...ensemble, ...masters])];
     const members = resolveMembers(names, hosts);
-    const statePaths = frameworkStatePaths(schedulers, workloads);
+    const statePaths = frameworkStates(frameworks).map(({ path }) => path);
     const shared: Record<string, ManagedFile> = {
         ...Object.fromEntries(
             backupPrograms.map((name) => [`${paths.programs}/${name}`, managedFile(programMark(name))]),

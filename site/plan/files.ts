@@ -62,3 +62,6 @@ export function mesosDuration(sec: number): string {
 export function jsonFile(value: unknown): ManagedFile {
     return managedFile(escapeSecrets(`${JSON.stringify(value, undefined, 2)}\n`, "json"));
 }
+
+/** @param name of a service, without `.service` */
+export const unitPath = (name: string): string => `/etc/systemd/system/${name}.service`;

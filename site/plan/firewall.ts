@@ -6,13 +6,13 @@ import { isIPv4 } from "node:net";
 import { renderTemplate } from "../render/templates";
 import type { SiteConfig } from "../schema";
 import type { ServiceKindName } from "../serviceKinds";
+import { listNeeds } from "../workloads/workload";
 import { coveringNetworks } from "./addresses";
 import type { PlanContext } from "./context";
 import { enabledUnit, managedDirectory, managedFile } from "./files";
 import { type Host, resolveHosts, resolveMembers } from "./hosts";
 import { makeHostSpec } from "./makeHostSpec";
 import { pairedAddress } from "./openstack";
-import { storeUserOf } from "./taskUsers";
 import type { HostSpec, ManagedUser } from "./types";
 
 const unit = "pulumi-mesos-firewall.service";
@@ -35,7 +35,7 @@ export function metronomeNetworks({ metronome, openstack }: SiteConfig): string[
 
 /** The admitted hosts, each with the users of the services that may connect from it. */
 function findClients({ site, hosts }: PlanContext, services: readonly HostSpec[]): Map<string, ManagedUser[]> {
-    const { builds } = site.workloads;
+    const tasks = listNeeds(site, "metronomeClients");
     const networks = site.metronome?.access.networks ?? [];
     const clients = new Map<string, ManagedUser[]>();
     const admit = (host: string, users: readonly ManagedUser[] = []): void => {
@@ -46,10 +46,9 @@ function findClients({ site, hosts }: PlanContext, services: readonly HostSpec[]
         if (clientKinds.includes(service.kind)) admit(host, users);
         if (bastion !== undefined) admit(bastion);
         if (networks.includes(`${address}/32`)) admit(host);
-        if (service.kind === "mesosAgent" && host === builds?.store.host) {
-            const name = storeUserOf(builds);
+        if (service.kind !== "mesosAgent") continue;
+        for (const { user: name } of tasks.filter((task) => task.host === host))
             admit(host, [users.find((user) => user.name === name) ?? { name }]);
-        }
     }
     return clients;
 }

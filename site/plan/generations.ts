@@ -1,29 +1,25 @@
 /** Every secret of a site, with its generation. */
 import { omitUndefined } from "../../common/json";
 import type { SiteConfig } from "../schema";
-import { analysisSecrets } from "./analysis";
-import { isAnalysisToken } from "./analysisTokens";
+import { findSecretTraits } from "../workloads/traits";
+import { listNeeds } from "../workloads/workload";
 import { backupSecrets } from "./backup";
-import { buildSecrets } from "./buildHosts";
 import { discoverySecrets } from "./discovery";
-import { executorKeySecret, principalSecrets, workQueuePasswordSecret } from "./principals";
+import { executorKeySecret, principalSecrets } from "./principals";
 import { schedulerSecrets } from "./schedulers";
 import type { SecretPlan } from "./types";
-import { workloadSecrets } from "./workloads";
 
 /** Renewing them moves or loses running tasks, so `secrets.generation` does not apply to them. */
 export const isHeldByTasks = (name: string): boolean =>
-    name === executorKeySecret || name === workQueuePasswordSecret || isAnalysisToken(name);
+    name === executorKeySecret || findSecretTraits(name)?.isHeldByTasks === true;
 
 export function siteSecrets(site: SiteConfig): SecretPlan[] {
     const secrets = [
         ...principalSecrets(site),
         ...schedulerSecrets(site),
         ...discoverySecrets(site),
-        ...workloadSecrets(site),
-        ...analysisSecrets(site),
+        ...listNeeds(site, "secrets"),
         ...backupSecrets(site),
-        ...buildSecrets(site),
     ];
     const { generation, generations = {} } = site.secrets ?? {};
     // Several services may read the same given secret.

@@ -3,8 +3,6 @@
  *
  * Only secrets and values of other resources are filled in later, so a spec can be printed, compared and tested.
  */
-import type { ProbedService } from "../../clients/probe";
-import type { SchedulerKind } from "../../clients/schedulerHealth";
 import type { Connection } from "../../clients/ssh/connection";
 import type { MesosTlsMode } from "../../clients/tls";
 
@@ -175,9 +173,23 @@ export interface AgentService {
     readonly drained?: true;
 }
 
+/** The kinds of {@link SchedulerService}, as keys. Workloads add theirs. */
+export interface SchedulerKinds {
+    readonly marathon: true;
+    readonly metronome: true;
+}
+
+/** The kinds of {@link AccessService} that speak HTTP, as keys. Workloads add theirs. */
+export interface AccessKinds {
+    readonly loadBalancer: true;
+    readonly monitoring: true;
+    readonly nodeExporter: true;
+    readonly autoscaler: true;
+}
+
 /** Marathon, Metronome or one of the site's own frameworks: one server leads, the others stand by. */
 export interface SchedulerService {
-    readonly kind: SchedulerKind;
+    readonly kind: keyof SchedulerKinds;
     readonly port: number;
     /** Set for HTTPS. `ca` contains the certificates of the authorities, PEM or a mark. @default - HTTP */
     readonly tls?: { readonly ca?: string };
@@ -193,7 +205,11 @@ export interface SchedulerService {
 }
 
 /** A service whose servers work independently, such as a load balancer or Prometheus. */
-export type AccessService = ProbedService & { readonly members: readonly QuorumMember[] };
+export type AccessService = { readonly port: number; readonly members: readonly QuorumMember[] } & (
+    | { readonly kind: keyof AccessKinds }
+    /** `domain` is one that the server is responsible for. */
+    | { readonly kind: "nameServer"; readonly domain: string }
+);
 
 /** A timer that backs up what the host leads. */
 export interface BackupService {
@@ -218,10 +234,7 @@ export type Service =
 
 /** How the hosts of a tier are changed. */
 export interface Rollout {
-    /**
-     * "zookeeper", "masters", "marathon", "metronome", "loadBalancer", "discovery", "workQueue", "workQueue/catalog", "dds", "analysis",
-     * "backup", "firewall", "monitoring", "nodeExporter", `pool/NAME`, `validation/NAME` or `production/NAME`.
-     */
+    /** The hosts that are changed together, e.g. "zookeeper", "masters", "marathon" or `pool/NAME`. */
     readonly tier: string;
     /** Hosts that may be out of service at the same time. */
     readonly maxUnavailable: number;

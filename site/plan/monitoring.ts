@@ -5,6 +5,7 @@ import type { ExporterFile, Target } from "../../programs/exporter/settings";
 import { renderTemplate } from "../render/templates";
 import type { SiteConfig } from "../schema";
 import { serviceKinds } from "../serviceKinds";
+import { listParts } from "../workloads/workload";
 import { alertRules, type MonitoredServices } from "./alerts";
 import type { PlanContext } from "./context";
 import { listElasticPools, listPoolHosts } from "./elastic";
@@ -68,7 +69,7 @@ function planExporterJobs(site: SiteConfig, plan: ServicesPlan): ExporterJobs {
         "mesos-agent": agents.map(mesosTarget),
     };
     for (const { host, connection, service } of listServices(plan)) {
-        const { job, servers } = serviceKinds[service.kind];
+        const { job, servers } = serviceKinds()[service.kind];
         if (job?.from !== "exporter") continue;
         const { address } = connection;
         if (service.kind === "marathon" || service.kind === "metronome") {
@@ -87,7 +88,7 @@ function monitoredServices(site: SiteConfig, plan: ServicesPlan, jobs: ExporterJ
     const activeAgents = plan.pools
         .flatMap(({ agents, autoscale }) => agents.slice(0, autoscale?.min))
         .filter(({ service }) => service.kind === "mesosAgent" && service.drained !== true);
-    const independentJobs = Object.values(serviceKinds).flatMap(({ servers, job }) =>
+    const independentJobs = Object.values(serviceKinds()).flatMap(({ servers, job }) =>
         servers === "independent" && job !== undefined ? [job.name] : [],
     );
     return {
@@ -98,7 +99,7 @@ function monitoredServices(site: SiteConfig, plan: ServicesPlan, jobs: ExporterJ
         schedulers: (["marathon", "metronome"] as const).filter((kind) => jobs[kind] !== undefined),
         access: independentJobs.filter((name) => jobs[name] !== undefined),
         autoscaler: plan.autoscaler !== undefined,
-        deliveries: plan.workloads.deliveries !== undefined,
+        workloads: listParts(plan, "alerts"),
         backups: plan.backups.length > 0,
         certificates: Object.values(jobs)
             .flat()
@@ -116,7 +117,7 @@ const staticTarget = (address: string, host: string, labels: Readonly<Record<str
 function directScrapes(plan: ServicesPlan): object[] {
     const targets: Record<string, object[]> = {};
     for (const { host, connection, service } of listServices(plan)) {
-        const { job } = serviceKinds[service.kind];
+        const { job } = serviceKinds()[service.kind];
         if (job?.from === "service" && "port" in service)
             (targets[job.name] ??= []).push(staticTarget(`${connection.address}:${service.port}`, host));
     }

@@ -4,10 +4,11 @@ import { omitUndefined } from "../../common/json";
 import { expandRange } from "../hostRanges";
 import type { SiteConfig } from "../schema";
 import { uuidPattern } from "../schema/openstack";
+import { type Tier, tiers } from "../serviceKind";
 import { serviceKinds } from "../serviceKinds";
 import type { PlanContext } from "./context";
 import { type Host, onlyKey } from "./hosts";
-import { type GroupedHost, planSecurityGroups, securityGroupNames, type Tier, tiers } from "./securityGroups";
+import { type GroupedHost, planSecurityGroups, securityGroupNames } from "./securityGroups";
 import type { FailureDomainPlan, HostSpec, InstancePlan, NetworkPlan, OpenStackPlan } from "./types";
 
 type OpenStackConfig = NonNullable<SiteConfig["openstack"]>;
@@ -169,7 +170,7 @@ function servicesByHost(services: readonly HostSpec[], hosts: PlanContext["hosts
     for (const { host, service } of services)
         addService(
             host,
-            serviceKinds[service.kind].securityGroup,
+            serviceKinds()[service.kind].securityGroup,
             service.kind === "mesosAgent" ? service.pool : undefined,
         );
     for (const name of [...found.keys()]) {

@@ -15,8 +15,6 @@ export const mesosDnsPrincipal = "mesos-dns";
 export const zookeeperUser = "mesos";
 export const zookeeperSecret = "zookeeper-digest";
 export const executorKeySecret = "executor-key";
-/** Shared by managers and workers of Work Queue. */
-export const workQueuePasswordSecret = "workqueue-password";
 
 /** Name of a principal's secret. */
 export function principalSecret(principal: string): string {

@@ -25,7 +25,7 @@ import type {
 import { zookeeperUrl } from "./zookeeper";
 
 /** Schedulers that are configured by environment variables. The site's own frameworks have a settings file. */
-type Kind = Exclude<SchedulerService["kind"], "workQueue" | "dds" | "analysis">;
+type Kind = "marathon" | "metronome";
 type MarathonConfig = NonNullable<SiteConfig["marathon"]>;
 type MetronomeConfig = NonNullable<SiteConfig["metronome"]>;
 /** Settings that both have. */

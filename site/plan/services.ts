@@ -1,3 +1,4 @@
+import { listParts } from "../workloads/workload";
 import type { HostSpec, SitePlan } from "./types";
 
 /** The parts of a plan that run on hosts. */
@@ -9,7 +10,6 @@ export type ServicesPlan = Pick<
 
 /** Every service of a site, in the order in which they are created. */
 export function listServices(plan: ServicesPlan): HostSpec[] {
-    const { workQueue, dds, analysis, campaigns } = plan.workloads;
     return [
         ...plan.zookeeper.members,
         ...plan.masters.members,
@@ -18,12 +18,7 @@ export function listServices(plan: ServicesPlan): HostSpec[] {
         ...plan.schedulers.flatMap(({ members }) => members),
         ...plan.loadBalancers,
         ...plan.nameServers,
-        ...(workQueue?.catalogs ?? []),
-        ...(workQueue?.members ?? []),
-        ...(dds?.members ?? []),
-        ...(analysis?.members ?? []),
-        ...campaigns.map(({ member }) => member),
-        ...(plan.workloads.deliveries?.members ?? []),
+        ...listParts(plan, "services"),
         ...(plan.autoscaler === undefined ? [] : [plan.autoscaler]),
         ...plan.backups,
         ...(plan.monitoring?.nodes ?? []),

@@ -1,12 +1,10 @@
 /** Makes the plan of a whole site. */
 import type { Issue } from "../../common/issue";
 import type { SiteConfig } from "../schema";
+import { listSchedulerPlans, workloads } from "../workloads/workload";
 import { planAgents } from "./agents";
-import { withAnalysisFiles } from "./analysis";
 import { planAutoscaler } from "./autoscaler";
 import { planBackups } from "./backup";
-import { withBuildFiles } from "./buildHosts";
-import { planBuilds } from "./builds";
 import { planCertificates } from "./certificates";
 import type { PlanContext } from "./context";
 import { planLoadBalancers, planNameServers } from "./discovery";
@@ -20,8 +18,7 @@ import { planOpenStack } from "./openstack";
 import { operatorPrincipal, principalSecret } from "./principals";
 import { planSchedulers } from "./schedulers";
 import { listServices, type ServicesPlan } from "./services";
-import type { Endpoint, PoolPlan, SitePlan } from "./types";
-import { planWorkloads } from "./workloads";
+import type { Endpoint, PoolPlan, SitePlan, WorkloadsPlan } from "./types";
 import { mastersStateOwner, planZooKeeper, zookeeperMembers, zookeeperServers } from "./zookeeper";
 import { planZooKeeperRoot } from "./zookeeperRoot";
 
@@ -29,9 +26,10 @@ function planPools(context: PlanContext): PoolPlan[] {
     const { site } = context;
     return Object.entries(site.pools).map(([name, pool]) => ({
         name,
-        agents: planAgents(context, name, pool)
-            .map((agent) => withBuildFiles(site, name, agent))
-            .map((agent) => withAnalysisFiles(context, name, agent)),
+        agents: planAgents(context, name, pool).map((agent) =>
+            // Last to first: states record the order of an agent's packages.
+            workloads.list().reduceRight((spec, { extendAgent }) => extendAgent?.(context, name, spec) ?? spec, agent),
+        ),
         autoscale: pool.autoscale,
     }));
 }
@@ -62,14 +60,15 @@ function agentEndpoints({ site, hosts }: PlanContext, pools: readonly PoolPlan[]
 function planServices(context: PlanContext): ServicesPlan {
     const { site, servers, masters } = context;
     const schedulers = planSchedulers(context);
-    const workloads = planWorkloads(context);
     const pools = planPools(context);
+    const ofWorkloads = Object.assign({}, ...workloads.list().map(({ plan }) => plan(context, pools))) as WorkloadsPlan;
+    const frameworks = listSchedulerPlans({ schedulers, workloads: ofWorkloads });
     return {
         cluster: site.cluster,
         zookeeper: {
             members: planZooKeeper(context),
             connect: servers.join(","),
-            root: planZooKeeperRoot(site, { schedulers, workloads }),
+            root: planZooKeeperRoot(site, frameworks),
         },
         masters: {
             members: planMasters(context),
@@ -81,8 +80,8 @@ function planServices(context: PlanContext): ServicesPlan {
         schedulers,
         loadBalancers: planLoadBalancers(context, schedulers),
         nameServers: planNameServers(context, schedulers),
-        workloads: { ...workloads, builds: planBuilds(site, { pools }) },
-        backups: planBackups(context, schedulers, workloads),
+        workloads: ofWorkloads,
+        backups: planBackups(context, frameworks),
         pools,
         autoscaler: planAutoscaler(context),
         endpoints: { zookeeper: zookeeperEndpoints(context), masters, agents: agentEndpoints(context, pools) },

@@ -199,54 +199,9 @@ export interface ServerPlan {
     readonly passwordSecret?: string;
 }
 
-export interface WorkQueuePlan extends SchedulerPlan {
-    /** Catalogs that the site runs. */
-    readonly catalogs: readonly HostSpec[];
-    /** `host:port` of every catalog, including existing ones. */
-    readonly catalogAddresses: readonly string[];
-    /** Name of the secret that managers and workers share. @default - no authentication */
-    readonly password?: string;
-}
-
-export interface CampaignPlan {
-    readonly name: string;
-    readonly kind: "validation" | "production";
-    readonly member: HostSpec;
-    /** Its status page. */
-    readonly url: string;
-}
-
-export interface AnalysisPlan extends SchedulerPlan {
-    /** Each user's JupyterLab, with the name of the secret that is its token. */
-    readonly notebooks: readonly { readonly name: string; readonly url: string; readonly secret: string }[];
-}
-
-/** Addresses of the store of release builds. */
-export interface BuildsPlan {
-    /** Status page. */
-    readonly url: string;
-    /** The store's files by rsync. */
-    readonly store: string;
-    /** For `aliBuild --remote-store`. */
-    readonly remoteStore: string;
-    /** Prefix of the URLs of mirrored sources. */
-    readonly mirror: string;
-}
-
-export interface DeliveryPlan {
-    readonly members: readonly HostSpec[];
-    /** Pages by the name of their delivery. */
-    readonly urls: Readonly<Record<string, string>>;
-}
-
-export interface WorkloadsPlan {
-    readonly workQueue?: WorkQueuePlan;
-    readonly dds?: SchedulerPlan;
-    readonly analysis?: AnalysisPlan;
-    readonly campaigns: readonly CampaignPlan[];
-    readonly builds?: BuildsPlan;
-    readonly deliveries?: DeliveryPlan;
-}
+/** Each workload adds its fields to this interface. */
+// eslint-disable-next-line @typescript-eslint/no-empty-object-type
+export interface WorkloadsPlan {}
 
 export interface PoolPlan {
     readonly name: string;

@@ -7,8 +7,7 @@ import { checkDefinitions } from "../checks/definitions";
 import { checkEmptyFiles } from "../deployed/emptyFiles";
 import { findDeployedDefinition, type StackState } from "../deployed/state";
 import type { SiteConfig } from "../schema";
-import { notebookDefinitions } from "./analysis";
-import { buildDefinitions, storeAppId } from "./builds";
+import { workloads } from "../workloads/workload";
 import { agentCapacities } from "./capacities";
 import { planWindows, type WindowPlan } from "./maintenance";
 import { planReservations, type ReservationPlan, scalarAmounts } from "./reservations";
@@ -46,7 +45,13 @@ interface GroupPlan {
     readonly members: readonly string[];
 }
 
-export interface WorkPlan {
+/** Apps, pods and jobs. */
+export interface Work {
+    readonly items: readonly WorkItem[];
+    readonly jobs: readonly JobItem[];
+}
+
+export interface WorkPlan extends Work {
     readonly marathon?: ServerPlan & {
         readonly role?: string;
         readonly features?: readonly string[];
@@ -57,12 +62,8 @@ export interface WorkPlan {
     };
     readonly metronome?: ServerPlan;
     readonly groups: readonly GroupPlan[];
-    readonly items: readonly WorkItem[];
-    readonly jobs: readonly JobItem[];
-    /** The store of release builds, and the builds. */
-    readonly builds?: { readonly store: WorkItem; readonly jobs: readonly JobItem[] };
-    /** The JupyterLabs of `workloads.analysis`. */
-    readonly notebooks?: readonly WorkItem[];
+    /** The apps and jobs of workloads, by their names. They have components of their own. */
+    readonly workloads: Readonly<Record<string, Work | undefined>>;
     readonly quotas: readonly {
         readonly role: string;
         readonly limits: Readonly<Record<string, number>>;
@@ -167,19 +168,24 @@ function planItems(items: readonly CheckedItem[]): WorkItem[] {
     }));
 }
 
-/** Separates the store and the jobs of release builds, which have a component of their own. */
-function separateBuilds(
-    items: readonly WorkItem[],
-    jobs: readonly JobItem[],
-    definitions: readonly Definition[],
-): Pick<WorkPlan, "items" | "jobs" | "builds"> {
-    const ids = new Set(definitions.map(({ definition }) => definition["id"]));
-    const store = ids.has(storeAppId) ? items.find(({ id }) => id === storeAppId) : undefined;
-    return {
-        items: items.filter(({ id }) => !ids.has(id)),
-        jobs: jobs.filter(({ name }) => !ids.has(name)),
-        builds: store && { store, jobs: jobs.filter(({ name }) => ids.has(name)) },
-    };
+/** @param definitions those of workloads, by their names */
+function separateWorkloads(
+    { items, jobs }: Work,
+    definitions: readonly (readonly [string, readonly Definition[]])[],
+): Pick<WorkPlan, "items" | "jobs" | "workloads"> {
+    const owners = new Map(definitions.flatMap(([name, own]) => own.map(({ definition }) => [definition["id"], name])));
+    const workOf = (owner: string | undefined): Work => ({
+        items: items.filter(({ id }) => owners.get(id) === owner),
+        jobs: jobs.filter(({ name }) => owners.get(name) === owner),
+    });
+    const byOwner = [...new Set(owners.values())].map((name) => [name, workOf(name)] as const);
+    return { ...workOf(undefined), workloads: Object.fromEntries(byOwner) };
+}
+
+/** Everything that the site has in Marathon and Metronome, including what its workloads have there. */
+export function listAllWork(work: WorkPlan): Work {
+    const parts = [work, ...Object.values(work.workloads)];
+    return { items: parts.flatMap((part) => part?.items ?? []), jobs: parts.flatMap((part) => part?.jobs ?? []) };
 }
 
 /**
@@ -211,9 +217,10 @@ export function planWork(
     );
     for (const finding of files.findings) report.addFindings(finding.path, [{ ...finding, path: "/" }]);
     const groups = mergeGroups(site, files.groups);
-    const builds = buildDefinitions(site, plan);
-    const notebooks = notebookDefinitions(site, plan);
-    const definitions = [...files.definitions, ...notebooks, ...builds];
+    const ofWorkloads = workloads
+        .list()
+        .map(({ name, listDefinitions }) => [name, listDefinitions?.(site, plan) ?? []] as const);
+    const definitions = [...files.definitions, ...ofWorkloads.flatMap(([, own]) => own)];
     const { reservations, issues: reservationIssues } = planReservations(site, plan, expand);
     report.issues.push(...reservationIssues);
     const agents = agentCapacities(site, plan, reservations);
@@ -238,16 +245,9 @@ export function planWork(
     if (report.issues.length > 0) return { issues: files.sources.locate(report.issues) };
     const passwords = [site.marathon, site.metronome].flatMap((server) => server?.existing?.passwordSecret ?? []);
     const texts = JSON.stringify([items.map(({ given }) => given), jobs]);
-    const planned = planItems(items);
-    const isNotebook = ({ id }: WorkItem): boolean => notebooks.some(({ definition }) => definition["id"] === id);
     return {
         work: {
-            ...separateBuilds(
-                planned.filter((item) => !isNotebook(item)),
-                jobs,
-                builds,
-            ),
-            notebooks: notebooks.length === 0 ? undefined : planned.filter(isNotebook),
+            ...separateWorkloads({ items: planItems(items), jobs }, ofWorkloads),
             marathon: marathonServer(site, plan, groups),
             metronome: site.metronome && schedulerServer("metronome", site, plan),
             groups: [...groups.values()].map((group) => ({

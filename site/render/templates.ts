@@ -3,7 +3,6 @@ import nunjucks from "nunjucks";
 import autoscalerUnit from "../../ansible-templates/templates/autoscaler.service.j2";
 import backupService from "../../ansible-templates/templates/backup.service.j2";
 import backupTimer from "../../ansible-templates/templates/backup.timer.j2";
-import deliveryUnit from "../../ansible-templates/templates/delivery.service.j2";
 import firewallRules from "../../ansible-templates/templates/firewall.nft.j2";
 import firewallUnit from "../../ansible-templates/templates/firewall.service.j2";
 import environmentFile from "../../ansible-templates/templates/flags.env.j2";
@@ -38,7 +37,6 @@ const templates = {
     "autoscaler.service": autoscalerUnit,
     "backup.service": backupService,
     "backup.timer": backupTimer,
-    "delivery.service": deliveryUnit,
     "firewall.nft": firewallRules,
     "firewall.service": firewallUnit,
     "flags.env": environmentFile,
@@ -58,15 +56,23 @@ const templates = {
     "zoo.cfg": zooCfg,
     "zookeeper.service": zookeeperUnit,
 };
-/** A large site renders each template thousands of times. */
-const compiled = new Map<TemplateName, nunjucks.Template>();
+/** By their text. A large site renders each template thousands of times. */
+const compiled = new Map<string, nunjucks.Template>();
 
 /** Name of a template, without `.j2`. */
 export type TemplateName = keyof typeof templates;
 
-/** @throws {Error} when a value that the template uses is missing */
-export function renderTemplate(name: TemplateName, values: object): string {
-    const template = compiled.get(name) ?? new nunjucks.Template(templates[name], environment, name, true);
-    compiled.set(name, template);
+/**
+ * Renders a template that is kept elsewhere, such as a workload's.
+ *
+ * @param name for error messages
+ * @throws {Error} when a value that the template uses is missing
+ */
+export function renderText(name: string, text: string, values: object): string {
+    const template = compiled.get(text) ?? new nunjucks.Template(text, environment, name, true);
+    compiled.set(text, template);
     return template.render(values);
 }
+
+/** @throws {Error} when a value that the template uses is missing */
+export const renderTemplate = (name: TemplateName, values: object): string => renderText(name, templates[name], values);

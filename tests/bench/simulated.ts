@@ -6,8 +6,8 @@
  */
 import { fork } from "node:child_process";
 import { MastersList, MemoryIdStore, type Offer } from "../../clients/scheduler";
-import { readConfig } from "../../programs/workqueue/settings";
-import { WorkQueueFramework } from "../../programs/workqueue/framework";
+import { WorkQueueFramework } from "../../workloads/workQueue/program/framework";
+import { readConfig } from "../../workloads/workQueue/program/settings";
 import { FakeMaster } from "../fakes/master";
 import { FakeCatalog, FakeManager } from "../fakes/workqueue";
 

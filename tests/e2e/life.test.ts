@@ -6,6 +6,7 @@
 import { agentIds, agents, ask, leaderBy, operatorAuth, zookeeperMode } from "./support/endpoints";
 import { History, Reader } from "./support/history";
 import { HOSTS, invocations, lab, on, powerOn, QUORUM, tryOn } from "./support/hosts";
+import { expectOnlyDeclaredPorts } from "./support/ports";
 import {
     expectRemovedToStayRemoved,
     keyFile,
@@ -157,6 +158,7 @@ test("with work: one up installs Marathon and Metronome and runs what is declare
     await marathonPassword();
     expect(await runningTasks()).toHaveLength(4);
     await balancersServe();
+    await expectOnlyDeclaredPorts();
 });
 
 test("an update of an app fails no request", async () => {

@@ -2,7 +2,8 @@
  * The site's own work by `pulumi up`, with real CCTools on real Mesos: workers come with the backlog and go when idle; workers,
  * framework and agents are killed; every result is there exactly once.
  */
-import { AGENTS, lab, on, powerOn, tryOn, addressOf } from "./support/hosts";
+import { addressOf, AGENTS, lab, on, powerOn, QUORUM, tryOn } from "./support/hosts";
+import { expectOnlyDeclaredPorts, listeningPorts } from "./support/ports";
 import { healthy, onTheLabThroughout } from "./support/site";
 import { declare, preview, up } from "./support/stack";
 import { eventually } from "./support/steps";
@@ -50,6 +51,11 @@ test("one up installs it all, and a production and a validation run to their end
     expect(count).toBeGreaterThan(0);
     expect(sumMs / count).toBeLessThan(5000);
     expect(await preview()).toMatch(/Resources:\n\s+\d+ unchanged\n/);
+});
+
+test("only declared ports are open, and the catalog takes two", async () => {
+    await expectOnlyDeclaredPorts();
+    expect(await listeningPorts(QUORUM[2])).toEqual(expect.arrayContaining([9097, 9098]));
 });
 
 test("idle workers leave, and offers are wanted no more", async () => {

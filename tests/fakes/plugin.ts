@@ -23,6 +23,7 @@ import { zookeeperOwnerType } from "../../provider/resources/zookeeperOwner";
 import { zookeeperRootType } from "../../provider/resources/zookeeperRoot";
 import { type Clients, hostDependencies } from "../../provider/rollout/tiers";
 import { ProviderServer } from "../../provider/server";
+import "../../workloads/traits";
 
 interface FakeHost {
     files: Record<string, { content: string; mode: string; owner: string; group: string }>;

@@ -6,6 +6,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { MesosSite } from "../../components/mesosSite";
 import { changed, openstackSection } from "../unit/site/sites";
 import { register, type Registered } from "./register";
+import "../../workloads/components";
 
 const apps = mkdtempSync(join(tmpdir(), "protection-"));
 afterAll(() => rmSync(apps, { recursive: true }));

@@ -4,6 +4,7 @@ import { type FoundTask, isActive } from "../../../clients/mesos/inventory";
 import { asObject } from "../../../common/json";
 import type { SchedulerPlan, SitePlan } from "../../../site/plan/types";
 import { titleInSentence } from "../../../site/serviceKinds";
+import { listSchedulerPlans, workloads } from "../../../site/workloads/workload";
 import { formatCount } from "../../text";
 import type { StateResource } from "../pulumiStack";
 import type { Difference, Evidence } from "./evidence";
@@ -16,10 +17,10 @@ export interface Framework extends SchedulerPlan {
     readonly path: string;
 }
 
-export function listFrameworks({ schedulers, workloads }: SitePlan): Framework[] {
-    return [...schedulers, workloads.workQueue, workloads.dds, workloads.analysis].flatMap((framework) => {
-        const service = framework?.members[0]?.service;
-        if (framework === undefined || service === undefined || !("frameworkName" in service)) return [];
+export function listFrameworks(plan: SitePlan): Framework[] {
+    return listSchedulerPlans(plan).flatMap((framework) => {
+        const service = framework.members[0]?.service;
+        if (service === undefined || !("frameworkName" in service)) return [];
         const title = titleInSentence(framework.kind);
         return [{ ...framework, title, name: service.frameworkName, path: service.zookeeper.path }];
     });
@@ -47,13 +48,16 @@ export interface IdentifiedFramework extends Framework {
     readonly differences: readonly Difference[];
 }
 
-/** A session that was submitted is stored only in ZooKeeper, together with its package. */
-function findLostSessions({ kind, path }: Framework, tasks: readonly FoundTask[], { nodes }: Evidence): Difference[] {
-    if (kind !== "dds") return [];
-    const sessions = new Set(tasks.flatMap(({ id }) => /^(r-\d+)\./.exec(id)?.[1] ?? []));
-    return [...sessions]
-        .filter((name) => !nodes.has(`${path}/submissions/${name}`))
-        .map((name) => ({ text: `DDS session ${name}: submitted since the backup; its agents end: submit it again` }));
+function findLostWork({ kind, path }: Framework, tasks: readonly FoundTask[], { nodes }: Evidence): Difference[] {
+    const restored = {
+        kind,
+        taskIds: tasks.map(({ id }) => id),
+        hasNode: (node: string) => nodes.has(`${path}/${node}`),
+    };
+    return workloads
+        .list()
+        .flatMap((workload) => workload.findLostWork?.(restored) ?? [])
+        .map((text) => ({ text }));
 }
 
 /** The id under which the framework's tasks run. It differs from the backup's if the framework was set up since. */
@@ -67,7 +71,7 @@ export function identifyFramework(framework: Framework, evidence: Evidence): Ide
     const active = tasks.filter(isActive);
     const isCurrent = active.some((task) => task.framework.id === stored);
     const id = isCurrent ? stored : (active[0]?.framework.id ?? stored ?? tasks[0]?.framework.id);
-    const differences = findLostSessions(framework, active, evidence);
+    const differences = findLostWork(framework, active, evidence);
     if (id !== stored)
         differences.unshift({
             text: `${framework.title}: set up since the backup; it gets its id back, with ${formatCount(active.length, "task")}`,

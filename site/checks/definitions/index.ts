@@ -1,7 +1,6 @@
 /** Checks that apps, pods and jobs fit the rest of the stack file. */
 import type { Issue } from "../../../common/issue";
-import { checkAnalystUsers } from "./analystUsers";
-import { checkBuildUsers } from "./buildUsers";
+import { workloads } from "../../workloads/workload";
 import { checkQuotaFit } from "./quotas";
 import { checkReach } from "./reach";
 import { checkRequiredPorts } from "./requiredPorts";
@@ -14,8 +13,7 @@ export function checkDefinitions(
 ): void {
     const report = new DefinitionReport(issues, warnings);
     checkRights(work, report);
-    checkBuildUsers(work, report);
-    checkAnalystUsers(work, report);
+    for (const workload of workloads.list()) workload.checkDefinitions?.(work, report);
     checkQuotaFit(work, report);
     checkReach(work, report);
     checkRequiredPorts(work, report);

@@ -64,7 +64,7 @@ function listOwners(site: SiteConfig): Map<number, string> {
     const { hosts } = expandHosts(site);
     for (const name of members) owners.set(hosts.get(name)?.connection.port ?? 22, `SSH on ${name}`);
     for (const use of hostUses(site).filter(({ host }) => members.has(host)))
-        for (const { port, path } of listenersOf(site, use)) owners.set(port, `${path} on ${use.host}`);
+        for (const { port, name } of listenersOf(use)) owners.set(port, `${name} on ${use.host}`);
     return owners;
 }
 

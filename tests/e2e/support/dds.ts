@@ -1,7 +1,7 @@
 /** DDS sessions on the lab: the stand-in's tools on the framework's hosts, and what the framework says of them. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { DdsStatus, SessionStatus } from "../../../programs/dds/report";
+import type { DdsStatus, SessionStatus } from "../../../workloads/dds/program/report";
 import { addressOf, AGENTS, on, QUORUM } from "./hosts";
 import type { Site } from "./stack";
 

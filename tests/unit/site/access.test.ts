@@ -79,7 +79,7 @@ describe("users of tasks", () => {
     test("a stack file without taskUsers keeps its users, with warnings", () => {
         const old = example({ taskUsers: undefined });
         expect(planWith(old, "nobody")).toMatchObject({
-            work: { builds: { store: { definition: { user: "nobody" } } } },
+            work: { workloads: { builds: { items: [{ definition: { user: "nobody" } }] } } },
         });
         expect(codes(warningsOf(old))).toEqual(["USER_NOBODY workloads.builds.user", "USER_NOBODY frameworks"]);
         const users = { "frameworks marathon users": ["root"], "frameworks metronome users": ["root"] };
@@ -152,7 +152,7 @@ describe("open ports", () => {
         (file) => {
             const { site, plan } = planned(readSite(`examples/${file}`));
             const list = listOpenPorts(site, plan);
-            const used = hostUses(site).flatMap((use) => listenersOf(site, use).map(({ port }) => String(port)));
+            const used = hostUses(site).flatMap((use) => listenersOf(use).map(({ port }) => String(port)));
             expect(list.flatMap(({ ports }) => ports)).toEqual(expect.arrayContaining(used));
             const table =
                 readText("docs/security.md")

@@ -1,11 +1,11 @@
 import { allowsAgent } from "../../../clients/marathon/definitions/placement";
 import { agentCapacities } from "../../../site/plan/capacities";
-import { siteSchema } from "../../../site/schema";
+import { siteSchema } from "../../../site/workloads/siteSchema";
 import { changed, planOf } from "./sites";
 
 test("constraints are compared with attributes as Mesos reads them", () => {
     const declared = changed({ "pools work attributes": { room: "007", os: "alma 9" } });
-    const [agent] = agentCapacities(siteSchema.parse(declared), planOf(declared));
+    const [agent] = agentCapacities(siteSchema().parse(declared), planOf(declared));
     if (agent === undefined) throw new Error("the site has agents");
     const allows = (field: string, operator: "CLUSTER" | "IS", value: string): boolean =>
         allowsAgent({ field, operator, value }, agent);

@@ -38,8 +38,9 @@ test("DDS sessions", () => {
 });
 
 test("the builds", () => {
-    const { builds, items, jobs } = workOf("examples/Pulumi.builds.yaml");
-    expect(builds?.store.id).toBe("/builds/store");
+    const { workloads, items, jobs } = workOf("examples/Pulumi.builds.yaml");
+    const builds = workloads["builds"];
+    expect(builds?.items.map(({ id }) => id)).toEqual(["/builds/store"]);
     expect(builds?.jobs.map(({ name }) => name)).toEqual([
         "builds.daily.el9",
         "builds.daily.el9-arm",

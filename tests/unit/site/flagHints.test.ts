@@ -1,9 +1,9 @@
 /** For each flag that the plan sets itself, the error names an existing field. */
 import { firstVersions, flagTypes } from "../../../clients/mesos/flags";
-import { siteSchema } from "../../../site/schema";
 import { mastersSchema } from "../../../site/schema/masters";
 import { poolSchema } from "../../../site/schema/pools";
 import { marathonSchema, metronomeSchema } from "../../../site/schema/services";
+import { siteSchema } from "../../../site/workloads/siteSchema";
 import { changed, faultsOf, planOf } from "./sites";
 
 const frameworks = { marathon: { roles: ["services"], users: ["www"] } };
@@ -60,7 +60,7 @@ test.each(programs)("of %s", (_what, at, flags, shape) => {
     const set = Object.fromEntries(flags.map((flag) => [flag, "x"]));
     const told = faultsOf(changed({ ...services, [at]: set })).filter(({ code }) => code === "FLAG_OWNED");
     expect(told.map(({ path }) => path.split(".").pop()).sort()).toEqual([...flags].sort());
-    const known = [...Object.keys(shape), ...Object.keys(siteSchema.shape)];
+    const known = [...Object.keys(shape), ...Object.keys(siteSchema().shape)];
     for (const { path, fix = "" } of told) {
         const named = /^set `([\w.]+)`$/.exec(fix)?.[1]?.split(".")[0];
         if (named !== undefined)

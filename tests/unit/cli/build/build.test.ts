@@ -8,20 +8,20 @@ import { BuildError, runBuild, type RunOptions } from "../../../../cli/build/run
 import { findRecord, formatResult } from "../../../../cli/build/runState";
 import { type BuildOptions, selectBuild, type SelectedBuild } from "../../../../cli/build/selectBuild";
 import { UsageError } from "../../../../cli/commandLine";
-import { buildSchema, storeSchema } from "../../../../programs/builds/settings";
-import type { RunRecord, RunResult } from "../../../../programs/builds/runs";
-import { startPageServer } from "../../../../programs/builds/serve";
-import { tarballPath } from "../../../../programs/builds/publish";
-import { sha256Of } from "../../../../programs/service/files";
-import { Store } from "../../../../programs/builds/store";
-import type { Metronome, Run } from "../../../../lab/metronome/metronome";
 import { MetronomeClient } from "../../../../clients/metronome/client";
-import { DeadServer, stopServer } from "../../../fakes/httpFake";
-import { FakeMetronome } from "../../../fakes/metronome";
+import { normalizeJob } from "../../../../clients/metronome/definitions";
+import type { Metronome, Run } from "../../../../lab/metronome/metronome";
+import { sha256Of } from "../../../../programs/service/files";
 import { planSite } from "../../../../site";
 import { parseStack } from "../../../../site/load";
-import { buildDefinitions } from "../../../../site/plan/builds";
-import { normalizeJob } from "../../../../clients/metronome/definitions";
+import { buildDefinitions } from "../../../../workloads/builds/plan/definitions";
+import { tarballPath } from "../../../../workloads/builds/program/publish";
+import type { RunRecord, RunResult } from "../../../../workloads/builds/program/runs";
+import { startPageServer } from "../../../../workloads/builds/program/serve";
+import { buildSchema, storeSchema } from "../../../../workloads/builds/program/settings";
+import { Store } from "../../../../workloads/builds/program/store";
+import { DeadServer, stopServer } from "../../../fakes/httpFake";
+import { FakeMetronome } from "../../../fakes/metronome";
 
 const planned = planSite(
     parseStack(readFileSync(join(__dirname, "../../../../examples/Pulumi.builds.yaml"), "utf8"), "/home/admin").config,

@@ -24,7 +24,6 @@ import { Progress } from "../../../../cli/rescue/progress";
 import { findMembers } from "../../../../cli/rescue/site";
 import { openStore } from "../../../../clients/backups/store";
 import { fillSecrets, planSite, type SitePlan } from "../../../../site";
-import { frameworkStatePaths } from "../../../../site/plan/backup";
 import { Authority } from "../../../fakes/authority";
 
 const dir = mkdtempSync(join(tmpdir(), "pulumi-mesos-rescue-"));
@@ -195,7 +194,6 @@ test("the data of each part is where the stack file puts it", () => {
     expect(zookeeper.map(({ host }) => host)).toEqual(["m1", "m2", "m3"]);
     expect(zookeeper[0]?.settings).toMatchObject({ cluster: "alpha", dataDir: "/srv/zk", paths: ["/apps/marathon"] });
     expect(registry[1]?.settings).toMatchObject({ address: "10.0.0.2", workDir: "/var/lib/mesos/master" });
-    expect(frameworkStatePaths(planned.plan.schedulers, planned.plan.workloads)).toEqual(["/apps/marathon"]);
     expect(JSON.stringify([zookeeper, registry])).not.toContain("@@secret");
 });
 

@@ -90,7 +90,7 @@ test("it is listed in JSON, table and page, and is not a problem", async () => {
 
 test("the store and the jobs of builds are the site's own, also those of a single run", async () => {
     const servers = connect(join(PROJECT_DIR, "examples/Pulumi.builds.yaml"), PROJECT_DIR);
-    const { store, jobs: [job] = [] } = servers.access.work?.builds ?? {};
+    const { items: [store] = [], jobs: [job] = [] } = servers.access.work?.workloads["builds"] ?? {};
     const name = job?.name ?? "";
     server.answers = {
         "/v2/apps": { apps: [{ id: store?.id }] },

@@ -1,10 +1,10 @@
 /** What is wrong with hosts, agents and frameworks. */
-import { serviceKinds } from "../../../../site/serviceKinds";
-import type { HostSpec, Service } from "../../../../site";
 import type { ServiceStatus } from "../../../../cli/status/model";
 import { explainFramework, type FrameworkFacts } from "../../../../cli/why/reasons/framework";
 import { explainForeignAgent, explainHost, type ServiceFacts } from "../../../../cli/why/reasons/host";
 import { parseUnits, readUnits } from "../../../../cli/why/unitState";
+import type { HostSpec, Service } from "../../../../site";
+import { serviceKinds } from "../../../../site/serviceKinds";
 import { cluster, framework, now, role, slave, window } from "./answers";
 
 const spec = (host: string, service: object, unit = "mesos-agent.service"): HostSpec =>
@@ -12,7 +12,7 @@ const spec = (host: string, service: object, unit = "mesos-agent.service"): Host
 
 const facts = (kind: Service["kind"], status: Partial<ServiceStatus>, units?: ServiceFacts["units"]): ServiceFacts => ({
     spec: spec("bm4", { kind, hostname: "bm4.example.org", port: 5051 }),
-    status: { what: serviceKinds[kind].title, state: "down", ...status },
+    status: { what: serviceKinds()[kind].title, state: "down", ...status },
     units,
 });
 

@@ -1,0 +1,49 @@
+/**
+ * The package's interface for Pulumi programs: a whole site, its parts, and the resources of running clusters.
+ *
+ * @example
+ * import { MesosSite } from "pulumi-mesos";
+ * const site = new MesosSite(); // the site in the stack's configuration
+ */
+import "./workloads/components";
+
+export * from "./provider/sdk";
+export type * from "./site/plan/types";
+export type { SiteDeclaration } from "./site/schema";
+export { HostBackups, type HostBackupsArgs } from "./components/backup/hostBackups";
+export { BareMetalHost } from "./components/baremetal/bareMetalHost";
+export { Discovery, type DiscoveryArgs, LoadBalancer } from "./components/discovery/discovery";
+export { MarathonService } from "./components/marathon/marathonService";
+export { MarathonWork, type MarathonWorkArgs } from "./components/marathon/marathonWork";
+export { AgentPool, type AgentPoolArgs } from "./components/mesos/agentPool";
+export {
+    type IMesosMasters,
+    type MasterEndpoint,
+    MesosMasters,
+    type MesosMastersArgs,
+} from "./components/mesos/mesosMasters";
+export { OperatorSettings, type OperatorSettingsArgs } from "./components/mesos/operatorSettings";
+export { MesosSite, type MesosSiteArgs } from "./components/mesosSite";
+export { MetronomeService } from "./components/metronome/metronomeService";
+export { MetronomeWork, type MetronomeWorkArgs } from "./components/metronome/metronomeWork";
+export { Monitoring, type MonitoringArgs } from "./components/monitoring/monitoring";
+export type { IHost } from "./components/shared/host";
+export type { SiteContext } from "./components/shared/serviceHost";
+export type { IScheduler, SchedulerServiceArgs } from "./components/shared/schedulerService";
+export {
+    type IZooKeeperEnsemble,
+    ZooKeeperEnsemble,
+    type ZooKeeperEnsembleArgs,
+} from "./components/zookeeper/zooKeeperEnsemble";
+export type { WorkloadOutputs } from "./components/workload";
+
+export { DaskClusters, Notebooks, type NotebooksArgs } from "./workloads/analysis/component";
+export type * from "./workloads/analysis/types";
+export { ReleaseBuilder, type ReleaseBuilderArgs, ReleaseDelivery } from "./workloads/builds/component";
+export type * from "./workloads/builds/types";
+export { type CampaignArgs, MonteCarlo, ReleaseValidation } from "./workloads/campaigns/component";
+export type * from "./workloads/campaigns/types";
+export { DdsSession } from "./workloads/dds/component";
+export type * from "./workloads/dds/types";
+export { WorkQueue, type WorkQueueArgs } from "./workloads/workQueue/component";
+export type * from "./workloads/workQueue/types";

@@ -1,0 +1,16 @@
+/** What every place for backups can do. */
+export interface BackupStore {
+    /** As in the stack file, for messages. */
+    readonly location: string;
+    /** @returns the names of the backups */
+    listFolders(): Promise<string[]>;
+    /** @throws {UserError} when there is no such file */
+    readFile(folder: string, file: string): Promise<Buffer>;
+    /**
+     * @param isDryRun writes nothing, and checks only what is possible without
+     * @throws {UserError} when no backup could be stored
+     */
+    checkWritable(isDryRun: boolean): Promise<void>;
+    publishFolder(folder: string, files: Readonly<Record<string, Buffer>>): Promise<void>;
+    removeFolder(folder: string): Promise<void>;
+}

@@ -1,0 +1,186 @@
+/** The hosts and ports of everything that a stack file declares. */
+import { type Placement, type Port, readOnly } from "../ports";
+import type { PoolConfig, SiteConfig } from "../schema";
+import { listNeeds } from "../workloads/workload";
+import { rootMode } from "./zookeeperRoot";
+
+const withTls = (protection: string, isRequired: boolean): string => (isRequired ? `${protection}; TLS` : protection);
+
+/** @returns none if the stack file has no such list of hosts */
+function placeOn(
+    role: Placement["role"],
+    section: readonly string[],
+    [field, list]: readonly [string, readonly string[] | undefined],
+    ports: readonly Port[],
+): Placement[] {
+    return list === undefined ? [] : [{ role, section, hosts: { field, list }, ports }];
+}
+
+function placeZooKeeper(site: SiteConfig): Placement[] {
+    const { members = {}, clientPort, peerPort, electionPort, adminPort, tls } = site.zookeeper;
+    const root = {
+        exclusive: "passwords for writing",
+        auto: "passwords for writing, unless other clients already keep nodes there",
+        shared: "passwords for the site's nodes; everybody can create others",
+        unmanaged: "passwords for the site's nodes; the root is not protected",
+    }[rootMode(site) ?? "unmanaged"];
+    const quorum = { title: "ZooKeeper quorum", protection: tls?.mode === "required" ? "certificates" : "no login" };
+    const ports: Port[] = [
+        { field: "clientPort", value: clientPort, audience: "everybody", protection: root },
+        { field: "peerPort", value: peerPort, audience: "ensemble", ...quorum },
+        // The exporter reads the expiry of the certificates that members present to each other.
+        { field: "electionPort", value: electionPort, audience: tls ? "ensembleAndMonitors" : "ensemble", ...quorum },
+        { field: "adminPort", value: adminPort, audience: "ownHost", title: "ZooKeeper admin", protection: "no login" },
+    ];
+    return Object.keys(members).map((name) => ({
+        role: "zookeeper",
+        section: ["zookeeper"],
+        hosts: { field: ["members", name], name },
+        ports,
+    }));
+}
+
+function placeMasters({ masters, authentication }: SiteConfig): Placement[] {
+    const open = (["http", "frameworks", "agents"] as const).filter((name) => authentication[name] !== true);
+    const login = open.length === 0 ? "passwords" : `no login for ${open.join(", ")}`;
+    const protection = withTls(login, masters.tls?.mode === "required");
+    return placeOn(
+        "mesosMaster",
+        ["masters"],
+        ["members", masters.members],
+        [{ field: "port", value: masters.port, audience: "everybody", protection }],
+    );
+}
+
+/** The masters connect back to schedulers, and agents forward the messages of executors. */
+const driverPort = (title: string, value: number): Port => ({
+    field: "libprocessPort",
+    value,
+    audience: "hosts",
+    title: `${title} driver`,
+    protection: "no login",
+});
+
+function placeMarathon({ marathon }: SiteConfig): Placement[] {
+    if (marathon === undefined) return [];
+    const login = marathon.authentication ? "password" : "no login: every client can run apps";
+    const protection = withTls(login, marathon.tls !== undefined);
+    return placeOn(
+        "marathon",
+        ["marathon"],
+        ["members", marathon.members],
+        [
+            { field: "port", value: marathon.port, audience: "everybody", protection },
+            driverPort("Marathon", marathon.libprocessPort),
+        ],
+    );
+}
+
+function placeMetronome({ metronome }: SiteConfig): Placement[] {
+    if (metronome === undefined) return [];
+    const audience = metronome.access.restricted ? "metronomeClients" : "everybody";
+    const protection = withTls("no login: every client can run jobs", metronome.tls !== undefined);
+    return placeOn(
+        "metronome",
+        ["metronome"],
+        ["members", metronome.members],
+        [
+            { field: "port", value: metronome.port, audience, protection },
+            driverPort("Metronome", metronome.libprocessPort),
+        ],
+    );
+}
+
+function placeDiscovery({ loadBalancer, discovery }: SiteConfig): Placement[] {
+    const served = (field: string, value: Port["value"]): Port => ({
+        field,
+        value,
+        audience: "everybody",
+        protection: "up to each app",
+    });
+    return [
+        ...placeOn(
+            "loadBalancer",
+            ["loadBalancer"],
+            ["hosts", loadBalancer?.hosts],
+            [
+                served("httpPort", loadBalancer?.httpPort),
+                served("healthPort", loadBalancer?.healthPort),
+                ...(loadBalancer?.servicePorts ?? []).map((range) => served("servicePorts", range)),
+            ],
+        ),
+        ...placeOn(
+            "nameServer",
+            ["discovery"],
+            ["hosts", discovery?.hosts],
+            [{ field: "port", value: discovery?.port, hasUdp: true, audience: "everybody", protection: readOnly }],
+        ),
+    ];
+}
+
+const placeMonitors = ({ monitoring }: SiteConfig): Placement[] =>
+    placeOn(
+        "monitoring",
+        ["monitoring"],
+        ["hosts", monitoring?.hosts],
+        [
+            { field: "port", value: monitoring?.port, audience: "people", protection: readOnly },
+            {
+                field: "exporterPort",
+                value: monitoring?.exporterPort,
+                audience: "loopback",
+                title: "exporter",
+                protection: readOnly,
+            },
+        ],
+    );
+
+/** It has no placement: every host that runs a service also has one, if the site is monitored. */
+export const nodeExporterPort = ({ monitoring }: SiteConfig): Port => ({
+    field: "nodeExporterPort",
+    value: monitoring?.nodeExporterPort,
+    audience: "monitors",
+    protection: readOnly,
+});
+
+function placeAutoscaler({ autoscaler }: SiteConfig): Placement[] {
+    if (autoscaler === undefined) return [];
+    const port: Port = { field: "port", value: autoscaler.port, audience: "everybody", protection: readOnly };
+    return [
+        { role: "autoscaler", section: ["autoscaler"], hosts: { field: "host", name: autoscaler.host }, ports: [port] },
+    ];
+}
+
+function placePool({ masters, authentication }: SiteConfig, name: string, pool: PoolConfig): Placement[] {
+    const login = authentication.http === false ? "no login" : "passwords";
+    const protection = withTls(login, masters.tls?.mode === "required");
+    const offered = [pool, ...Object.values(pool.overrides)].flatMap(({ resources }) => resources?.ports ?? []);
+    return placeOn(
+        "mesosAgent",
+        ["pools", name],
+        ["hosts", pool.hosts],
+        [
+            { field: "port", value: pool.port, audience: "agentClients", protection },
+            ...offered.map((value): Port => ({
+                field: "resources",
+                value,
+                audience: "hostsAndClients",
+                title: "tasks",
+                protection: "up to each task",
+            })),
+        ],
+    );
+}
+
+/** Of two settings that claim the same host or port, the checks report the later one. */
+export const listPlacements = (site: SiteConfig): Placement[] => [
+    ...placeZooKeeper(site),
+    ...placeAutoscaler(site),
+    ...placeMasters(site),
+    ...placeMarathon(site),
+    ...placeMetronome(site),
+    ...placeDiscovery(site),
+    ...placeMonitors(site),
+    ...listNeeds(site, "placements"),
+    ...Object.entries(site.pools).flatMap(([name, pool]) => placePool(site, name, pool)),
+];

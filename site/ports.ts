@@ -1,0 +1,64 @@
+/**
+ * Where services run, and the ports that they listen on. This one declaration feeds the checks for collisions, the security groups
+ * and the list of open ports.
+ */
+import type { ServiceKindName } from "./serviceKinds";
+
+/** Who needs to reach a port. */
+export type Audience =
+    | "everybody"
+    | "hosts"
+    | "hostsAndClients"
+    | "people"
+    | "monitors"
+    | "agentClients"
+    | "metronomeClients"
+    | "ensemble"
+    | "ensembleAndMonitors"
+    /** It listens on all addresses, although only its own host needs it. */
+    | "ownHost"
+    /** It listens on the loopback address. */
+    | "loopback";
+
+export interface Port {
+    /** Its setting in the placement's section. */
+    readonly field: string;
+    /** A port that the service binds, or a range such as "31000-32000" from which others take theirs; undefined if it is not set. */
+    readonly value: number | string | undefined;
+    /** The service binds this many ports above the setting. @default 0 */
+    readonly offset?: number;
+    /** It also receives UDP. @default false */
+    readonly hasUdp?: true;
+    readonly audience: Audience;
+    /** What keeps others from using it, for the list of open ports. */
+    readonly protection: string;
+    /** @default - the title of the kind of service */
+    readonly title?: string;
+}
+
+/** One section of the stack file that puts something on hosts. */
+export interface Placement {
+    /** A kind of service, or "task" for an app that is tied to an agent. */
+    readonly role: ServiceKindName | "task";
+    /** E.g. `["pools", "work"]`. */
+    readonly section: readonly string[];
+    /** Names and ranges in a list, or a single name; `field` is the setting below the section, e.g. "members". */
+    readonly hosts:
+        | { readonly field: string; readonly list: readonly string[] }
+        | { readonly field: string | readonly string[]; readonly name: string };
+    readonly ports: readonly Port[];
+}
+
+/** A placement on one of its hosts, or a host that is a bastion. */
+export interface HostUse extends Pick<Placement, "section" | "ports"> {
+    readonly host: string;
+    readonly role: Placement["role"] | "bastion";
+    /** Where the stack file names the host. */
+    readonly path: string;
+}
+
+export const readOnly = "no login, read-only";
+
+/** The port itself or the range; undefined if it is not set. */
+export const valueOf = ({ value, offset = 0 }: Port): Port["value"] =>
+    typeof value === "number" ? value + offset : value;

@@ -1,0 +1,46 @@
+/** What describes a kind of service on hosts. */
+
+/** Kinds of services with a group of their own. */
+export const tiers = [
+    "zookeeper",
+    "masters",
+    "marathon",
+    "metronome",
+    "balancers",
+    "names",
+    "monitors",
+    "workloads",
+    "agents",
+    "bastions",
+    "autoscaler",
+] as const;
+export type Tier = (typeof tiers)[number];
+
+export interface ServiceKind {
+    /** Without an article, as in "load balancer". */
+    readonly title: string;
+    /** The title is a name and takes no article. @default false */
+    readonly isName?: true;
+    /**
+     * How the servers of a site depend on each other, which decides how they are restarted:
+     *
+     * - `quorum`: a majority must serve. One at a time, the leader last.
+     * - `leader`: one leads, the others stand by. One at a time, the leader last.
+     * - `agent`: tasks run there. Several at a time, drained first where a change would end the tasks.
+     * - `independent`: each serves alone. Several at a time.
+     * - `timer`: nothing listens.
+     */
+    readonly servers: "quorum" | "leader" | "agent" | "independent" | "timer";
+    /** First part of the names of its Pulumi resources. They are addresses in people's states: never change one. */
+    readonly resource: string;
+    /** Seconds from the restart to healthy: an estimate for the report. */
+    readonly restartSec: number;
+    /** Security group of virtual machines with the service. @default - the group of all machines is enough */
+    readonly securityGroup?: Tier;
+    /** Job in Prometheus, and how it gets the metrics: from the service itself or from the site's exporter. @default - not watched */
+    readonly job?: { readonly name: string; readonly from: "service" | "exporter" };
+    /** Where an independent service of a workload answers 200 while it is healthy. @default "/" */
+    readonly healthPath?: string;
+    /** A host can run several, each in a tier like `production/NAME`. @default false */
+    readonly hasNamedInstances?: true;
+}

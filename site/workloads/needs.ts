@@ -1,0 +1,52 @@
+/** What a declared workload needs of the rest of its site. The core checks these needs against each other, and plans for them. */
+import type { Demand } from "../../clients/marathon/definitions";
+import type { JsonObject } from "../../common/json";
+import type { SchedulerPlan, SecretPlan } from "../plan/types";
+import type { Placement } from "../ports";
+import type { FrameworkConfig } from "./frameworkSchema";
+
+/** Equal tasks that a framework would start if it had room for them. */
+export interface MissingTasks {
+    /** What needs them, e.g. "Dask cluster of alice". */
+    readonly name: string;
+    /** One of them, e.g. "worker". */
+    readonly noun: string;
+    readonly count: number;
+    /** Of one task. */
+    readonly demand: Demand;
+    /** The framework leaves agents with GPUs to tasks that need them. @default false */
+    readonly avoidsGpus?: boolean;
+    /** The hosts that the framework uses. @default all */
+    readonly hosts?: readonly string[];
+}
+
+/** One of the site's own Mesos frameworks. */
+export interface DeclaredFramework {
+    readonly kind: SchedulerPlan["kind"];
+    /** Its section of the stack file, e.g. "workloads.NAME". */
+    readonly path: string;
+    readonly config: FrameworkConfig;
+    /** Its tasks never run as the principal's default user. @default false */
+    readonly hasOwnUsers?: true;
+    /** It keeps the tasks of `a/b` to the quota of `a`, which Mesos does not do. @default false */
+    readonly keepsParentQuota?: true;
+    /** The autoscaler adds agents for its missing tasks. @default false */
+    readonly growsPools?: true;
+    /** @param status the leader's `/status.json` */
+    readonly listMissingTasks: (status: JsonObject) => MissingTasks[];
+}
+
+export interface Needs {
+    /** Hosts and ports. */
+    readonly placements: readonly Placement[];
+    readonly frameworks: readonly DeclaredFramework[];
+    readonly secrets: readonly SecretPlan[];
+    /** System users that it creates on agents itself. */
+    readonly createdUsers: readonly string[];
+    /** System users that other work must not run as. */
+    readonly reservedUsers: readonly string[];
+    /** Tasks that Metronome's firewall admits. */
+    readonly metronomeClients: readonly { readonly host: string; readonly user: string }[];
+    /** Ids of jobs that it may create in Metronome for a while. */
+    readonly temporaryJobs: readonly string[];
+}

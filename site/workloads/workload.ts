@@ -1,0 +1,75 @@
+/** A kind of work, as the core sees it. The core loops over the registry and names no workload. */
+import type { Definition } from "../../clients/definitions/files";
+import { Registry } from "../../common/registry";
+import type { DeclaredWork, DefinitionReport } from "../checks/definitions/work";
+import type { Check } from "../checks/report";
+import type { Alert } from "../plan/alerts";
+import type { PlanContext } from "../plan/context";
+import type { HostSpec, PoolPlan, SchedulerPlan, SitePlan, WorkloadsPlan } from "../plan/types";
+import type { SiteConfig, SiteDeclaration, WorkloadFields } from "../schema";
+import type { Needs } from "./needs";
+
+export interface ServicePage {
+    /** E.g. "Marathon on bm1". */
+    readonly title: string;
+    readonly url: string;
+}
+
+/** What the core reads of a workload's plan. */
+export interface Parts {
+    /** In the order in which they are created. */
+    readonly services: readonly HostSpec[];
+    /** Their state in ZooKeeper is protected, backed up and restored. */
+    readonly frameworks: readonly SchedulerPlan[];
+    /** Besides those of its frameworks. */
+    readonly pages: readonly ServicePage[];
+    readonly alerts: readonly { readonly group: string; readonly alert: Alert }[];
+}
+
+/** What runs on the agents after a restore, and what the backup has. */
+export interface RestoredFramework {
+    readonly kind: SchedulerPlan["kind"];
+    readonly taskIds: readonly string[];
+    /** @param path below the framework's own */
+    readonly hasNode: (path: string) => boolean;
+}
+
+/** Every function is also called for sites that do not declare the workload. */
+export interface Workload extends WorkloadFields {
+    /** Its key in `WorkPlan.workloads`. */
+    readonly name: string;
+    /** Fills in what follows from it elsewhere in the site, such as the rights of principals. It precedes the checks. */
+    readonly complete?: (site: SiteConfig, declared: SiteDeclaration) => SiteConfig;
+    /** The site may have faults. */
+    readonly listNeeds: (site: SiteConfig) => Partial<Needs>;
+    readonly check: Check;
+    /** By the code of an error about an unknown name, the section in which its check has looked for that name. */
+    readonly referencedSections?: Readonly<Record<string, string>>;
+    /** Its fields of the plan, as it adds them to `WorkloadsPlan`. */
+    readonly plan: (context: PlanContext, pools: readonly PoolPlan[]) => Partial<WorkloadsPlan>;
+    /** Adds what its tasks need on an agent. */
+    readonly extendAgent?: (context: PlanContext, pool: string, agent: HostSpec) => HostSpec;
+    readonly listParts: (plan: WorkloadsPlan) => Partial<Parts>;
+    /** Its apps and jobs, which are checked like those from files. */
+    readonly listDefinitions?: (site: SiteConfig, plan: SitePlan) => Definition[];
+    /** Checks all apps and jobs of the site against it. */
+    readonly checkDefinitions?: (work: DeclaredWork, report: DefinitionReport) => void;
+    /** @returns a line for each piece of its work that is newer than the backup and cannot be recovered */
+    readonly findLostWork?: (framework: RestoredFramework) => string[];
+}
+
+export const workloads = new Registry<Workload>("workloads");
+
+/** One kind of need, of all workloads. */
+export const listNeeds = <K extends keyof Needs>(site: SiteConfig, kind: K): Needs[K][number][] =>
+    workloads.list().flatMap<Needs[K][number]>((workload) => workload.listNeeds(site)[kind] ?? []);
+
+/** One kind of part, of all workloads. */
+export const listParts = <K extends keyof Parts>(plan: Pick<SitePlan, "workloads">, kind: K): Parts[K][number][] =>
+    workloads.list().flatMap<Parts[K][number]>((workload) => workload.listParts(plan.workloads)[kind] ?? []);
+
+/** Every Mesos framework that the site runs: Marathon, Metronome and its own. */
+export const listSchedulerPlans = (plan: Pick<SitePlan, "schedulers" | "workloads">): SchedulerPlan[] => [
+    ...plan.schedulers,
+    ...listParts(plan, "frameworks"),
+];

@@ -1,0 +1,43 @@
+/** Compares the ports that the site declares with the sockets on its hosts. */
+import { join } from "node:path";
+import { includesNumber, parseRange } from "../../../common/ranges";
+import { planSite } from "../../../site";
+import { hostUses } from "../../../site/checks/hostUses";
+import { loadStack } from "../../../site/load";
+import { valueOf } from "../../../site/ports";
+import { HOSTS, on } from "./hosts";
+import { copyDir } from "./places";
+
+const SSH_PORT = 22;
+/** Linux gives ports from here on to programs that ask for any, such as executors and the JVM's management agent. */
+const FIRST_EPHEMERAL_PORT = 32_768;
+/** In /proc/net/tcp and tcp6: 127.0.0.0/8, also mapped to IPv6, and ::1. */
+const LOOPBACK = /^(0{16}FFFF0000)?\w{6}7F$|^0{24}01000000$/;
+
+/** The fixed TCP ports on which other hosts can reach a host. */
+export async function listeningPorts(host: string): Promise<number[]> {
+    const table = await on(host, "cat /proc/net/tcp /proc/net/tcp6 2>/dev/null; true");
+    const ports = [...table.matchAll(/^ *\d+: (\w+):(\w+) \S+ 0A /gm)]
+        .filter(([, address = ""]) => !LOOPBACK.test(address))
+        .map(([, , port = ""]) => Number.parseInt(port, 16));
+    return [...new Set(ports)].filter((port) => port !== SSH_PORT && port < FIRST_EPHEMERAL_PORT);
+}
+
+/** Nothing listens on a port that the current stack file does not declare for its host. */
+export async function expectOnlyDeclaredPorts(): Promise<void> {
+    const result = planSite(loadStack(join(copyDir(), "Pulumi.lab.yaml")).config);
+    if ("issues" in result) throw new Error(JSON.stringify(result.issues));
+    const uses = hostUses(result.site);
+    for (const host of HOSTS) {
+        const declared = uses
+            .filter((use) => use.host === host)
+            .flatMap(({ ports }) => ports.flatMap((port) => valueOf(port) ?? []))
+            .map((value) => (typeof value === "number" ? ([value, value] as const) : parseRange(value)));
+        const listening = await listeningPorts(host);
+        expect(listening).not.toEqual([]);
+        expect({ host, undeclared: listening.filter((port) => !includesNumber(declared, port)) }).toEqual({
+            host,
+            undeclared: [],
+        });
+    }
+}

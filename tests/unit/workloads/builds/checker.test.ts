@@ -1,0 +1,193 @@
+/** From an open pull request to its status, with builders that the tests play. */
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Checker } from "../../../../workloads/builds/program/checks/checker";
+import type { RunRecord } from "../../../../workloads/builds/program/runs";
+import { type FakePull, PullForge } from "../../../fakes/pullForge";
+
+const BUILD = "PR.app.el9";
+const commitOf = (number: number) => String(number).repeat(40);
+const pullOf = (number: number, more: Partial<FakePull> = {}): FakePull => ({
+    number,
+    commit: commitOf(number),
+    author: "member",
+    ...more,
+});
+
+let dir: string;
+let api: string;
+let now: number;
+let starts: number;
+let forge: PullForge;
+let checker: Checker;
+/** Metronome's runs have the same names as the store's. */
+let active: { id: string; tasks?: { status: string }[] }[];
+let records: Map<string, RunRecord>;
+
+const metronome = {
+    listRuns: () => Promise.resolve([...active]),
+    startRun() {
+        active.push({ id: `r${++starts}` });
+        return Promise.resolve(`r${starts}`);
+    },
+    stopRun(_job: string, id: string) {
+        active = active.filter((run) => run.id !== id);
+        return Promise.resolve();
+    },
+};
+
+const openChecker = () =>
+    new Checker({
+        config: {
+            ...{ name: "app", forge: "github", api, repository: "site/app", tokenFile: join(dir, "token") },
+            ...{ branches: ["main"], trustedUsers: [], parallel: 2, everySec: 60, retrySec: 3600 },
+            builds: [{ job: "checks.app.el9", build: BUILD, context: "build/app/el9" }],
+        },
+        ...{ file: join(dir, "queue.json"), url: "http://store", lostSec: 180, now: () => now, log: () => undefined },
+        runs: { findRun: (name) => records.get(name), findMetronomeRun: (_, id) => records.get(id) },
+    });
+
+beforeEach(async () => {
+    [now, starts, active, records] = [0, 0, [], new Map<string, RunRecord>()];
+    dir = mkdtempSync(join(tmpdir(), "checker-"));
+    forge = new PullForge();
+    api = await forge.start();
+    writeFileSync(join(dir, "token"), `${forge.token}\n`);
+    checker = openChecker();
+});
+afterEach(() => {
+    forge.stop();
+    rmSync(dir, { recursive: true });
+});
+
+async function advance(seconds = 60): Promise<string[]> {
+    now += seconds * 1000;
+    await checker.advance(() => metronome);
+    return active.map(({ id }) => id);
+}
+
+function begin(run: string): number | undefined {
+    records.set(run, { run, state: "running" } as RunRecord);
+    return checker.claim(BUILD, run)?.number;
+}
+
+function end(run: string, state: RunRecord["state"], message = "", stage = "building"): void {
+    records.set(run, { run, state, message, stage } as RunRecord);
+    active = active.filter(({ id }) => id !== run);
+}
+
+test("pull requests are checked in turn, and each result is posted once, also across a restart", async () => {
+    forge.pulls = [pullOf(1), pullOf(2), pullOf(3), pullOf(4, { draft: true }), pullOf(5, { target: "old" })];
+    expect(await advance()).toEqual(["r1", "r2"]);
+    expect([begin("r1"), begin("r1"), begin("r2")]).toEqual([1, 1, 2]);
+    checker = openChecker();
+    end("r1", "passed");
+    end("r2", "failed", "app pr2 has failed\nthe log");
+    expect(await advance()).toEqual(["r3"]);
+    await advance();
+    expect(forge.statuses.map((status) => status["state"]).join(" ")).toBe("pending pending pending success failure");
+    expect(forge.statusOf(commitOf(2))).toMatchObject({
+        context: "build/app/el9",
+        description: "app pr2 has failed",
+        target_url: "http://store/results/r2/",
+    });
+});
+
+test("a push stops the check of the previous commit", async () => {
+    forge.pulls = [pullOf(1)];
+    await advance();
+    begin("r1");
+    forge.pulls = [pullOf(1, { commit: commitOf(9) })];
+    expect(await advance()).toEqual(["r2"]);
+    expect(checker.claim(BUILD, "r2")?.commit).toBe(commitOf(9));
+    expect(forge.statusOf(commitOf(1))?.["description"]).toMatch(/^Cancelled/);
+    expect(checker.checks).toHaveLength(1);
+});
+
+test("each commit of a stranger waits for an approval, which is not read at every poll", async () => {
+    const pull = pullOf(1, { author: "stranger" });
+    forge.pulls = [pull];
+    expect([await advance(), await advance(), checker.claim(BUILD, "r0")]).toEqual([[], [], undefined]);
+    expect(forge.requests.filter((request) => request.endsWith("/reviews"))).toHaveLength(1);
+    pull.approvals = [{ by: "member", commit: pull.commit }];
+    expect(await advance()).toEqual(["r1"]);
+    pull.commit = commitOf(9);
+    await advance();
+    expect(checker.claim(BUILD, "r1")).toBeUndefined();
+});
+
+test("a lost builder or a missing source is not the author's fault", async () => {
+    forge.pulls = [pullOf(1)];
+    await advance();
+    begin("r1");
+    records.set("r1", { run: "r1", state: "lost", message: "" } as RunRecord);
+    expect([await advance(), await advance()]).toEqual([[], ["r2"]]);
+    for (const run of ["r2", "r3"]) {
+        expect(begin(run)).toBe(1);
+        end(run, "failed", "no commit", "preparing");
+        await advance();
+        await advance();
+    }
+    expect(forge.statusOf(commitOf(1))).toMatchObject({ state: "error", description: "Could not run: no commit" });
+    expect(active).toEqual([]);
+});
+
+test("a run that was sent to a lost host is replaced", async () => {
+    forge.pulls = [pullOf(1)];
+    active = [{ id: "r0", tasks: [{ status: "TASK_UNREACHABLE" }] }];
+    expect(await advance()).toEqual(["r1"]);
+});
+
+test("a failed check is repeated later, after new ones", async () => {
+    forge.pulls = [pullOf(1)];
+    await advance();
+    begin("r1");
+    end("r1", "failed");
+    expect(await advance()).toEqual([]);
+    forge.pulls.push(pullOf(2));
+    await advance(3600);
+    expect([begin("r2"), begin("r3")]).toEqual([2, 1]);
+});
+
+test("runs that end at once are reported instead of being started without end", async () => {
+    forge.pulls = [pullOf(1)];
+    for (let round = 0; round < 10; round++) {
+        await advance(3);
+        active = [];
+    }
+    expect([starts, checker.troubles]).toEqual([3, [expect.stringContaining("end before they ask for work")]]);
+});
+
+test("a result outlasts an expired token, and no trouble shows a token", async () => {
+    forge.pulls = [pullOf(1)];
+    await advance();
+    begin("r1");
+    end("r1", "passed");
+    forge.token = "renewed";
+    await advance();
+    expect(checker.troubles[0]).toMatch(/^the check app cannot read pull requests: .*HTTP 401/);
+    writeFileSync(join(dir, "token"), "renewed\ntwice");
+    await advance();
+    expect(checker.troubles.join()).not.toContain("renewed");
+    writeFileSync(join(dir, "token"), "renewed");
+    await advance();
+    expect([forge.statusOf(commitOf(1))?.["state"], checker.troubles]).toEqual(["success", []]);
+});
+
+test("a forge that limits the rate gets no request until its time is over, and builders keep running", async () => {
+    forge.pulls = [pullOf(1)];
+    await advance();
+    begin("r1");
+    const refusal = new Response("", { status: 403, headers: { "retry-after": "600" } });
+    const requests = jest.spyOn(globalThis, "fetch").mockResolvedValueOnce(refusal);
+    expect(await advance()).toEqual(["r1"]);
+    end("r1", "passed");
+    await advance(599);
+    expect(requests).toHaveBeenCalledTimes(1);
+    expect(checker.troubles).toEqual([expect.stringContaining("try again in 600 s")]);
+    requests.mockRestore();
+    await advance(1);
+    expect(forge.statusOf(commitOf(1))?.["state"]).toBe("success");
+    expect(checker.troubles).toEqual([]);
+});

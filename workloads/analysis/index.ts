@@ -1,0 +1,64 @@
+/** Interactive analysis: a JupyterLab for each user, and a framework that runs the workers of their Dask clusters. */
+import type { WorkloadsPlan } from "../../site/plan/types";
+import type { Placement } from "../../site/ports";
+import type { SiteConfig } from "../../site/schema";
+import { placeFramework } from "../../site/workloads/frameworkHosts";
+import type { Needs } from "../../site/workloads/needs";
+import type { Parts, Workload } from "../../site/workloads/workload";
+import { listAnalysts, withAnalystRights } from "./analysts";
+import { checkAnalysis } from "./checks";
+import { checkAnalystUsers } from "./definitionChecks";
+import { analysisSecrets, notebookDefinitions, planAnalysis, withAnalysisFiles } from "./plan";
+import { analysisFields } from "./schema";
+import { listMissingDaskWorkers } from "./status";
+
+function listNeeds(site: SiteConfig): Partial<Needs> {
+    const { analysis: config } = site.workloads;
+    if (config === undefined) return {};
+    const framework = { kind: "analysis", path: "workloads.analysis", config } as const;
+    const analysts = listAnalysts(site);
+    const notebooks = analysts.map(({ name, host }): Placement => ({
+        role: "task",
+        section: ["workloads", "analysis", "users", name],
+        hosts: { field: "host", name: host },
+        ports: [],
+    }));
+    return {
+        placements: [
+            placeFramework(framework, "requests are signed with a user's token; the page is public"),
+            ...notebooks,
+        ],
+        frameworks: [
+            {
+                ...framework,
+                hasOwnUsers: true,
+                keepsParentQuota: true,
+                growsPools: true,
+                listMissingTasks: (status) => listMissingDaskWorkers(status, site),
+            },
+        ],
+        secrets: analysisSecrets(site),
+        createdUsers: analysts.map(({ user }) => user),
+    };
+}
+
+function listParts({ analysis: plan }: WorkloadsPlan): Partial<Parts> {
+    if (plan === undefined) return {};
+    const pages = plan.notebooks.map(({ name, url }) => ({ title: `JupyterLab of ${name}`, url }));
+    return { services: plan.members, frameworks: [plan], pages };
+}
+
+export const analysis: Workload = {
+    name: "analysis",
+    title: "interactive analysis",
+    fields: analysisFields,
+    complete: withAnalystRights,
+    listNeeds,
+    check: checkAnalysis,
+    referencedSections: { ANALYSIS_POOL: "pools" },
+    plan: (context) => ({ analysis: planAnalysis(context) }),
+    extendAgent: withAnalysisFiles,
+    listParts,
+    listDefinitions: notebookDefinitions,
+    checkDefinitions: checkAnalystUsers,
+};

@@ -1,0 +1,210 @@
+/** Interactive analysis: the framework's hosts, a JupyterLab app for each user, and what notebooks and workers need on agents. */
+import type { Definition } from "../../clients/definitions/files";
+import { portLabel } from "../../clients/marathon/definitions/reach";
+import { type JsonObject, omitUndefined } from "../../common/json";
+import { agentShapes } from "../../site/plan/agents";
+import type { PlanContext } from "../../site/plan/context";
+import { jsonFile, managedDirectory, managedFile } from "../../site/plan/files";
+import { expandNames, resolveHosts } from "../../site/plan/hosts";
+import { secretMark } from "../../site/plan/secrets";
+import type { HostSpec, ManagedFile, SecretPlan, SitePlan } from "../../site/plan/types";
+import type { SiteConfig } from "../../site/schema";
+import { frameworkPaths, frameworkSettings, planFramework } from "../../site/workloads/frameworkHosts";
+import { type AnalysisConfig, type Analyst, listAnalysts, notebookAppId, runsWorkers } from "./analysts";
+import {
+    AGENT_DIR,
+    ENVIRONMENT_PACKAGE,
+    launchCommand,
+    launchVariables,
+    launchVolumes,
+    usesPackage,
+} from "./program/launch";
+import { type ConfigText, type Size, subtractSize, sumSizes } from "./program/settings";
+import type { AnalysisPlan } from "./types";
+
+const program = "mesos-analysis";
+const zookeeperSecret = "analysis-zookeeper";
+const tokenSecret = (name: string): string => `analysis-${name}-token`;
+
+export function analysisSecrets({ workloads: { analysis } }: SiteConfig): SecretPlan[] {
+    if (analysis === undefined) return [];
+    return [zookeeperSecret, ...Object.keys(analysis.users).map(tokenSecret)].map((name) => ({ name, length: 32 }));
+}
+
+const tokenPath = (dir: string, name: string): string => `${dir}/${name}.token`;
+
+/** @param owner @default each analyst */
+function tokenFiles(dir: string, analysts: readonly Analyst[], owner?: string): Record<string, ManagedFile> {
+    return Object.fromEntries(
+        analysts.map(({ name, user }) => [
+            tokenPath(dir, name),
+            { ...managedFile(secretMark(tokenSecret(name))), owner: owner ?? user },
+        ]),
+    );
+}
+
+/** What is left for workers beside the notebooks, by the agent's host name. Mesos offers the framework no agents with GPUs. */
+export function workerRoom(
+    { site, hosts }: Pick<PlanContext, "site" | "hosts">,
+    analysis: AnalysisConfig,
+): Record<string, Size> {
+    const analysts = listAnalysts(site);
+    const room: Record<string, Size> = {};
+    for (const [, pool] of Object.entries(site.pools).filter(([name]) => runsWorkers(analysis, name))) {
+        const names = expandNames(pool.hosts, "");
+        agentShapes(pool).forEach(({ resources }, index) => {
+            const host = hosts.get(names[index]?.name ?? "");
+            if (host === undefined || (resources.gpus ?? 0) > 0) return;
+            const notebooks = analysts.filter((analyst) => analyst.host === host.name).map(({ notebook }) => notebook);
+            room[host.hostname] = subtractSize(resources, sumSizes(notebooks));
+        });
+    }
+    return room;
+}
+
+function analysisSettings(context: PlanContext, analysis: AnalysisConfig, address: string): ConfigText {
+    const { site, servers } = context;
+    const { clustersPerUser, leaseSec, shareSec, retireSec, startSec, avoid } = analysis;
+    const users: ConfigText["users"] = {};
+    for (const { name, user, role, weight, limits, maxWorkers, software } of listAnalysts(site)) {
+        const tokenFile = tokenPath(frameworkPaths(program).etc, name);
+        users[name] = { user, role, weight, limits, maxWorkers, tokenFile, software };
+    }
+    const agents = workerRoom(context, analysis);
+    const settings = { users, agents, clustersPerUser, leaseSec, shareSec, retireSec, startSec, avoid };
+    return frameworkSettings(program, site, analysis, { servers, address }, settings);
+}
+
+export function planAnalysis(context: PlanContext): AnalysisPlan | undefined {
+    const { site } = context;
+    const { analysis } = site.workloads;
+    if (analysis === undefined) return undefined;
+    const analysts = listAnalysts(site);
+    const framework = planFramework(context, analysis, {
+        kind: "analysis",
+        program,
+        title: "Workers of Dask clusters on Mesos",
+        stateOwner: { user: "analysis", secret: zookeeperSecret },
+        settings: (address) => analysisSettings(context, analysis, address),
+        files: tokenFiles(frameworkPaths(program).etc, analysts, analysis.systemUser),
+    });
+    const { httpPort = 80 } = site.loadBalancer ?? {};
+    const notebooks = analysts.map(({ name }) => ({
+        name,
+        url: `http://${name}.${analysis.domain}${httpPort === 80 ? "" : `:${httpPort}`}/`,
+        secret: tokenSecret(name),
+    }));
+    return { ...framework, notebooks };
+}
+
+/** Adds users, tokens and software to an agent that runs workers or notebooks. */
+export function withAnalysisFiles({ site, hosts }: PlanContext, pool: string, spec: HostSpec): HostSpec {
+    const { analysis } = site.workloads;
+    if (analysis === undefined) return spec;
+    const analysts = listAnalysts(site).filter(({ host }) => runsWorkers(analysis, pool) || host === spec.host);
+    if (analysts.length === 0) return spec;
+    const { members, port, worker, idleSec } = analysis;
+    const servers = resolveHosts(members, hosts).map(({ address }) => `${address}:${port}`);
+    const packages = [
+        program,
+        ...(analysts.some(({ software }) => usesPackage(software)) ? [ENVIRONMENT_PACKAGE] : []),
+    ];
+    const homes = analysts
+        .filter(({ host, createsHome }) => host === spec.host && createsHome)
+        .map(({ home, user }) => [home, { ...managedDirectory("root", "0700"), owner: user }] as const);
+    return {
+        ...spec,
+        packages: addMissing(
+            spec.packages,
+            packages.map((name) => ({ name })),
+        ),
+        users: addMissing(
+            spec.users,
+            analysts.map(({ user, uid }) => omitUndefined({ name: user, uid })),
+        ),
+        directories: { ...spec.directories, [AGENT_DIR]: managedDirectory(), ...Object.fromEntries(homes) },
+        files: {
+            ...spec.files,
+            [`${AGENT_DIR}/settings.json`]: jsonFile({ address: spec.connection.address, servers, worker, idleSec }),
+            ...tokenFiles(AGENT_DIR, analysts),
+        },
+    };
+}
+
+function addMissing<T extends { readonly name: string }>(present: readonly T[], wanted: readonly T[]): T[] {
+    return [...present, ...wanted.filter(({ name }) => present.every((one) => one.name !== name))];
+}
+
+function notebookContainer({ software, home }: Analyst): JsonObject | undefined {
+    const { image } = software;
+    const mounts = launchVolumes(software);
+    if (image !== undefined) mounts.push({ host: home, readOnly: false });
+    if (mounts.length === 0) return undefined;
+    const volumes = mounts.map(({ host, container = host, readOnly }) => ({
+        hostPath: host,
+        containerPath: container,
+        mode: readOnly ? "RO" : "RW",
+    }));
+    return omitUndefined({ type: "MESOS", docker: image === undefined ? undefined : { image }, volumes });
+}
+
+function notebookDefinition(
+    site: SiteConfig,
+    analysis: AnalysisConfig,
+    analyst: Analyst,
+    hostname: string,
+): JsonObject {
+    const { name, user, home, notebook, software } = analyst;
+    const { group = "", idleTimeoutSec = 60 } = site.loadBalancer ?? {};
+    const daskPorts = Array.from({ length: analysis.clustersPerUser }, (_, index) => index + 1);
+    return omitUndefined({
+        id: notebookAppId(name),
+        cmd: launchCommand("notebook", software, home),
+        cpus: notebook.cpus,
+        mem: notebook.memMiB,
+        disk: notebook.diskMiB,
+        instances: 1,
+        user,
+        env: {
+            SHELL: "/bin/bash",
+            ...launchVariables(name, software),
+            MESOS_DASK_PING_MS: String(Math.min(20_000, Math.floor((idleTimeoutSec * 1000) / 3))),
+        },
+        container: notebookContainer(analyst),
+        constraints: [["hostname", "LIKE", hostname.replaceAll(".", "\\.")]],
+        portDefinitions: [{ port: 0, name: "lab" }, ...daskPorts.map((index) => ({ port: 0, name: `dask${index}` }))],
+        labels: {
+            HAPROXY_GROUP: group,
+            // With a host name for each user, browsers keep the pages and cookies of users apart.
+            [portLabel(0, "VHOST")]: `${name}.${analysis.domain}`,
+            ...Object.fromEntries(daskPorts.map((index) => [portLabel(index, "ENABLED"), "false"])),
+        },
+        // Not HTTP: a server whose kernels take all of its CPU time answers slowly, and a restart would end those kernels.
+        healthChecks: [
+            {
+                protocol: "MESOS_TCP",
+                portIndex: 0,
+                delaySeconds: 2,
+                gracePeriodSeconds: 300,
+                intervalSeconds: 10,
+                timeoutSeconds: 9,
+                maxConsecutiveFailures: 12,
+            },
+        ],
+        taskKillGracePeriodSeconds: 20,
+        // Two servers must not share a home folder.
+        upgradeStrategy: { minimumHealthCapacity: 0, maximumOverCapacity: 0 },
+    });
+}
+
+/** The JupyterLabs, in the form of definitions that were read from files. */
+export function notebookDefinitions(site: SiteConfig, { pools }: Pick<SitePlan, "pools">): Definition[] {
+    const { analysis } = site.workloads;
+    if (analysis === undefined) return [];
+    const agents = pools.flatMap((pool) => pool.agents);
+    return listAnalysts(site).map((analyst) => {
+        const service = agents.find(({ host }) => host === analyst.host)?.service;
+        const hostname = service?.kind === "mesosAgent" ? service.hostname : analyst.host;
+        return { kind: "app", definition: notebookDefinition(site, analysis, analyst, hostname), source: analyst.path };
+    });
+}

@@ -1,0 +1,71 @@
+/** Tasks that run as the same user can read each other's files, and those of builds include the store's password. */
+import type { CheckInput, Report } from "../../../site/checks/report";
+import { describeNobody } from "../../../site/checks/taskUsers";
+import { formatPath } from "../../../site/fieldPath";
+import { schedulerUser } from "../../../site/plan/schedulers";
+import type { SiteConfig } from "../../../site/schema";
+import { listNeeds } from "../../../site/workloads/workload";
+import { reservedUsers, storeUserOf } from "../plan/users";
+
+export const buildUserRisk = "could read the store's password and replace released packages";
+
+function checkNobody(site: SiteConfig, report: Report): void {
+    const { builds } = site.workloads;
+    if (builds === undefined || ![builds.user, storeUserOf(builds)].includes("nobody")) return;
+    const path = builds.user === "nobody" ? "workloads.builds.user" : "workloads.builds.store.user";
+    report.addWarning("USER_NOBODY", path, `every task of this user ${buildUserRisk}`, describeNobody(site));
+}
+
+/** Only Marathon and Metronome need the users of builds, and not for tasks that name none. */
+function checkReservedUsers(site: SiteConfig, report: Report): void {
+    const { marathon, metronome, taskUsers } = site;
+    const reserved = reservedUsers(site);
+    const reportUser = (path: string, user: string, fix: string): void => {
+        const message = `builds use this user: other tasks ${buildUserRisk}`;
+        if (taskUsers === "separate") report.addError("BUILDS_USER_SHARED", path, message, { value: user, fix });
+        else report.addWarning("BUILDS_USER_SHARED", path, message, { value: user, fix });
+    };
+    for (const [principal, { users }] of Object.entries(site.frameworks)) {
+        if (principal === marathon?.principal || principal === metronome?.principal) continue;
+        for (const user of users.filter((name) => reserved.includes(name)))
+            reportUser(formatPath(["frameworks", principal, "users"]), user, "give the framework another user");
+    }
+    const schedulers = [
+        { path: "marathon", config: marathon },
+        { path: "metronome", config: metronome },
+        ...listNeeds(site, "frameworks").filter(({ hasOwnUsers }) => hasOwnUsers !== true),
+    ];
+    for (const { path, config } of schedulers) {
+        if (config?.members === undefined) continue;
+        const user = schedulerUser(site, config);
+        if (reserved.includes(user))
+            reportUser(
+                `${path}.user`,
+                user,
+                "give builds a user of their own: taskUsers: separate, without workloads.builds.user",
+            );
+    }
+}
+
+function checkSwitchUser({ site, uses }: CheckInput, report: Report): void {
+    const { builds } = site.workloads;
+    if (builds === undefined) return;
+    const storePools = uses
+        .filter(({ host, role }) => host === builds.store.host && role === "mesosAgent")
+        .map(({ section }) => section[1] ?? "");
+    for (const pool of new Set([...storePools, ...Object.values(builds.builders).map((builder) => builder.pool)]))
+        if (site.pools[pool]?.switchUser === false)
+            report.addWarning(
+                "BUILDS_USER_SHARED",
+                formatPath(["pools", pool, "switchUser"]),
+                `all tasks of this pool run as root, and ${buildUserRisk}`,
+                { value: false, fix: "remove this setting" },
+            );
+}
+
+/** Checks which tasks share a system user with builds. */
+export function checkSharedUsers(input: CheckInput, report: Report): void {
+    checkNobody(input.site, report);
+    checkReservedUsers(input.site, report);
+    checkSwitchUser(input, report);
+}

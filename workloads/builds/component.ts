@@ -1,0 +1,56 @@
+import * as pulumi from "@pulumi/pulumi";
+import { createMarathonItem, type MarathonItemArgs } from "../../components/marathon/marathonWork";
+import { createMetronomeJob, type MetronomeWorkArgs } from "../../components/metronome/metronomeWork";
+import type { IScheduler } from "../../components/shared/schedulerService";
+import { ServiceGroup, type ServiceGroupArgs } from "../../components/shared/serviceGroup";
+import type { CreateWorkload } from "../../components/workload";
+import type { Work, WorkItem } from "../../site/plan/work";
+
+export interface ReleaseBuilderArgs extends Pick<Work, "jobs"> {
+    readonly store: WorkItem;
+    /** Runs the store. */
+    readonly marathon: MarathonItemArgs & { readonly service: IScheduler };
+    /** Runs the builds. */
+    readonly metronome: Pick<MetronomeWorkArgs, "server" | "secret" | "service">;
+    /** Agent pools whose hosts have the files that store and builds use. */
+    readonly pools: readonly pulumi.Resource[];
+}
+
+/** Release builds: an app that stores finished packages, and a job for each build, which runs on its schedule or on request. */
+export class ReleaseBuilder extends pulumi.ComponentResource {
+    public constructor(
+        name: string,
+        { store, jobs, marathon, metronome, pools }: ReleaseBuilderArgs,
+        opts?: pulumi.ComponentResourceOptions,
+    ) {
+        super("pulumi-mesos:workloads:ReleaseBuilder", name, {}, opts);
+        const storeApp = createMarathonItem(store, marathon, {
+            parent: this,
+            dependsOn: [...marathon.service.ready, ...pools],
+        });
+        for (const job of jobs)
+            createMetronomeJob(job, metronome, { parent: this, dependsOn: [...metronome.service.ready, storeApp] });
+        this.registerOutputs({});
+    }
+}
+
+/** The services that take published releases to CVMFS, tarballs and package repositories. */
+export class ReleaseDelivery extends ServiceGroup {
+    public constructor(name: string, args: ServiceGroupArgs, opts?: pulumi.ComponentResourceOptions) {
+        super("workloads:ReleaseDelivery", name, args, opts);
+    }
+}
+
+export const createBuilds: CreateWorkload = ({ plan, core, work, marathon, metronome, pools, options }) => {
+    const { site, zookeeper, masters } = core;
+    const { builds, deliveries } = plan;
+    if (builds === undefined) return {};
+    const { items = [], jobs = [] } = work["builds"] ?? {};
+    const [store] = items;
+    if (store !== undefined && marathon !== undefined && metronome !== undefined)
+        new ReleaseBuilder("builds", { store, jobs, marathon, metronome, pools }, options);
+    if (deliveries === undefined) return { builds };
+    const after = [...zookeeper.ready, ...masters.ready];
+    new ReleaseDelivery("deliveries", { members: deliveries.members, site, after }, options);
+    return { builds, deliveries: deliveries.urls };
+};

@@ -1,0 +1,94 @@
+/** Release builds: aliBuild as jobs, a store for their packages, checks of pull requests, and the delivery of releases. */
+import type { Alert } from "../../site/plan/alerts";
+import type { WorkloadsPlan } from "../../site/plan/types";
+import { type Placement, type Port, readOnly } from "../../site/ports";
+import type { SiteConfig } from "../../site/schema";
+import type { Needs } from "../../site/workloads/needs";
+import type { Parts, Workload } from "../../site/workloads/workload";
+import { checkBuilds } from "./checks/builds";
+import { checkBuildUsers } from "./checks/definitions";
+import { checkDeliveries } from "./checks/delivery";
+import { checkSharedUsers } from "./checks/users";
+import { buildSecrets, withBuildFiles } from "./plan/agents";
+import { buildDefinitions, buildJobId, planBuilds, temporaryRelease } from "./plan/definitions";
+import { planDeliveries } from "./plan/delivery";
+import { reservedUsers, storeUserOf, withBuildUsers } from "./plan/users";
+import { type BuildsConfig, buildsFields } from "./schema";
+
+/** It runs on an agent, but not on ports that the agent offers. */
+const placeStore = ({ store }: BuildsConfig): Placement => ({
+    role: "task",
+    section: ["workloads", "builds", "store"],
+    hosts: { field: "host", name: store.host },
+    ports: (["port", "gitPort", "statusPort"] as const).map((field): Port => ({
+        field,
+        value: store[field],
+        audience: "everybody",
+        title: "build store",
+        protection: "password for uploads and private sources; packages and logs are public",
+    })),
+});
+
+const placeDeliveries = ({ deliveries = {} }: BuildsConfig): Placement[] =>
+    Object.entries(deliveries).map(([name, { host, statusPort }]) => ({
+        role: "delivery",
+        section: ["workloads", "builds", "deliveries", name],
+        hosts: { field: "host", name: host },
+        ports: [{ field: "statusPort", value: statusPort, audience: "everybody", protection: readOnly }],
+    }));
+
+function listNeeds(site: SiteConfig): Partial<Needs> {
+    const { builds: config } = site.workloads;
+    if (config === undefined) return {};
+    return {
+        placements: [...placeDeliveries(config), placeStore(config)],
+        secrets: buildSecrets(site),
+        reservedUsers: reservedUsers(site),
+        metronomeClients: [{ host: config.store.host, user: storeUserOf(config) }],
+        // `pulumi-mesos build` creates them for a single run.
+        temporaryJobs: Object.entries(config.releases).flatMap(([release, { builders }]) =>
+            builders.map((builder) => buildJobId(temporaryRelease(release), builder)),
+        ),
+    };
+}
+
+const deliveryAlert: Alert = {
+    alert: "DeliveryTrouble",
+    severity: "warning",
+    expr: "delivery_troubles > 0",
+    summary: "a delivery on {{ $labels.instance }} cannot deliver releases; see its page",
+    runbook: "storage",
+};
+
+const listParts = ({ builds: store, deliveries }: WorkloadsPlan): Partial<Parts> => ({
+    services: deliveries?.members,
+    pages: [
+        ...(store === undefined ? [] : [{ title: "release builds", url: store.url }]),
+        ...Object.entries(deliveries?.urls ?? {}).map(([name, url]) => ({ title: `delivery ${name}`, url })),
+    ],
+    alerts: deliveries && [{ group: "delivery", alert: deliveryAlert }],
+});
+
+export const builds: Workload = {
+    name: "builds",
+    title: "release builds",
+    fields: buildsFields,
+    complete: withBuildUsers,
+    listNeeds,
+    check(input, report) {
+        for (const check of [checkBuilds, checkDeliveries, checkSharedUsers]) check(input, report);
+    },
+    referencedSections: {
+        BUILDER_POOL: "pools",
+        RELEASE_BUILDER: "workloads.builds.builders",
+        RELEASE_SIZE: "workloads.builds.builders",
+        RELEASE_RECIPES: "workloads.builds.mirror",
+        CHECK_SOURCE: "workloads.builds.mirror",
+        DELIVERY_RELEASE: "workloads.builds.releases",
+    },
+    plan: (context, pools) => ({ deliveries: planDeliveries(context), builds: planBuilds(context.site, { pools }) }),
+    extendAgent: ({ site }, pool, agent) => withBuildFiles(site, pool, agent),
+    listParts,
+    listDefinitions: buildDefinitions,
+    checkDefinitions: checkBuildUsers,
+};

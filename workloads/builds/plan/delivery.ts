@@ -1,0 +1,98 @@
+/** Plans the services that deliver published releases. */
+import type { PlanContext } from "../../../site/plan/context";
+import { enabledUnit, jsonFile, managedDirectory, managedFile, unitPath } from "../../../site/plan/files";
+import { type Host, resolveMembers } from "../../../site/plan/hosts";
+import { makeHostSpec } from "../../../site/plan/makeHostSpec";
+import type { HostSpec } from "../../../site/plan/types";
+import { renderText } from "../../../site/render/templates";
+import type { SiteConfig } from "../../../site/schema";
+import type { DeclaredDelivery } from "../deliverySchema";
+import type { DeliveryText } from "../program/delivery/settings";
+import type { BuildsConfig } from "../schema";
+import type { DeliveryPlan } from "../types";
+import { buildName } from "./definitions";
+import unitTemplate from "./delivery.service.j2";
+
+const etc = "/etc/mesos-delivery";
+
+export const listDeliveries = ({ workloads }: Pick<SiteConfig, "workloads">): [string, DeclaredDelivery][] =>
+    Object.entries(workloads.builds?.deliveries ?? {});
+
+export const deliveryDir = (name: string, { dir }: DeclaredDelivery): string =>
+    dir ?? `/var/lib/mesos-delivery/${name}`;
+
+/** provider/host/packages.ts has their names on each system. */
+function listTools({ packages }: DeclaredDelivery): string[] {
+    const hasRpm = packages?.formats.includes("rpm") === true;
+    const isSigned = packages?.signingKeyFile !== undefined;
+    const needs = {
+        tar: true,
+        dpkg: packages?.formats.includes("deb") === true,
+        "rpm-build": hasRpm,
+        "createrepo-c": hasRpm,
+        "rpm-sign": hasRpm && isSigned,
+        gnupg: isSigned,
+    };
+    return Object.entries(needs).flatMap(([name, isNeeded]) => (isNeeded ? name : []));
+}
+
+function deliverySettings(name: string, config: DeclaredDelivery, builds: BuildsConfig, store: Host): DeliveryText {
+    const { statusPort, cvmfs, tarballs, packages, candidates, keep, everySec, freeMiB } = config;
+    return {
+        store: `http://${store.address}:${builds.store.statusPort}`,
+        builds: [...new Set(config.releases)].flatMap((release) =>
+            (builds.releases[release]?.builders ?? []).map((builder) => buildName(release, builder)),
+        ),
+        dir: deliveryDir(name, config),
+        statusPort,
+        cvmfs,
+        tarballs,
+        packages,
+        candidates,
+        keep,
+        everySec,
+        freeMiB,
+    };
+}
+
+function planMember(name: string, config: DeclaredDelivery, text: DeliveryText, host: Host): HostSpec {
+    const { user = "mesos-delivery", cvmfs, statusPort } = config;
+    const settings = `${etc}/${name}.json`;
+    const unit = `mesos-delivery-${name}`;
+    const unitText = renderText("delivery.service", unitTemplate, {
+        name,
+        user,
+        settings,
+        hasCvmfs: cvmfs !== undefined,
+    });
+    const files = { [settings]: jsonFile(text), [unitPath(unit)]: managedFile(unitText) };
+    return makeHostSpec(host, {
+        rollout: { tier: `delivery/${name}`, healthTimeoutSec: 60 },
+        packages: ["mesos-builds", ...listTools(config)].map((pkg) => ({ name: pkg })),
+        users: [{ name: user }],
+        // The group stays root: not every user has a group of the same name.
+        directories: { [etc]: managedDirectory(), [text.dir]: { ...managedDirectory(), owner: user } },
+        files,
+        units: { [`${unit}.service`]: enabledUnit(Object.keys(files)) },
+        service: {
+            kind: "delivery",
+            port: statusPort,
+            members: resolveMembers([host.name], new Map([[host.name, host]])),
+        },
+    });
+}
+
+export function planDeliveries({ site, hosts }: PlanContext): DeliveryPlan | undefined {
+    const { builds } = site.workloads;
+    const store = builds && hosts.get(builds.store.host);
+    if (builds === undefined || store === undefined) return undefined;
+    const members: HostSpec[] = [];
+    const urls: Record<string, string> = {};
+    for (const [name, config] of listDeliveries(site)) {
+        const host = hosts.get(config.host);
+        if (host === undefined) continue;
+        members.push(planMember(name, config, deliverySettings(name, config, builds, store), host));
+        urls[name] = `http://${host.address}:${config.statusPort}/`;
+    }
+    return members.length === 0 ? undefined : { members, urls };
+}

@@ -1,0 +1,81 @@
+/** Checks of pull requests: their names, their secrets, and the store's settings for them. */
+import type { SecretPlan, ServerPlan } from "../../../site/plan/types";
+import type { SiteConfig } from "../../../site/schema";
+import { CHECK_PREFIX, type StoreText } from "../program/settings";
+import type { BuildsConfig } from "../schema";
+
+export type PullCheckConfig = BuildsConfig["checks"][string];
+
+export const checkPasswordSecret = "checks-password";
+export const checkPasswordFile = "/etc/mesos-builds/checks-password";
+export const givenSecretFile = (name: string): string => `/etc/mesos-builds/secret-${name}`;
+
+export const checkJobId = (check: string, builder: string): string => `checks.${check}.${builder}`;
+export const checkBuildName = (check: string, builder: string): string => `${CHECK_PREFIX}${check}.${builder}`;
+/** Checks have their own copies of the sources, so that they cannot change those of releases. */
+export const checkCopiesDir = ({ mirror }: BuildsConfig): string => `${mirror.dir.replace(/\/+$/, "")}-checks`;
+
+export const hasChecks = ({ checks }: BuildsConfig): boolean => Object.keys(checks).length > 0;
+
+export const listCheckPools = ({ checks, builders }: BuildsConfig): string[] => [
+    ...new Set(Object.values(checks).flatMap((check) => check.builders.flatMap((name) => builders[name]?.pool ?? []))),
+];
+
+/** The stack's secrets that the store reads: the tokens, and the password of an existing Metronome. */
+export function listGivenSecrets({ workloads: { builds }, metronome }: SiteConfig): string[] {
+    const tokens = Object.values(builds?.checks ?? {}).map(({ tokenSecret }) => tokenSecret);
+    const password = metronome?.existing?.passwordSecret;
+    return [...new Set(tokens.length === 0 || password === undefined ? tokens : [...tokens, password])];
+}
+
+export function checkSecrets(site: SiteConfig): SecretPlan[] {
+    const given = listGivenSecrets(site).map((name) => ({ name, length: 0, given: true }));
+    return given.length === 0 ? [] : [{ name: checkPasswordSecret, length: 32 }, ...given];
+}
+
+/** @returns undefined if neither the check nor the URL of its source says where the repository is */
+export function locateRepository(
+    check: PullCheckConfig,
+    sourceUrl: string,
+): { api: string; repository: string } | undefined {
+    const pattern = /^(https?|ssh|git):\/\/(?:[^/@]+@)?([^/:]+)(:\d+)?\/(.+?)(?:\.git)?\/*$/;
+    const [, scheme = "", host, port = "", path] = pattern.exec(sourceUrl) ?? [];
+    const origin = scheme.startsWith("http") ? `${scheme}://${host}${port}` : `https://${host}`;
+    const apis = {
+        github: host === "github.com" ? "https://api.github.com" : `${origin}/api/v3`,
+        gitlab: `${origin}/api/v4`,
+    };
+    const { api = host && apis[check.forge], repository = path } = check;
+    return api === undefined || repository === undefined ? undefined : { api, repository };
+}
+
+/** @param storeUrl the store's page, as builders reach it */
+export function checksSettings(
+    config: BuildsConfig,
+    { urls, ca, user, passwordSecret }: ServerPlan,
+    storeUrl: string,
+): StoreText["checks"] {
+    if (!hasChecks(config)) return undefined;
+    const repositories = Object.entries(config.checks).flatMap(([name, check]) => {
+        const location = locateRepository(check, config.mirror.sources[check.source] ?? "");
+        if (location === undefined) return [];
+        const { forge, branches, trustedUsers, parallel, everySec, retrySec } = check;
+        const builds = check.builders.map((builder) => ({
+            job: checkJobId(name, builder),
+            build: checkBuildName(name, builder),
+            context: `build/${name}/${builder}`,
+        }));
+        const tokenFile = givenSecretFile(check.tokenSecret);
+        return [{ name, forge, ...location, tokenFile, branches, trustedUsers, parallel, everySec, retrySec, builds }];
+    });
+    const hasLogin = user !== undefined && passwordSecret !== undefined;
+    return {
+        metronome: {
+            urls: [...urls],
+            ca,
+            login: hasLogin ? { user, passwordFile: givenSecretFile(passwordSecret) } : undefined,
+        },
+        url: (config.store.publicUrl ?? storeUrl).replace(/\/+$/, ""),
+        repositories,
+    };
+}

@@ -1,0 +1,46 @@
+/** With `taskUsers: separate`, builds, their store and checks each have a system user of their own. */
+import { taskUserOf, withPoolUsers } from "../../../site/plan/taskUsers";
+import type { SiteConfig, SiteDeclaration } from "../../../site/schema";
+import type { BuildsConfig } from "../schema";
+import { hasChecks } from "./pullChecks";
+
+/** Runs the code of pull requests. */
+export const checkUser = "mesos-check";
+const ownUsers = { builds: "mesos-build", store: "mesos-store", checks: checkUser };
+
+/** The system user of the build store. */
+export const storeUserOf = ({ user, store }: BuildsConfig): string => store.user ?? user;
+
+/** The users of builds and store, except `nobody`, which has a warning of its own. */
+export function reservedUsers({ workloads: { builds } }: SiteConfig): string[] {
+    return builds === undefined ? [] : [builds.user, storeUserOf(builds)].filter((user) => user !== "nobody");
+}
+
+/** Adds it as the last user: the first is that of tasks which name none. */
+function allowUser(site: SiteConfig, kind: "marathon" | "metronome", user: string): void {
+    const framework = site.frameworks[site[kind]?.principal ?? ""];
+    if (framework?.users.includes(user) === false) framework.users = [...framework.users, user];
+}
+
+/**
+ * Fills in the users that the stack file leaves out, lets the pools create them, and lets the schedulers start builds and store.
+ * @param declared as written, which tells a default from a `nobody` that is meant
+ */
+export function withBuildUsers(parsed: SiteConfig, declared: SiteDeclaration): SiteConfig {
+    if (parsed.taskUsers !== "separate") return parsed;
+    const site = structuredClone(parsed);
+    const { builds } = site.workloads;
+    const used = Object.values(site.frameworks).flatMap(({ users }) => users);
+    if (builds !== undefined) {
+        if (declared.workloads?.builds?.user === undefined) builds.user = ownUsers.builds;
+        builds.store.user ??= ownUsers.store;
+        used.push(builds.user, builds.store.user);
+        allowUser(site, "metronome", builds.user);
+        allowUser(site, "marathon", builds.store.user);
+        if (hasChecks(builds)) {
+            used.push(checkUser);
+            allowUser(site, "metronome", checkUser);
+        }
+    }
+    return withPoolUsers(site, [...Object.keys(site.frameworks).map(taskUserOf), ...Object.values(ownUsers)], used);
+}

@@ -1,0 +1,52 @@
+/** Keeps as many runs of a check's job as it has work for. Metronome's runs take no arguments: each asks the store what to check. */
+import type { MetronomeClient } from "../../../../clients/metronome/client";
+import { type ActiveRun, isUnreachable } from "../patrol";
+
+export type RunsClient = Pick<MetronomeClient, "listRuns" | "startRun" | "stopRun">;
+
+/** `unknown`: the store has no record of the run yet. `obsolete`: no check waits for its result. */
+export type RunUse = "unknown" | "checking" | "ended" | "obsolete";
+
+/** After this many runs that ended without asking for work, runs are started only now and then. */
+const MAX_SILENT_RUNS = 3;
+const PAUSE_MS = 300_000;
+
+export class Runners {
+    private startsSinceClaim = 0;
+    private lastStartMs = 0;
+    /** There may be runs from before a restart. */
+    private mayHaveRuns = true;
+
+    public constructor(
+        private readonly job: string,
+        private readonly useOf: (id: string) => RunUse,
+    ) {}
+
+    public noteClaim(): void {
+        this.startsSinceClaim = 0;
+    }
+
+    /** @throws {Error} when Metronome does not answer, or runs do not get as far as asking for work */
+    public async scaleTo(count: number, metronome: RunsClient, nowMs: number): Promise<void> {
+        if (count === 0 && !this.mayHaveRuns) return;
+        const runs = (await metronome.listRuns(this.job)) as unknown as ActiveRun[];
+        this.mayHaveRuns = runs.length > 0 || count > 0;
+        let active = 0;
+        for (const run of runs) {
+            const use = this.useOf(run.id);
+            if (use === "obsolete" || (use !== "checking" && isUnreachable(run)))
+                await metronome.stopRun(this.job, run.id);
+            else active++;
+        }
+        if (active >= count) return;
+        if (this.startsSinceClaim - active >= MAX_SILENT_RUNS && nowMs - this.lastStartMs < PAUSE_MS)
+            throw new Error(
+                `runs of the job ${this.job} end before they ask for work: see their sandboxes, and upgrade mesos-builds on the builders`,
+            );
+        for (; active < count; active++) {
+            await metronome.startRun(this.job);
+            this.startsSinceClaim++;
+            this.lastStartMs = nowMs;
+        }
+    }
+}

@@ -1,0 +1,112 @@
+/**
+ * mesos-builds: builds releases, or runs the store that publishes them. Its settings are in an environment variable, which its Metronome job
+ * or Marathon app defines.
+ *
+ *     MESOS_BUILD='{…}' mesos-builds build
+ *     MESOS_BUILDS_STORE='{…}' mesos-builds store
+ *     mesos-builds deliver [--once] FILE
+ */
+import { readFileSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { z } from "zod";
+import { MetronomeClient } from "../../../clients/metronome/client";
+import { exitWith, logLine, messageOf, VERSION } from "../../../programs/service/process";
+import { buildRelease, checkNextPull } from "./build";
+import { runDelivery } from "./delivery/main";
+import { readDeliveryTroubles } from "./delivery/watch";
+import { Patrol } from "./patrol";
+import { startFileServers, startPageServer } from "./serve";
+import { buildSchema, type ChecksConfig, type PatrolConfig, storeSchema } from "./settings";
+import { Store } from "./store";
+
+const PROCESS_INTERVAL_MS = 500;
+const CHECKS_INTERVAL_MS = 3000;
+const DELIVERIES_INTERVAL_MS = 10_000;
+/** Errors are logged soon, and the next patrol tries again. */
+const METRONOME_PATIENCE = { answerMs: 10_000, failoverMs: 10_000, retryMs: 300 };
+
+function readVariable<T>(variable: string, schema: z.ZodType<T>): T {
+    const text = process.env[variable];
+    if (text === undefined) exitWith(2, `${variable} is not set`);
+    const parsed = schema.safeParse(JSON.parse(text));
+    if (!parsed.success) exitWith(2, `${variable}:\n${z.prettifyError(parsed.error)}`);
+    return parsed.data;
+}
+
+async function runBuild(): Promise<void> {
+    const build = readVariable("MESOS_BUILD", buildSchema);
+    const { url } = build.store;
+    const stop = new AbortController();
+    process.on("SIGTERM", () => stop.abort()).on("SIGINT", () => stop.abort());
+    const options = { build, folder: "builds", signal: stop.signal, log: logLine };
+    const record = await (build.checkedSource === undefined ? buildRelease(options) : checkNextPull(options));
+    if (record === "none") exitWith(0, "no pull request is waiting");
+    if (record === undefined) exitWith(1, `the store at ${url} cannot be reached: nothing is published`);
+    logLine(`${record.state}${record.message === "" ? "" : `: ${record.message}`}`);
+    logLine(`${url}/results/${record.run}/`);
+    // A pull request that fails its check is no failure of the job.
+    process.exit(record.state === "published" || build.checkedSource !== undefined ? 0 : 1);
+}
+
+async function repeatForever(intervalMs: number, action: () => Promise<void>): Promise<never> {
+    for (;;) {
+        await action();
+        await sleep(intervalMs);
+    }
+}
+
+function patrolRuns(store: Store, { jobs, everySec, urls, ca }: PatrolConfig): Promise<never> {
+    const findRecord = store.findMetronomeRun.bind(store);
+    const metronome = new MetronomeClient({ urls, ca }, METRONOME_PATIENCE);
+    const patrol = new Patrol(jobs, metronome, findRecord, logLine);
+    let lastError = "";
+    return repeatForever(everySec * 1000, async () => {
+        const error = await patrol.checkRuns(Date.now()).then(() => "", messageOf);
+        if (error !== "" && error !== lastError) logLine(error);
+        lastError = error;
+    });
+}
+
+function checkPulls({ checkers }: Store, { metronome: { urls, ca, login } }: ChecksConfig): Promise<unknown> {
+    const connect = (): MetronomeClient => {
+        const password = login && readFileSync(login.passwordFile, "utf8");
+        return new MetronomeClient({ urls, ca, username: login?.user, password }, METRONOME_PATIENCE);
+    };
+    return Promise.all(checkers.map((checker) => repeatForever(CHECKS_INTERVAL_MS, () => checker.advance(connect))));
+}
+
+async function runStore(): Promise<void> {
+    const config = readVariable("MESOS_BUILDS_STORE", storeSchema);
+    const memMiB = Number(process.env["MARATHON_APP_RESOURCE_MEM"]) || undefined;
+    const store = new Store({ config, version: VERSION, log: logLine, memMiB });
+    // Fails while another store has the port: only one may publish.
+    await startPageServer(config.ports.page, store);
+    await store.processRuns();
+    const stop = new AbortController();
+    const servers = startFileServers(config, (message) => {
+        if (!stop.signal.aborted) exitWith(1, message);
+    });
+    const stopStore = (): void => {
+        stop.abort();
+        servers.forEach((server) => server.kill("SIGTERM"));
+        process.exit(0);
+    };
+    process.on("SIGTERM", stopStore).on("SIGINT", stopStore);
+    await Promise.all([
+        repeatForever(config.mirror.everySec * 1000, () => store.mirror.fetchDeclared(stop.signal)),
+        repeatForever(PROCESS_INTERVAL_MS, () => store.processRuns()),
+        repeatForever(DELIVERIES_INTERVAL_MS, async () => {
+            store.deliveryTroubles = await readDeliveryTroubles(config.deliveries);
+        }),
+        config.patrol && patrolRuns(store, config.patrol),
+        config.checks && checkPulls(store, config.checks),
+    ]);
+}
+
+const VERBS: Readonly<Record<string, () => Promise<void>>> = { build: runBuild, store: runStore, deliver: runDelivery };
+
+if (require.main === module) {
+    const runVerb = VERBS[process.argv[2] ?? ""];
+    if (runVerb === undefined) exitWith(2, "usage: mesos-builds build | store | deliver");
+    runVerb().catch((error: unknown) => exitWith(1, messageOf(error)));
+}

@@ -1,0 +1,113 @@
+/** The store's servers: rsync for packages, git for sources, and HTTP for pages and packages. */
+import { type ChildProcess, spawn } from "node:child_process";
+import { lstatSync, readdirSync, writeFileSync } from "node:fs";
+import type { Server } from "node:http";
+import { join } from "node:path";
+import { type Answer, type FileAnswer, startHttpServer } from "../../../programs/service/httpServer";
+import { answerStatus, formatJson } from "../../../programs/service/statusServer";
+import { answerBuilder, isBuilderRequest } from "./builderRequests";
+import { answerStorePath, NOT_FOUND } from "./httpStore";
+import { servedDir } from "./mirror";
+import { formatRunPage, formatStoreMetrics, formatStorePage } from "./report";
+import { CHECK_LOGIN, type StoreConfig } from "./settings";
+import { CHECK_UPLOADS, type Store } from "./store";
+
+const formatUploadModule = (name: string, path: string, user: string, secretsFile: string): string => `[${name}]
+path = ${path}
+read only = no
+write only = yes
+auth users = ${user}
+secrets file = ${secretsFile}
+munge symlinks = yes
+incoming chmod = u+rwX
+refuse options = delete links hard-links devices specials
+`;
+
+/**
+ * Everybody can read the store. With the password, builders can write to `incoming`, but not read from it.
+ * @param isRoot whether this process runs as root: rsync would otherwise change to the user nobody, who cannot write
+ */
+const formatRsyncConfig = (
+    { dir, ports, user, secretsFile }: StoreConfig,
+    isRoot = process.getuid?.() === 0,
+): string => `port = ${ports.rsync}
+use chroot = no
+${isRoot ? "uid = root\ngid = root\n" : ""}list = no
+max connections = 100
+lock file = ${dir}/rsyncd.lock
+
+[store]
+path = ${dir}/store
+read only = yes
+munge symlinks = no
+
+${formatUploadModule("incoming", `${dir}/incoming`, user, secretsFile)}
+${formatUploadModule(CHECK_LOGIN.module, `${dir}/${CHECK_UPLOADS}`, CHECK_LOGIN.user, secretsFile)}`;
+
+/** Paths of all files below a folder; links are ignored. */
+function listFiles(dir: string, prefix = ""): string[] {
+    const entries = lstatSync(dir, { throwIfNoEntry: false })?.isDirectory() === true ? readdirSync(dir) : [];
+    return entries.sort().flatMap((name) => {
+        const stat = lstatSync(join(dir, name), { throwIfNoEntry: false });
+        if (stat?.isDirectory() === true) return listFiles(join(dir, name), `${prefix}${name}/`);
+        return stat?.isFile() === true ? [`${prefix}${name}`] : [];
+    });
+}
+
+type StoreAnswer = Answer | FileAnswer;
+
+export function answerPath(path: string, store: Store): StoreAnswer {
+    if (path.startsWith("/results/")) return answerResult(path, store);
+    return answerStatus(path, {
+        page: () => formatStorePage(store.status()),
+        status: () => store.status(),
+        metrics: () => formatStoreMetrics(store.status()),
+        health: () => "keeps",
+    });
+}
+
+/** `/results/RUN/`, `/results/RUN/run.json` or `/results/RUN/log/FILE` */
+function answerResult(path: string, store: Store): StoreAnswer {
+    const [, , name = "", ...rest] = path.split("/");
+    const run = store.findRun(name);
+    if (run === undefined) return NOT_FOUND;
+    const folder = store.folderOf(run);
+    const file = rest.join("/");
+    if (file === "run.json") return [200, "application/json", formatJson(run)];
+    const files = listFiles(folder).filter((entry) => entry.startsWith("log/"));
+    if (file === "") return [200, "text/html; charset=utf-8", formatRunPage(run, files)];
+    // Only listed files are sent, so no path leads out of the folder.
+    return files.includes(file) ? { file: join(folder, file) } : NOT_FOUND;
+}
+
+export const startPageServer = (port: number, store: Store): Promise<Server> =>
+    startHttpServer({ port }, (request) => {
+        const { path } = request;
+        if (isBuilderRequest(request)) return answerBuilder(request, store);
+        if (/^\/store(\/|$)/.test(path)) return answerStorePath(store.pathTo("store"), path.slice("/store".length));
+        return answerPath(path, store);
+    });
+
+export function gitDaemonArguments(config: StoreConfig): string[] {
+    const served = servedDir(config);
+    return ["--reuseaddr", `--port=${config.ports.git}`, "--export-all", `--base-path=${served}`, served];
+}
+
+/**
+ * Starts the servers for packages and sources.
+ * @param onEnd called when one of them ends
+ */
+export function startFileServers(config: StoreConfig, onEnd: (message: string) => void): ChildProcess[] {
+    const rsyncConfig = join(config.dir, "rsyncd.conf");
+    writeFileSync(rsyncConfig, formatRsyncConfig(config));
+    const servers: [string, string[]][] = [
+        ["rsync", ["--daemon", "--no-detach", `--config=${rsyncConfig}`, "--log-file=/dev/null"]],
+        ["git", ["daemon", ...gitDaemonArguments(config)]],
+    ];
+    return servers.map(([program, args]) => {
+        const child = spawn(program, args, { stdio: ["ignore", "inherit", "inherit"] });
+        child.once("error", ({ message }) => onEnd(`${program}: ${message}`));
+        child.once("exit", (code, signal) => onEnd(`${program} has ended (${code ?? signal})`));
+        return child;
+    });
+}

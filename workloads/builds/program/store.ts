@@ -1,0 +1,266 @@
+/**
+ * The store keeps packages for aliBuild, copies of the sources' repositories, and the results of all runs. Builders upload to `incoming`.
+ * Only this program moves packages to where others see them, one run after the other.
+ */
+import { mkdirSync, readdirSync, renameSync, rmSync, statfsSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { readJson } from "../../../programs/service/files";
+import { messageOf } from "../../../programs/service/process";
+import { formatJson } from "../../../programs/service/statusServer";
+import { Checker } from "./checks/checker";
+import type { Check } from "./checks/queue";
+import { findRefusal, publishRun, type Refusal } from "./publish";
+import {
+    detailsSchema,
+    progressSchema,
+    resultSchema,
+    type RunDetails,
+    type RunProgress,
+    type RunRecord,
+    type RunResult,
+    separateOldRuns,
+} from "./runs";
+import { CHECK_PREFIX, type StoreConfig } from "./settings";
+import { SourceMirror, type SourceState } from "./sourceMirror";
+
+export interface StoreStatus {
+    readonly version: string;
+    /** Newest first. */
+    readonly runs: readonly RunRecord[];
+    readonly mirror: readonly SourceState[];
+    /** Of open pull requests. */
+    readonly checks: readonly Check[];
+    readonly freeMiB: number;
+    readonly troubles: readonly string[];
+}
+
+export interface StoreOptions {
+    readonly config: StoreConfig;
+    readonly version: string;
+    readonly log: (line: string) => void;
+    /** Milliseconds since 1970. @default Date.now */
+    readonly now?: () => number;
+    /** @default asks the file system */
+    readonly freeMiB?: () => number;
+    /** Memory of the store's task. @default no limit */
+    readonly memMiB?: number;
+}
+
+/** Checks of pull requests upload here. Nothing in it is ever published. */
+export const CHECK_UPLOADS = "checks/incoming";
+const FOLDERS = ["store", "incoming", "publishing", "results", CHECK_UPLOADS] as const;
+
+const readDetails = (folder: string): Partial<RunDetails> =>
+    detailsSchema.safeParse(readJson(join(folder, "details.json"))).data ?? {};
+
+export class Store {
+    public deliveryTroubles: readonly string[] = [];
+    public readonly mirror: SourceMirror;
+    public readonly checkers: readonly Checker[];
+    private readonly runs = new Map<string, RunRecord>();
+    private readonly startMs: number;
+    private isBusy = false;
+
+    public constructor(private readonly options: StoreOptions) {
+        for (const folder of FOLDERS) mkdirSync(this.pathTo(folder), { recursive: true });
+        const { config, log, memMiB } = options;
+        const now = (): number => this.currentMs();
+        this.mirror = new SourceMirror({ config, log, now, memMiB, freeMiB: () => this.freeMiB() });
+        const { repositories = [], url = "" } = config.checks ?? {};
+        this.checkers = repositories.map((check) => {
+            const file = this.pathTo("checks", `${check.name}.json`);
+            return new Checker({ config: check, file, url, lostSec: config.lostSec, runs: this, now, log });
+        });
+        this.startMs = this.currentMs();
+        for (const name of readdirSync(this.pathTo("results"))) {
+            const run = readJson(this.pathTo("results", name, "run.json"));
+            if (run !== undefined) this.runs.set(name, run as RunRecord);
+        }
+    }
+
+    public get secretsFile(): string {
+        return this.options.config.secretsFile;
+    }
+
+    public pathTo(...names: string[]): string {
+        return join(this.options.config.dir, ...names);
+    }
+
+    private currentMs(): number {
+        return (this.options.now ?? Date.now)();
+    }
+
+    private freeMiB(): number {
+        if (this.options.freeMiB !== undefined) return this.options.freeMiB();
+        const { bavail, bsize } = statfsSync(this.options.config.dir);
+        return Math.floor((bavail * bsize) / 1_048_576);
+    }
+
+    public status(): StoreStatus {
+        const { version, config } = this.options;
+        const freeMiB = this.freeMiB();
+        const mirror = this.mirror.status();
+        const troubles = mirror
+            .filter(({ trouble, isAutomatic }) => trouble !== undefined && isAutomatic !== true)
+            .map(({ name, trouble }) => `cannot fetch ${name}: ${trouble}`);
+        troubles.push(...this.deliveryTroubles);
+        troubles.push(...this.checkers.flatMap((checker) => checker.troubles));
+        if (freeMiB < config.freeMiB) troubles.unshift(`only ${freeMiB} MiB are free: nothing is published`);
+        return {
+            version,
+            runs: separateOldRuns([...this.runs.values()], config.keepRuns).kept,
+            mirror,
+            checks: this.checkers.flatMap(({ checks }) => checks),
+            freeMiB,
+            troubles,
+        };
+    }
+
+    public findRun(name: string): RunRecord | undefined {
+        return this.runs.get(name);
+    }
+
+    /** Has the run's logs. */
+    public folderOf({ run, state }: RunRecord): string {
+        if (state !== "running") return this.pathTo("results", run);
+        return this.pathTo(run.startsWith(CHECK_PREFIX) ? CHECK_UPLOADS : "incoming", run);
+    }
+
+    /** @param id Metronome's id of the run, which is part of the Mesos task's id */
+    public findMetronomeRun(build: string, id: string): RunRecord | undefined {
+        return [...this.runs.values()].find((run) => run.build === build && run.task?.includes(id) === true);
+    }
+
+    /** Handles what builders have uploaded, and a new password. Does nothing while an earlier call is running. */
+    public async processRuns(): Promise<void> {
+        if (this.isBusy) return;
+        this.isBusy = true;
+        try {
+            this.mirror.links.refresh();
+            // An earlier process may have been interrupted.
+            for (const name of readdirSync(this.pathTo("publishing"))) await this.publishAccepted(name);
+            for (const name of readdirSync(this.pathTo("incoming"))) await this.checkIncoming("incoming", name);
+            for (const name of readdirSync(this.pathTo(CHECK_UPLOADS)))
+                await this.checkIncoming(CHECK_UPLOADS, name).catch((error: unknown) =>
+                    this.discardCheckUpload(name, error),
+                );
+            this.removeOldRuns();
+        } finally {
+            this.isBusy = false;
+        }
+    }
+
+    /** The code of a pull request can upload anything, which must not end the store. */
+    private discardCheckUpload(name: string, error: unknown): void {
+        this.options.log(`${name} is discarded: ${messageOf(error)}`);
+        rmSync(this.pathTo(CHECK_UPLOADS, name), { recursive: true, force: true, maxRetries: 3 });
+        if (name.startsWith(CHECK_PREFIX)) this.runs.delete(name);
+    }
+
+    private async checkIncoming(uploads: "incoming" | typeof CHECK_UPLOADS, name: string): Promise<void> {
+        const folder = this.pathTo(uploads, name);
+        // A check cannot pass itself off as a release.
+        const belongsHere = ({ run, build }: RunProgress): boolean =>
+            run === name && [run, build].every((text) => text.startsWith(CHECK_PREFIX) === (uploads === CHECK_UPLOADS));
+        const result = resultSchema.safeParse(readJson(join(folder, "result.json")));
+        if (result.success && belongsHere(result.data)) {
+            await this.handleResult({ ...result.data, ...readDetails(folder) }, folder);
+            return;
+        }
+        const progress = progressSchema.safeParse(readJson(join(folder, "state.json")));
+        const isKnown = progress.success && belongsHere(progress.data);
+        // Builders could not report while the store was down.
+        const lastMs = Math.max(this.lastUploadMs(folder), this.startMs);
+        const isLost = this.currentMs() - lastMs > this.options.config.lostSec * 1000;
+        if (isKnown && isLost) {
+            this.closeRun(progress.data, folder, { state: "lost", message: "the builder no longer reports" });
+        } else if (isKnown) {
+            this.runs.set(name, { ...progress.data, state: "running", message: "", packages: [] });
+        } else if (isLost) {
+            rmSync(folder, { recursive: true, force: true });
+        }
+    }
+
+    /** By this host's clock, regardless of the builder's. */
+    private lastUploadMs(folder: string): number {
+        const times = ["state.json", "result.json", "."].map(
+            (name) => statSync(join(folder, name), { throwIfNoEntry: false })?.mtimeMs ?? 0,
+        );
+        return Math.max(...times);
+    }
+
+    private async handleResult(result: RunResult, folder: string): Promise<void> {
+        if (result.outcome !== "built") {
+            this.closeRun(result, folder, { state: result.outcome, message: result.message });
+            return;
+        }
+        if (result.run.startsWith(CHECK_PREFIX)) {
+            this.closeRun(result, folder, { state: "passed", message: "" });
+            return;
+        }
+        const refusal = await this.findRefusal(result, folder);
+        if (refusal !== undefined) {
+            this.closeRun(result, folder, { state: "refused", ...refusal });
+            return;
+        }
+        renameSync(folder, this.pathTo("publishing", result.run));
+        await this.publishAccepted(result.run);
+    }
+
+    private async findRefusal(result: RunResult, folder: string): Promise<Refusal | undefined> {
+        const required = this.options.config.freeMiB;
+        const free = this.freeMiB();
+        if (free < required)
+            return { message: `the store has ${free} MiB of free space, and needs ${required}`, again: false };
+        return findRefusal(result, folder, this.pathTo("store"));
+    }
+
+    private async publishAccepted(name: string): Promise<void> {
+        const folder = this.pathTo("publishing", name);
+        const result = resultSchema.parse(readJson(join(folder, "result.json")));
+        await publishRun({ ...result, ...readDetails(folder) }, folder, this.pathTo("store"));
+        this.closeRun(result, folder, { state: "published", message: "" });
+    }
+
+    /** Keeps the run's record and logs, and deletes its tarballs. */
+    private closeRun(
+        run: RunProgress | RunResult,
+        folder: string,
+        verdict: Pick<RunRecord, "state" | "message" | "again">,
+    ): void {
+        const { build, run: name, architecture, host, task, stage, startedAt } = run;
+        const { packages = [], recipes, endedAt = this.currentMs() } = run as Partial<RunResult>;
+        const record: RunRecord = {
+            build,
+            run: name,
+            architecture,
+            host,
+            task,
+            stage,
+            startedAt,
+            packages,
+            recipes,
+            endedAt,
+            ...readDetails(folder),
+            ...verdict,
+        };
+        rmSync(join(folder, "tars"), { recursive: true, force: true });
+        writeFileSync(join(folder, "run.json"), formatJson(record));
+        const target = this.pathTo("results", name);
+        // A run that was lost may still send its result.
+        rmSync(target, { recursive: true, force: true });
+        renameSync(folder, target);
+        this.runs.set(name, record);
+        this.options.log(`${name}: ${record.state}${record.message === "" ? "" : `: ${record.message}`}`);
+    }
+
+    private removeOldRuns(): void {
+        // The statuses of open pull requests link to these.
+        const linked = new Set(this.checkers.flatMap(({ checks }) => checks.map(({ run }) => run)));
+        for (const { run } of separateOldRuns([...this.runs.values()], this.options.config.keepRuns).old) {
+            if (linked.has(run)) continue;
+            this.runs.delete(run);
+            rmSync(this.pathTo("results", run), { recursive: true, force: true });
+        }
+    }
+}

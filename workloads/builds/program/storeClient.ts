@@ -1,0 +1,127 @@
+/** Sends a run's files to the store, and reads the store's verdict. Waits while the store is unavailable. */
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { runCommand } from "../../../programs/service/command";
+import { sign, SIGNATURE_HEADER } from "./logins";
+import type { RunProgress, RunRecord, RunResult } from "./runs";
+import { type Build, CHECK_LOGIN } from "./settings";
+
+const RETRY_MS = 2000;
+/** Metronome kills a stopped run soon after this time. */
+const STOPPED_PATIENCE_MS = 30_000;
+
+export class StoreClient {
+    private reportTimer: NodeJS.Timeout | undefined;
+    private lastUpload: Promise<boolean> = Promise.resolve(true);
+
+    /** @param folder is uploaded: `state.json` and `log/` */
+    public constructor(
+        private readonly build: Pick<Build, "store" | "heartbeatSec" | "patienceSec">,
+        private readonly run: string,
+        private readonly folder: string,
+        private readonly log: (line: string) => void,
+        private readonly signal: AbortSignal,
+    ) {
+        mkdirSync(join(folder, "log"), { recursive: true });
+    }
+
+    /** Uploads run one after the other, because each of them replaces files. */
+    private uploadFiles(source: string, target: string): Promise<boolean> {
+        const { rsync, user, passwordFile } = this.build.store;
+        const module = user === CHECK_LOGIN.user ? CHECK_LOGIN.module : "incoming";
+        this.lastUpload = this.lastUpload.then(async () => {
+            const { code, text } = await runCommand("rsync", [
+                ...["-r", "--timeout=60", "--contimeout=20", `--password-file=${passwordFile}`],
+                ...[source, `rsync://${user}@${rsync}/${module}/${this.run}/${target}`],
+            ]);
+            if (code !== 0) this.log(`upload to the store failed (${code}): ${text.trim().split("\n")[0] ?? ""}`);
+            return code === 0;
+        });
+        return this.lastUpload;
+    }
+
+    /** Reports the run's progress now and every `heartbeatSec`. */
+    public async startReporting(currentProgress: () => RunProgress): Promise<void> {
+        let isUploading = false;
+        const report = async (): Promise<void> => {
+            isUploading = true;
+            writeFileSync(join(this.folder, "state.json"), `${JSON.stringify(currentProgress())}\n`);
+            await this.uploadFiles(`${this.folder}/`, "");
+            isUploading = false;
+        };
+        this.reportTimer = setInterval(() => {
+            if (!isUploading) void report();
+        }, this.build.heartbeatSec * 1000);
+        await report();
+    }
+
+    /**
+     * Sends a signed request for this run. It is repeated while the store is unavailable, is still working on it, or has another password.
+     * @returns undefined when there is no answer in time, or the store is too old to know the request
+     */
+    public async ask(path: string, request: object, patienceSec = this.build.patienceSec): Promise<unknown> {
+        const { url, passwordFile } = this.build.store;
+        const body = JSON.stringify({ run: this.run, ...request });
+        const deadline = Date.now() + Math.min(patienceSec, this.build.patienceSec) * 1000;
+        while (!this.signal.aborted && Date.now() < deadline) {
+            const headers = { [SIGNATURE_HEADER]: sign(readFileSync(passwordFile, "utf8"), body) };
+            try {
+                const answer = await fetch(`${url}${path}`, {
+                    method: "POST",
+                    headers,
+                    body,
+                    signal: AbortSignal.timeout(30_000),
+                });
+                const text = await answer.text();
+                if (answer.status === 200) return JSON.parse(text);
+                if (![202, 403, 503].includes(answer.status)) return undefined;
+            } catch {
+                // The store is unavailable: try again.
+            }
+            await sleep(RETRY_MS);
+        }
+        return undefined;
+    }
+
+    private async retryUntilDefined<T>(attempt: () => Promise<T | undefined>): Promise<T | undefined> {
+        const startMs = Date.now();
+        for (;;) {
+            const result = await attempt();
+            const patienceMs = this.signal.aborted ? STOPPED_PATIENCE_MS : this.build.patienceSec * 1000;
+            if (result !== undefined || Date.now() - startMs > patienceMs) return result;
+            await sleep(RETRY_MS);
+        }
+    }
+
+    /**
+     * Uploads tarballs, logs and finally the result, after which the store begins to check them.
+     * @param tarballs folder with the tarballs; undefined for none
+     * @returns the store's record of the run; undefined when the store could not be reached
+     */
+    public async finishRun(result: RunResult, tarballs: string | undefined): Promise<RunRecord | undefined> {
+        clearInterval(this.reportTimer);
+        const resultFile = join(this.folder, "..", "result.json");
+        writeFileSync(resultFile, `${JSON.stringify(result)}\n`);
+        const isUploaded = await this.retryUntilDefined(async () => {
+            const isComplete =
+                (tarballs === undefined || (await this.uploadFiles(`${tarballs}/`, "tars/"))) &&
+                (await this.uploadFiles(`${this.folder}/`, "")) &&
+                (await this.uploadFiles(resultFile, "result.json"));
+            return isComplete || undefined;
+        });
+        return isUploaded === undefined ? undefined : this.retryUntilDefined(() => this.readRecord());
+    }
+
+    private async readRecord(): Promise<RunRecord | undefined> {
+        try {
+            const answer = await fetch(`${this.build.store.url}/results/${this.run}/run.json`, {
+                signal: AbortSignal.timeout(10_000),
+            });
+            const record = answer.ok ? ((await answer.json()) as RunRecord) : undefined;
+            return record?.state === "running" ? undefined : record;
+        } catch {
+            return undefined;
+        }
+    }
+}

@@ -1,0 +1,18 @@
+import type { WorkloadTraits } from "../../site/workloads/traits";
+
+export const buildsTraits: WorkloadTraits = {
+    kinds: {
+        delivery: {
+            title: "delivery",
+            servers: "independent",
+            resource: "delivery",
+            securityGroup: "workloads",
+            restartSec: 5,
+            job: { name: "delivery", from: "service" },
+            healthPath: "/health",
+            hasNamedInstances: true,
+        },
+    },
+    program: "mesos-builds",
+    secrets: [{ name: /^(builds|checks)-password$/, isOneLine: true }],
+};

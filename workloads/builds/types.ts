@@ -1,0 +1,48 @@
+/** The types that release builds add to those of a site. */
+import type { HostSpec } from "../../site/plan/types";
+import type { buildsFields } from "./schema";
+
+/** Addresses of the store of release builds. */
+export interface BuildsPlan {
+    /** Status page. */
+    readonly url: string;
+    /** The store's files by rsync. */
+    readonly store: string;
+    /** For `aliBuild --remote-store`. */
+    readonly remoteStore: string;
+    /** Prefix of the URLs of mirrored sources. */
+    readonly mirror: string;
+}
+
+export interface DeliveryPlan {
+    readonly members: readonly HostSpec[];
+    /** Pages by the name of their delivery. */
+    readonly urls: Readonly<Record<string, string>>;
+}
+
+declare module "../../site/schema" {
+    interface WorkloadSchemas {
+        readonly builds: (typeof buildsFields)["builds"];
+    }
+}
+
+declare module "../../site/plan/hostSpec" {
+    interface AccessKinds {
+        readonly delivery: true;
+    }
+}
+
+declare module "../../site/plan/types" {
+    interface WorkloadsPlan {
+        readonly builds?: BuildsPlan;
+        readonly deliveries?: DeliveryPlan;
+    }
+}
+
+declare module "../../components/workload" {
+    interface WorkloadOutputs {
+        readonly builds?: BuildsPlan;
+        /** URLs of the deliveries' pages, by name. */
+        readonly deliveries?: Readonly<Record<string, string>>;
+    }
+}

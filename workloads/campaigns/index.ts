@@ -1,0 +1,45 @@
+/** Campaigns: release validations and Monte Carlo productions, which run on Work Queue. */
+import type { WorkloadsPlan } from "../../site/plan/types";
+import { type Placement, readOnly } from "../../site/ports";
+import type { SiteConfig } from "../../site/schema";
+import type { Needs } from "../../site/workloads/needs";
+import type { Parts, Workload } from "../../site/workloads/workload";
+import { checkCampaigns } from "./checks";
+import { listCampaigns, planCampaigns } from "./plan";
+import { campaignFields } from "./schema";
+
+function listNeeds(site: SiteConfig): Partial<Needs> {
+    const protection = site.workloads.workQueue?.authentication === true ? "password" : "no login";
+    const placements = listCampaigns(site).map(({ kind, name, config }): Placement => ({
+        role: "campaign",
+        section: ["workloads", kind, name],
+        hosts: { field: "host", name: config.host },
+        ports: [
+            // Workers run on agents, or wherever somebody starts them by hand.
+            { field: "port", value: config.port, audience: "hostsAndClients", protection },
+            {
+                field: "statusPort",
+                value: config.statusPort,
+                audience: "everybody",
+                title: "campaign page",
+                protection: readOnly,
+            },
+        ],
+    }));
+    return { placements };
+}
+
+const listParts = (plan: WorkloadsPlan): Partial<Parts> => ({
+    services: plan.campaigns.map(({ member }) => member),
+    pages: plan.campaigns.map(({ name, url }) => ({ title: `campaign ${name}`, url })),
+});
+
+export const campaigns: Workload = {
+    name: "campaigns",
+    title: "validations, productions",
+    fields: campaignFields,
+    listNeeds,
+    check: checkCampaigns,
+    plan: (context) => ({ campaigns: planCampaigns(context) }),
+    listParts,
+};

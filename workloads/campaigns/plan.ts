@@ -1,0 +1,94 @@
+/** Plans the managers of validations and productions. */
+import type { PlanContext } from "../../site/plan/context";
+import { enabledUnit, jsonFile, managedDirectory, managedFile, unitPath } from "../../site/plan/files";
+import { resolveMembers } from "../../site/plan/hosts";
+import { makeHostSpec } from "../../site/plan/makeHostSpec";
+import { secretMark } from "../../site/plan/secrets";
+import { renderTemplate } from "../../site/render/templates";
+import type { SiteConfig } from "../../site/schema";
+import { catalogAddresses, cctoolsPackage, type WorkQueueConfig, workQueuePasswordSecret } from "../workQueue/plan";
+import type { CampaignText, Work } from "./program/settings";
+import type { CampaignPlan } from "./types";
+
+type CampaignKind = "validations" | "productions";
+type CampaignConfig = SiteConfig["workloads"]["validations"][string] | SiteConfig["workloads"]["productions"][string];
+
+const campaignKinds = ["validations", "productions"] as const;
+const singular = { validations: "validation", productions: "production" } as const;
+const titles = { validations: "Release validation", productions: "Monte Carlo production" } as const;
+
+export interface DeclaredCampaign {
+    readonly kind: CampaignKind;
+    readonly name: string;
+    readonly config: CampaignConfig;
+}
+
+export const listCampaigns = ({ workloads }: SiteConfig): DeclaredCampaign[] =>
+    campaignKinds.flatMap((kind) =>
+        Object.entries<CampaignConfig>(workloads[kind]).map(([name, config]) => ({ kind, name, config })),
+    );
+
+/** The work of a campaign without its host, ports and folder. */
+export function campaignWork(kind: CampaignKind, config: CampaignConfig): Work {
+    const placement = ["host", "port", "statusPort", "dir"];
+    const work = Object.entries(config).filter(([name]) => !placement.includes(name));
+    return { kind: singular[kind], ...Object.fromEntries(work) } as Work;
+}
+
+/** The campaign's name in the catalog. */
+export const campaignProjectName = (kind: CampaignKind, name: string): string => `${singular[kind]}-${name}`;
+
+function planCampaign(
+    { kind, name, config }: DeclaredCampaign,
+    workQueue: WorkQueueConfig,
+    hosts: PlanContext["hosts"],
+): CampaignPlan[] {
+    const host = hosts.get(config.host);
+    if (host === undefined) return [];
+    const project = campaignProjectName(kind, name);
+    const etc = "/etc/mesos-campaign";
+    const paths = { settings: `${etc}/${project}.json`, password: `${etc}/${project}-password` };
+    const dir = config.dir ?? `/var/lib/mesos-campaign/${project}`;
+    const { authentication, systemUser } = workQueue;
+    const { port, statusPort } = config;
+    const settings: CampaignText = {
+        name,
+        dir,
+        catalogs: catalogAddresses(workQueue, hosts),
+        passwordFile: authentication ? paths.password : undefined,
+        port,
+        statusPort,
+        work: campaignWork(kind, config),
+    };
+    const unitName = `mesos-campaign-${project}`;
+    const files = {
+        [paths.settings]: jsonFile(settings),
+        ...(authentication && {
+            [paths.password]: managedFile(secretMark(workQueuePasswordSecret), "0600", systemUser),
+        }),
+        [unitPath(unitName)]: managedFile(
+            renderTemplate("workload.service", {
+                title: `${titles[kind]} ${name}`,
+                user: systemUser,
+                command: `/usr/bin/mesos-campaign ${paths.settings}`,
+            }),
+        ),
+    };
+    const member = makeHostSpec(host, {
+        rollout: { tier: `${singular[kind]}/${name}`, healthTimeoutSec: 60 },
+        packages: [{ name: "mesos-campaign" }, { name: cctoolsPackage }],
+        users: [{ name: systemUser }],
+        directories: { [etc]: managedDirectory(), [dir]: managedDirectory(systemUser) },
+        files,
+        units: { [`${unitName}.service`]: enabledUnit(Object.keys(files)) },
+        service: { kind: "campaign", port: statusPort, members: resolveMembers([host.name], hosts) },
+    });
+    return [{ name, kind: singular[kind], member, url: `http://${host.address}:${statusPort}/` }];
+}
+
+export function planCampaigns({ site, hosts }: PlanContext): CampaignPlan[] {
+    const { workQueue } = site.workloads;
+    return workQueue === undefined
+        ? []
+        : listCampaigns(site).flatMap((campaign) => planCampaign(campaign, workQueue, hosts));
+}

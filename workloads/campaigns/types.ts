@@ -1,0 +1,37 @@
+/** The types that validations and productions add to those of a site. */
+import type { HostSpec } from "../../site/plan/types";
+import type { campaignFields } from "./schema";
+
+export interface CampaignPlan {
+    readonly name: string;
+    readonly kind: "validation" | "production";
+    readonly member: HostSpec;
+    /** Its status page. */
+    readonly url: string;
+}
+
+declare module "../../site/schema" {
+    interface WorkloadSchemas {
+        readonly validations: (typeof campaignFields)["validations"];
+        readonly productions: (typeof campaignFields)["productions"];
+    }
+}
+
+declare module "../../site/plan/hostSpec" {
+    interface AccessKinds {
+        readonly campaign: true;
+    }
+}
+
+declare module "../../site/plan/types" {
+    interface WorkloadsPlan {
+        readonly campaigns: readonly CampaignPlan[];
+    }
+}
+
+declare module "../../components/workload" {
+    interface WorkloadOutputs {
+        /** URLs of the campaigns' pages, by `KIND/NAME`. */
+        readonly campaigns: Readonly<Record<string, string>>;
+    }
+}

@@ -1,0 +1,38 @@
+/** DDS: a framework that keeps the agents of sessions running. */
+import type { WorkloadsPlan } from "../../site/plan/types";
+import { readOnly } from "../../site/ports";
+import type { SiteConfig } from "../../site/schema";
+import { placeFramework } from "../../site/workloads/frameworkHosts";
+import type { Needs } from "../../site/workloads/needs";
+import type { Parts, Workload } from "../../site/workloads/workload";
+import { checkDds } from "./checks";
+import { ddsSecret, planDds } from "./plan";
+import { ddsFields } from "./schema";
+import { findLostSessions, listMissingAgents } from "./status";
+
+function listNeeds(site: SiteConfig): Partial<Needs> {
+    const { dds: config } = site.workloads;
+    if (config === undefined) return {};
+    const framework = { kind: "dds", path: "workloads.dds", config } as const;
+    const submitters = config.submissions?.from.join(", ");
+    const protection = submitters === undefined ? readOnly : `no login; submissions from ${submitters}`;
+    return {
+        placements: [placeFramework(framework, protection)],
+        frameworks: [{ ...framework, listMissingTasks: (status) => listMissingAgents(status, site, config) }],
+        secrets: [{ name: ddsSecret, length: 32 }],
+    };
+}
+
+const listParts = ({ dds: plan }: WorkloadsPlan): Partial<Parts> =>
+    plan === undefined ? {} : { services: plan.members, frameworks: [plan] };
+
+export const dds: Workload = {
+    name: "dds",
+    title: "DDS",
+    fields: ddsFields,
+    listNeeds,
+    check: checkDds,
+    plan: (context) => ({ dds: planDds(context) }),
+    listParts,
+    findLostWork: findLostSessions,
+};

@@ -1,0 +1,98 @@
+/** Submits sessions to the framework: as the plug-in that `dds-submit -r mesos` starts, or from the command line. */
+import { randomUUID } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { messageOf } from "../../../programs/service/process";
+import { createRequest, parseSubmitFile, type SubmitFile } from "./submissions";
+import { COMMAND, CommanderConnection, decodeCustomCommand, encodeCustomCommand } from "./wire";
+import { parseIni } from "./workerPackage";
+
+/** The condition of messages between a commander and its plug-ins. */
+const CONDITION = "rms_agent_sign";
+const TIMEOUT_MS = 30_000;
+
+/** @returns the submission's number */
+async function postSubmission({ rest }: SubmitFile, request: object): Promise<number> {
+    const response = await fetch(`http://${rest}/dds-submit`, {
+        method: "POST",
+        headers: { "Content-Type": "application/json" },
+        body: JSON.stringify(request),
+        signal: AbortSignal.timeout(TIMEOUT_MS),
+    }).catch((error: unknown) => {
+        throw new Error(`cannot reach the framework at ${rest}: ${String((error as Error).cause ?? error)}`);
+    });
+    const answer = (await response.json().catch(() => ({}))) as { Id?: number; Error?: string };
+    if (!response.ok || answer.Id === undefined) {
+        throw new Error(`the framework at ${rest} refuses: ${answer.Error ?? `status ${response.status}`}`);
+    }
+    return answer.Id;
+}
+
+/** @returns the submission's number */
+export function submitFile(path: string, workerPackage: string): Promise<number> {
+    const file = parseSubmitFile(readFileSync(path, "utf8"));
+    return postSubmission(file, createRequest(file, randomUUID(), readFileSync(workerPackage)));
+}
+
+type SubmitCommand = Readonly<Partial<Record<"cfgFilePath" | "wrkPackagePath" | "nInstances" | "slots", string>>>;
+
+interface PlugInMessage {
+    readonly id?: string;
+    readonly submit?: SubmitCommand;
+}
+
+/** @returns a sentence for the user of `dds-submit` */
+async function submitForCommander(command: SubmitCommand, id: string): Promise<string> {
+    const { cfgFilePath = "", wrkPackagePath = "", nInstances, slots } = command;
+    if (cfgFilePath === "") {
+        throw new Error("no configuration is given: dds-submit -c FILE");
+    }
+    const file = parseSubmitFile(readFileSync(cfgFilePath, "utf8"));
+    // `dds-submit -n` overrides the file. Without it, nInstances is at most 1.
+    const agents = Number(nInstances) > 1 ? Number(nInstances) : file.agents;
+    const request = createRequest({ ...file, agents }, id, readFileSync(wrkPackagePath), Number(slots) || undefined);
+    return `submission ${await postSubmission(file, request)}: ${agents} agents on Mesos by ${file.rest}`;
+}
+
+/** Waits until the commander sends this plug-in its submission. */
+async function receiveCommand(connection: CommanderConnection, id: string): Promise<SubmitCommand> {
+    for (;;) {
+        const { command, body } = await connection.receive();
+        if (command === COMMAND.custom) {
+            const { dds } = JSON.parse(decodeCustomCommand(body)) as { dds?: { "plug-in"?: PlugInMessage } };
+            const message = dds?.["plug-in"];
+            if (message?.id === id && message.submit !== undefined) {
+                return message.submit;
+            }
+        }
+    }
+}
+
+/**
+ * @param args `--session ID --id ID --path DIR`, as the commander starts its plug-ins
+ * @returns the exit status
+ */
+export async function runPlugIn(args: readonly string[], home: string): Promise<number> {
+    const readOption = (name: string): string => args[args.indexOf(name) + 1] ?? "";
+    const session = readOption("--session");
+    const id = readOption("--id");
+    const info = parseIni(readFileSync(join(home, ".DDS", "sessions", session, "server_info.cfg"), "utf8"));
+    const port = Number(info.get("ui.port"));
+    const connection = await CommanderConnection.open(info.get("ui.host") ?? "", port, session, TIMEOUT_MS);
+    const sendMessage = (message: object): void =>
+        connection.send(
+            COMMAND.custom,
+            encodeCustomCommand(JSON.stringify({ dds: { "plug-in": { id, ...message } } }), CONDITION),
+        );
+    sendMessage({ init: "" });
+    const command = await receiveCommand(connection, id);
+    let status = 0;
+    try {
+        sendMessage({ message: { msg: await submitForCommander(command, id), msgSeverity: "info" } });
+    } catch (error) {
+        sendMessage({ message: { msg: messageOf(error), msgSeverity: "error" } });
+        status = 1;
+    }
+    connection.close();
+    return status;
+}

@@ -1,0 +1,107 @@
+/** The framework's HTTP server: its status, packages for its agents, and the REST calls of the ALICE plug-in of 2016. */
+import type { Server } from "node:http";
+import { BlockList, isIP } from "node:net";
+import { answerRequest, statusPages } from "../../../programs/service/frameworkStatus";
+import { type Answer, type HttpRequest, startHttpServer } from "../../../programs/service/httpServer";
+import type { DdsFramework } from "./framework";
+import { type DdsStatus, formatDdsMetrics, formatDdsPage } from "./report";
+
+/** Enough for a package of 64 MiB in base64, and for all agents of a large host to fetch it at once. */
+const LIMITS = { bodyBytes: 90 * 1024 * 1024, answerMs: 300_000, connections: 16_384, connectionsPerClient: 1024 };
+
+/** @param entries addresses and networks */
+export function createAllowList(entries: readonly string[]): BlockList {
+    const list = new BlockList();
+    for (const entry of entries) {
+        const [address = "", prefix] = entry.split("/");
+        const family = isIP(address) === 6 ? "ipv6" : "ipv4";
+        if (prefix === undefined) {
+            list.addAddress(address, family);
+        } else {
+            list.addSubnet(address, Number(prefix), family);
+        }
+    }
+    return list;
+}
+
+/** @param address IPv4, also when mapped to IPv6, or IPv6 */
+export function isAllowed(list: BlockList, address = ""): boolean {
+    const plain = address.replace(/^::ffff:(?=\d+\.)/, "");
+    return isIP(plain) !== 0 && list.check(plain, isIP(plain) === 6 ? "ipv6" : "ipv4");
+}
+
+const jsonAnswer = (status: number, value: unknown): Answer => [
+    status,
+    "application/json",
+    `${JSON.stringify(value)}\n`,
+];
+
+export interface ServerOptions {
+    readonly bind: string;
+    readonly port: number;
+    readonly status: () => DdsStatus;
+    /** Undefined while another instance leads. */
+    readonly framework: () => DdsFramework | undefined;
+    /** Addresses and networks that may submit. @default none */
+    readonly submitters?: readonly string[] | undefined;
+}
+
+async function answerSubmission(request: HttpRequest, framework: DdsFramework, id: string): Promise<Answer> {
+    switch (request.method) {
+        case "POST": {
+            const body = await request.readBody();
+            try {
+                return jsonAnswer(200, { Id: await framework.submitSession(body) });
+            } catch (error) {
+                return jsonAnswer(400, { Error: (error as Error).message });
+            }
+        }
+        case "DELETE":
+            return (await framework.withdrawSubmission(Number(id)))
+                ? jsonAnswer(200, {})
+                : jsonAnswer(404, { Error: "there is no such submission" });
+        default:
+            return jsonAnswer(405, { Error: "only POST and DELETE are allowed" });
+    }
+}
+
+function answerPackage({ sources }: DdsFramework, id: string): Answer {
+    const workerPackage = sources.findPackage(id);
+    return workerPackage === undefined
+        ? jsonAnswer(404, { Error: "there is no such package" })
+        : [200, "application/octet-stream", workerPackage.data];
+}
+
+async function answerCall(request: HttpRequest, options: ServerOptions, submitters: BlockList): Promise<Answer> {
+    const { path } = request;
+    if (path !== "/dds-submit" && path !== "/dds-work-package" && path !== "/status") {
+        const pages = statusPages(options.status, formatDdsPage, formatDdsMetrics);
+        return answerRequest(request.method, path, pages);
+    }
+    const framework = options.framework();
+    if (framework === undefined) {
+        return jsonAnswer(503, {
+            Error: `this instance stands by; the leader is ${options.status().leader ?? "unknown"}`,
+        });
+    }
+    const key = request.headers["x-package-key"];
+    const hasKey = typeof key === "string" && framework.sources.isPackageKey(key);
+    if (!isAllowed(submitters, request.clientAddress) && !(hasKey && path === "/dds-work-package")) {
+        return jsonAnswer(403, { Error: "your address is not listed in workloads.dds.submissions.from" });
+    }
+    const id = request.query.get("id") ?? "";
+    switch (path) {
+        case "/dds-submit":
+            return answerSubmission(request, framework, id);
+        case "/dds-work-package":
+            return answerPackage(framework, id);
+        case "/status":
+            return jsonAnswer(200, { Status: { NumSubmissions: framework.sources.submissionCount } });
+    }
+}
+
+export function startDdsServer(options: ServerOptions): Promise<Server> {
+    const submitters = createAllowList(options.submitters ?? []);
+    const listen = { port: options.port, host: options.bind };
+    return startHttpServer(listen, (request) => answerCall(request, options, submitters), { limits: LIMITS });
+}

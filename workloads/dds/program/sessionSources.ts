@@ -1,0 +1,224 @@
+/** Provides the tracker with declared and submitted sessions, keeps their packages, and stores what must survive a restart. */
+import { randomBytes } from "node:crypto";
+import { mkdirSync, rmSync } from "node:fs";
+import { userInfo } from "node:os";
+import { join } from "node:path";
+import { sha256Of } from "../../../programs/service/files";
+import type { KeyValueStore } from "../../../programs/service/keyValueStore";
+import type { AgentTracker } from "./agentTracker";
+import { explainError, PackageReader, type PreparedPackage, preparePackage } from "./packageReader";
+import type { SessionRecord } from "./sessions";
+import type { Config, SessionSpec } from "./settings";
+import { parseSubmission } from "./submissions";
+
+/** How long a submission is kept after the end of its session. */
+const KEEP_OVER_MS = 600_000;
+
+/** `state` holds the key for packages and the next submission's number. */
+export type Stores = Readonly<Record<"state" | "sessions" | "submissions" | "packages", KeyValueStore>>;
+
+/** Stored in ZooKeeper; released versions read these fields. */
+interface StoredSubmission {
+    readonly id: number;
+    /** The commander's id of the submission. */
+    readonly submission: string;
+    readonly spec: SessionSpec;
+    overSince?: number | undefined;
+}
+
+/** Name of the session that a submission creates. */
+export const submissionName = (id: number | string): string => `r-${id}`;
+
+export class SessionSources {
+    /** By session. */
+    public readonly packages = new Map<string, PreparedPackage>();
+    /** Why sessions' packages cannot be used. */
+    public readonly packageErrors = new Map<string, string>();
+    /** Agents need it to download packages. */
+    public packageKey = "";
+    private readonly reader = new PackageReader();
+    private readonly submitted = new Map<string, StoredSubmission>();
+    private readonly homesDir: string;
+    private nextId = 1;
+    /** Submissions are handled one after the other. */
+    private lastSubmission: Promise<unknown> = Promise.resolve();
+
+    public constructor(
+        private readonly config: Config,
+        private readonly stores: Stores,
+        private readonly tracker: AgentTracker,
+    ) {
+        this.homesDir = join(config.stateDir, "homes");
+    }
+
+    /** Home directory for DDS' tools. */
+    public homeOf(name: string): string {
+        return join(this.homesDir, name);
+    }
+
+    /** Address of the session's commander. */
+    public commanderOf(name: string): string {
+        return this.tracker.sessions.get(name)?.spec.commander ?? this.packages.get(name)?.session.host ?? "";
+    }
+
+    public get submissionCount(): number {
+        return this.submitted.size;
+    }
+
+    /** Restores what an earlier process has stored, perhaps on another host. */
+    public async restoreState(): Promise<void> {
+        rmSync(this.homesDir, { recursive: true, force: true });
+        mkdirSync(this.homesDir, { recursive: true, mode: 0o700 });
+        const { state, submissions } = this.stores;
+        const key = await state.readValue("package-key");
+        this.packageKey = key?.toString() ?? randomBytes(24).toString("hex");
+        if (key === undefined) {
+            await state.writeValue("package-key", this.packageKey);
+        }
+        for (const name of await submissions.listKeys()) {
+            await this.restoreSubmission(name);
+        }
+        const next = Number((await state.readValue("next-id"))?.toString() ?? 1);
+        this.nextId = Math.max(this.nextId, next);
+    }
+
+    private async restoreSubmission(name: string): Promise<void> {
+        const text = await this.stores.submissions.readValue(name);
+        const data = await this.stores.packages.readValue(name);
+        if (text === undefined || data === undefined) {
+            // The earlier process has ended before it confirmed this submission.
+            await this.removeSubmission(name);
+            return;
+        }
+        const submission = JSON.parse(text.toString()) as StoredSubmission;
+        this.submitted.set(name, submission);
+        this.nextId = Math.max(this.nextId, submission.id + 1);
+        await this.setSession(name, submission.spec, preparePackage(data, submission.spec));
+    }
+
+    /** Reads the packages of declared sessions that have changed. */
+    public async updateDeclared(): Promise<void> {
+        await Promise.all(
+            Object.entries(this.config.sessions).map(([name, { package: source, ...spec }]) =>
+                this.updateSession(name, source, spec),
+            ),
+        );
+    }
+
+    private async updateSession(name: string, source: string, spec: SessionSpec): Promise<void> {
+        const isNew = !this.tracker.sessions.has(name);
+        try {
+            const prepared = await this.reader.readPackage(name, source, spec, Date.now());
+            this.packageErrors.delete(name);
+            if (isNew || this.packages.get(name) !== prepared) {
+                await this.setSession(name, spec, prepared);
+            }
+        } catch (error) {
+            this.packageErrors.set(name, explainError(source, error as NodeJS.ErrnoException, userInfo().username));
+            if (isNew) {
+                await this.setSession(name, spec, undefined);
+            }
+        }
+    }
+
+    private async setSession(name: string, spec: SessionSpec, prepared: PreparedPackage | undefined): Promise<void> {
+        const digest = sha256Of(JSON.stringify([prepared?.generation, spec]));
+        const stored = this.tracker.sessions.has(name) ? undefined : await this.stores.sessions.readValue(name);
+        const record = stored && (JSON.parse(stored.toString()) as SessionRecord);
+        this.tracker.setSession(name, spec, prepared?.generation, digest, record);
+        if (prepared !== undefined) {
+            this.packages.set(name, prepared);
+            rmSync(this.homeOf(name), { recursive: true, force: true });
+        }
+    }
+
+    /** Stores what has changed, and removes submissions whose sessions ended long ago. */
+    public async storeState(nowMs: number): Promise<void> {
+        for (const name of [...this.tracker.unsavedSessions]) {
+            this.tracker.unsavedSessions.delete(name);
+            const session = this.tracker.sessions.get(name);
+            if (session !== undefined) {
+                await this.stores.sessions.writeValue(name, JSON.stringify(session.record));
+            }
+        }
+        for (const [name, submission] of this.submitted) {
+            const session = this.tracker.sessions.get(name);
+            const isOver = session !== undefined && this.tracker.isOver(session, nowMs);
+            submission.overSince = isOver ? (submission.overSince ?? nowMs) : undefined;
+            if (submission.overSince !== undefined && nowMs - submission.overSince > KEEP_OVER_MS) {
+                await this.removeSubmission(name);
+            }
+        }
+    }
+
+    /**
+     * @param body of the request
+     * @returns the submission's number
+     * @throws {Error} with all faults
+     */
+    public submitSession(body: string): Promise<number> {
+        const result = this.lastSubmission.then(() => this.addSubmission(body));
+        this.lastSubmission = result.catch(() => undefined);
+        return result;
+    }
+
+    private async addSubmission(body: string): Promise<number> {
+        const rules = this.config.submissions;
+        if (rules === undefined) {
+            throw new Error("this site accepts no submissions");
+        }
+        const { submission, spec, data } = parseSubmission(body, rules);
+        const prepared = preparePackage(data, spec);
+        const submissions = [...this.submitted.values()];
+        const repeated = submissions.find((other) => other.submission === submission);
+        if (repeated !== undefined) {
+            return repeated.id;
+        }
+        const usedAgents = submissions.reduce((sum, other) => sum + other.spec.agents, 0);
+        if (usedAgents + spec.agents > rules.agents) {
+            throw new Error(
+                `${spec.agents} agents are too many: all submissions together may have ${rules.agents}, of which ${usedAgents} are in use`,
+            );
+        }
+        const id = this.nextId;
+        const name = submissionName(id);
+        const stored: StoredSubmission = { id, submission, spec };
+        this.nextId += 1;
+        await this.stores.state.writeValue("next-id", String(this.nextId));
+        await this.stores.packages.writeValue(name, data);
+        await this.stores.submissions.writeValue(name, JSON.stringify(stored));
+        this.submitted.set(name, stored);
+        await this.setSession(name, spec, prepared);
+        return id;
+    }
+
+    /** @returns whether the submission existed */
+    public async withdrawSubmission(id: number): Promise<boolean> {
+        const name = submissionName(id);
+        const exists = this.submitted.has(name);
+        if (exists) {
+            await this.removeSubmission(name);
+        }
+        return exists;
+    }
+
+    private async removeSubmission(name: string): Promise<void> {
+        const { submissions, packages, sessions } = this.stores;
+        this.submitted.delete(name);
+        this.packages.delete(name);
+        this.tracker.removeSession(name);
+        rmSync(this.homeOf(name), { recursive: true, force: true });
+        await submissions.removeValue(name);
+        await packages.removeValue(name);
+        await sessions.removeValue(name);
+    }
+
+    public isPackageKey(key: string | undefined): boolean {
+        return this.packageKey !== "" && key === this.packageKey;
+    }
+
+    /** @param id name of a session, or number of a submission */
+    public findPackage(id: string): PreparedPackage | undefined {
+        return this.packages.get(id) ?? this.packages.get(submissionName(id));
+    }
+}

@@ -1,0 +1,39 @@
+/** What the framework lacks, and what it has lost in a restore. */
+import type { Demand } from "../../clients/marathon/definitions";
+import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
+import { schedulerRole } from "../../site/plan/schedulers";
+import type { SiteConfig } from "../../site/schema";
+import type { MissingTasks } from "../../site/workloads/needs";
+import type { RestoredFramework } from "../../site/workloads/workload";
+import type { DdsConfig } from "./plan";
+
+/** @param status the framework's `/status.json` */
+export function listMissingAgents(status: JsonObject, site: SiteConfig, dds: DdsConfig): MissingTasks[] {
+    return objectsIn(status["sessions"]).flatMap(({ name, agents }) => {
+        const session = dds.sessions[asString(name)];
+        const { wanted, running } = asObject(agents);
+        const count = asNumber(wanted) - asNumber(running);
+        if (session === undefined || count <= 0) return [];
+        const { cpus, memMiB, diskMiB, attributes } = session;
+        const demand: Demand = {
+            instances: count,
+            cpus,
+            memMiB,
+            diskMiB,
+            gpus: 0,
+            role: schedulerRole(site, dds),
+            constraints: Object.entries(attributes).map(([field, value]) => ({ field, operator: "IS", value })),
+            hostPorts: [],
+        };
+        return [{ name: `DDS session ${asString(name)}`, noun: "DDS agent", count, demand }];
+    });
+}
+
+/** A session that was submitted is stored only in ZooKeeper, together with its package. */
+export function findLostSessions({ kind, taskIds, hasNode }: RestoredFramework): string[] {
+    if (kind !== "dds") return [];
+    const sessions = new Set(taskIds.flatMap((id) => /^(r-\d+)\./.exec(id)?.[1] ?? []));
+    return [...sessions]
+        .filter((name) => !hasNode(`submissions/${name}`))
+        .map((name) => `DDS session ${name}: submitted since the backup; its agents end: submit it again`);
+}

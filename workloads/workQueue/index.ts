@@ -1,0 +1,62 @@
+/** Work Queue: catalogs, and a framework that starts workers for the projects in them. */
+import type { WorkloadsPlan } from "../../site/plan/types";
+import { type Placement, readOnly } from "../../site/ports";
+import type { SiteConfig } from "../../site/schema";
+import { placeFramework } from "../../site/workloads/frameworkHosts";
+import type { Needs } from "../../site/workloads/needs";
+import type { Parts, Workload } from "../../site/workloads/workload";
+import { checkWorkQueue } from "./checks";
+import { planWorkQueue, type WorkQueueConfig, workQueueSecrets } from "./plan";
+import { workQueueFields } from "./schema";
+import { listMissingWorkers } from "./status";
+
+function placeCatalogs({ catalog: { hosts, port } }: WorkQueueConfig): Placement[] {
+    if (hosts === undefined) return [];
+    const queries = {
+        field: "port",
+        value: port,
+        audience: "everybody",
+        protection: "no login: every client can announce a project",
+    } as const;
+    return [
+        {
+            role: "workQueueCatalog",
+            section: ["workloads", "workQueue", "catalog"],
+            hosts: { field: "hosts", list: hosts },
+            // Managers announce themselves by UDP on the port for queries, or by TCP on the next one.
+            ports: [
+                { ...queries, hasUdp: true },
+                { ...queries, offset: 1 },
+            ],
+        },
+    ];
+}
+
+function listNeeds(site: SiteConfig): Partial<Needs> {
+    const { workQueue: config } = site.workloads;
+    if (config === undefined) return {};
+    const framework = { kind: "workQueue", path: "workloads.workQueue", config } as const;
+    return {
+        placements: [...placeCatalogs(config), placeFramework(framework, readOnly)],
+        frameworks: [
+            { ...framework, growsPools: true, listMissingTasks: (status) => listMissingWorkers(status, site) },
+        ],
+        secrets: workQueueSecrets(config),
+    };
+}
+
+const listParts = ({ workQueue: plan }: WorkloadsPlan): Partial<Parts> =>
+    plan === undefined ? {} : { services: [...plan.catalogs, ...plan.members], frameworks: [plan] };
+
+export const workQueue: Workload = {
+    name: "workQueue",
+    title: "Work Queue",
+    fields: workQueueFields,
+    listNeeds,
+    check: checkWorkQueue,
+    plan(context) {
+        const { workQueue: config } = context.site.workloads;
+        return { workQueue: config && planWorkQueue(config, context) };
+    },
+    listParts,
+};

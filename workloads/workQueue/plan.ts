@@ -1,0 +1,109 @@
+/** Plans the hosts of Work Queue's catalogs and of its framework. */
+import type { InstanceContext, PlanContext } from "../../site/plan/context";
+import { enabledUnit, managedDirectory, managedFile, unitPath } from "../../site/plan/files";
+import { resolveHosts, resolveMembers } from "../../site/plan/hosts";
+import { makeHostSpec } from "../../site/plan/makeHostSpec";
+import { secretMark } from "../../site/plan/secrets";
+import type { HostSpec, SecretPlan } from "../../site/plan/types";
+import { renderTemplate } from "../../site/render/templates";
+import type { SiteConfig } from "../../site/schema";
+import { frameworkPaths, frameworkSettings, planFramework } from "../../site/workloads/frameworkHosts";
+import type { ConfigText } from "./program/settings";
+import type { WorkQueuePlan } from "./types";
+
+export type WorkQueueConfig = NonNullable<SiteConfig["workloads"]["workQueue"]>;
+
+const zookeeperSecret = "workqueue-zookeeper";
+/** Debian's package of CCTools: catalog, makeflow, worker. */
+export const cctoolsPackage = "coop-computing-tools";
+
+/** Shared by managers and workers. */
+export const workQueuePasswordSecret = "workqueue-password";
+
+export const workQueueSecrets = ({ authentication }: WorkQueueConfig): SecretPlan[] =>
+    [zookeeperSecret, ...(authentication ? [workQueuePasswordSecret] : [])].map((name) => ({ name, length: 32 }));
+
+export function catalogAddresses({ catalog }: WorkQueueConfig, hosts: PlanContext["hosts"]): string[] {
+    const { existing, port } = catalog;
+    return existing ?? resolveHosts(catalog.hosts ?? [], hosts).map(({ address }) => `${address}:${port}`);
+}
+
+const program = "mesos-workqueue";
+const passwordFile = `${frameworkPaths(program).etc}/password`;
+
+export function workQueueSettings(
+    site: SiteConfig,
+    config: WorkQueueConfig,
+    { catalogs, ...place }: Omit<InstanceContext, "site"> & { readonly catalogs: readonly string[] },
+): ConfigText {
+    return frameworkSettings(program, site, config, place, {
+        catalogs: [...catalogs],
+        projects: config.projects,
+        roles: Object.keys(config.roles).length === 0 ? undefined : config.roles,
+        passwordFile: config.authentication ? passwordFile : undefined,
+        passwordFileOnAgents: config.passwordFileOnAgents,
+        pollSec: config.pollSec,
+        sizes: config.sizes,
+        ceiling: config.ceiling,
+        idleSec: config.idleSec,
+        lifeSec: config.lifeSec,
+        startSec: config.startSec,
+        avoid: config.avoid,
+        worker: config.worker,
+        vineWorker: config.vineWorker,
+        projectWorkers: config.projectWorkers,
+        arguments: config.arguments,
+        environment: config.environment,
+        container: config.container,
+        volumes: config.volumes,
+    });
+}
+
+function planCatalogs({ catalog, systemUser }: WorkQueueConfig, hosts: PlanContext["hosts"]): HostSpec[] {
+    const { port, lifetimeSec, healthTimeoutSec } = catalog;
+    const members = resolveMembers(catalog.hosts ?? [], hosts);
+    const name = "workqueue-catalog";
+    const stateDir = `/var/lib/${name}`;
+    return resolveHosts(catalog.hosts ?? [], hosts).map((host) => {
+        const unit = renderTemplate("workload.service", {
+            title: "Work Queue catalog",
+            user: systemUser,
+            // By default, a catalog reports itself to public ones: `--update-host` keeps it to itself.
+            command: `/usr/bin/catalog_server --port=${port} --lifetime=${lifetimeSec} --update-host=127.0.0.1 --history=${stateDir} --name=${host.address}`,
+        });
+        return makeHostSpec(host, {
+            rollout: { tier: "workQueue/catalog", healthTimeoutSec },
+            packages: [{ name: cctoolsPackage }],
+            users: [{ name: systemUser }],
+            directories: { [stateDir]: managedDirectory(systemUser) },
+            files: {
+                [unitPath(name)]: managedFile(unit),
+                // The catalog never deletes its history and reads only the newest part.
+                [`/etc/tmpfiles.d/${name}.conf`]: managedFile(`e ${stateDir} - - - 30d\n`),
+            },
+            units: { [`${name}.service`]: enabledUnit([unitPath(name)]) },
+            service: { kind: "workQueueCatalog", port, members },
+        });
+    });
+}
+
+export function planWorkQueue(config: WorkQueueConfig, context: PlanContext): WorkQueuePlan {
+    const { site, hosts, servers } = context;
+    const catalogs = catalogAddresses(config, hosts);
+    const { authentication, systemUser } = config;
+    const password = managedFile(secretMark(workQueuePasswordSecret), "0600", systemUser);
+    const framework = planFramework(context, config, {
+        kind: "workQueue",
+        program,
+        title: "Workers for Work Queue projects on Mesos",
+        stateOwner: { user: "workqueue", secret: zookeeperSecret },
+        settings: (address) => workQueueSettings(site, config, { catalogs, servers, address }),
+        files: authentication ? { [passwordFile]: password } : {},
+    });
+    return {
+        ...framework,
+        catalogs: planCatalogs(config, hosts),
+        catalogAddresses: catalogs,
+        password: authentication ? workQueuePasswordSecret : undefined,
+    };
+}

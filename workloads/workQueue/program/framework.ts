@@ -1,0 +1,89 @@
+/** Starts workers for the Work Queue and TaskVine managers that need them. */
+import { type FrameworkParts, type TaskDescription, TaskFramework } from "../../../programs/service/framework";
+import type { MissingWorkers } from "./placing";
+import { QueueWatcher } from "./queueWatcher";
+import { countWorkers, type WorkQueueStatus } from "./report";
+import { type Config, projectPattern, rolesOf } from "./settings";
+import { describeWorkerTask } from "./task";
+import { createWorkerId, type Worker } from "./workers";
+import { WorkerTracker } from "./workerTracker";
+
+export interface WorkQueueParts extends FrameworkParts {
+    readonly config: Config;
+    /** Password of the managers. */
+    readonly password?: string | undefined;
+}
+
+const sumCounts = (items: readonly { readonly count: number }[]): number =>
+    items.reduce((sum, { count }) => sum + count, 0);
+
+export class WorkQueueFramework extends TaskFramework<Worker, MissingWorkers, WorkerTracker> {
+    private readonly watcher: QueueWatcher;
+
+    public constructor(protected override readonly parts: WorkQueueParts) {
+        const { config, password } = parts;
+        super(parts, new WorkerTracker(config), {
+            roles: rolesOf(config),
+            capabilities: config.sizes.some(({ gpus }) => gpus > 0) ? ["GPU_RESOURCES"] : [],
+            tasksName: "workers",
+            logsFinishedTasks: false,
+        });
+        const { catalogs, staleSec } = config;
+        this.watcher = new QueueWatcher({ catalogs, projects: projectPattern(config), staleSec, password });
+    }
+
+    protected async updateDemand(): Promise<void> {
+        this.tracker.setBacklogs(await this.watcher.readBacklogs(), Date.now());
+    }
+
+    protected tasksToKill(nowMs: number): readonly Worker[] {
+        return this.tracker.removeStuckWorkers(nowMs);
+    }
+
+    protected createTaskId({ size, project }: MissingWorkers, suffix: string): string {
+        return createWorkerId(size.name, suffix, project);
+    }
+
+    protected describeTask(id: string, { project, size }: MissingWorkers): TaskDescription {
+        const { config, password } = this.parts;
+        return describeWorkerTask(id, project, size, config, password, this.tracker.backlogOf(project)?.manager);
+    }
+
+    protected summaryLines(): ReadonlyMap<string, string> {
+        const { managers } = this.watcher;
+        const { tasks, missing } = this.tracker;
+        const waiting = managers.reduce((sum, manager) => sum + manager.waiting, 0);
+        const line = `${managers.length} managers, ${waiting} tasks waiting; ${tasks.size} workers, ${sumCounts(missing)} to be started`;
+        return new Map([["", line], ...this.tracker.describeFaults()]);
+    }
+
+    private findTroubles(): string[] {
+        const { catalogs, managers } = this.watcher;
+        return [
+            ...catalogs
+                .filter(({ error }) => error !== undefined)
+                .map(({ address, error }) => `catalog ${address} does not answer: ${error}`),
+            ...managers.filter(({ error }) => error !== undefined).map(({ project, error }) => `${project}: ${error}`),
+            ...this.tracker.describeFaults().values(),
+            ...this.tracker.misfits.map(
+                ({ project, count, task }) => `${project}: ${count} tasks fit no size of worker (${task})`,
+            ),
+        ];
+    }
+
+    public status(): WorkQueueStatus {
+        const { tasks, demand, missing, misfits, counters, waits } = this.tracker;
+        const { catalogs, managers } = this.watcher;
+        return {
+            ...this.leaderStatus(this.findTroubles()),
+            catalogs,
+            managers,
+            workers: countWorkers([...tasks.values()]),
+            wanted: demand.map(({ project, size, workers }) => ({ project, size: size.name, count: workers })),
+            missing: missing.map(({ project, size, count }) => ({ project, size: size.name, count })),
+            misfits,
+            counters,
+            waits,
+        };
+    }
+}

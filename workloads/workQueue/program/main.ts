@@ -1,0 +1,44 @@
+/**
+ * mesos-workqueue: starts Work Queue workers on Mesos.
+ *
+ *     mesos-workqueue /etc/mesos-workqueue.yaml      # or the configuration itself in WORKQUEUE_CONFIG
+ *     mesos-workqueue --check /etc/mesos-workqueue.yaml
+ */
+import { readSecretFile } from "../../../clients/scheduler";
+import { answerRequest, statusPages } from "../../../programs/service/frameworkStatus";
+import { startHttpServer } from "../../../programs/service/httpServer";
+import { exitWithError, loadConfig, runFramework } from "../../../programs/service/run";
+import { WorkQueueFramework } from "./framework";
+import { formatWorkQueueMetrics, formatWorkQueuePage, type WorkQueueStatus } from "./report";
+import { type Config, readConfig } from "./settings";
+
+const PROGRAM = "mesos-workqueue";
+
+/** Work Queue reads the file as it is: a newline at its end is part of the password. */
+export const readPassword = (file: string): string => readSecretFile(file, "the password of the Work Queue managers");
+
+async function runWorkQueue(config: Config): Promise<void> {
+    const { passwordFile, http } = config;
+    const password = passwordFile === undefined ? undefined : readPassword(passwordFile);
+    await runFramework<WorkQueueStatus, WorkQueueFramework>({
+        name: PROGRAM,
+        config,
+        tasksName: "workers",
+        createFramework: (parts) => new WorkQueueFramework({ ...parts, config, password }),
+        startServer: (status) => {
+            const pages = statusPages(status, formatWorkQueuePage, formatWorkQueueMetrics);
+            return startHttpServer({ port: http.port, host: http.bind }, ({ method, path }) =>
+                answerRequest(method, path, pages),
+            );
+        },
+    });
+}
+
+if (require.main === module) {
+    void (async () => {
+        const config = loadConfig(process.argv.slice(2), PROGRAM, "WORKQUEUE_CONFIG", readConfig);
+        if (config !== undefined) {
+            await runWorkQueue(config);
+        }
+    })().catch(exitWithError);
+}

@@ -1,0 +1,165 @@
+/** Follows the queue of one manager, which reports to the catalog only once a minute. */
+import { messageOf } from "../../../programs/service/process";
+import { askManager, ManagerError } from "./managers";
+import {
+    estimateGroups,
+    groupQueue,
+    isStatusOf,
+    type Manager,
+    parseQueueStatus,
+    parseTaskStatus,
+    type Queue,
+    type TaskGroup,
+} from "./records";
+
+/** How long a poll waits for a manager. A later answer is used by a later poll. */
+const WAIT_MS = 2000;
+const CONNECT_MS = 1500;
+/** A manager answers only while its application waits for tasks. */
+const ANSWER_MS = 60_000;
+/** A manager's tasks are listed at most so often, and for at most a twentieth of its time. */
+const LIST_INTERVAL_MS = 2000;
+const LIST_PAUSE_FACTOR = 20;
+/** A manager's last report may arrive this long after it has closed its port. */
+const LAST_REPORT_MS = 5000;
+
+export interface ManagerReport {
+    readonly manager: Manager;
+    /** Where the manager has answered, otherwise where the catalog has seen it. */
+    readonly address: string;
+    readonly queue: Queue;
+    /** Undefined if the manager is to get no workers. */
+    readonly groups?: readonly TaskGroup[] | undefined;
+    readonly hasAnswered: boolean;
+    readonly error?: string | undefined;
+}
+
+interface Answer {
+    readonly address: string;
+    readonly queue: Queue;
+    readonly timeMs: number;
+}
+
+export class ManagerWatcher {
+    private answer: Answer | undefined;
+    private taskList: { readonly groups: readonly TaskGroup[]; readonly expiresMs: number } | undefined;
+    private failure: ManagerError | undefined;
+    private refusedSinceMs: number | undefined;
+    private isAsking = false;
+
+    public constructor(private readonly password: string | undefined) {}
+
+    /**
+     * @param manager its newest record
+     * @returns undefined if the manager has ended: the catalog lists it for some more time
+     */
+    public async read(manager: Manager): Promise<ManagerReport | undefined> {
+        if (!this.isAsking) {
+            const hasFailed = this.failure !== undefined;
+            const refreshed = this.refresh(manager);
+            // An unreachable manager must not delay every poll.
+            if (!hasFailed) await this.waitFor(refreshed, manager);
+        }
+        return this.createReport(manager);
+    }
+
+    private async waitFor(refreshed: Promise<void>, { address }: Manager): Promise<void> {
+        const before = this.answer;
+        let timer: NodeJS.Timeout | undefined;
+        await Promise.race([refreshed, new Promise((resolve) => (timer = setTimeout(resolve, WAIT_MS)))]);
+        clearTimeout(timer);
+        if (this.answer === before) {
+            this.failure ??= new ManagerError(
+                "unknown",
+                `${before?.address ?? address}: no answer within ${WAIT_MS} ms`,
+            );
+        }
+    }
+
+    private createReport(manager: Manager): ManagerReport | undefined {
+        const { answer, failure, refusedSinceMs = Infinity } = this;
+        const heardMs = manager.heardSec * 1000;
+        // A manager that refuses connections but keeps reporting is behind a router or a firewall.
+        if (failure?.kind === "gone" && heardMs < refusedSinceMs + LAST_REPORT_MS) return undefined;
+        const address = answer?.address ?? manager.address;
+        const report = { manager, address, hasAnswered: answer !== undefined, error: failure?.message };
+        if (failure?.kind === "password") {
+            return { ...report, queue: { ...manager.queue, waiting: 0, onWorkers: 0, workersConnected: 0 } };
+        }
+        const isAnswerNewer = answer !== undefined && (failure === undefined || answer.timeMs >= heardMs);
+        const queue = isAnswerNewer ? answer.queue : manager.queue;
+        const { groups, exact } = groupQueue(queue);
+        if (exact || this.taskList === undefined) return { ...report, queue, groups };
+        const listed = this.taskList.groups;
+        return { ...report, queue, groups: isAnswerNewer ? listed : estimateGroups(queue, listed) };
+    }
+
+    private async refresh(manager: Manager): Promise<void> {
+        this.isAsking = true;
+        const known = this.failure === undefined ? this.answer?.address : undefined;
+        const addresses = known === undefined ? manager.addresses : [known];
+        try {
+            this.answer = await Promise.any(addresses.map((address) => this.askForQueue(manager, address)));
+            this.failure = undefined;
+            this.refusedSinceMs = undefined;
+            if (groupQueue(this.answer.queue).exact) this.taskList = undefined;
+            else await this.listTasks(manager, this.answer.address);
+        } catch (error) {
+            this.failure = this.combineFailures(
+                manager,
+                addresses,
+                error instanceof AggregateError ? error.errors : [error],
+            );
+            if (this.failure.kind === "gone") this.refusedSinceMs ??= Date.now();
+        } finally {
+            this.isAsking = false;
+        }
+    }
+
+    /** @param errors one for each address */
+    private combineFailures(manager: Manager, addresses: readonly string[], errors: readonly unknown[]): ManagerError {
+        const kinds = errors.map((error) => (error instanceof ManagerError ? error.kind : "unknown"));
+        if (kinds.includes("password"))
+            return new ManagerError("password", messageOf(errors[kinds.indexOf("password")]));
+        const isGone = kinds[addresses.indexOf(this.answer?.address ?? manager.address)] === "gone";
+        return new ManagerError(
+            isGone ? "gone" : "unknown",
+            `cannot reach the manager at ${errors.map(messageOf).join("; ")}`,
+        );
+    }
+
+    private ask({ tls }: Manager, address: string, question: Parameters<typeof askManager>[1]): Promise<unknown> {
+        return askManager(address, question, {
+            timeoutMs: ANSWER_MS,
+            connectMs: CONNECT_MS,
+            password: this.password,
+            tls,
+        });
+    }
+
+    private async askForQueue(manager: Manager, address: string): Promise<Answer> {
+        const status = await this.ask(
+            manager,
+            address,
+            manager.system === "TaskVine" ? "manager_status" : "queue_status",
+        );
+        // Ports are reused, and a private address may belong to another host here.
+        if (!isStatusOf(manager, status)) throw new ManagerError("gone", `${address}: another manager answers`);
+        return { address, queue: parseQueueStatus(status) ?? manager.queue, timeMs: Date.now() };
+    }
+
+    /** Lists the tasks one by one, for queues whose sums do not reveal the sizes. This is work for the manager, so it is done rarely. */
+    private async listTasks(manager: Manager, address: string): Promise<void> {
+        const startMs = Date.now();
+        if (this.taskList !== undefined && this.taskList.expiresMs > startMs) return;
+        try {
+            const groups = parseTaskStatus(await this.ask(manager, address, "task_status"));
+            const endMs = Date.now();
+            // A long wait means a busy application rather than a long list.
+            const pauseMs = Math.min(ANSWER_MS, Math.max(LIST_INTERVAL_MS, LIST_PAUSE_FACTOR * (endMs - startMs)));
+            this.taskList = { groups, expiresMs: endMs + pauseMs };
+        } catch {
+            // The last list, or else the sums, serve until the next poll.
+        }
+    }
+}

@@ -1,0 +1,217 @@
+/**
+ * Reads the JSON of catalogs (`/query.json`) and managers (`queue_status`, `manager_status`, `task_status`).
+ *
+ * Nothing may be taken for granted: fields differ between releases, and a catalog accepts records from anyone.
+ */
+import { isIP } from "node:net";
+import { asObject, asString, type JsonObject, objectsIn } from "../../../common/json";
+import type { TaskSize } from "./sizes";
+import { DEBIAN, type Software, type System } from "./versions";
+
+const SYSTEMS = new Map<string, System>([
+    ["wq_master", "Work Queue"],
+    ["wq_manager", "Work Queue"],
+    ["vine_manager", "TaskVine"],
+]);
+const DIMENSIONS = ["cores", "memMiB", "diskMiB", "gpus"] as const;
+const MAX_INTERFACES = 16;
+const LINK_LOCAL = /^(169\.254\.|fe80:)/i;
+
+/** A manager as the catalog knows it. */
+export interface Manager extends Software {
+    readonly project: string;
+    /** `host:port` at which the catalog has seen it. */
+    readonly address: string;
+    /** This address, and all others that its workers try. */
+    readonly addresses: readonly string[];
+    /** Seconds since 1970. */
+    readonly startedSec: number;
+    /** Time of its last report to the catalog, seconds since 1970. */
+    readonly heardSec: number;
+    readonly queue: Queue;
+}
+
+export interface Queue {
+    /** Tasks without a worker. */
+    readonly waiting: number;
+    /** Tasks that run, or whose result the manager has not fetched yet. */
+    readonly onWorkers: number;
+    readonly workersConnected: number;
+    /** Cores of all connected workers, including those that others have started. */
+    readonly coresConnected: number;
+    /** The most that a task of the queue asks for, in each dimension. */
+    readonly largest: TaskSize;
+    /** Sums over all waiting and running tasks. */
+    readonly total: Readonly<Record<keyof TaskSize, number>>;
+}
+
+/** Tasks of one size in one queue. */
+export interface TaskGroup {
+    readonly size: TaskSize;
+    /** Waiting and running tasks. */
+    readonly count: number;
+}
+
+/** A count or an amount; 0 for anything else. */
+function parseAmount(value: unknown): number {
+    const number = typeof value === "string" ? Number(value.replace(/^[~>]/, "")) : value;
+    return typeof number === "number" && Number.isFinite(number) && number > 0 ? number : 0;
+}
+
+/** Work Queue omits sizes that a task does not declare, or writes -1. */
+const parseSize = (cores: unknown, memory: unknown, disk: unknown, gpus: unknown): TaskSize => ({
+    cores: parseAmount(cores) || undefined,
+    memMiB: parseAmount(memory) || undefined,
+    diskMiB: parseAmount(disk) || undefined,
+    gpus: parseAmount(gpus) || undefined,
+});
+
+/** @param record of a manager, from the catalog or from the manager itself */
+export function parseQueue(record: Readonly<Record<string, unknown>>): Queue {
+    const largest = asObject(objectsIn(record["categories"]).find(({ category }) => category === "whole queue"));
+    return {
+        waiting: parseAmount(record["tasks_waiting"]),
+        onWorkers: parseAmount(record["tasks_on_workers"] ?? record["tasks_running"]),
+        workersConnected: parseAmount(record["workers_connected"]),
+        coresConnected: parseAmount(record["cores_total"]),
+        largest: parseSize(largest["max_cores"], largest["max_memory"], largest["max_disk"], largest["max_gpus"]),
+        total: {
+            cores: parseAmount(record["tasks_total_cores"]),
+            memMiB: parseAmount(record["tasks_total_memory"]),
+            diskMiB: parseAmount(record["tasks_total_disk"]),
+            gpus: parseAmount(record["tasks_total_gpus"]),
+        },
+    };
+}
+
+/** Differs after a restart of the manager. */
+export const managerId = ({ address, startedSec }: Manager): string => `${address} ${startedSec}`;
+
+/** Hosts that CCTools' workers try besides the one that the catalog has seen. */
+function parseOtherHosts(record: JsonObject): string[] {
+    if (record["manager_preferred_connection"] === "by_hostname") return [asString(record["name"])].filter(Boolean);
+    // The field is `address` since 7.9.
+    return parseInterfaces(record)
+        .map(({ address, host }) => asString(address ?? host))
+        .filter((host) => isIP(host) !== 0 && !LINK_LOCAL.test(host))
+        .slice(0, MAX_INTERFACES);
+}
+
+function parseInterfaces(record: JsonObject): readonly JsonObject[] {
+    const areIgnored = ["by_hostname", "by_apparent_ip"].includes(asString(record["manager_preferred_connection"]));
+    return areIgnored ? [] : objectsIn(record["network_interfaces"]);
+}
+
+function parseSoftware(record: JsonObject, system: System): Software {
+    const version = /^[\w. -]{0,40}/.exec(asString(record["version"]))?.[0] ?? "";
+    // Later builds of the development branch report `ssl`.
+    const isDebian = version.startsWith("8.0.0") && record["ssl"] === undefined;
+    return {
+        system,
+        version,
+        release: isDebian ? DEBIAN : /^7\.\d+/.exec(version)?.[0],
+        protocol: parseAmount(record["protocol"]) || undefined,
+        tls: record["ssl"] === true,
+        usesInterfaces: parseInterfaces(record).length > 0,
+    };
+}
+
+function parseManager(record: JsonObject): Manager | undefined {
+    const project = asString(record["project"]);
+    const host = asString(record["address"]) || asString(record["name"]);
+    const port = parseAmount(record["port"]);
+    const system = SYSTEMS.get(asString(record["type"]));
+    if (system === undefined || project === "" || host === "" || port > 65_535) {
+        return undefined;
+    }
+    return {
+        ...parseSoftware(record, system),
+        project,
+        address: `${host}:${port}`,
+        addresses: [...new Set([host, ...parseOtherHosts(record)])].map((name) => `${name}:${port}`),
+        startedSec: parseAmount(record["starttime"]),
+        heardSec: parseAmount(record["lastheardfrom"]),
+        queue: parseQueue(record),
+    };
+}
+
+/** The newest record of each manager. */
+export function newestManagers(managers: readonly Manager[]): Manager[] {
+    const newest = new Map<string, Manager>();
+    for (const manager of managers) {
+        if (manager.heardSec >= (newest.get(manager.address)?.heardSec ?? 0)) {
+            newest.set(manager.address, manager);
+        }
+    }
+    return [...newest.values()];
+}
+
+/**
+ * @param answer parsed JSON of `/query.json`
+ * @param projects pattern for names of projects
+ */
+export const parseManagers = (answer: unknown, projects: RegExp): Manager[] =>
+    newestManagers(
+        objectsIn(answer)
+            .flatMap((record) => parseManager(record) ?? [])
+            .filter(({ project }) => projects.test(project)),
+    );
+
+/** Reads a manager's answer to `queue_status`; undefined when it contains no queue. */
+export function parseQueueStatus(answer: unknown): Queue | undefined {
+    const [record] = objectsIn(answer);
+    return record && parseQueue(record);
+}
+
+/** False if the answer to `queue_status` names another project than the catalog does. */
+export const isStatusOf = (manager: Manager, answer: unknown): boolean =>
+    objectsIn(answer).every(({ project = manager.project }) => project === manager.project);
+
+/** Reads a manager's answer to `task_status`: its waiting and running tasks by size. */
+export function parseTaskStatus(answer: unknown): TaskGroup[] {
+    const groups = new Map<string, { size: TaskSize; count: number }>();
+    for (const { state, cores, memory, disk, gpus, needs_library: library } of objectsIn(answer)) {
+        // A running function call of TaskVine uses the resources of its library, which is listed as a task.
+        const isRunningCall = library !== undefined && state === "RUNNING";
+        if (isRunningCall || !/^(waiting|ready|running)$/i.test(asString(state))) {
+            continue;
+        }
+        const size = parseSize(cores, memory, disk, gpus);
+        const key = JSON.stringify(size);
+        const group = groups.get(key) ?? { size, count: 0 };
+        group.count += 1;
+        groups.set(key, group);
+    }
+    return [...groups.values()];
+}
+
+/**
+ * Derives the sizes of a queue's tasks from its sums.
+ * @returns `exact` is false when the tasks may differ; then all are assumed to be as large as the largest, or as the average if the
+ * manager does not report the largest
+ */
+export function groupQueue({ waiting, onWorkers, largest, total }: Queue): { groups: TaskGroup[]; exact: boolean } {
+    const count = waiting + onWorkers;
+    if (count === 0) {
+        return { groups: [], exact: true };
+    }
+    const declared = { ...largest, gpus: largest.gpus ?? (Math.ceil(total.gpus / count) || undefined) };
+    const exact = DIMENSIONS.every((name) => Math.abs(total[name] - (declared[name] ?? 0) * count) < 1e-6 * count);
+    const sizeIn = (name: keyof TaskSize): number => {
+        const [most, average] = [declared[name] ?? 0, total[name] / count];
+        return most > average - 1e-6 ? most : Math.ceil(average);
+    };
+    const size = parseSize(sizeIn("cores"), sizeIn("memMiB"), sizeIn("diskMiB"), sizeIn("gpus"));
+    return { groups: [{ size, count }], exact };
+}
+
+/** Scales an older task list to the queue's length. Uses the sums instead if they show that larger tasks have arrived. */
+export function estimateGroups(queue: Queue, listed: readonly TaskGroup[]): TaskGroup[] {
+    const count = queue.waiting + queue.onWorkers;
+    const listedCount = listed.reduce((sum, group) => sum + group.count, 0);
+    const explainsSums = DIMENSIONS.every((name) =>
+        listed.some(({ size }) => (size[name] ?? 0) * count >= queue.total[name]),
+    );
+    if (!explainsSums) return groupQueue(queue).groups;
+    return listed.map((group) => ({ size: group.size, count: Math.ceil((group.count * count) / listedCount) }));
+}

@@ -1,0 +1,84 @@
+/** `workloads.workQueue`. Hosts read parts of it as written here, by the same schemas. */
+import * as z from "zod";
+import { volumeSchema } from "../../programs/service/settings";
+import {
+    absolutePath,
+    booleanField,
+    durationSec,
+    hostList,
+    nonEmptyText,
+    rolloutFields,
+    tcpPort,
+} from "../../site/schema/values";
+import { ownFrameworkFields } from "../../site/workloads/frameworkSchema";
+import { ceilingSchema, containerSchema, projectWorkerSchema, sizeSchema } from "./program/settings";
+
+const catalogSchema = z
+    .strictObject({
+        hosts: hostList("Hosts on which this site runs a catalog").optional(),
+        existing: z
+            .array(z.string().regex(/^[^:/\s]+:\d{1,5}$/, { error: "must be like catalog.example.org:9097" }))
+            .min(1)
+            .optional()
+            .describe("`host:port` of each catalog that this site does not run; instead of `hosts`."),
+        port: tcpPort("and UDP port of the catalogs, which also take the next TCP port", 9097),
+        lifetimeSec: durationSec("Time for which a manager remains listed after its last report", 180),
+        ...rolloutFields(60),
+    })
+    .describe("Catalogs, at which Work Queue managers register.");
+
+const workQueueSchema = z
+    .strictObject({
+        catalog: catalogSchema,
+        ...ownFrameworkFields("workqueue", "workers", 9099),
+        authentication: booleanField(
+            "Managers and workers authenticate to each other with a generated password.",
+            true,
+        ),
+        passwordFileOnAgents: absolutePath(
+            "File with this password that already exists on every agent. Docker's containerizer needs it. Default: Mesos passes the password to the workers as a secret.",
+        ).optional(),
+        projects: nonEmptyText("Regular expression for the names of the projects that get workers.").default(".*"),
+        roles: z
+            .record(z.string(), z.string())
+            .default({})
+            .describe(
+                "Roles for certain projects, which then have their own `weights` and `quotas`: a regular expression for the whole project name, by role. All other projects use `role`.",
+            ),
+        pollSec: durationSec("Interval at which managers are asked for their tasks", 1),
+        sizes: z.array(sizeSchema).min(1).describe("Sizes of workers, the smallest first."),
+        ceiling: ceilingSchema.default({}),
+        idleSec: durationSec("Time after which a worker without tasks exits", 30),
+        lifeSec: z
+            .int()
+            .min(1)
+            .optional()
+            .describe(
+                "Time after which a worker exits instead of starting another task, in seconds. Mesos can then offer its resources to other roles according to `weights`. Use a time much longer than a task. Default: workers stay while there are tasks.",
+            ),
+        worker: nonEmptyText("Worker program for Work Queue, in the container if there is one.").default(
+            "work_queue_worker",
+        ),
+        vineWorker: nonEmptyText(
+            "Worker program for TaskVine, in the container if there is one. Default: `vine_worker`.",
+        ).optional(),
+        projectWorkers: z
+            .array(projectWorkerSchema)
+            .optional()
+            .describe(
+                "Other worker programs or images for certain projects, such as those with another version of CCTools. The first match applies. Default: none.",
+            ),
+        arguments: z.array(z.string()).default([]).describe("Additional arguments of `worker`."),
+        environment: z
+            .record(z.string(), z.string())
+            .default({})
+            .describe("Environment variables of the workers. Do not put secrets here."),
+        container: containerSchema.optional(),
+        volumes: z
+            .array(volumeSchema)
+            .default([])
+            .describe("Directories of the agents that are mounted in the workers' containers."),
+    })
+    .describe("A Mesos framework that starts workers for the tasks of Work Queue and TaskVine projects.");
+
+export const workQueueFields = { workQueue: workQueueSchema.optional() };
