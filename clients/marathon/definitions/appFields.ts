@@ -34,11 +34,11 @@ const assignedPort: Field = { ...port, default: 0 };
 const portIndex = integerField();
 const protocol = enumField(["tcp", "udp", "udp,tcp"], "tcp");
 
-const segment = String.raw`(?:(?:[a-z0-9]|[a-z0-9][a-z0-9-]*[a-z0-9])\.)*(?:[a-z0-9]|[a-z0-9][a-z0-9-]*[a-z0-9])|\.|\.\.`;
 /** The id of an app, pod or group. */
 export const pathId: Field = {
     type: "text",
-    pattern: new RegExp(`^/?(?:(?:${segment})/?)*$`),
+    // One character at a time: a pattern that repeats whole words takes exponential time to refuse a long id.
+    pattern: /^\/?(?:(?:[a-z0-9](?:-+(?=[a-z0-9]))?|\.)\/?)*$/,
     allowed: "lower-case letters, digits, hyphens and dots in parts between slashes, e.g. /shop/web-1",
     template: "refused",
 };
