@@ -19,6 +19,7 @@ module.exports = [
     "unit/programs/discovery/balancer",
     "unit/programs/workqueue/settings",
     "unit/provider/certificates",
+    "unit/provider/definitionTypes",
     "unit/provider/schema/packageReader",
     "unit/site/launchers",
     "unit/common/formats/readers",

@@ -106,7 +106,7 @@ function suggestAmount(path: string, value: Json): string | undefined {
     return conversion && ("fix" in conversion ? conversion.fix : String(conversion.amount));
 }
 
-function formatLimits(min: number | undefined, max: number | undefined): string {
+export function formatLimits(min: number | undefined, max: number | undefined): string {
     if (min === undefined) return `${max ?? ""} or less`;
     return max === undefined ? `${min} or more` : `${min}..${max}`;
 }

@@ -40,7 +40,7 @@ export interface ReadFiles {
 }
 
 /** Keys that only an app has. */
-const appKeys = [
+export const appKeys: readonly string[] = [
     "cmd",
     "args",
     "container",

@@ -20,7 +20,9 @@ export interface Reference {
 
 export const referenceFormats: readonly string[] = ["raw", "escaped", "url", "json"];
 
-const REFERENCE = /\$\{(config|secret|number):([\w.-]+)(?::([a-z]+))?\}/g;
+export const REFERENCE = /\$\{(config|secret|number):([\w.-]+)(?::([a-z]+))?\}/g;
+/** A text that stands for a number. */
+export const NUMBER_REFERENCE = /^\$\{number:([\w.-]+)\}$/;
 /** Only so many characters around a reference are searched for a URL. */
 const URL_CHARS = 2048;
 

@@ -18,6 +18,7 @@ import {
     findReferences,
     isShellArgument,
     isShellField,
+    NUMBER_REFERENCE,
     referenceFormats,
     replaceReferences,
     splitAtReferences,
@@ -88,7 +89,7 @@ export class ValueFiller {
             );
         if (isObject(value)) return this.fillObject(value, place);
         if (typeof value !== "string") return value;
-        const number = /^\$\{number:([\w.-]+)\}$/.exec(value)?.[1];
+        const number = NUMBER_REFERENCE.exec(value)?.[1];
         return number === undefined ? this.fillText(value, place) : this.readNumber(number, source);
     }
 

@@ -1,5 +1,8 @@
-/** Lists the fields of apps, pods, jobs and schedules from the tables that check them. Definitions are open objects in the schema. */
-import type { Field, Fields } from "../../clients/definitions/fields";
+/**
+ * Describes the fields of apps, pods, jobs and schedules in words, from the tables that check them. In the package schema, definitions
+ * are open objects with a list of their fields.
+ */
+import { type Field, type Fields, formatLimits } from "../../clients/definitions/fields";
 import { appFields } from "../../clients/marathon/definitions/appFields";
 import { podFields } from "../../clients/marathon/definitions/podFields";
 import { jobFields, scheduleFields } from "../../clients/metronome/definitions/fields";
@@ -33,12 +36,37 @@ function describeType(field: Field, count: 0 | 1 = 0): string {
         .join(", ")}`;
 }
 
-function describeField([name, field]: [string, Field]): string {
-    const { required, default: value } = field;
-    const hasDefault = value !== undefined && typeof value !== "object" && value !== "";
-    const defaultValue = hasDefault ? ` (default: \`${JSON.stringify(value)}\`)` : "";
-    return `- \`${name}\`${required === true ? " (required)" : defaultValue}: ${describeType(field)}`;
+/** The default as JSON, unless it is empty or has parts. */
+export function formatDefault({ default: value }: Field): string | undefined {
+    return value === undefined || typeof value === "object" || value === "" ? undefined : JSON.stringify(value);
 }
+
+/** Why a field is accepted but has no effect; undefined for a setting. */
+export function describeIgnored({ readOnly, removed }: Field): string | undefined {
+    if (removed !== undefined) return `This field ${removed}.`;
+    return readOnly === true ? "This field is reported by the server, and ignored in a definition." : undefined;
+}
+
+/** The limits of a value that its type does not show. */
+export function describeAllowed(field: Field): string | undefined {
+    if (field.type === "text") return field.allowed && `Allowed: ${field.allowed}.`;
+    if (field.type !== "number" && field.type !== "integer") return undefined;
+    const kind = field.type === "integer" ? "A whole number" : "A number";
+    const hasLimits = field.min !== undefined || field.max !== undefined;
+    return hasLimits ? `${kind}, ${formatLimits(field.min, field.max)}.` : `${kind}.`;
+}
+
+function describeField([name, field]: [string, Field]): string {
+    const value = formatDefault(field);
+    const defaultValue = value === undefined ? "" : ` (default: \`${value}\`)`;
+    return `- \`${name}\`${field.required === true ? " (required)" : defaultValue}: ${describeType(field)}`;
+}
+
+/** The fields of the resource `MetronomeJob`. Only files have schedules inside their jobs. */
+export const jobResourceFields: Fields = {
+    ...jobFields,
+    schedules: { type: "any", removed: "has no effect in a resource: use MetronomeSchedule" },
+};
 
 const listFields = (fields: Fields): string => settingsOf(fields).map(describeField).join("\n");
 
@@ -46,6 +74,6 @@ const listFields = (fields: Fields): string => settingsOf(fields).map(describeFi
 export const definitionFields: Readonly<Record<string, string>> = {
     MarathonApp: listFields(appFields),
     MarathonPod: listFields(podFields),
-    MetronomeJob: listFields({ ...jobFields, schedules: { type: "any", removed: "a resource of its own" } }),
+    MetronomeJob: listFields(jobResourceFields),
     MetronomeSchedule: listFields(scheduleFields),
 };

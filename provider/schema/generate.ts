@@ -1,16 +1,17 @@
 /**
- * Writes the package schema of the plugin, from which Pulumi makes the packages of other languages.
+ * Writes the types and the JSON Schema of definitions, and the package schema of the plugin, from which Pulumi makes the packages of
+ * other languages.
  *
- *     node bin/schema.js [--check]    `--check` only compares; exit status 1: the file is out of date
+ *     node bin/schema.js [--check]    `--check` only compares; exit status 1: a file is out of date
  */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { PROJECT_DIR } from "../../common/project";
 import { definitionFields } from "./definitionFields";
+import { renderDefinitionSchema } from "./definitionSchema";
+import { renderDefinitionTypes } from "./definitionTypes";
 import { PREFIX, readPackage } from "./packageReader";
 import type { PackageSpec, ResourceSpec } from "./spec";
-
-const FILE = "schema/mesos.schema.json";
 
 /**
  * The functions of `provider/sdk` are left out: they prepare and repair what the site's own program creates on OpenStack, by the
@@ -47,14 +48,19 @@ function createSchema(): PackageSpec {
     return { ...settings, ...rest, resources: Object.fromEntries(described) };
 }
 
-const file = join(PROJECT_DIR, FILE);
-const text = `${JSON.stringify(createSchema(), undefined, 4)}\n`;
-if (!existsSync(file) || readFileSync(file, "utf8") !== text) {
+function updateFile(name: string, text: string): void {
+    const file = join(PROJECT_DIR, name);
+    if (existsSync(file) && readFileSync(file, "utf8") === text) return;
     if (process.argv.includes("--check")) {
-        process.stderr.write(`${FILE} is out of date: run \`npm run generated\`\n`);
+        process.stderr.write(`${name} is out of date: run \`npm run generated\`\n`);
         process.exitCode = 1;
     } else {
         writeFileSync(file, text);
-        process.stdout.write(`wrote ${FILE}\n`);
+        process.stdout.write(`wrote ${name}\n`);
     }
 }
+
+// The types come first: the package schema is read from classes that import them.
+for (const [name, text] of Object.entries(renderDefinitionTypes())) updateFile(name, text);
+updateFile("schema/definitions.schema.json", renderDefinitionSchema());
+updateFile("schema/mesos.schema.json", `${JSON.stringify(createSchema(), undefined, 4)}\n`);

@@ -2,6 +2,11 @@
 export * from "./cloud";
 export * from "./cloudRef";
 export * from "./connection";
+export type * from "./definitions/app";
+export type * from "./definitions/inputs";
+export type * from "./definitions/job";
+export type * from "./definitions/pod";
+export type * from "./definitions/schedule";
 export * from "./hostConfig";
 export * from "./provider";
 export * from "./secrets";

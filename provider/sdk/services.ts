@@ -1,15 +1,20 @@
 /** What runs above the hosts: Marathon's and Metronome's definitions, and the masters' quotas, weights and reservations. */
 import * as pulumi from "@pulumi/pulumi";
+import type { AppDefinition } from "./definitions/app";
+import type { Open } from "./definitions/inputs";
+import type { JobDefinition } from "./definitions/job";
+import type { PodDefinition } from "./definitions/pod";
+import type { ScheduleDefinition } from "./definitions/schedule";
 import type { MarathonServerArgs, MastersArgs, ServerArgs } from "./servers";
 
 /** What happens to a deployment that is not finished in time. */
 export type LateDeployment = "keep" | "rollBack";
 
-export interface MarathonDefinitionArgs {
+export interface MarathonDefinitionArgs<Definition = Record<string, unknown>> {
     /** @default - that of the plugin's configuration, `mesos:marathon` */
     readonly server?: MarathonServerArgs;
-    /** As in Marathon's API; old spellings are accepted. */
-    readonly definition: pulumi.Input<Record<string, unknown>>;
+    /** As in Marathon's API; old spellings are accepted. @open */
+    readonly definition: pulumi.Input<Definition>;
     /** Masters whose agents must have room for it: a preview warns otherwise. @default - running agents are not checked */
     readonly agents?: MastersArgs;
     /** How long a deployment may take, seconds. @default 600 */
@@ -31,7 +36,11 @@ export class MarathonApp extends pulumi.CustomResource {
     /** The server's version of the definition. */
     declare public readonly version: pulumi.Output<string>;
 
-    public constructor(name: string, args: MarathonDefinitionArgs, opts?: pulumi.CustomResourceOptions) {
+    public constructor(
+        name: string,
+        args: MarathonDefinitionArgs<Open<AppDefinition>>,
+        opts?: pulumi.CustomResourceOptions,
+    ) {
         super("mesos:index:MarathonApp", name, { ...args, appId: undefined, version: undefined }, opts);
     }
 }
@@ -43,7 +52,11 @@ export class MarathonPod extends pulumi.CustomResource {
     /** The server's version of the definition. */
     declare public readonly version: pulumi.Output<string>;
 
-    public constructor(name: string, args: MarathonDefinitionArgs, opts?: pulumi.CustomResourceOptions) {
+    public constructor(
+        name: string,
+        args: MarathonDefinitionArgs<Open<PodDefinition>>,
+        opts?: pulumi.CustomResourceOptions,
+    ) {
         super("mesos:index:MarathonPod", name, { ...args, appId: undefined, version: undefined }, opts);
     }
 }
@@ -68,11 +81,11 @@ export class MarathonGroup extends pulumi.CustomResource {
     }
 }
 
-export interface MetronomeJobArgs {
+export interface MetronomeJobArgs<Definition = Record<string, unknown>> {
     /** @default - that of the plugin's configuration, `mesos:metronome` */
     readonly server?: ServerArgs;
-    /** As in Metronome's API, without schedules. */
-    readonly definition: pulumi.Input<Record<string, unknown>>;
+    /** As in Metronome's API, without schedules. @open */
+    readonly definition: pulumi.Input<Definition>;
 }
 
 /** A job of Metronome. Its runs are never touched. */
@@ -80,18 +93,18 @@ export class MetronomeJob extends pulumi.CustomResource {
     /** The id of the definition. */
     declare public readonly jobId: pulumi.Output<string>;
 
-    public constructor(name: string, args: MetronomeJobArgs, opts?: pulumi.CustomResourceOptions) {
+    public constructor(name: string, args: MetronomeJobArgs<Open<JobDefinition>>, opts?: pulumi.CustomResourceOptions) {
         super("mesos:index:MetronomeJob", name, { ...args, jobId: undefined }, opts);
     }
 }
 
-export interface MetronomeScheduleArgs {
+export interface MetronomeScheduleArgs<Definition = Record<string, unknown>> {
     /** @default - that of the plugin's configuration, `mesos:metronome` */
     readonly server?: ServerArgs;
     /** Output of the job's resource, so that the job is created first. */
     readonly jobId: pulumi.Input<string>;
-    /** As in Metronome's API. */
-    readonly definition: pulumi.Input<Record<string, unknown>>;
+    /** As in Metronome's API. @open */
+    readonly definition: pulumi.Input<Definition>;
 }
 
 /** When a job runs. A job has at most one schedule. */
@@ -99,7 +112,11 @@ export class MetronomeSchedule extends pulumi.CustomResource {
     /** The id of the definition. */
     declare public readonly scheduleId: pulumi.Output<string>;
 
-    public constructor(name: string, args: MetronomeScheduleArgs, opts?: pulumi.CustomResourceOptions) {
+    public constructor(
+        name: string,
+        args: MetronomeScheduleArgs<Open<ScheduleDefinition>>,
+        opts?: pulumi.CustomResourceOptions,
+    ) {
         super("mesos:index:MetronomeSchedule", name, { ...args, scheduleId: undefined }, opts);
     }
 }

@@ -10,9 +10,9 @@ import { absoluteId, dependenciesOf } from "./paths";
 import { checkPod } from "./pod";
 import type { MarathonFacts } from "./server";
 
-const groupDialect: Dialect = { code: "GROUP", server: "marathon", unknownKeys: "dropped" };
+export const groupDialect: Dialect = { code: "GROUP", server: "marathon", unknownKeys: "dropped" };
 
-const groupFields: Fields = {
+export const groupFields: Fields = {
     id: pathId,
     // Members are checked one by one.
     apps: listField({ type: "any" }),
