@@ -8,6 +8,7 @@ import { quoteForShell } from "../../common/formats/shell";
 import { PROJECT_DIR } from "../../common/project";
 import { UsageError } from "../commandLine";
 import { exampleAnswers, type SiteAnswers } from "./answers";
+import { EDITOR_SETTINGS_FILE, editorSettings, explainEditorSettings } from "./editor";
 import { gitignore, projectNameFor, renderPackage, renderProject, renderStack } from "./files";
 import { renderProposal, surveyHosts } from "./fromHosts";
 import { describeNewHost, findNewHosts, recordHosts } from "./hostKeys";
@@ -63,6 +64,7 @@ function writeSharedFiles(folder: string, forge: string | undefined): readonly s
         "apps/.gitkeep": "",
         "jobs/.gitkeep": "",
         ".gitignore": gitignore,
+        [EDITOR_SETTINGS_FILE]: editorSettings,
         "package.json": renderPackage(project.toLowerCase(), findPackageSource(PROJECT_DIR, folder)),
     };
     const pipeline = forge === undefined ? undefined : pipelines[forge];
@@ -151,6 +153,7 @@ export async function initSite(
         writeFileSync(join(folder, `Pulumi.${answers.name}.yaml`), running ?? renderStack(answers));
     }
     process.stdout.write(written.length === 0 ? "all files exist\n" : `wrote ${written.join(", ")}\n`);
+    process.stdout.write(explainEditorSettings(folder));
     process.stdout.write(explainInstall(folder));
     if (answers !== undefined) await explainNextSteps(answers);
 }

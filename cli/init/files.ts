@@ -4,7 +4,7 @@ import { stringify } from "yaml";
 import type { SiteAnswers } from "./answers";
 
 /** The installed package, from the project's folder. */
-const PACKAGE = "node_modules/pulumi-mesos";
+export const PACKAGE = "node_modules/pulumi-mesos";
 
 /** A valid name for a Pulumi project, made from that of its folder. */
 export const projectNameFor = (folder: string): string => basename(folder).replace(/[^\w.-]+/g, "-") || "mesos";

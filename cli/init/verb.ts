@@ -7,7 +7,7 @@ const declareInit = () =>
     new Verb("init", {
         summary: "create the files of a new site",
         description:
-            "Creates the stack file Pulumi.NAME.yaml, and the files that all sites in a folder share: Pulumi.yaml, apps/, jobs/, .gitignore and package.json. Existing files are not changed. In a terminal it asks for what no option gives.",
+            "Creates the stack file Pulumi.NAME.yaml, and the files that all sites in a folder share: Pulumi.yaml, apps/, jobs/, .gitignore, package.json, and .vscode/settings.json with the schema of apps and jobs. Existing files are not changed. In a terminal it asks for what no option gives.",
         exitStatuses: {
             0: "success",
             2: "wrong usage, or the stack file exists",
