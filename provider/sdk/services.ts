@@ -1,7 +1,7 @@
 /** What runs above the hosts: Marathon's and Metronome's definitions, and the masters' quotas, weights and reservations. */
 import * as pulumi from "@pulumi/pulumi";
 import type { AppDefinition } from "./definitions/app";
-import type { Open } from "./definitions/inputs";
+import type { DefinitionOf } from "./definitions/inputs";
 import type { JobDefinition } from "./definitions/job";
 import type { PodDefinition } from "./definitions/pod";
 import type { ScheduleDefinition } from "./definitions/schedule";
@@ -30,7 +30,7 @@ export interface MarathonDefinitionArgs<Definition = Record<string, unknown>> {
 }
 
 /** An app of Marathon. It is created or changed when all of its instances run and are healthy. */
-export class MarathonApp extends pulumi.CustomResource {
+export class MarathonApp<Given = never> extends pulumi.CustomResource {
     /** The id of the definition, absolute. */
     declare public readonly appId: pulumi.Output<string>;
     /** The server's version of the definition. */
@@ -38,7 +38,7 @@ export class MarathonApp extends pulumi.CustomResource {
 
     public constructor(
         name: string,
-        args: MarathonDefinitionArgs<Open<AppDefinition>>,
+        args: MarathonDefinitionArgs<DefinitionOf<AppDefinition, Given>>,
         opts?: pulumi.CustomResourceOptions,
     ) {
         super("mesos:index:MarathonApp", name, { ...args, appId: undefined, version: undefined }, opts);
@@ -46,7 +46,7 @@ export class MarathonApp extends pulumi.CustomResource {
 }
 
 /** A pod of Marathon. */
-export class MarathonPod extends pulumi.CustomResource {
+export class MarathonPod<Given = never> extends pulumi.CustomResource {
     /** The id of the definition, absolute. */
     declare public readonly appId: pulumi.Output<string>;
     /** The server's version of the definition. */
@@ -54,7 +54,7 @@ export class MarathonPod extends pulumi.CustomResource {
 
     public constructor(
         name: string,
-        args: MarathonDefinitionArgs<Open<PodDefinition>>,
+        args: MarathonDefinitionArgs<DefinitionOf<PodDefinition, Given>>,
         opts?: pulumi.CustomResourceOptions,
     ) {
         super("mesos:index:MarathonPod", name, { ...args, appId: undefined, version: undefined }, opts);
@@ -89,11 +89,15 @@ export interface MetronomeJobArgs<Definition = Record<string, unknown>> {
 }
 
 /** A job of Metronome. Its runs are never touched. */
-export class MetronomeJob extends pulumi.CustomResource {
+export class MetronomeJob<Given = never> extends pulumi.CustomResource {
     /** The id of the definition. */
     declare public readonly jobId: pulumi.Output<string>;
 
-    public constructor(name: string, args: MetronomeJobArgs<Open<JobDefinition>>, opts?: pulumi.CustomResourceOptions) {
+    public constructor(
+        name: string,
+        args: MetronomeJobArgs<DefinitionOf<JobDefinition, Given>>,
+        opts?: pulumi.CustomResourceOptions,
+    ) {
         super("mesos:index:MetronomeJob", name, { ...args, jobId: undefined }, opts);
     }
 }
@@ -108,13 +112,13 @@ export interface MetronomeScheduleArgs<Definition = Record<string, unknown>> {
 }
 
 /** When a job runs. A job has at most one schedule. */
-export class MetronomeSchedule extends pulumi.CustomResource {
+export class MetronomeSchedule<Given = never> extends pulumi.CustomResource {
     /** The id of the definition. */
     declare public readonly scheduleId: pulumi.Output<string>;
 
     public constructor(
         name: string,
-        args: MetronomeScheduleArgs<Open<ScheduleDefinition>>,
+        args: MetronomeScheduleArgs<DefinitionOf<ScheduleDefinition, Given>>,
         opts?: pulumi.CustomResourceOptions,
     ) {
         super("mesos:index:MetronomeSchedule", name, { ...args, scheduleId: undefined }, opts);

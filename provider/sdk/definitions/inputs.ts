@@ -21,3 +21,26 @@ export type UncheckedObject = object & { valueOf(): unknown; readonly [Symbol.it
  * their type is. The plugin checks both at preview.
  */
 export type Open<Fields> = Fields | UncheckedObject;
+
+/** Whether the value, or one inside it, could be anything or is only ever null. */
+type IsUntyped<Value> = 0 extends 1 & Value
+    ? false
+    : string | number extends Value
+      ? true
+      : [Value] extends [null | undefined]
+        ? true
+        : HasUntypedPart<Value>;
+
+type HasUntypedPart<Value> = Value extends readonly never[]
+    ? false
+    : Value extends pulumi.OutputInstance<infer Part> | Promise<infer Part> | readonly (infer Part)[]
+      ? IsUntyped<Part>
+      : Value extends object
+        ? { [Key in keyof Value]-?: string extends Key ? false : IsUntyped<Value[Key]> }[keyof Value]
+        : false;
+
+/**
+ * The definition of a resource. A literal with a value of the type `unknown`, or with `null`, is left to the plugin's checks: it
+ * may be valid, although no typed field could take it.
+ */
+export type DefinitionOf<Fields, Given> = Open<Fields> | (true extends IsUntyped<Given> ? Given : never);

@@ -33,6 +33,8 @@ const constant = { id: "/web", args: ["serve"], networks: [{ mode: "host" }] } a
 ${["record", "json", "input", "inputs", "imported", "widened", "constant", 'JSON.parse("{}")']
     .flatMap((value) => [value, `pulumi.output(${value})`, `pulumi.secret(${value})`])
     .concat("Promise.resolve(widened)", "{ ...record, id: word }", "{ ...json, id: word }", "{ [word]: 1 }", "{}")
+    .concat('{ id: record["id"] }', '{ labels: { a: json["a"] } }', '{ id: pulumi.output(record["id"]) }')
+    .concat("{ id: word, args: Object.values(record) }", "{ id: word, former: null }", "{ former: undefined }")
     .concat('config.requireObject("web")', 'config.requireSecretObject<Record<string, unknown>>("web")')
     .map(
         (definition) => `
@@ -116,6 +118,7 @@ const mistakes: readonly (readonly [string, string])[] = [
     [create("MarathonApp", '{ idd: "/a" }'), "'idd' does not exist"],
     [create("MarathonApp", '"/a"'), "Type 'string' is not assignable"],
     [create("MarathonApp", '[{ id: "/a" }]'), "is not assignable"],
+    [app('cmd: pulumi.output("a" as string | undefined), args: [], instnces: 2'), "'instnces' does not exist"],
     [app("instance: 2"), "'instance' does not exist"],
     [app('cpus: pulumi.output("1")'), "Type 'Output<string>' is not assignable"],
     [app('...({} as Record<string, unknown>), mem: "1G"'), "Type 'string' is not assignable"],
@@ -168,7 +171,7 @@ beforeAll(() => {
             resolveJsonModule: true,
             types: [],
             paths: {
-                "pulumi-mesos": [join(repository, "components/index.ts")],
+                "pulumi-mesos": [join(repository, "api.ts")],
                 "@pulumi/pulumi": [join(repository, "node_modules/@pulumi/pulumi/index.d.ts")],
             },
         },
