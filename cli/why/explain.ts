@@ -189,12 +189,11 @@ export function explainAgent(hostname: string, { mesos, nowMs }: Surroundings): 
 
 /** The status page of the server that leads. */
 async function readLeaderStatus({ kind, urls, ca, members }: SchedulerPlan): Promise<JsonObject | undefined> {
+    const { title } = serviceKinds()[kind];
     if (kind === "marathon" || kind === "metronome") return undefined;
     const route = routeToMembers(members);
     const pages = await Promise.all(
-        urls.map((url) =>
-            new HttpGroup(serviceKinds()[kind].title, { urls: [url], ca, route }).tryGet("/status.json", 3000),
-        ),
+        urls.map((url) => new HttpGroup(title, { urls: [url], ca, route }).tryGet("/status.json", 3000)),
     );
     return pages.map(asObject).find(({ leads }) => leads === true);
 }
