@@ -1,6 +1,7 @@
 /** The messages of one call about a resource, on their way to the engine. */
 import type { EngineClient } from "@pulumi/pulumi/proto/engine_grpc_pb";
 import { LogRequest, LogSeverity } from "@pulumi/pulumi/proto/engine_pb";
+import { encodeFact, type Fact } from "./facts";
 import { maskMessage } from "./requestSecrets";
 
 const SEVERITY = { debug: LogSeverity.DEBUG, info: LogSeverity.INFO, warning: LogSeverity.WARNING };
@@ -22,13 +23,20 @@ export class ResourceLog {
         private readonly isChanging: boolean,
     ) {}
 
+    /** @param fact what the message says, as data */
+    public write(severity: keyof typeof SEVERITY, message: string, fact?: Fact): void {
+        const masked = maskMessage(message, this.request);
+        this.send(severity, masked);
+        if (fact !== undefined) this.send("debug", encodeFact(fact, masked));
+    }
+
     /** Messages are sent one after the other: the engine serves concurrent calls in any order, and a row shows only the last one. */
-    public write(severity: keyof typeof SEVERITY, message: string): void {
+    private send(severity: keyof typeof SEVERITY, message: string): void {
         const { engine, request } = this;
         if (engine === undefined) return;
         const entry = new LogRequest();
         entry.setSeverity(SEVERITY[severity]);
-        entry.setMessage(maskMessage(message, request));
+        entry.setMessage(message);
         entry.setUrn(request.getUrn());
         entry.setEphemeral(this.isChanging && severity === "info");
         // A lost message must not fail the step.

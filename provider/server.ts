@@ -19,15 +19,16 @@ import {
     type CheckResult,
     type Context,
     InitError,
-    keptAsRecorded,
     type PluginFunction,
     type ResourceType,
     type State,
+    warnKeptAsRecorded,
 } from "./resources/resource";
 import { checkInputs, type InputFindings } from "./schema/inputs";
 import { loadPackageSchema } from "./schema/packageSchema";
 import { decodeStruct, encodeStruct } from "./structs";
-import { addReason, splitRecorded, UnfinishedError } from "./unfinished";
+import { UnfinishedError } from "./unfinished";
+import { addReason, splitRecorded } from "./unfinishedReason";
 import { nameOf, typeOf } from "./urn";
 import {
     type DecodedProperties,
@@ -93,7 +94,7 @@ function createContext(request: ResourceRequest, log: ResourceLog, outputs?: Str
         urn,
         name: nameOf(urn),
         outputs: outputs && splitRecorded(decodeStruct(outputs).value).outputs,
-        log: (severity, message) => log.write(severity, message),
+        log: (severity, message, fact) => log.write(severity, message, fact),
     };
 }
 
@@ -323,7 +324,7 @@ export class ProviderServer {
                     reason !== undefined ||
                     process.env[KEEP_UNREACHABLE] === "keep";
                 if (!isKept || Object.keys(inputs.value).length === 0) throw error;
-                context.log("warning", keptAsRecorded(error));
+                warnKeptAsRecorded(context, error);
                 return { id, outputs, inputs: inputs.value };
             });
         const response = new rpc.ReadResponse();

@@ -9,30 +9,6 @@ import * as rpc from "@pulumi/pulumi/proto/provider_pb";
 import { Status } from "@pulumi/pulumi/proto/status_pb";
 import { Any } from "google-protobuf/google/protobuf/any_pb";
 import type { Struct } from "google-protobuf/google/protobuf/struct_pb";
-import { firstLine } from "../common/errors";
-import type { Properties } from "./wire";
-
-/**
- * An output with the reason, because the engine does not pass its own record to a refresh, and forgets it after one that succeeds. The
- * engine shows no property that begins like this.
- */
-const REASON = "__unfinished";
-
-/** Outputs as the resource type returned them, and why its last change is unfinished, if it is. */
-export interface RecordedOutputs {
-    readonly outputs: Properties;
-    readonly reason: string | undefined;
-}
-
-export function splitRecorded(recorded: Properties): RecordedOutputs {
-    const { [REASON]: reason, ...outputs } = recorded;
-    return { outputs, reason: typeof reason === "string" ? reason : undefined };
-}
-
-export const addReason = (outputs: Properties, error: unknown): Properties => ({
-    ...outputs,
-    [REASON]: firstLine(error),
-});
 
 /** The resource exists, but its last change is unfinished. */
 export class UnfinishedError extends Error {

@@ -2,6 +2,7 @@
  * The engine's events, as `pulumi preview --event-log FILE` writes them: one JSON object for each line
  * (sdk/go/common/apitype/events.go in Pulumi). Only fields that a report needs are declared.
  */
+import { decodeFact, type LoggedFact } from "../../provider/facts";
 
 export interface ResourceState {
     readonly type: string;
@@ -90,6 +91,10 @@ export function removeFormatting(message: string): string {
         .replaceAll("\u001b", "")
         .trim();
 }
+
+/** @returns undefined for a diagnostic that is not a fact */
+export const factOf = ({ severity, message }: Diagnostic): LoggedFact | undefined =>
+    severity === "debug" ? decodeFact(removeFormatting(message)) : undefined;
 
 /** A URN is `urn:pulumi:STACK::PROJECT::TYPE::NAME`. */
 export const parseStackName = (urn: string): string => urn.split("::")[0]?.split(":").at(-1) ?? "";

@@ -1,10 +1,10 @@
 /** What changes for a service on a host, from the inputs of its HostConfig before and after. */
 import { UNKNOWN } from "../../common/json";
 import { type HostConfigInputs, isControlOnly, planRestarts } from "../../provider/host/config";
+import type { Role } from "../../provider/rollout/order";
 import { type AgentChange, classifyAgentChange } from "../../site/change/agentChange";
 import { secretText } from "./events";
 import { changedLines } from "./lineDiff";
-import { rolloutTurn } from "./providerMessages";
 import type { Step } from "./steps";
 
 export interface FileChange {
@@ -32,8 +32,8 @@ export interface HostChange {
     readonly others: readonly string[];
     /** Position in the rollout of a quorum, as the provider expects it. */
     readonly turn?: number;
-    /** "the leader", "a follower" or "not serving now". */
-    readonly role?: string;
+    /** Its present role in the quorum. */
+    readonly role?: Role;
     readonly maxUnavailable: number;
     readonly healthTimeoutSec: number;
     /** Agents only; otherwise 0. */
@@ -147,11 +147,6 @@ function artifactChanges(before: HostConfigInputs, after: HostConfigInputs): str
     ];
 }
 
-function parseTurn(messages: readonly string[]): Pick<HostChange, "turn" | "role"> {
-    const [, turn, role] = rolloutTurn.exec(messages.join("\n")) ?? [];
-    return turn === undefined ? {} : { turn: Number(turn), role };
-}
-
 /** Properties that the other fields of a HostChange show, or that do not matter to the reader. */
 const isShownElsewhere = (path: string): boolean =>
     /^(files|packages|artifacts|service|machine)\b|\.restartOn\b/.test(path) || isControlOnly(path.split(/[.[]/));
@@ -173,13 +168,14 @@ function findDifferences(before: HostConfigInputs, after: HostConfigInputs, path
 const actions = { create: "joins", delete: "leaves", update: "changes", replace: "moves to another machine" } as const;
 
 /** @returns undefined for a step that changes nothing on a host */
-export function hostChange({ type, change, before, after, paths, messages }: Step): HostChange | undefined {
+export function hostChange({ type, change, before, after, paths, facts }: Step): HostChange | undefined {
     if (type !== hostConfigType || change === "same") return undefined;
     const old = knownInputs(before?.inputs);
     const next = markChangedSecrets(knownInputs(after?.inputs), paths);
     const config = next ?? old;
     if (config === undefined) return undefined;
     const { host, connection, service, rollout } = config;
+    const place = facts.find((fact) => fact.kind === "turn");
     const differences: Differences =
         change === "update" && old !== undefined && next !== undefined
             ? findDifferences(old, next, paths)
@@ -191,7 +187,8 @@ export function hostChange({ type, change, before, after, paths, messages }: Ste
         kind: service.kind,
         action: actions[change],
         ...differences,
-        ...parseTurn(messages),
+        turn: place?.turn,
+        role: place?.role,
         maxUnavailable: rollout.maxUnavailable,
         healthTimeoutSec: rollout.healthTimeoutSec,
         drainGraceSec: service.kind === "mesosAgent" ? service.drainGraceSec : 0,

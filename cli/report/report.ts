@@ -11,7 +11,6 @@ import { type Danger, errorsOf, findDangers, findViolations } from "./dangers";
 import { type HostAction, hostChange } from "./hostChanges";
 import { groupHosts, type HostGroup, omit } from "./hostGroups";
 import { groupByLines, type LineGroup } from "./lineGroups";
-import { unfinishedWarning, unknownLeader, unreadable } from "./providerMessages";
 import { describeRefreshErrors } from "./refreshErrors";
 import { planRollout, type RolloutStep } from "./rollout";
 import { groupSetup, isSetupStep, type SetupChange } from "./setupChanges";
@@ -84,10 +83,20 @@ function groupOthers(steps: readonly Step[]): OtherGroup[] {
     });
 }
 
-function describeDrift({ gone, paths, messages, before }: RefreshedResource): string[] {
+/** The engine's warning after the refresh of a resource whose last change is unfinished. That is a danger, not drift. */
+const unhealthyWarning = "Refreshed resource is in an unhealthy state:";
+
+/** The messages that say why the resource could not be read. */
+const listReadFailures = ({ facts }: RefreshedResource): string[] => [
+    ...new Set(facts.filter(({ kind }) => kind === "unreadable").map(({ message }) => message)),
+];
+
+function describeDrift(resource: RefreshedResource): string[] {
+    const { gone, paths, messages, before } = resource;
     if (gone) return ["is gone"];
+    const failures = listReadFailures(resource);
     const lines = messages
-        .filter((message) => !unreadable.test(message) && !unfinishedWarning.test(message))
+        .filter((message) => !failures.includes(message) && !message.startsWith(unhealthyWarning))
         .flatMap((message) => message.split("\n"));
     if (lines.length === 0) return paths.map((path) => `${path} differs`);
     // The resource's name already contains the host.
@@ -100,12 +109,10 @@ function findUnseen({ refreshed, steps, failed, refreshErrors = [] }: Preview): 
     // A new stack has nothing to refresh.
     const isSkipped =
         refreshed === undefined && !failed && steps.some((step) => step.before !== undefined && isResource(step));
-    const reasons = (refreshed ?? []).flatMap(({ name, messages }) =>
-        messages.flatMap((message) =>
-            unreadable.test(message) ? [{ name, reason: message.split("\n")[0] ?? "" }] : [],
-        ),
+    const reasons = (refreshed ?? []).flatMap((resource) =>
+        listReadFailures(resource).map((message) => ({ name: resource.name, reason: message.split("\n")[0] ?? "" })),
     );
-    const leaderless = steps.filter(({ messages }) => messages.some((message) => unknownLeader.test(message)));
+    const leaderless = steps.filter(({ facts }) => facts.some(({ kind }) => kind === "leaderUnknown"));
     const lines = [
         ...describeRefreshErrors(refreshErrors),
         ...(isSkipped

@@ -49,7 +49,7 @@ export function isDrained(change: Pick<HostChange, "kind" | "action" | "agent" |
 
 /** Members may all report the first turn, when the provider heard of them one by one. The leader is the last all the same. */
 function compareTurns(a: HostChange, b: HostChange): number {
-    const isLeader = ({ role }: HostChange): number => Number(role === "the leader");
+    const isLeader = ({ role }: HostChange): number => Number(role === "leader");
     return isLeader(a) - isLeader(b) || (a.turn ?? 0) - (b.turn ?? 0);
 }
 

@@ -4,7 +4,7 @@ import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { PROJECT_DIR } from "../../common/project";
-import { parseEvents, removeFormatting } from "./events";
+import { factOf, parseEvents, removeFormatting } from "./events";
 import { type Preview, readPreview } from "./steps";
 
 export interface PreviewOptions {
@@ -25,9 +25,11 @@ export interface PreviewOptions {
 export const readRecordedPreview = (file: string): Preview =>
     readPreview(parseEvents(readFileSync(file === "-" ? 0 : file, "utf8")));
 
-/** Debug events contain the provider's answers with unmasked secrets, so they are not kept. */
+/** Debug events contain the provider's answers with unmasked secrets, so only the facts among them are kept. */
 function saveEvents(file: string, log: string): void {
-    const events = parseEvents(log).filter(({ diagnosticEvent }) => diagnosticEvent?.severity !== "debug");
+    const events = parseEvents(log).filter(
+        ({ diagnosticEvent }) => diagnosticEvent?.severity !== "debug" || factOf(diagnosticEvent) !== undefined,
+    );
     writeFileSync(file, events.map((event) => `${JSON.stringify(event)}\n`).join(""), { mode: 0o600 });
 }
 

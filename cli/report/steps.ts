@@ -1,16 +1,18 @@
-/** Reads a preview from the engine's events: what happens to each resource, and the provider's messages about it. */
+/** Reads a preview from the engine's events: what happens to each resource, and the provider's messages and facts about it. */
 import { groupBy } from "../../common/groupBy";
+import type { LoggedFact } from "../../provider/facts";
 import { nameOf } from "../../provider/urn";
 import {
     type Diagnostic,
     type EngineEvent,
+    factOf,
     parseStackName,
     type PolicyViolation,
     removeFormatting,
     type ResourceState,
     type StepMetadata,
 } from "./events";
-import { missedRun } from "./providerMessages";
+import { readOldFact } from "./oldLogs";
 
 export type Change = "same" | "create" | "update" | "delete" | "replace";
 
@@ -26,8 +28,9 @@ export interface Step {
     readonly paths: readonly string[];
     /** Paths of the properties that cause a replacement. */
     readonly replacing: readonly string[];
-    /** The provider's messages about the change. */
+    /** The provider's messages about the change, for display only. */
     readonly messages: readonly string[];
+    readonly facts: readonly LoggedFact[];
 }
 
 /** The result of refreshing one resource. */
@@ -40,6 +43,7 @@ export interface RefreshedResource {
     readonly paths: readonly string[];
     /** The provider's messages, such as the reason why the resource could not be read. */
     readonly messages: readonly string[];
+    readonly facts: readonly LoggedFact[];
     readonly before?: ResourceState;
     readonly after?: ResourceState;
 }
@@ -56,6 +60,8 @@ export interface Preview {
     readonly errors: readonly Diagnostic[];
     /** Warnings about the whole stack, not about a resource. */
     readonly warnings: readonly string[];
+    /** Those of all resources and of the program. */
+    readonly facts: readonly LoggedFact[];
     readonly violations: readonly PolicyViolation[];
     readonly failed: boolean;
     /** Outputs of the stack. */
@@ -108,6 +114,7 @@ function mergeStep(known: Step | undefined, metadata: StepMetadata): Step {
         paths: mergePaths(known?.paths, Object.keys(detailedDiff ?? {})),
         replacing: mergePaths(known?.replacing, keys ?? []),
         messages: [],
+        facts: [],
     };
 }
 
@@ -118,6 +125,7 @@ const readRefreshed = ({ urn, type, old, new: next, detailedDiff }: StepMetadata
     gone: !next || (next.id === "" && old?.id !== ""),
     paths: Object.keys(detailedDiff ?? {}).sort(),
     messages: [],
+    facts: [],
     before: old ?? undefined,
     after: next ?? undefined,
 });
@@ -127,11 +135,30 @@ const isAboutStack = ({ urn = "" }: Diagnostic): boolean => urn === "" || urn.in
 const metadataOf = ({ resourcePreEvent, resOutputsEvent, resOpFailedEvent }: EngineEvent): StepMetadata | undefined =>
     (resourcePreEvent ?? resOutputsEvent ?? resOpFailedEvent)?.metadata;
 
+interface LogEntry extends Diagnostic {
+    readonly isRefreshing: boolean;
+}
+
+/** The entries that are facts. A log without any may be from a release that logged none. */
+function findFacts(entries: readonly LogEntry[]): (LogEntry & { readonly fact: LoggedFact })[] {
+    const logged = entries.flatMap((entry) => {
+        const fact = factOf(entry);
+        return fact === undefined ? [] : { ...entry, fact: { ...fact, message: removeFormatting(fact.message) } };
+    });
+    if (logged.length > 0) return logged;
+    return entries.flatMap((entry) => {
+        const fact = entry.severity === "debug" ? undefined : readOldFact(entry.message);
+        return fact === undefined ? [] : { ...entry, fact: { ...fact, message: entry.message } };
+    });
+}
+
+const keyOf = ({ isRefreshing, urn = "" }: Pick<LogEntry, "isRefreshing" | "urn">): string => `${isRefreshing} ${urn}`;
+
 export function readPreview(events: readonly EngineEvent[]): Preview {
     const steps = new Map<string, Step>();
     const refreshed = new Map<string, RefreshedResource>();
     const stackStates: StepMetadata[] = [];
-    const diagnostics: (Diagnostic & { readonly isRefreshing: boolean })[] = [];
+    const diagnostics: LogEntry[] = [];
     // The engine refreshes all resources before the program runs.
     let isRefreshing = false;
     for (const event of events) {
@@ -149,18 +176,27 @@ export function readPreview(events: readonly EngineEvent[]): Preview {
     }
     const messages = groupBy(
         diagnostics.filter(({ severity }) => ["warning", "info", "info#err"].includes(severity)),
-        (diagnostic) => `${diagnostic.isRefreshing} ${diagnostic.urn ?? ""}`,
+        keyOf,
     );
+    const factEntries = findFacts(diagnostics);
+    const factsByResource = groupBy(factEntries, keyOf);
+    const facts = factEntries.map(({ fact }) => fact);
     const addMessages = <Resource extends { readonly urn: string }>(resource: Resource, duringRefresh: boolean) => {
-        const found = messages.get(`${duringRefresh} ${resource.urn}`) ?? [];
-        return { ...resource, messages: [...new Set(found.map(({ message }) => message))] };
+        const key = keyOf({ isRefreshing: duringRefresh, urn: resource.urn });
+        return {
+            ...resource,
+            messages: [...new Set(messages.get(key)?.map(({ message }) => message))],
+            facts: factsByResource.get(key)?.map(({ fact }) => fact) ?? [],
+        };
     };
     // The engine always refreshes resources whose last change is unfinished, even when the others are not checked.
     const isRefreshed = Array.from(refreshed.values()).some(({ before }) => (before?.initErrors ?? []).length === 0);
     const errors = diagnostics.filter(({ severity }) => severity === "error");
+    // Such a warning comes with one job or schedule, but is about other jobs.
+    const missedRuns = facts.filter(({ kind }) => kind === "missedRun").map(({ message }) => message);
     const warnings = diagnostics.filter(
         (diagnostic) =>
-            diagnostic.severity === "warning" && (isAboutStack(diagnostic) || missedRun.test(diagnostic.message)),
+            diagnostic.severity === "warning" && (isAboutStack(diagnostic) || missedRuns.includes(diagnostic.message)),
     );
     const config = events.find(({ preludeEvent }) => preludeEvent !== undefined)?.preludeEvent?.config;
     return {
@@ -170,6 +206,7 @@ export function readPreview(events: readonly EngineEvent[]): Preview {
         refreshed: isRefreshed ? Array.from(refreshed.values(), (resource) => addMessages(resource, true)) : undefined,
         errors,
         warnings: [...new Set(warnings.map(({ message }) => message))],
+        facts,
         violations: events.flatMap(({ policyEvent }) =>
             policyEvent === undefined ? [] : [{ ...policyEvent, message: removeFormatting(policyEvent.message) }],
         ),

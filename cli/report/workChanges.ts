@@ -1,6 +1,5 @@
-/** Changes of apps, jobs and operator settings, as the provider describes them. */
+/** Changes of apps, jobs and operator settings. */
 import { formatCount } from "../text";
-import { workEffect } from "./providerMessages";
 import type { Step } from "./steps";
 
 export interface WorkChange {
@@ -61,32 +60,24 @@ function idOf(step: Step): string {
     return typeof id === "string" ? id : step.name;
 }
 
-/** Finds the provider's description of the change, without the id in front of it. */
-function findVerdict(id: string, messages: readonly string[]): string | undefined {
-    return messages
-        .flatMap((message) => message.split("\n"))
-        .find((line) => line.startsWith(`${id}: `) && workEffect.test(line))
-        ?.slice(id.length + 2);
-}
-
 /** @returns undefined for a step that changes none of these */
 export function workChange(step: Step): WorkChange | undefined {
-    const { type, change, paths, messages } = step;
+    const { type, change, paths, facts } = step;
     const what = titles[type];
     if (what === undefined || change === "same") return undefined;
     const id = idOf(step);
-    const verdict = findVerdict(id, messages);
     const work = { what, id, change, fields: paths.map((path) => path.replace(/^definition\./, "")) };
     if (what !== "app" && what !== "pod")
-        return { ...work, verdict: verdict ?? defaultVerdicts[change], tasks: 0, losesVolumes: false };
+        return { ...work, verdict: defaultVerdicts[change], tasks: 0, losesVolumes: false };
+    const effect = facts.find((fact) => fact.kind === "workEffect");
     const definition = definitionOf(step, "before");
     const isRemoved = change === "delete" || change === "replace";
     const running = countInstances(definition);
-    const tasks = isRemoved ? running : Number(/(?:restarts|kills) (\d+) task/.exec(verdict ?? "")?.[1] ?? 0);
+    const tasks = isRemoved ? running : (effect?.restartedTasks ?? 0);
     const deleted = change === "delete" ? `is deleted: ends ${formatCount(running, "task")}` : undefined;
     return {
         ...work,
-        verdict: deleted ?? verdict ?? defaultVerdicts[change],
+        verdict: deleted ?? effect?.text ?? defaultVerdicts[change],
         tasks,
         losesVolumes: isRemoved && hasPersistentVolumes(definition),
     };

@@ -2,6 +2,7 @@
 import { setImmediate } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import type { RecordedResource } from "../../clients/pulumiState";
+import { encodeFact } from "../../provider/facts";
 import type { CheckVolumesArgs, CheckVolumesResult } from "../../provider/functions/checkVolumes";
 import { isLossConfirmed } from "../../provider/resources/resource";
 import { readVolumeAccess, type VolumeAccess } from "../../provider/volumes/access";
@@ -77,6 +78,7 @@ async function checkRun(
     )) as CheckVolumesResult;
     if (losses.length === 0) return;
     const isProtected = losses.some((loss) => loss.isProtected);
+    await pulumi.log.debug(encodeFact({ kind: "volumeLoss", isConfirmed: isConfirmed && !isProtected, losses }));
     if (isConfirmed && !isProtected) return pulumi.log.warn(formatConfirmedLoss(losses));
     const fix = isProtected
         ? `${PROTECTED_FIX}, then make the change with \`confirm: ${cluster}\``

@@ -12,6 +12,7 @@ import { checkTlsStep, mesosLadder, zookeeperLadder } from "../../site/change/tl
 import { checkVersionChange } from "../../site/change/versionChange";
 import { findAgentCause } from "../../site/change/volumes/risks";
 import { checkZooKeeperChange } from "../../site/change/zookeeperChange";
+import type { TurnFact } from "../facts";
 import { type HostConfigInputs, isControlOnly, parseHostConfig, withPreviousAccess } from "../host/config";
 import { findDrift, inspectHost, type Observation } from "../host/inspect";
 import { readObservedInputs } from "../host/observedInputs";
@@ -19,7 +20,8 @@ import { checkDocker, findPreflightFaults } from "../host/preflight";
 import type { Request } from "../rollout/batch";
 import { describeRestarts, joinPreview, type ObservedService, type Strategy } from "../rollout/strategy";
 import type { Tier } from "../rollout/tier";
-import { mayDeleteVolumes } from "../volumes/consent";
+import { describeTurn } from "../rollout/turn";
+import { mayDeleteVolumes, type VolumeLossError } from "../volumes/consent";
 import { type Difference, findDifferences, type Properties } from "../wire";
 import {
     checkThat,
@@ -27,9 +29,9 @@ import {
     type DiffResult,
     InitError,
     isLossConfirmed,
-    keptAsRecorded,
     type ResourceType,
     type State,
+    warnKeptAsRecorded,
 } from "./resource";
 
 export interface HostConfigDependencies {
@@ -37,8 +39,8 @@ export interface HostConfigDependencies {
     /** The same object for every host of a tier. */
     tier(config: HostConfigInputs): Tier;
     strategy(config: HostConfigInputs): Strategy;
-    /** The host's place in its tier's rollout, for a preview. */
-    previewOrder(config: HostConfigInputs, before: HostConfigInputs): Promise<string>;
+    /** The host's place in its tier's rollout, for a preview; undefined unless it is a member of a quorum that restarts. */
+    previewOrder(config: HostConfigInputs, before: HostConfigInputs): Promise<TurnFact | undefined>;
 }
 
 /**
@@ -138,13 +140,14 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
     });
 
     /** Without the masters only the host itself can be checked. */
-    async function observeService(config: HostConfigInputs): Promise<ObservedService> {
+    async function observeService(config: HostConfigInputs, context: Context): Promise<ObservedService> {
         try {
             const observed = await dependencies.strategy(config).observeService?.(config);
             return observed ?? { service: config.service, drift: [] };
         } catch (error) {
-            // The report recognises these words.
-            return { service: config.service, drift: [`checked without the masters: ${firstLine(error)}`] };
+            const message = `${config.host}: checked without the masters: ${firstLine(error)}`;
+            context.log("warning", message, { kind: "unreadable" });
+            return { service: config.service, drift: [] };
         }
     }
 
@@ -157,7 +160,7 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
         return seen === undefined ? [] : checkDocker(config, seen);
     }
 
-    async function refuseVolumeLoss(previous: Properties, inputs: Properties): Promise<Error | undefined> {
+    async function refuseVolumeLoss(previous: Properties, inputs: Properties): Promise<VolumeLossError | undefined> {
         const [before, config] = [parseHostConfig(previous), parseHostConfig(inputs)];
         if (before.service.kind !== "mesosAgent" || config.service.kind !== "mesosAgent" || isLossConfirmed(config))
             return undefined;
@@ -179,7 +182,15 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
                 return checkThat(false, "", `refused; the host was not changed\n${formatIssues(issues)}`);
             }
             const refusal = await refuseVolumeLoss(previous, inputs);
-            if (refusal !== undefined) return checkThat(false, "", refusal.message);
+            if (refusal !== undefined) {
+                // People get the message as the failure.
+                context.log("debug", refusal.message, {
+                    kind: "volumeLoss",
+                    isConfirmed: false,
+                    losses: [refusal.loss],
+                });
+                return checkThat(false, "", refusal.message);
+            }
             const postponed = await dependencies.strategy(config).postponeChanges?.(config, before);
             if (postponed === undefined || postponed.config === config) return [];
             for (const reason of postponed.reasons) context.log("warning", `${config.host}: ${reason}`);
@@ -217,9 +228,11 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
             const request = createRequest(config, context);
             if (preview) {
                 for (const line of await previewDocker(config, before)) request.warn(line);
-                const order = await dependencies.previewOrder(config, before);
+                const turn = await dependencies.previewOrder(config, before);
                 const change = dependencies.strategy(config).previewChange?.(config, before);
-                request.info(`${change ?? joinPreview(describeRestarts(config, before))}${order}`);
+                const effect = change ?? joinPreview(describeRestarts(config, before));
+                const order = turn === undefined ? "" : `; ${describeTurn(turn)}`;
+                context.log("info", `${config.host}: ${effect}${order}`, turn);
                 return { id, outputs: outputsBefore(config, true) };
             }
             const seen = await dependencies.tier(config).submit({ kind: "converge", before, ...request });
@@ -232,11 +245,11 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
             const seen = await inspectHost(dependencies.ssh, config, "refresh").catch((error: unknown) => {
                 if (!(error instanceof HostError) || config.machine === undefined) throw error;
                 // Nova knows whether the machine still exists, and the next update creates a lost one again.
-                warn(keptAsRecorded(error));
+                warnKeptAsRecorded(context, error, config.host);
                 return undefined;
             });
             if (seen === undefined) return { id, inputs, outputs };
-            const { service, drift } = await observeService(config);
+            const { service, drift } = await observeService(config, context);
             for (const line of [...findDrift(config, seen), ...drift, ...findPreflightFaults(config, seen)]) warn(line);
             return {
                 id,

@@ -360,10 +360,8 @@ export function marathonDefinitionType(kind: DefinitionKind, dependencies: Marat
             if (!preview) return openStep(properties, context).inTurn((step) => step.create());
             const { definition } = parseInputs(properties);
             const count = instancesOf(definition);
-            context.log(
-                "info",
-                `${definition.id}: starts ${Number.isNaN(count) ? "its" : count} task${count === 1 ? "" : "s"}`,
-            );
+            const text = `starts ${Number.isNaN(count) ? "its" : count} task${count === 1 ? "" : "s"}`;
+            context.log("info", `${definition.id}: ${text}`, { kind: "workEffect", restartedTasks: 0, text });
             return createState(definition, UNKNOWN);
         },
 
@@ -371,7 +369,9 @@ export function marathonDefinitionType(kind: DefinitionKind, dependencies: Marat
             const old = parseInputs(before).definition;
             const wanted = keepAssignedPorts(parseInputs(properties).definition, old);
             if (!preview) return openStep(properties, context).inTurn((step) => step.update(id, wanted));
-            context.log("info", `${id}: ${classifyChange(old, wanted).text}`);
+            const { kind: effect, tasks, text } = classifyChange(old, wanted);
+            const restartedTasks = effect === "restart" ? tasks : 0;
+            context.log("info", `${id}: ${text}`, { kind: "workEffect", restartedTasks, text });
             return createState(wanted, UNKNOWN);
         },
 

@@ -89,7 +89,7 @@ function describeRuns(job: JsonObject | undefined): string {
 /** @param dependents after an update */
 function warnOfWrongStarts(dependents: DependentJobs | undefined, context: Context): void {
     const warning = describeMissedRuns("this change", dependents);
-    if (warning !== undefined) context.log("warning", warning);
+    if (warning !== undefined) context.log("warning", warning, { kind: "missedRun" });
 }
 
 export function metronomeJobType(dependencies: MetronomeDependencies): ResourceType {

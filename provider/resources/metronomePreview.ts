@@ -40,6 +40,6 @@ export class MetronomePreview {
         const replaced = dependents.replaced.filter((id) => !this.reported.has(id));
         for (const id of replaced) this.reported.add(id);
         const warning = describeMissedRuns("any change of a job or schedule", { ...dependents, replaced });
-        if (warning !== undefined) context.log("warning", warning);
+        if (warning !== undefined) context.log("warning", warning, { kind: "missedRun" });
     }
 }

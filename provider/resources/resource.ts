@@ -2,6 +2,7 @@
 import type { Finding } from "../../clients/definitions/finding";
 import { firstLine } from "../../common/errors";
 import { formatIssue, formatIssues } from "../../common/issue";
+import type { Fact } from "../facts";
 import { type Difference, findDifferences, type Path, type Properties } from "../wire";
 
 export interface CheckFailure {
@@ -19,8 +20,10 @@ export interface Context {
     /**
      * Writes a line to the engine's log, attached to the resource. Never pass a secret. While the resource is created, updated or
      * deleted, `info` is a status line: only its first line is shown, and in a terminal only until the next one.
+     *
+     * @param fact what the line says, as data, if the report counts or flags it
      */
-    log(severity: "debug" | "info" | "warning", message: string): void;
+    log(severity: "debug" | "info" | "warning", message: string, fact?: Fact): void;
 }
 
 export interface CheckResult {
@@ -136,5 +139,8 @@ export const keptInState = (secretOutputs?: readonly Path[]): Pick<ResourceType,
 export const isLossConfirmed = ({ confirmed, cluster }: { confirmed: boolean; cluster: string }): boolean =>
     confirmed || (cluster !== "" && process.env["PULUMI_MESOS_CONFIRM"] === cluster);
 
-/** For a refresh that cannot check a resource. The report recognises these words. */
-export const keptAsRecorded = (error: unknown): string => `kept as recorded: ${firstLine(error)}`;
+/** For a refresh that cannot check a resource. @param subject begins the message */
+export function warnKeptAsRecorded(context: Context, error: unknown, subject?: string): void {
+    const prefix = subject === undefined ? "" : `${subject}: `;
+    context.log("warning", `${prefix}kept as recorded: ${firstLine(error)}`, { kind: "unreadable" });
+}

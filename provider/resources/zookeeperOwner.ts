@@ -4,7 +4,7 @@ import type { Connection } from "../../clients/ssh/connection";
 import type { ZooKeeperClient } from "../../clients/zookeeper/client";
 import { UserError } from "../../common/errors";
 import type { Properties } from "../wire";
-import { diffProperties, keptAsRecorded, type ResourceType } from "./resource";
+import { diffProperties, type ResourceType, warnKeptAsRecorded } from "./resource";
 
 interface Inputs {
     /** `host:port` each. */
@@ -48,7 +48,7 @@ export function zookeeperOwnerType(client: ZooKeeperClient): ResourceType {
             const isSoleOwner = await client
                 .isSoleOwner({ servers, path, route: connection }, owner)
                 .catch((error: unknown) => {
-                    context.log("warning", `${context.name}: ${keptAsRecorded(error)}`);
+                    warnKeptAsRecorded(context, error, context.name);
                     return true;
                 });
             if (isSoleOwner) return { id, inputs: properties, outputs };

@@ -3,7 +3,7 @@ import type { Connection } from "../../clients/ssh/connection";
 import type { Ensemble, RootClient, RootPolicy } from "../../clients/zookeeper/root";
 import { firstLine, UserError } from "../../common/errors";
 import type { Properties } from "../wire";
-import { type Context, diffProperties, keptAsRecorded, type ResourceType } from "./resource";
+import { type Context, diffProperties, type ResourceType, warnKeptAsRecorded } from "./resource";
 
 interface Inputs extends RootPolicy {
     readonly servers: readonly string[];
@@ -49,7 +49,7 @@ export function zookeeperRootType(client: RootClient): ResourceType {
         async read(id, properties, outputs, context) {
             const inputs = parseInputs(properties);
             const isOwned = await client.isRootOwned(ensembleOf(inputs), inputs).catch((error: unknown) => {
-                context.log("warning", `${context.name}: ${keptAsRecorded(error)}`);
+                warnKeptAsRecorded(context, error, context.name);
                 return true;
             });
             if (isOwned) return { id, inputs: properties, outputs };

@@ -3,15 +3,18 @@ import type { Agent } from "../../clients/mesos/client";
 import { canKeepReservations } from "../../site/change/volumes/reservations";
 import type { AgentService } from "../../site/plan/types";
 import type { HostConfigInputs } from "../host/config";
-import { refuseLoss } from "../volumes/consent";
+import { refuseLoss, type VolumeLossError } from "../volumes/consent";
 import { listVolumes } from "../volumes/inventory";
 
 const selectAgents = (agents: readonly Agent[], { service }: HostConfigInputs): Agent[] =>
     agents.filter(({ hostname }) => hostname === (service as AgentService).hostname);
 
 /** @returns undefined if the host's agent has no volumes */
-export const refuseAgentLoss = (agents: readonly Agent[], config: HostConfigInputs, cause: string): Error | undefined =>
-    refuseLoss(cause, listVolumes(selectAgents(agents, config)), config.cluster);
+export const refuseAgentLoss = (
+    agents: readonly Agent[],
+    config: HostConfigInputs,
+    cause: string,
+): VolumeLossError | undefined => refuseLoss(cause, listVolumes(selectAgents(agents, config)), config.cluster);
 
 /** The agent's record of its reservations, if it could not start with it. The directories of its volumes stay. */
 export function findUnfitReservations(

@@ -11,6 +11,7 @@ import type { AgentService } from "../../site/plan/types";
 import type { HostConfigInputs } from "../host/config";
 import { agentIdentityPaths, type Observation } from "../host/inspect";
 import { isLossConfirmed } from "../resources/resource";
+import type { VolumeLossError } from "../volumes/consent";
 import { findUnfitReservations, refuseAgentLoss } from "./agentVolumes";
 import { drainError, removalError } from "./drainErrors";
 import type { ServiceMover } from "./moving";
@@ -190,7 +191,7 @@ export class AgentStrategy implements Strategy {
         return unfit;
     }
 
-    public async refuseVolumeLoss(config: HostConfigInputs, cause: string): Promise<Error | undefined> {
+    public async refuseVolumeLoss(config: HostConfigInputs, cause: string): Promise<VolumeLossError | undefined> {
         return refuseAgentLoss(await this.listAgentsCached(config).catch(() => []), config, cause);
     }
 

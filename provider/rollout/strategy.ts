@@ -5,6 +5,7 @@ import type { Issue } from "../../common/issue";
 import type { Service } from "../../site/plan/types";
 import { type HostConfigInputs, planRestarts } from "../host/config";
 import type { Observation } from "../host/inspect";
+import type { VolumeLossError } from "../volumes/consent";
 import type { Candidate, Role } from "./order";
 
 /** A host that was inspected and is ready to be changed. */
@@ -71,7 +72,7 @@ export interface Strategy {
     /** Reasons in the cluster's current state against a change; none while it does not answer. */
     findObjections?(config: HostConfigInputs, before: HostConfigInputs): Promise<readonly Issue[]>;
     /** The refusal of a change that ends the volumes on a host; undefined if the masters report none. */
-    refuseVolumeLoss?(config: HostConfigInputs, cause: string): Promise<Error | undefined>;
+    refuseVolumeLoss?(config: HostConfigInputs, cause: string): Promise<VolumeLossError | undefined>;
     /** The change without the parts that must wait, and why these wait. @default - everything is changed at once */
     postponeChanges?(config: HostConfigInputs, before: HostConfigInputs): Promise<PostponedChanges>;
     /** What will happen to this host, in one line for the preview. @default - which units restart */

@@ -4,6 +4,7 @@ import type { ProbeClient } from "../../clients/probe";
 import type { SchedulerClient } from "../../clients/schedulerHealth";
 import type { ZooKeeperClient } from "../../clients/zookeeper/client";
 import { type ServiceKind, type ServiceKindName, serviceKinds } from "../../site/serviceKinds";
+import type { TurnFact } from "../facts";
 import { type HostConfigInputs, planRestarts } from "../host/config";
 import { getOrCreate } from "../resources/connections";
 import type { HostConfigDependencies } from "../resources/hostConfig";
@@ -32,18 +33,10 @@ export interface Clients extends Tools {
 /** A preview's order is complete after this time without a request, milliseconds. */
 const QUIET_MS = 1000;
 
-const ROLE_TITLES: Readonly<Record<Role, string>> = {
-    leader: "the leader",
-    follower: "a follower",
-    serving: "not serving now",
-    absent: "not serving now",
-    down: "not serving now",
-};
-
 interface PreviewRequest {
     readonly config: HostConfigInputs;
     readonly before: HostConfigInputs;
-    readonly resolve: (text: string) => void;
+    readonly resolve: (turn: TurnFact | undefined) => void;
 }
 
 /** Collects the previewed changes of one quorum tier, and answers each with its place in the order. */
@@ -53,8 +46,8 @@ class OrderPreview {
 
     public constructor(private readonly strategy: Strategy) {}
 
-    /** @returns a text that follows the description of the change; empty when the host does not restart */
-    public describeTurn(config: HostConfigInputs, before: HostConfigInputs): Promise<string> {
+    /** @returns undefined when the host does not restart */
+    public findTurn(config: HostConfigInputs, before: HostConfigInputs): Promise<TurnFact | undefined> {
         return new Promise((resolve) => {
             this.requests.push({ config, before, resolve });
             clearTimeout(this.timer);
@@ -84,14 +77,9 @@ class OrderPreview {
             .filter(({ restarts }) => restarts)
             .map(({ host }) => host);
         for (const { host, restarts, role, resolve } of candidates)
-            if (!restarts) resolve("");
-            else if (isLeaderKnown)
-                resolve(`; turn ${turns.indexOf(host) + 1} of ${turns.length}, ${ROLE_TITLES[role]}`);
-            // The report recognises these words.
-            else
-                resolve(
-                    "; one at a time, followers first, the leader last (the leader is not known: no member answered)",
-                );
+            if (!restarts) resolve(undefined);
+            else if (isLeaderKnown) resolve({ kind: "turn", turn: turns.indexOf(host) + 1, turns: turns.length, role });
+            else resolve({ kind: "leaderUnknown" });
     }
 }
 
@@ -126,7 +114,7 @@ export function hostDependencies(clients: Clients, quietMs?: QuietMs): HostConfi
         strategy: (config) => findTier(config).strategy,
         async previewOrder(config, before) {
             const { strategy, orderPreview } = findTier(config);
-            return strategy.isQuorum ? orderPreview.describeTurn(config, before) : "";
+            return strategy.isQuorum ? orderPreview.findTurn(config, before) : undefined;
         },
         stop: () => tiers.forEach(({ tier }) => tier.stop()),
     };

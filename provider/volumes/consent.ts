@@ -4,7 +4,7 @@
  */
 import { formatVolume, type PersistentVolume } from "../../clients/mesos/volumes";
 import { UserError } from "../../common/errors";
-import { fixByEnvironment, formatRefusal } from "../../site/change/volumes/losses";
+import { fixByEnvironment, formatRefusal, type VolumeLoss } from "../../site/change/volumes/losses";
 import { isLossConfirmed } from "../resources/resource";
 
 interface Verdict {
@@ -30,12 +30,21 @@ export const mayDeleteVolumes = (recorded: Confirmation): boolean => verdict?.is
 
 export const isEmptyApp = (id: string): boolean => verdict?.emptyApps.includes(id) === true;
 
+export class VolumeLossError extends UserError {
+    public constructor(
+        public readonly loss: VolumeLoss,
+        cluster: string,
+    ) {
+        super(formatRefusal([loss], fixByEnvironment(cluster)));
+    }
+}
+
 /** The refusal of a single step, for what the program's check cannot foresee. @returns undefined without volumes */
 export function refuseLoss(
     cause: string,
     volumes: readonly PersistentVolume[],
     cluster: string,
-): UserError | undefined {
+): VolumeLossError | undefined {
     if (volumes.length === 0) return undefined;
-    return new UserError(formatRefusal([{ cause, volumes: volumes.map(formatVolume) }], fixByEnvironment(cluster)));
+    return new VolumeLossError({ cause, volumes: volumes.map(formatVolume) }, cluster);
 }

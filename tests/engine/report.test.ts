@@ -4,6 +4,7 @@
 import { mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
+import { factOf, parseEvents } from "../../cli/report/events";
 import type { Report } from "../../cli/report/report";
 import { listTree } from "../../common/listTree";
 import { type Services, startServices } from "./services";
@@ -29,6 +30,8 @@ interface Run {
     readonly report: Report;
     readonly page: string;
     readonly stderr: string;
+    /** Kinds of the facts in the saved event log. */
+    readonly facts: ReadonlySet<string>;
 }
 
 function report(name: string, ...args: string[]): Run {
@@ -42,6 +45,8 @@ function report(name: string, ...args: string[]): Run {
     expect(stdout).toBe("");
     const log = readFileSync(events, "utf8");
     expect(log).not.toContain("geheim-und-lang");
+    const diagnostics = parseEvents(log).flatMap(({ diagnosticEvent }) => diagnosticEvent ?? []);
+    expect(diagnostics.filter((one) => one.severity === "debug" && factOf(one) === undefined)).toEqual([]);
     if (process.env["RECORD"] !== undefined) {
         mkdirSync(recordings, { recursive: true });
         // This run's folder says nothing.
@@ -51,6 +56,7 @@ function report(name: string, ...args: string[]): Run {
     return {
         status,
         stderr,
+        facts: new Set(diagnostics.flatMap((one) => factOf(one)?.kind ?? [])),
         report: JSON.parse(readFileSync(json, "utf8")) as Report,
         page: readFileSync(page, "utf8"),
     };
@@ -124,13 +130,14 @@ test("a change of everything: dangers first, diffs folded, order with the leader
     );
     stack.editFile("bm3", "/etc/zookeeper/conf/zoo.cfg", "tickTime=1\n");
     stack.setDead("bm5", true);
-    const { status, report: all, page } = report("change", "--fail-on", "quorum,tasks");
+    const { status, report: all, page, facts } = report("change", "--fail-on", "quorum,tasks");
     stack.setDead("bm5", false);
     expect(status).toBe(1);
     expect(all.dangers.map(({ kind }) => kind)).toEqual(
         expect.arrayContaining(["quorum", "mixed", "agentId", "tasks", "capacity"]),
     );
     expect(page).toContain("pool/work on 22 hosts (w[01-22]): ");
+    expect(facts).toEqual(new Set(["unreadable", "turn", "workEffect"]));
     expect(page).toContain("bm1 → bm3 → bm2");
     expect(page).toContain("app /shop/web restarts 4 tasks and scales 4 → 22");
     expect(all.drift).toContainEqual({
@@ -148,6 +155,12 @@ test("without access to any host or API it still says what changes, and that it 
     expect(blind.drift).toBeUndefined();
     expect(blind.unseen[0]).toContain("hosts and APIs were not checked");
     expect(blind.hosts.length).toBeGreaterThan(0);
+});
+
+test("a plain preview does not show the facts", () => {
+    const { text } = stack.pulumi("preview", "-s", "test");
+    expect(text).toContain("turn 3 of 3, the leader");
+    expect(text).not.toMatch(/pulumi-mesos fact|\d+ debug/);
 });
 
 test("a look that must succeed and does not is a refusal with the host's name", () => {

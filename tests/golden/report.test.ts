@@ -5,15 +5,15 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
-import { parseEvents } from "../../cli/report/events";
+import { type EngineEvent, parseEvents } from "../../cli/report/events";
 import { renderMarkdown } from "../../cli/report/renderMarkdown";
 import { createReport, type Report } from "../../cli/report/report";
 import { readPreview } from "../../cli/report/steps";
 
-const reportFrom = (name: string): Report => {
-    const log = gunzipSync(readFileSync(join(__dirname, "report", `${name}.events.gz`))).toString("utf8");
-    return createReport(readPreview(parseEvents(log)));
-};
+const readEvents = (name: string): EngineEvent[] =>
+    parseEvents(gunzipSync(readFileSync(join(__dirname, "report", `${name}.events.gz`))).toString("utf8"));
+
+const reportFrom = (name: string): Report => createReport(readPreview(readEvents(name)));
 
 test.each(["first", "none", "change", "blind", "unreachable", "fault"])("the page of preview %s", (name) => {
     expect(renderMarkdown(reportFrom(name))).toMatchSnapshot();
@@ -21,6 +21,11 @@ test.each(["first", "none", "change", "blind", "unreachable", "fault"])("the pag
 
 test("the same as JSON", () => {
     expect(JSON.parse(JSON.stringify(reportFrom("change")))).toMatchSnapshot();
+});
+
+test("a log from before there were facts gives the same order, tasks and unread resources", () => {
+    const { rollout, work, unseen, drift } = reportFrom("change");
+    expect(reportFrom("change-without-facts")).toMatchObject({ rollout, work, unseen, drift });
 });
 
 test.each([1000, 1500, 2500, 4000])("a page of at most %i bytes", (most) => {

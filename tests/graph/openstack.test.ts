@@ -80,7 +80,7 @@ test("security groups are set on ports, never on instances", () => {
 
 test("a reviewer reads what the security groups open, not the names of their rules", () => {
     const steps = all.map(({ type, name, inputs }) => ({
-        ...{ change: "create" as const, urn: name, type, name, paths: [], replacing: [], messages: [] },
+        ...{ change: "create" as const, urn: name, type, name, paths: [], replacing: [], messages: [], facts: [] },
         after: { urn: name, type, inputs },
     }));
     expect(

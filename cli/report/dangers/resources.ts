@@ -1,12 +1,12 @@
 /** Dangers for virtual machines, volumes, secrets, apps and capacity. */
 import { groupBy } from "../../../common/groupBy";
+import { asObject } from "../../../common/json";
+import { splitRecorded } from "../../../provider/unfinishedReason";
 import { nameOf } from "../../../provider/urn";
 import { describeSecretRenewal } from "../../../site/change/secretChange";
-import { parseLosses } from "../../../site/change/volumes/losses";
 import { formatCount, formatNames, toGiB } from "../../text";
 import { type Amount, worstZones } from "../capacity";
 import { authorityType } from "../certificates";
-import { unfinishedReason } from "../providerMessages";
 import type { Step } from "../steps";
 import { type Changes, type Danger, dangersOf } from "./danger";
 
@@ -19,9 +19,11 @@ const isRemoved = ({ change }: { readonly change: Step["change"] }): boolean =>
 /** Resources whose last change failed half-way: they may not be as the state says. */
 export function unfinishedDangers({ preview }: Changes): Danger[] {
     const unfinished = preview.steps.flatMap(({ name, before }) => {
-        const [reason] = before?.initErrors ?? [];
-        const [line = ""] = reason?.split("\n") ?? [];
-        return reason === undefined ? [] : [{ name, reason: unfinishedReason.exec(line)?.[1] ?? line }];
+        const [error] = before?.initErrors ?? [];
+        if (error === undefined) return [];
+        // Resources of other plugins have only the engine's record.
+        const { reason = error.split("\n")[0] ?? "" } = splitRecorded(asObject(before?.outputs));
+        return [{ name, reason }];
     });
     return Array.from(
         groupBy(unfinished, ({ reason }) => reason),
@@ -102,19 +104,16 @@ export function secretDangers({ preview }: Changes): Danger[] {
 }
 
 /** The volumes that the preview names, in a refusal or as a confirmed loss. */
-export function volumeDangers({ preview: { errors, warnings } }: Changes): Danger[] {
-    const describe = (messages: readonly string[], verdict: string): Danger[] =>
-        [...new Set(messages)].flatMap(parseLosses).map(({ cause, volumes }) => ({
-            kind: "data",
-            text: `persistent volumes ${verdict}, because ${cause}: ${volumes.join("; ")}`,
-        }));
-    return [
-        ...describe(
-            errors.map(({ message }) => message),
-            "would be lost",
-        ),
-        ...describe(warnings, "are given up with `confirm`"),
-    ];
+export function volumeDangers({ preview }: Changes): Danger[] {
+    const texts = preview.facts
+        .filter((fact) => fact.kind === "volumeLoss")
+        .flatMap(({ isConfirmed, losses }) => {
+            const verdict = isConfirmed ? "are given up with `confirm`" : "would be lost";
+            return losses.map(
+                ({ cause, volumes }) => `persistent volumes ${verdict}, because ${cause}: ${volumes.join("; ")}`,
+            );
+        });
+    return Array.from(new Set(texts), (text) => ({ kind: "data", text }));
 }
 
 export const workDangers = ({ work }: Changes): Danger[] =>

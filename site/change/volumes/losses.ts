@@ -50,28 +50,16 @@ export function findLoss(
     return lines.length === 0 ? undefined : { ...risk, volumes: lines };
 }
 
-const REFUSED = "persistent volumes would be lost";
-const CONFIRMED = "the loss of these persistent volumes is confirmed";
-
 const formatLosses = (losses: readonly VolumeLoss[]): string[] =>
     losses.flatMap(({ cause, volumes }) => [`  because ${cause}:`, ...volumes.map((volume) => `    - ${volume}`)]);
 
-/** Reads the messages below, for the report. */
-export function parseLosses(message: string): VolumeLoss[] {
-    if (!message.includes(REFUSED) && !message.includes(CONFIRMED)) return [];
-    return Array.from(message.matchAll(/^ +because (.+):((?:\n +- .+)+)/gm), ([, cause = "", list = ""]) => ({
-        cause,
-        volumes: list.split(/\n +- /).slice(1),
-    }));
-}
-
 /** @param notes further lines, the fix last */
 export const formatRefusal = (losses: readonly VolumeLoss[], ...notes: readonly string[]): string =>
-    [REFUSED, ...formatLosses(losses), ...notes.map((note) => `  ${note}`)].join("\n");
+    ["persistent volumes would be lost", ...formatLosses(losses), ...notes.map((note) => `  ${note}`)].join("\n");
 
 export const formatConfirmedLoss = (losses: readonly VolumeLoss[]): string =>
     [
-        CONFIRMED,
+        "the loss of these persistent volumes is confirmed",
         ...formatLosses(losses),
         "  for an app that then waits for its volume, see docs/runbooks/storage.md",
     ].join("\n");

@@ -6,7 +6,7 @@ const step = (name: string, change: Change, until: string, messages: string[] = 
     const state = { type: `mesos:index:${type}`, urn: name, outputs: { notAfter: until } } as unknown as Step["before"];
     const urn = `urn:pulumi:test::pulumi-mesos::mesos:index:${type}::${name}`;
     return {
-        ...{ change, urn, type: `mesos:index:${type}`, name, paths: [], replacing: [], messages },
+        ...{ change, urn, type: `mesos:index:${type}`, name, paths: [], replacing: [], messages, facts: [] },
         ...(change === "create" || state === undefined ? {} : { before: state }),
     };
 };
@@ -38,6 +38,7 @@ test("the deletion of an authority is a danger", () => {
                     refreshed: undefined,
                     errors: [],
                     warnings: [],
+                    facts: [],
                     violations: [],
                     failed: false,
                 },

@@ -5,10 +5,22 @@ import type { Preview, Step } from "../../../../cli/report/steps";
 const step = (inputs: object, change: Step["change"] = "update"): Step => {
     const [type, urn] = ["mesos:index:HostConfig", "urn:pulumi:s::p::mesos:index:HostConfig::agent-w1"];
     const state = { type, urn, inputs: inputs as Record<string, unknown> };
-    return { ...{ change, urn, type, name: "agent-w1", paths: [], replacing: [], messages: [] }, after: state };
+    return {
+        ...{ change, urn, type, name: "agent-w1", paths: [], replacing: [], messages: [], facts: [] },
+        after: state,
+    };
 };
 const preview = (...steps: Step[]): Preview => ({
-    ...{ stack: "s", site: {}, refreshed: undefined, errors: [], warnings: [], violations: [], failed: false },
+    ...{
+        stack: "s",
+        site: {},
+        refreshed: undefined,
+        errors: [],
+        warnings: [],
+        facts: [],
+        violations: [],
+        failed: false,
+    },
     outputs: { before: undefined, after: undefined },
     steps,
 });

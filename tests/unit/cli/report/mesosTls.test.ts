@@ -38,6 +38,7 @@ const master = (name: string, from: Mode, to: Mode): Step =>
         paths: [],
         replacing: [],
         messages: [],
+        facts: [],
         before: { inputs: { service: withMode(masterService, from) } },
         after: { inputs: { service: withMode(masterService, to) } },
     }) as unknown as Step;

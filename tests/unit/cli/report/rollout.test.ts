@@ -11,9 +11,9 @@ const change = (host: string, more: Partial<HostChange>): HostChange => ({
 
 test("the leader is last, also when the provider heard of the members one by one", () => {
     const members = [
-        change("m1", { turn: 1, role: "a follower" }),
-        change("m2", { turn: 1, role: "the leader" }),
-        change("m3", { turn: 1, role: "a follower" }),
+        change("m1", { turn: 1, role: "follower" }),
+        change("m2", { turn: 1, role: "leader" }),
+        change("m3", { turn: 1, role: "follower" }),
     ];
     expect(planRollout(members)).toMatchObject([{ waves: [["m1"], ["m3"], ["m2"]], orderKnown: true }]);
     expect(planRollout(members.map((one) => ({ ...one, turn: undefined })))[0]?.orderKnown).toBe(false);

@@ -49,6 +49,7 @@ test("regenerated secrets with the same effect are one danger", () => {
         paths: ["generation"],
         replacing: [],
         messages: [],
+        facts: [],
     });
     const steps = ["principal-agent", "principal-web", "principal-batch"].map((name) => step(name));
     const preview = { steps: [...steps, step("marathon-http", "same")], errors: [], violations: [], failed: false };

@@ -1,0 +1,48 @@
+/**
+ * What plugin and program find out during a preview, as data for the report. A fact travels as a debug message of the engine: the event
+ * log has it, and people see it only with `--debug`. Saved logs are read by later versions, so a field never changes its meaning.
+ */
+import { isObject } from "../common/json";
+import type { VolumeLoss } from "../site/change/volumes/losses";
+import type { Role } from "./rollout/order";
+
+/** The place of a restarting member in the rollout of its quorum. */
+export type TurnFact =
+    | {
+          readonly kind: "turn";
+          /** From 1. */
+          readonly turn: number;
+          readonly turns: number;
+          readonly role: Role;
+      }
+    | { readonly kind: "leaderUnknown" };
+
+export type Fact =
+    | TurnFact
+    /** A refresh could not read the resource, or a part of it. */
+    | { readonly kind: "unreadable" }
+    /** The effect on an app or pod. `text` is for display only. */
+    | { readonly kind: "workEffect"; readonly restartedTasks: number; readonly text: string }
+    /** The change of one job or schedule makes other jobs miss a run. */
+    | { readonly kind: "missedRun" }
+    /** The run would end persistent volumes. It is refused unless that is confirmed. */
+    | { readonly kind: "volumeLoss"; readonly isConfirmed: boolean; readonly losses: readonly VolumeLoss[] };
+
+/** A fact with the message that tells people about it. */
+export type LoggedFact = Fact & { readonly message: string };
+
+const PREFIX = "pulumi-mesos fact: ";
+
+/** @returns the text of a debug message. It is kept in saved event logs, so it must not contain a secret. */
+export const encodeFact = (fact: Fact, message = ""): string => `${PREFIX}${JSON.stringify({ ...fact, message })}`;
+
+/** @returns undefined for any other text */
+export function decodeFact(text: string): LoggedFact | undefined {
+    if (!text.startsWith(PREFIX)) return undefined;
+    try {
+        const fact: unknown = JSON.parse(text.slice(PREFIX.length));
+        return isObject(fact) && typeof fact["message"] === "string" ? (fact as unknown as LoggedFact) : undefined;
+    } catch {
+        return undefined;
+    }
+}
