@@ -115,14 +115,14 @@ export function checkAuthentication(all: readonly DeclaredResource[]): Violation
     });
 }
 
-/** Packages are of the allowed versions, and `pinned` packages have a version. */
+/** Packages are of the allowed versions, and `pinned` packages have a version. Both know a package by its name and by what it provides. */
 export function checkVersions(
     all: readonly DeclaredResource[],
     { allowed, pinned }: { allowed: Readonly<Record<string, readonly string[]>>; pinned: readonly string[] },
 ): Violation[] {
-    const findFault = (name: string, version: string): string | undefined => {
-        const patterns = allowed[name] ?? [];
-        const isPinned = pinned.includes(name) || patterns.length > 0;
+    const findFault = (name: string, provides: string, version: string): string | undefined => {
+        const patterns = allowed[name] ?? allowed[provides] ?? [];
+        const isPinned = pinned.includes(name) || pinned.includes(provides) || patterns.length > 0;
         if (version === "")
             return isPinned ? `package ${name} has no version: new hosts get the newest one` : undefined;
         const isAllowed = patterns.length === 0 || patterns.some((pattern) => matchesPattern(version, pattern));
@@ -130,8 +130,8 @@ export function checkVersions(
     };
     const found = new Map<string, Violation>();
     for (const host of findHostConfigs(all))
-        for (const { name, version } of objectsIn(host.props["packages"])) {
-            const fault = findFault(asString(name), asString(version));
+        for (const { name, provides = name, version } of objectsIn(host.props["packages"])) {
+            const fault = findFault(asString(name), asString(provides), asString(version));
             if (fault !== undefined && !found.has(fault))
                 found.set(fault, { urn: host.urn, message: `${host.name} and similar hosts: ${fault}` });
         }

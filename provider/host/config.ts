@@ -84,11 +84,14 @@ const CONTROL_ONLY: readonly string[] = [
     "confirmed",
     "cluster",
     "service.masters",
+    "service.managedFrameworks",
     "service.drainGraceSec",
     "service.tickTimeMs",
 ];
 
 export function isControlOnly(path: Path): boolean {
+    // Only policies read it.
+    if (path[0] === "packages" && path[2] === "provides") return true;
     return CONTROL_ONLY.includes(String(path[0])) || CONTROL_ONLY.includes(path.slice(0, 2).join("."));
 }
 

@@ -5,7 +5,12 @@ import type { Issue } from "../../common/issue";
 import { requiresAgents } from "../../site/adopt/runningServer";
 import { checkAnonymousFrameworks, startsRequiringFrameworks } from "../../site/change/authenticationChange";
 import { checkMasterChange } from "../../site/change/masterChange";
-import { checkPrincipalsChange, findRemovedPrincipals, keepPrincipals } from "../../site/change/principalChange";
+import {
+    checkPrincipalsChange,
+    findRemovedPrincipals,
+    keepPrincipals,
+    listManagedFrameworks,
+} from "../../site/change/principalChange";
 import { refusesAgents } from "../../site/change/secretChange";
 import { masterPaths } from "../../site/plan/paths";
 import type { MasterService } from "../../site/plan/types";
@@ -125,8 +130,11 @@ export class MasterQuorum implements QuorumService {
             (principal) => frameworks?.some((framework) => framework.principal === principal) ?? true,
         );
         if (kept.length === 0) return { config, reasons: [] };
+        // If this run fails before the scheduler is removed, the next one must still know it.
+        const managed = [before, config].flatMap((one) => listManagedFrameworks(serviceOf(one)));
+        const service = { ...serviceOf(config), managedFrameworks: [...new Set(managed)] };
         return {
-            config: { ...config, files: keepPrincipals(before.files, config.files, kept) },
+            config: { ...config, service, files: keepPrincipals(before.files, config.files, kept) },
             reasons: kept.map(
                 (principal) =>
                     `the principal ${principal} stays until its framework is gone; the first up after that removes it`,
@@ -143,7 +151,7 @@ export class MasterQuorum implements QuorumService {
             .listFrameworks()
             .catch(() => []);
         return [
-            ...checkPrincipalsChange(leaving, frameworks, config.cluster),
+            ...checkPrincipalsChange(leaving, frameworks, serviceOf(before), config.cluster),
             ...(locksOut ? checkAnonymousFrameworks(frameworks, config.files, config.cluster) : []),
         ];
     }

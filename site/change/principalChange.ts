@@ -5,9 +5,14 @@ import { type JsonObject, omitKeys } from "../../common/json";
 import { formatPath } from "../fieldPath";
 import { masterPaths } from "../plan/paths";
 import { type Acl, type Acls, formatAcls, frameworkPrincipals } from "../plan/principals";
+import type { MasterService } from "../plan/types";
 
-/** Frameworks whose work the stack declares: their apps and jobs are deleted before their servers. */
-const withDeclaredWork: readonly string[] = ["marathon", "metronome"];
+/**
+ * Names of the frameworks whose work the stack declares: their apps and jobs are deleted before their servers. A state of an earlier
+ * release does not record them until its next `up`.
+ */
+export const listManagedFrameworks = ({ managedFrameworks }: MasterService): readonly string[] =>
+    managedFrameworks ?? ["marathon", "metronome"];
 
 /**
  * Principals under which frameworks could register before a change, but not after it.
@@ -22,17 +27,17 @@ export function findRemovedPrincipals(before: string | undefined, after: string 
 
 /**
  * Refuses to remove the principals of frameworks that have tasks, because nothing else in the stack would end these.
+ * @param before the masters before the change: a scheduler that is being removed is no longer in the plan
  */
 export function checkPrincipalsChange(
     removed: readonly string[],
     frameworks: readonly Framework[],
+    before: MasterService,
     cluster: string,
 ): Issue[] {
+    const managed = listManagedFrameworks(before);
     return frameworks
-        .filter(
-            ({ name, principal, tasks }) =>
-                tasks > 0 && removed.includes(principal) && !withDeclaredWork.includes(name),
-        )
+        .filter(({ name, principal, tasks }) => tasks > 0 && removed.includes(principal) && !managed.includes(name))
         .map(({ id, name, principal, tasks }) =>
             makeIssue(
                 "PRINCIPAL_IN_USE",

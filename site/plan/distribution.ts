@@ -2,7 +2,7 @@
 import type { Distribution, PoolConfig, SiteConfig } from "../schema";
 import { managedFile } from "./files";
 import { type Host, resolveHosts } from "./hosts";
-import type { HostSpec, Preflight } from "./types";
+import type { HostSpec, ManagedPackage, Preflight } from "./types";
 
 export interface MesosInstall extends Pick<HostSpec, "packages" | "artifacts" | "files" | "repositoryKey"> {
     readonly flavour: Distribution["flavour"];
@@ -76,6 +76,10 @@ function findUnsupported(distribution: Distribution): Preflight["unsupported"] {
     return kind === "dnf" || file.endsWith(".rpm") ? { apt: explain("an RPM", "apt") } : undefined;
 }
 
+/** Marks a package that provides the software under another name. */
+export const packageOf = (software: string, declared: ManagedPackage): ManagedPackage =>
+    declared.name === software ? declared : { ...declared, provides: software };
+
 export const prefixOf = (distribution: Distribution): string =>
     distribution.kind === "tarball" ? distribution.prefix : "/usr";
 
@@ -120,7 +124,7 @@ export function mesosInstall(distribution: Distribution): MesosInstall {
             return {
                 ...installed,
                 ...planRepository(distribution),
-                packages: [{ name, version }, ...installed.packages],
+                packages: [packageOf("mesos", { name, version }), ...installed.packages],
             };
         }
         case "package": {

@@ -54,6 +54,8 @@ export interface ManagedPackage {
     readonly name: string;
     /** Exact version. @default - the installed version, or the newest if none is installed */
     readonly version?: string;
+    /** The usual name of a package that has another one here, e.g. `mesos`. Policies know it by both. @default - its name */
+    readonly provides?: string;
 }
 
 /** A package file or tarball that is not in a repository. */
@@ -136,6 +138,8 @@ export interface MasterService {
     /** Agents have credentials, which are not required yet. @default - they are required, or agents have none */
     readonly offersAuthentication?: true;
     readonly members: readonly QuorumMember[];
+    /** Names of the frameworks whose apps and jobs the stack declares. @default - not known: their default names */
+    readonly managedFrameworks?: readonly string[];
 }
 
 /** Scalar resources and port ranges that an agent offers. */

@@ -139,6 +139,9 @@ export function planMasters({ site, hosts, servers }: PlanContext): HostSpec[] {
                 quorum,
                 offersAuthentication: site.authentication.agents === "offered" ? true : undefined,
                 members,
+                managedFrameworks: [site.marathon, site.metronome].flatMap(
+                    (scheduler) => scheduler?.frameworkName ?? [],
+                ),
             },
         });
     });

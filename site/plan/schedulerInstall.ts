@@ -4,7 +4,7 @@
  */
 import type { Distribution, SiteConfig } from "../schema";
 import type { PlanContext } from "./context";
-import { distributionOf, mesosInstall } from "./distribution";
+import { distributionOf, mesosInstall, packageOf } from "./distribution";
 import type { Flags } from "./files";
 import { type Host, resolveHosts } from "./hosts";
 import { javaPackage, releaseArtifact, releaseDir } from "./systems";
@@ -78,7 +78,7 @@ export function schedulerInstall(
     const needsMesos = isAsPublished(kind, source) && needsLibrary && !hasMesos(context, host);
     const mesos = needsMesos ? mesosInstall(distributionOf(context.site, host)) : undefined;
     return {
-        packages: [...(mesos?.packages ?? []), tarball ? { name: javaPackage } : source.package],
+        packages: [...(mesos?.packages ?? []), tarball ? { name: javaPackage } : packageOf(kind, source.package)],
         artifacts: [...(mesos?.artifacts ?? []), ...(tarball ? [releaseArtifact(kind, tarball)] : [])],
         files: mesos?.files ?? {},
         repositoryKey: mesos?.repositoryKey,

@@ -118,10 +118,10 @@ test("a site's own settings", () => {
             naming: { enforcementLevel: "mandatory", hosts: "^alibuild" },
         }),
     );
-    stack.declare({ ...site, distribution: { kind: "apt", package: "mesos", version: "1.11.0-1" } });
+    stack.declare({ ...site, distribution: { kind: "apt", package: "our-mesos", version: "1.11.0-1" } });
     const { ok, text } = check("--policy-pack-config", config);
     expect(ok).toBe(false);
-    expect(text).toContain("package mesos 1.11.0-1 is not one of 1.10.*");
+    expect(text).toContain("package our-mesos 1.11.0-1 is not one of 1.10.*");
     expect(text).toContain("the name of host bm1 does not match ^alibuild");
     expect(text).not.toContain("is not protected");
     expect(text).not.toContain("API_TOKEN is plain text");

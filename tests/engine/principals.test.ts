@@ -35,3 +35,16 @@ test("is accepted until the framework is gone, and then removed", () => {
     expect(credentials()).not.toContain("tester");
     expect(stack.up("--expect-no-changes").ok).toBe(true);
 });
+
+test("may leave together with a Marathon that has a name of its own, and tasks", () => {
+    stack.declare({ ...lab, frameworks: { marathon }, marathon: { members: ["bm2"], frameworkName: "shop" } });
+    stack.done();
+    expect(stack.up().ok).toBe(true);
+    // The masters' state learns the name without an update.
+    expect(stack.done().filter((line) => line.includes("masters"))).toEqual([]);
+    writeFileSync(join(stack.hosts, "frameworks"), "marathon:shop:9");
+    stack.declare({ ...lab, frameworks: {} });
+    const { ok, text } = stack.preview();
+    expect(text).toContain("the principal marathon stays until its framework is gone");
+    expect(ok).toBe(true);
+});

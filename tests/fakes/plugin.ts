@@ -204,11 +204,14 @@ const clients: Clients = {
     },
 };
 
-/** Idle frameworks with the principals that the file `frameworks` names. */
+/** The frameworks that the file `frameworks` lists as `PRINCIPAL[:NAME:TASKS]`; by default idle, and named like the principal. */
 function frameworks(): Framework[] {
     const file = join(folder, "frameworks");
-    const principals = existsSync(file) ? readFileSync(file, "utf8").split(" ") : [];
-    return principals.map((principal) => ({ id: `F-${principal}`, name: principal, principal, tasks: 0 }));
+    const entries = existsSync(file) ? readFileSync(file, "utf8").split(" ") : [];
+    return entries.map((entry) => {
+        const [principal = "", name = principal, tasks = "0"] = entry.split(":");
+        return { id: `F-${principal}`, name, principal, tasks: Number(tasks) };
+    });
 }
 
 /** Where it is noted which host was changed by an address. */

@@ -10,6 +10,8 @@ import {
     type DeclaredResource,
     matchesPattern,
 } from "../../../policy/rules";
+import { listServices } from "../../../site/plan/services";
+import { changed, planOf } from "../site/sites";
 
 const resource = (
     type: string,
@@ -82,6 +84,40 @@ test("versions: packages match the allowed patterns, and pinned packages have a 
         "w1 and similar hosts: package marathon has no version: new hosts get the newest one",
     ]);
     expect(checkVersions(all, { allowed: { mesos: ["1.9.*", "1.10.*"] }, pinned: [] })).toEqual([]);
+});
+
+describe("versions of packages with other names", () => {
+    const pinned = ["mesos", "marathon", "metronome"];
+    const check = (changes: Record<string, unknown>, allowed: Record<string, string[]> = {}): string[] => {
+        const hosts = listServices(planOf(changed(changes))).map(({ service, packages }) =>
+            host("h", service.kind, "tier", { packages }),
+        );
+        return messagesOf(checkVersions(hosts, { allowed, pinned })).map((text) => text.split(": ")[1] ?? "");
+    };
+
+    test("they need a version", () => {
+        expect(check({ "distribution flavour": "clusterd" })).toEqual(["package aventer-mesos has no version"]);
+        const schedulers = {
+            distribution: { kind: "apt", package: "our-mesos" },
+            frameworks: { marathon: {}, metronome: {} },
+            marathon: { members: ["bm1"], package: { name: "our-marathon" } },
+            metronome: { members: ["bm1"], package: { name: "our-metronome" } },
+        };
+        expect(check(schedulers)).toEqual(pinned.map((name) => `package our-${name} has no version`));
+    });
+
+    test("the patterns for the software apply, unless the package has its own", () => {
+        const clusterd = { distribution: { kind: "apt", flavour: "clusterd", version: "1.11.0-0.7.1" } };
+        expect(check(clusterd, { mesos: ["1.10.*"] })).toEqual([
+            "package aventer-mesos 1.11.0-0.7.1 is not one of 1.10.*",
+        ]);
+        expect(check(clusterd, { mesos: ["1.10.*"], "aventer-mesos": ["1.11.*"] })).toEqual([]);
+    });
+
+    test("a package that only comes with Mesos is not taken for it", () => {
+        const source = { source: "https://example.org/a.deb", sha256: "a".repeat(64) };
+        expect(check({ distribution: { kind: "package", flavour: "clusterd", ...source } })).toEqual([]);
+    });
 });
 
 test("plain secrets are found by the variable's name, and their values are not printed", () => {

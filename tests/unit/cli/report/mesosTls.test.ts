@@ -47,6 +47,7 @@ function dangersFor(from: Mode, to: Mode, more: Partial<HostChange> = {}): strin
     const preview = {
         steps: ["m1", "m2"].map((name) => master(name, from, to)),
         errors: [],
+        facts: [],
         violations: [],
         failed: false,
     };
@@ -103,7 +104,7 @@ test.each<[string | undefined, string | undefined, RegExp]>([
             after: { inputs: { service: service(to) } },
         } as unknown as Step;
     };
-    const preview = { steps: ["m1", "m2", "m3"].map(member), errors: [], violations: [], failed: false };
+    const preview = { steps: ["m1", "m2", "m3"].map(member), errors: [], facts: [], violations: [], failed: false };
     const facts = { preview, hosts: [], cloud: [], work: [] };
     const dangers = findDangers(facts as unknown as Parameters<typeof findDangers>[0]);
     expect(dangers).toEqual([{ kind: "tls", text: expect.stringMatching(text) as unknown }]);

@@ -52,7 +52,13 @@ test("regenerated secrets with the same effect are one danger", () => {
         facts: [],
     });
     const steps = ["principal-agent", "principal-web", "principal-batch"].map((name) => step(name));
-    const preview = { steps: [...steps, step("marathon-http", "same")], errors: [], violations: [], failed: false };
+    const preview = {
+        steps: [...steps, step("marathon-http", "same")],
+        errors: [],
+        facts: [],
+        violations: [],
+        failed: false,
+    };
     const facts = {
         preview: preview as unknown as Preview,
         hosts: [],
