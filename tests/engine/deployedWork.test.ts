@@ -1,5 +1,5 @@
 /** Previews that depend on what the stack has deployed. */
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Services, startServices } from "./services";
 import { siteOf, Stack } from "./stack";
@@ -51,7 +51,9 @@ test("references without a format change no deployed app", () => {
 
 test("the report of a changed job names the jobs that miss a run", () => {
     write("jobs.json", { ...source, description: "new" }, ...["first", "second", "third"].map(dependent));
-    expect(stack.tool("report").stdout).toContain("second, third will miss a run");
+    const events = join(stack.dir, "report.events");
+    expect(stack.tool("report", "--save-events", events).stdout).toContain("second, third will miss a run");
+    expect(readFileSync(events, "utf8")).toMatch(/pulumi-mesos fact: .*missedRun/);
 });
 
 test("an empty file stops a removal", () => {

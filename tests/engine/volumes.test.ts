@@ -56,7 +56,10 @@ test("a removed host stops an up without a preview before its other changes", ()
 test("the report of less memory names the volume", () => {
     declare(LESS_MEMORY);
     const json = join(stack.dir, "report.json");
-    expect(stack.tool("report", "--look", "no", "--json", json, "--markdown", "/dev/null").status).toBe(1);
+    const events = join(stack.dir, "report.events");
+    const files = ["--json", json, "--markdown", "/dev/null", "--save-events", events];
+    expect(stack.tool("report", "--look", "no", ...files).status).toBe(1);
+    expect(readFileSync(events, "utf8")).toMatch(/pulumi-mesos fact: .*volumeLoss/);
     expect((JSON.parse(readFileSync(json, "utf8")) as Report).dangers).toContainEqual({
         kind: "data",
         text: `persistent volumes would be lost, because the agent on bm4 gets a new id (mem decreases from 512 to 500): ${VOLUME}`,

@@ -2,6 +2,8 @@ import type { EngineClient } from "@pulumi/pulumi/proto/engine_grpc_pb";
 import { type LogRequest, LogSeverity } from "@pulumi/pulumi/proto/engine_pb";
 import { decodeFact } from "../../../provider/facts";
 import { ResourceLog } from "../../../provider/resourceLog";
+import { Connections } from "../../../provider/resources/connections";
+import { marathonDefinitionType } from "../../../provider/resources/marathonDefinition";
 import { encodeStruct } from "../../../provider/structs";
 
 test("a fact follows its message as a debug line; a secret is masked in both, and does not damage the fact", async () => {
@@ -29,3 +31,26 @@ test.each([
     "pulumi-mesos fact: null",
     "pulumi-mesos fact: {}",
 ])("%s is not a fact", (text) => expect(decodeFact(text)).toBeUndefined());
+
+test.each([
+    [{ cmd: "serve --fast", instances: 1 }, 3],
+    [{ instances: 1 }, 0],
+])("the preview of an app that changes by %j logs %i restarted tasks", async (change, restartedTasks) => {
+    const log = jest.fn();
+    const server = { urls: ["http://marathon.example.org"] };
+    const definition = { id: "/web", cmd: "serve", instances: 3 };
+    const [before, after] = [
+        { server, definition },
+        { server, definition: { ...definition, ...change } },
+    ];
+    await marathonDefinitionType("app", new Connections()).update("/web", before, after, true, {
+        urn: "u",
+        name: "web",
+        log,
+    });
+    expect(log).toHaveBeenCalledWith(
+        "info",
+        expect.any(String),
+        expect.objectContaining({ kind: "workEffect", restartedTasks }),
+    );
+});
