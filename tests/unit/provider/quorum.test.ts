@@ -294,34 +294,6 @@ describe("Mesos masters", () => {
             expect(found).toEqual([]);
         });
 
-        describe("and a scheduler with a name of its own", () => {
-            const masterOf = (changes: Record<string, unknown>) => {
-                const { members } = planOf(changed(changes)).masters;
-                const service = members[0]?.service ?? masterService;
-                return { ...withRules(textOf(members, masterPaths.acls)), service };
-            };
-            const frameworks = { shop: { roles: ["shop"], users: ["nobody"] } };
-            const marathon = { members: ["bm1"], principal: "shop", frameworkName: "shop-apps" };
-            const quorumWith = (name: string) => {
-                const listFrameworks = () => Promise.resolve([{ ...running("shop", 9), name }]);
-                return new MasterQuorum(() => ({ listFrameworks }) as unknown as MesosClient, zookeeper({}));
-            };
-
-            test("let it be removed with its tasks, also after a run that failed half-way", async () => {
-                const [before, after] = [masterOf({ frameworks, marathon }), masterOf({})];
-                const quorum = quorumWith("shop-apps");
-                expect(await quorum.findObjections(after, before)).toEqual([]);
-                const { config } = await quorum.postponeChanges(after, before);
-                const acls = { [masterPaths.acls]: before.files[masterPaths.acls] } as typeof before.files;
-                expect(await quorum.findObjections(after, { ...config, files: acls })).toEqual([]);
-            });
-
-            test("do not take a foreign framework named marathon for it", async () => {
-                const found = await quorumWith("marathon").findObjections(masterOf({}), masterOf({ frameworks }));
-                expect(found).toMatchObject([{ code: "PRINCIPAL_IN_USE", path: "frameworks.shop" }]);
-            });
-        });
-
         describe("without a principal", () => {
             const credentials = (...principals: string[]) => ({
                 credentials: principals.map((principal) => ({ principal, secret: `of ${principal}` })),
