@@ -25,7 +25,7 @@ async function startHost(settings = "", path = process.env["PATH"] ?? "") {
     const connection: Connection = { address: "127.0.0.1", port, user: "keeper", privateKeyFile, knownHostsFile };
     const run = (code: string, timeoutSec = 60): Promise<unknown> =>
         runOnHost(sessionSsh, "bm1", connection, { code, step: "test", timeoutSec });
-    return { ...sshd, connection, run };
+    return { hostKey: sshd.hostKey, countConnections: () => sshd.countConnections(), connection, run };
 }
 
 (hasSshd ? describe : describe.skip)("programs on one host", () => {
