@@ -127,6 +127,8 @@ test("in a clone, plain pulumi runs the program after the README's install step"
     };
     writeFileSync(join(clone, "Pulumi.clone.yaml"), JSON.stringify({ config: { "pulumi-mesos:site": site } }));
     run(clone, "env", ...variables, "pulumi", "stack", "init", "clone");
+    for (const name of ["zookeeper-digest", "principal-operator", "principal-agent"])
+        run(clone, "env", ...variables, "pulumi", "config", "set", "--secret", name, "unused");
     expect(run(clone, "env", ...variables, "pulumi", "up", "--yes")).toMatch(/\d+ created/);
 });
 
