@@ -84,6 +84,7 @@ function evidence({ declared, jobs = [], found = [], empty = [], silent = [], ..
         weights: [],
         items: declared === undefined ? [] : [{ name: "db", kind: "app", id: "/db", definition: declared, after: [] }],
         jobs: jobs.map((name) => ({ name, definition: { id: name }, after: [] })),
+        workloads: {},
     } as unknown as WorkPlan;
     const former = { resources: [], isComplete: false };
     return { nodes: backupNodes(), resources: [], former, work, agents: { found, empty, silent }, ...rest };
