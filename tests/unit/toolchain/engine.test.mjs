@@ -7,7 +7,7 @@ import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, wr
 import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
-import { after, before, beforeEach, describe, test } from "node:test";
+import { after, beforeEach, describe, test } from "node:test";
 import { builtDir } from "../../../toolchain/engine/build.mjs";
 import { fetchFile, fetchText, isReachable, readMirror } from "../../../toolchain/engine/download.mjs";
 import { findPlugin } from "../../../toolchain/engine/plugins.mjs";
@@ -29,7 +29,6 @@ const server = createServer((request, response) => {
     const content = files.get(request.url.slice(1));
     response.writeHead(content === undefined ? 404 : 200).end(content);
 });
-let mirror;
 
 function writeProgram(file, text) {
     mkdirSync(dirname(file), { recursive: true });
@@ -43,13 +42,14 @@ version) echo v${version};;
 plugin) dir=$PULUMI_HOME/plugins/resource-$4-v$5; mkdir -p $dir; echo "$@" > $dir/pulumi-resource-$4;;
 esac`;
 
-before(async () => {
-    await once(server.listen(0, "127.0.0.1"), "listening");
-    mirror = `http://127.0.0.1:${server.address().port}`;
-    writeProgram(join(top, "release", "pulumi", "pulumi"), pulumiOf(pulumiVersion));
-    writeProgram(join(top, "release", "pulumi", "pulumi-language-nodejs"), "");
-    spawnSync("tar", ["-czf", join(top, archive), "-C", join(top, "release"), "pulumi"]);
-});
+// Not in `before`: at the top level, Node.js 20.0 does not run it.
+await once(server.listen(0, "127.0.0.1"), "listening");
+server.unref();
+const mirror = `http://127.0.0.1:${server.address().port}`;
+writeProgram(join(top, "release", "pulumi", "pulumi"), pulumiOf(pulumiVersion));
+writeProgram(join(top, "release", "pulumi", "pulumi-language-nodejs"), "");
+spawnSync("tar", ["-czf", join(top, archive), "-C", join(top, "release"), "pulumi"]);
+
 after(() => {
     server.closeAllConnections();
     server.close();
