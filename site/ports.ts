@@ -25,7 +25,7 @@ export interface Port {
     readonly field: string;
     /** A port that the service binds, or a range such as "31000-32000" from which others take theirs; undefined if it is not set. */
     readonly value: number | string | undefined;
-    /** The service binds this many ports above the setting. @default 0 */
+    /** Added to the setting, for a port that follows from it. @default 0 */
     readonly offset?: number;
     /** It also receives UDP. @default false */
     readonly hasUdp?: true;

@@ -30,7 +30,7 @@ export const timerStrategy = (): Strategy =>
         () => Promise.resolve(),
     );
 
-/** Load balancers, name servers, monitoring, and such services of workloads. */
+/** Load balancers, name servers, monitoring, and the independent services of workloads. */
 export function accessStrategy(client: ProbeClient, clock: Clock = realClock): Strategy {
     function isServing(config: HostConfigInputs): Promise<boolean> {
         const service = config.service as AccessService;

@@ -9,6 +9,7 @@ import { appDialect, appFields } from "../../clients/marathon/definitions/appFie
 import { groupDialect, groupFields } from "../../clients/marathon/definitions/group";
 import { podDialect, podFields } from "../../clients/marathon/definitions/podFields";
 import { jobDialect, jobFields, scheduleDialect, scheduleFields } from "../../clients/metronome/definitions/fields";
+import { escapePattern } from "../../common/formats/pattern";
 import { describeAllowed, describeIgnored } from "./definitionFields";
 
 /** The keywords that end in `Message` are extensions of VS Code and the YAML language server. Validators ignore them. */
@@ -22,9 +23,7 @@ const mapValues = <From, To>(object: Readonly<Record<string, From>>, map: (value
 /** JSON Schema has no flag for ignoring the letter case. */
 function matchAnyCase(words: readonly string[]): string {
     const patterns = words.map((word) =>
-        word
-            .replace(/[$()*+.?[\\\]^{|}]/g, "\\$&")
-            .replace(/[a-z]/gi, (letter) => `[${letter.toUpperCase()}${letter.toLowerCase()}]`),
+        escapePattern(word).replace(/[a-z]/gi, (letter) => `[${letter.toUpperCase()}${letter.toLowerCase()}]`),
     );
     return `^(?:${patterns.join("|")})$`;
 }

@@ -135,7 +135,7 @@ const placeMonitors = ({ monitoring }: SiteConfig): Placement[] =>
         ],
     );
 
-/** It has no placement: every host that runs a service also has one, if the site is monitored. */
+/** The node exporter has no placement: it runs on every host that has a service, if the site is monitored. */
 export const nodeExporterPort = ({ monitoring }: SiteConfig): Port => ({
     field: "nodeExporterPort",
     value: monitoring?.nodeExporterPort,

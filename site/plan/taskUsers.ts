@@ -9,7 +9,7 @@ export function taskUserOf(principal: string): string {
     return `task-${name.slice(0, 20)}-${createHash("sha256").update(principal).digest("hex").slice(0, 6)}`;
 }
 
-/** Lets all pools create those of the candidates that are used, unless a pool declares them itself. */
+/** Adds each candidate that is in use to every pool that does not declare it. */
 export function withPoolUsers(site: SiteConfig, candidates: readonly string[], used: readonly string[]): SiteConfig {
     const created = candidates.filter((name) => used.includes(name));
     const pools = Object.entries(site.pools).map(([poolName, pool]) => {
