@@ -11,30 +11,25 @@ export * from "./provider/sdk";
 export type * from "./site/plan/types";
 export type { SiteDeclaration } from "./site/schema";
 export { HostBackups, type HostBackupsArgs } from "./components/backup/hostBackups";
-export { BareMetalHost } from "./components/baremetal/bareMetalHost";
+export { BareMetalHost, type BareMetalHostArgs, type BareMetalHostOptions } from "./components/baremetal/bareMetalHost";
 export { Discovery, type DiscoveryArgs, LoadBalancer } from "./components/discovery/discovery";
-export { MarathonService } from "./components/marathon/marathonService";
+export { type MarathonDeclaration, MarathonService } from "./components/marathon/marathonService";
 export { MarathonWork, type MarathonWorkArgs } from "./components/marathon/marathonWork";
-export { AgentPool, type AgentPoolArgs } from "./components/mesos/agentPool";
-export {
-    type IMesosMasters,
-    type MasterEndpoint,
-    MesosMasters,
-    type MesosMastersArgs,
-} from "./components/mesos/mesosMasters";
+export { AgentPool, type PoolDeclaration } from "./components/mesos/agentPool";
+export type { AgentPoolArgs } from "./components/mesos/agents";
+export type { IMesosMasters, MasterEndpoint, MesosMastersArgs } from "./components/mesos/masters";
+export { type MastersDeclaration, MesosMasters } from "./components/mesos/mesosMasters";
 export { OperatorSettings, type OperatorSettingsArgs } from "./components/mesos/operatorSettings";
-export { MesosSite, type MesosSiteArgs } from "./components/mesosSite";
-export { MetronomeService } from "./components/metronome/metronomeService";
+export { MesosSite, type MesosSiteArgs, type MesosSiteDeclaration } from "./components/mesosSite";
+export { type MetronomeDeclaration, MetronomeService } from "./components/metronome/metronomeService";
 export { MetronomeWork, type MetronomeWorkArgs } from "./components/metronome/metronomeWork";
 export { Monitoring, type MonitoringArgs } from "./components/monitoring/monitoring";
-export type { IHost } from "./components/shared/host";
+export { type OpenStackDeclaration, OpenStackHost, type OpenStackHostArgs } from "./components/openstack/openStackHost";
+export type { DeclaredHost, IHost } from "./components/shared/host";
 export type { SiteContext } from "./components/shared/serviceHost";
 export type { IScheduler, SchedulerServiceArgs } from "./components/shared/schedulerService";
-export {
-    type IZooKeeperEnsemble,
-    ZooKeeperEnsemble,
-    type ZooKeeperEnsembleArgs,
-} from "./components/zookeeper/zooKeeperEnsemble";
+export type { IZooKeeperEnsemble, ZooKeeperEnsembleArgs } from "./components/zookeeper/ensemble";
+export { type ZooKeeperDeclaration, ZooKeeperEnsemble } from "./components/zookeeper/zooKeeperEnsemble";
 export type { WorkloadOutputs } from "./components/workload";
 
 export { DaskClusters, Notebooks, type NotebooksArgs } from "./workloads/analysis/component";

@@ -1,6 +1,8 @@
 /** The program of a stack: declares its site and exports what people and tools need to know. */
-import { MesosSite } from "./components/mesosSite";
 import { quietShutdown } from "./components/shared/quietShutdown";
+import { stackSecrets } from "./components/shared/stackConfig";
+import { Site } from "./components/site/site";
+import { wholeLayout } from "./components/site/wholeLayout";
 import "./workloads/components";
 
 // The SDK takes a stack trace for every promise and every resource and looks each frame up in source maps: on a large site that
@@ -11,7 +13,7 @@ if (process.env["PULUMI_MESOS_STACK_TRACES"] === undefined) {
 }
 quietShutdown();
 
-const site = new MesosSite();
+const site = new Site({ secrets: stackSecrets }, wholeLayout());
 
 export const cluster = site.cluster;
 export const endpoints = site.endpoints;

@@ -14,7 +14,17 @@ import { formatIssues, planSite, type PlanResult, type SitePlan } from "../site"
 import { type LoadedStack, loadStack } from "../site/load";
 import type { SiteConfig } from "../site/schema";
 import { UsageError } from "./commandLine";
+import type { SiteRecord } from "../site/deployed/record";
 import "../workloads";
+
+/** A site that a program declares, from the state. */
+export interface RecordedSite extends Omit<SiteRecord, "declaration"> {
+    readonly cluster: string;
+    /** As under `pulumi-mesos:site` in a stack file. */
+    readonly config: unknown;
+    /** Ids of the stack's apps, pods and jobs. */
+    readonly workIds: readonly string[];
+}
 
 export interface StackLocation {
     /** As Pulumi accepts it: `NAME`, `ORGANIZATION/NAME` or `ORGANIZATION/PROJECT/NAME`. */
@@ -23,6 +33,8 @@ export interface StackLocation {
     readonly folder: string;
     /** The path of the stack file. */
     readonly file: string;
+    /** @default - the stack file declares the site */
+    readonly recorded?: RecordedSite;
 }
 
 /** The project of a folder; by default that of the current one, or of this package when that belongs to none. */
@@ -64,18 +76,26 @@ export function planStackFile(file: string): { readonly stack: LoadedStack; read
     return { stack, result: "issues" in result ? { issues: stack.locate(result.issues, file) } : result };
 }
 
+export const planLocation = ({ file, recorded }: StackLocation): PlanResult =>
+    recorded === undefined ? planStackFile(file).result : planSite(recorded.config);
+
+/** @throws {Error} with every error in the declaration */
+export function requirePlan(location: StackLocation): { readonly plan: SitePlan; readonly site: SiteConfig } {
+    const result = planLocation(location);
+    const source = location.recorded === undefined ? location.file : "the site in the state";
+    if ("issues" in result) throw new Error(`${source} has errors\n${formatIssues(result.issues)}`);
+    return result;
+}
+
 /**
- * Plans the site of a stack.
+ * Plans the site of a stack file.
  *
  * @param folder the folder of Pulumi.yaml
  * @throws {UsageError} when there is no stack file
  * @throws {Error} with every error in the stack file
  */
 export function planStack(stack: string, folder: string): { readonly plan: SitePlan; readonly site: SiteConfig } {
-    const { file } = locateStack({ stack, cwd: folder });
-    const { result } = planStackFile(file);
-    if ("issues" in result) throw new Error(`${file} has errors\n${formatIssues(result.issues)}`);
-    return result;
+    return requirePlan(locateStack({ stack, cwd: folder }));
 }
 
 /**

@@ -2,7 +2,7 @@
 import type { Credential } from "../clients/credential";
 import { withAuthorities } from "../site/plan/certificates";
 import type { SitePlan } from "../site/plan/types";
-import { readStackOutput } from "./stack";
+import { readStackOutput, type StackLocation } from "./stack";
 
 /** @returns undefined, with the reason on standard error, when the output is not available */
 function tryStackOutput(stack: string, folder: string, name: string, what: string): unknown {
@@ -24,10 +24,19 @@ export interface StackSecrets {
 }
 
 /** Reads the outputs of the last `up`. Without one, the command continues without them. */
-export function readStackSecrets(stack: string, folder: string, plan: SitePlan): StackSecrets {
+export function readStackSecrets({ stack, folder, recorded }: Omit<StackLocation, "file">, plan: SitePlan): StackSecrets {
+    if (recorded !== undefined) {
+        const { principal, secret } = plan.operator;
+        const authorities = plan.certificates && recorded.authorities;
+        return completePlan(plan, { principal, secret: recorded.secrets[secret] ?? "" }, authorities);
+    }
     const operator = tryStackOutput(stack, folder, "operator", "the operator's credential") as Credential | undefined;
     const authorities =
         plan.certificates && tryStackOutput(stack, folder, "authorities", "the certificates of the site's authority");
+    return completePlan(plan, operator, authorities);
+}
+
+function completePlan(plan: SitePlan, operator: Credential | undefined, authorities: unknown): StackSecrets {
     return typeof authorities === "string"
         ? { operator, authorities, plan: withAuthorities(plan, authorities) }
         : { operator, authorities: undefined, plan };

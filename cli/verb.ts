@@ -219,3 +219,6 @@ export const collect = (value: string, earlier: string[] | undefined): string[] 
 
 /** The values of the options that a function declares. */
 export type OptionsOf<Declare extends () => { opts: () => unknown }> = ReturnType<ReturnType<Declare>["opts"]>;
+
+/** For verbs that also work on sites that a program declares. */
+export const clusterOption = () => new Option("--cluster <NAME>", "the site, if the stack's program declares several");

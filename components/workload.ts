@@ -30,6 +30,8 @@ export interface WorkloadSite {
     /** The components that earlier workloads of the registry have offered to later ones. */
     readonly offered: pulumi.Resource[];
     readonly options: pulumi.ComponentResourceOptions;
+    /** The resource name of a component in this site. */
+    readonly scoped: (name: string) => string;
 }
 
 /** Also called for sites that do not declare the workload. @returns its outputs */

@@ -1,5 +1,5 @@
 /** Creates backups. A backup is stored only after a real ZooKeeper server and a real master have started from its data. */
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
 import { encryptFor } from "../../clients/age";
 import type { BackupStore } from "../../clients/backups/backupStore";
@@ -67,7 +67,7 @@ async function backUpState({ site, stack }: RescueContext, recipients: readonly 
             volumes: listVolumes(state.resources),
         },
         state: state.text,
-        stackFile: readFileSync(site.file, "utf8"),
+        stackFile: existsSync(site.file) ? readFileSync(site.file, "utf8") : "",
     };
     const file = await encryptFor(recipients, gzipSync(JSON.stringify(content)));
     return { part: "pulumi", file, facts: content.facts };

@@ -16,6 +16,7 @@ import { PulumiStack } from "./pulumiStack";
 import { restoreSite } from "./restore";
 import { readSite, requireBackup, requirementsFor, type RescueContext, type RescueSite } from "./site";
 import { connectMachines, openSiteStore } from "./siteStore";
+import { locateSite } from "../recordedSite";
 
 const printLine = (text: string): boolean => process.stdout.write(`${text}\n`);
 
@@ -23,6 +24,7 @@ const printLine = (text: string): boolean => process.stdout.write(`${text}\n`);
 export interface RescueOptions {
     readonly stack?: string;
     readonly cwd?: string;
+    readonly cluster?: string;
     readonly identity?: string;
     readonly from?: string;
     readonly to?: string;
@@ -159,7 +161,8 @@ const commands: Readonly<Record<RescueCommand, Command>> = {
 };
 
 async function prepareCall({ needsHosts, changesStack }: Command, options: RescueOptions): Promise<Call> {
-    const location = locateStack(options);
+    // Commands that change the stack address its resources by the names that a stack file gives them.
+    const location = changesStack ? locateStack(options) : await locateSite(options);
     Object.assign(process.env, prepareCloudVariables(location, "change"));
     const declared = readSite(location);
     const writable = new PulumiStack(declared.folder, declared.stack);

@@ -7,7 +7,7 @@ import { expandHosts, resolveHosts } from "../../site/plan/hosts";
 import { frameworkStates } from "../../site/plan/zookeeperRoot";
 import type { SiteConfig } from "../../site/schema";
 import { listSchedulerPlans } from "../../site/workloads/workload";
-import { planStackFile, type StackLocation } from "../stack";
+import { planLocation, type StackLocation } from "../stack";
 import type { HostPart, Requirements } from "./manifest";
 import type { Progress } from "./progress";
 import type { PulumiStack } from "./pulumiStack";
@@ -49,7 +49,7 @@ export function findMembers(site: SiteConfig, plan: SitePlan): RescueSite["membe
 
 /** @throws {UserError} with all faults of the stack file */
 export function readSite(location: StackLocation): RescueSite {
-    const { result } = planStackFile(location.file);
+    const result = planLocation(location);
     if ("issues" in result)
         throw new UserError(`the stack file is invalid; nothing was changed\n${formatIssues(result.issues)}`);
     const { site, plan } = result;
@@ -57,10 +57,10 @@ export function readSite(location: StackLocation): RescueSite {
 }
 
 /** @throws {UserError} when the stack file has no `backup` */
-export function requireBackup({ site, file }: RescueSite): NonNullable<SiteConfig["backup"]> {
+export function requireBackup({ site, file, recorded }: RescueSite): NonNullable<SiteConfig["backup"]> {
     if (site.backup === undefined)
         throw new UserError(
-            `${file} declares no backup\n  fix: run age-keygen -o KEYFILE, keep that file safe, and declare its public key:\n    backup: { recipients: ["age1…"] }`,
+            `${recorded === undefined ? file : "the program"} declares no backup\n  fix: run age-keygen -o KEYFILE, keep that file safe, and declare its public key:\n    backup: { recipients: ["age1…"] }`,
         );
     return site.backup;
 }

@@ -1,6 +1,6 @@
 /** The verbs for backups and for recovery. */
 import { Option } from "@commander-js/extra-typings";
-import { collect, type ExitStatuses, stackVerb, Verb } from "../verb";
+import { clusterOption, collect, type ExitStatuses, stackVerb, Verb } from "../verb";
 import type { RescueCommand, RescueOptions } from "./cli";
 
 const LOCATION = "a folder, ssh://user@host/folder or s3://bucket/folder; default: backup.to in the stack file";
@@ -55,6 +55,7 @@ const createVerb = () =>
         options: [
             new Option("--to <LOCATION>", LOCATION).conflicts("from"),
             new Option("--from <LOCATION>", "the same as --to"),
+            clusterOption(),
             checkOption(),
         ],
         exitStatuses: { 0: "the backup is stored, and all checks passed", 1: "it was refused, or has failed" },
@@ -64,7 +65,7 @@ const listVerb = () =>
     declareVerb("list", {
         title: "backup list",
         summary: "list the backups",
-        options: [fromOption(), checkOption().hideHelp()],
+        options: [fromOption(), clusterOption(), checkOption().hideHelp()],
         exitStatuses: { 0: "success, also if there are no backups", 1: "the backups cannot be listed" },
     });
 
@@ -72,7 +73,7 @@ const inspectVerb = () =>
     declareVerb("inspect", {
         title: "backup inspect",
         summary: "check the latest backup of each part, and decrypt it if a key is given",
-        options: [...readOptions(), checkOption().hideHelp()],
+        options: [...readOptions(), clusterOption(), checkOption().hideHelp()],
         exitStatuses: { 0: "the backup can be used", 1: "it cannot be used, or cannot be read" },
     });
 

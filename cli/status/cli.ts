@@ -15,7 +15,7 @@ import { createReport, type Report } from "../report/report";
 import { runPreview } from "../report/runPreview";
 import { connectBastion } from "../rescue/cloud/connections";
 import { PulumiStack } from "../rescue/pulumiStack";
-import { locateStack, planStack, type StackLocation } from "../stack";
+import { requirePlan, type StackLocation } from "../stack";
 import { readStackSecrets, type StackSecrets } from "../stackSecrets";
 import { readPasswords } from "../why/command";
 import { planDeclaredWork } from "../why/declaredWork";
@@ -29,6 +29,7 @@ import { parsePort, serveStatus } from "./serve";
 import { formatTable } from "./table";
 import { readUndeclared } from "./undeclared";
 import type { StatusOptions } from "./verb";
+import { locateSite } from "../recordedSite";
 
 async function findDrift(stack: string, folder: string): Promise<string[]> {
     let report: Report;
@@ -56,7 +57,7 @@ async function prepareServers(
     const metronome = site.metronome && schedulerServer("metronome", site, plan);
     const passwords = await readPasswords(location, [marathon, metronome]);
     return () => {
-        const work = planDeclaredWork(location.file, location.folder, site, plan);
+        const work = planDeclaredWork(location, site, plan);
         return new SiteServers(
             { plan, site, work, operator, passwords, ssh: openSsh },
             { marathon, metronome },
@@ -107,18 +108,19 @@ export async function showStatus({
     if (serve && (json || html !== undefined)) throw new UsageError("--serve excludes --json and --html");
     if (!serve && portOption !== undefined) throw new UsageError("--port needs --serve");
     const port = parsePort(portOption);
-    const location = locateStack(options);
+    let location = await locateSite(options);
     const { stack, folder } = location;
-    const { plan: declared, site } = planStack(stack, folder);
+    const { plan: declared, site } = requirePlan(location);
     const plan = await connectBastion(declared, new PulumiStack(folder, stack));
-    let secrets = readStackSecrets(stack, folder, plan);
+    let secrets = readStackSecrets(location, plan);
     let connect = await prepareServers(location, site, secrets);
     const readBackups = createBackupReader({ ...location, site, plan }, openSsh);
     let isRefused = false;
     const read = async (): Promise<SiteStatus> => {
         // An `up` in the meantime may have replaced the credential.
         if (isRefused) {
-            secrets = readStackSecrets(stack, folder, plan);
+            location = await locateSite(options);
+            secrets = readStackSecrets(location, plan);
             connect = await prepareServers(location, site, secrets);
         }
         const servers = connect();
@@ -131,7 +133,7 @@ export async function showStatus({
             urls: secureUrls(secrets.plan, site),
             routeToOthers: routeToOthers({ site, plan }),
             readBackups,
-            readUndeclared: () => readUndeclared(servers),
+            readUndeclared: () => readUndeclared(servers, location.recorded?.workIds),
             maxBackupHours: site.backup?.maxAgeHours,
             pages: listPages(plan, site),
             drift: drift ? await findDrift(stack, folder) : undefined,

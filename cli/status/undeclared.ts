@@ -10,8 +10,11 @@ function subtract(ids: readonly string[], declared: readonly string[]): string[]
     return ids.filter((id) => !known.has(id)).sort(compareNames);
 }
 
-/** @returns undefined when the site has neither Marathon nor Metronome */
-export async function readUndeclared(servers: SiteServers): Promise<UndeclaredWork | undefined> {
+/**
+ * @param recordedIds of the work that a program declares beside the site
+ * @returns undefined when the site has neither Marathon nor Metronome
+ */
+export async function readUndeclared(servers: SiteServers, recordedIds: readonly string[] = []): Promise<UndeclaredWork | undefined> {
     const { site, work } = servers.access;
     if (servers.marathon === undefined && servers.metronome === undefined) return undefined;
     const shared = (["marathon", "metronome"] as const).filter((kind) => site[kind]?.existing !== undefined);
@@ -26,9 +29,9 @@ export async function readUndeclared(servers: SiteServers): Promise<UndeclaredWo
     const declared = listDeclaredIds(work);
     const [apps, pods, jobs] = await Promise.all([servers.listIds("app"), servers.listIds("pod"), servers.listJobs()]);
     return {
-        apps: subtract(apps, declared.apps),
-        pods: subtract(pods, declared.pods),
-        jobs: subtract(jobs, [...declared.jobs, ...listNeeds(site, "temporaryJobs")]),
+        apps: subtract(apps, [...declared.apps, ...recordedIds]),
+        pods: subtract(pods, [...declared.pods, ...recordedIds]),
+        jobs: subtract(jobs, [...declared.jobs, ...recordedIds, ...listNeeds(site, "temporaryJobs")]),
         shared,
         unchecked: [...servers.failures.values()].sort(),
     };

@@ -1,5 +1,5 @@
 import { Option } from "@commander-js/extra-typings";
-import { type OptionsOf, stackVerb } from "../verb";
+import { clusterOption, type OptionsOf, stackVerb } from "../verb";
 
 const declareStatus = () =>
     stackVerb("status", {
@@ -10,6 +10,7 @@ const declareStatus = () =>
             3: "the status is not available",
         },
     })
+        .addOption(clusterOption())
         .option("--json", "print JSON")
         .option("--html <FILE>", "also write the status as a page")
         .addOption(new Option("--watch [SEC]", "repeat every SEC seconds, until Ctrl-C").preset("10"))

@@ -9,7 +9,7 @@ import { readMembers } from "../autoscale/members";
 import { hasColors, UsageError } from "../commandLine";
 import { connectBastion } from "../rescue/cloud/connections";
 import { PulumiStack } from "../rescue/pulumiStack";
-import { locateStack, planStack, type StackLocation } from "../stack";
+import { requirePlan, type StackLocation } from "../stack";
 import { readStackSecrets } from "../stackSecrets";
 import { type Answer, exitStatusOf, formatAnswer } from "./answer";
 import { planDeclaredWork } from "./declaredWork";
@@ -25,6 +25,7 @@ import { findTarget, type Target, unknownTarget } from "./findTarget";
 import { listFrameworks, listHosts, readWorkNames } from "./listTargets";
 import { SiteServers } from "./servers";
 import type { WhyOptions } from "./verb";
+import { locateSite } from "../recordedSite";
 
 async function explainTarget(servers: SiteServers, { kind, name }: Target, around: Surroundings): Promise<Answer> {
     switch (kind) {
@@ -66,11 +67,12 @@ export async function answerQuestion(
 
 /** Passwords of Marathon's and Metronome's APIs, by the names of their secrets. Without them, these servers refuse to answer. */
 export async function readPasswords(
-    { stack, folder }: StackLocation,
+    { stack, folder, recorded }: StackLocation,
     servers: readonly (ServerPlan | undefined)[],
 ): Promise<ReadonlyMap<string, string>> {
     const names = servers.flatMap((server) => server?.passwordSecret ?? []);
     if (names.length === 0) return new Map();
+    if (recorded !== undefined) return new Map(Object.entries(recorded.secrets));
     try {
         return await new PulumiStack(folder, stack).readSecrets(names);
     } catch (error) {
@@ -80,27 +82,26 @@ export async function readPasswords(
 }
 
 async function connect(location: StackLocation): Promise<SiteServers> {
-    const { stack, folder, file } = location;
-    const { plan: declared, site } = planStack(stack, folder);
+    const { stack, folder } = location;
+    const { plan: declared, site } = requirePlan(location);
     const state = new PulumiStack(folder, stack);
     const members = await readMembers(declared, state);
     const { plan, operator } = readStackSecrets(
-        stack,
-        folder,
+        location,
         await connectBastion(keepMembers(declared, members), state),
     );
     const marathon = site.marathon && schedulerServer("marathon", site, plan);
     const metronome = site.metronome && schedulerServer("metronome", site, plan);
     const passwords = await readPasswords(location, [marathon, metronome]);
-    const work = planDeclaredWork(file, folder, site, declared);
+    const work = planDeclaredWork(location, site, declared);
     return new SiteServers({ plan, site, work, operator, passwords, ssh: openSsh }, { marathon, metronome });
 }
 
 /** @returns the exit status */
-export async function showAnswer(query: string, { stack, cwd, kind, json }: WhyOptions): Promise<number> {
+export async function showAnswer(query: string, { kind, json, ...options }: WhyOptions): Promise<number> {
     if (query === "") throw new UsageError("give a name, such as /shop/web");
     const wantedKind = kind === "agent" ? "host" : kind;
-    const servers = await connect(locateStack({ stack, cwd }));
+    const servers = await connect(await locateSite(options));
     const answer = await answerQuestion(servers, query, wantedKind, Date.now());
     // If Marathon or Metronome could not be read, the answer says so where it matters.
     const mastersFailure = servers.failures.get("Mesos");

@@ -1,4 +1,5 @@
 /** Apps, pods and jobs as the stack file declares them, to find what was never created and what differs. */
+import { existsSync } from "node:fs";
 import { changedFields } from "../../clients/definitions/compare";
 import {
     type App,
@@ -11,17 +12,20 @@ import {
 import { normalizeJob } from "../../clients/metronome/definitions";
 import { isObject, type Json, type JsonObject } from "../../common/json";
 import { planSiteWork, type SitePlan, secretsIn, type WorkPlan } from "../../site";
-import { loadStack } from "../../site/load";
+import { loadStack, parseStack } from "../../site/load";
 import { listAllWork } from "../../site/plan/work";
 import type { SiteConfig } from "../../site/schema";
+import type { StackLocation } from "../stack";
 
-/**
- * @param file the stack file
- * @param folder the folder of Pulumi.yaml
- * @returns undefined when a definition has errors: `check` shows them
- */
-export function planDeclaredWork(file: string, folder: string, site: SiteConfig, plan: SitePlan): WorkPlan | undefined {
-    const result = planSiteWork(site, plan, folder, loadStack(file).values);
+/** @returns undefined when a definition has errors: `check` shows them */
+export function planDeclaredWork(
+    { file, folder, recorded }: Omit<StackLocation, "stack">,
+    site: SiteConfig,
+    plan: SitePlan,
+): WorkPlan | undefined {
+    const { values } = existsSync(file) ? loadStack(file) : parseStack("");
+    // A program may have given secrets that the stack file lacks.
+    const result = planSiteWork(site, plan, folder, recorded ? { ...values, hasSecret: () => true } : values);
     return "work" in result ? result.work : undefined;
 }
 

@@ -1,5 +1,5 @@
 import { Option } from "@commander-js/extra-typings";
-import { type OptionsOf, stackVerb } from "../verb";
+import { clusterOption, type OptionsOf, stackVerb } from "../verb";
 
 const declareWhy = () =>
     stackVerb("why", {
@@ -22,6 +22,7 @@ const declareWhy = () =>
                 "what is meant, where several have the name; agent is the same as host",
             ).choices(["app", "pod", "job", "host", "agent", "framework"] as const),
         )
+        .addOption(clusterOption())
         .option("--json", "print JSON");
 
 export type WhyOptions = OptionsOf<typeof declareWhy>;

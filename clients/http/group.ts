@@ -7,6 +7,7 @@ import { UnreachableError, UserError } from "../../common/errors";
 import { authorizationHeader } from "../credential";
 import type { Route } from "../ssh/connection";
 import { type HttpRequest, readText, type RequestError, sendRequest, timeoutFor } from "./request";
+import { UNKNOWN } from "../../common/json";
 
 export interface Endpoint {
     /** Base URLs of the servers, e.g. ["http://10.0.0.1:8080"]. */
@@ -165,7 +166,8 @@ export class HttpGroup {
 
     /** Asks each server once. @returns the first successful response's body; undefined when there is none */
     public async tryGet(path: string, timeoutMs: number): Promise<unknown> {
-        for (const base of this.endpoint.urls) {
+        // A preview may not know them.
+        for (const base of this.endpoint.urls.filter((url) => url !== UNKNOWN)) {
             const response = await this.requestOnce("GET", new URL(path, base).href, undefined, timeoutMs).catch(
                 () => undefined,
             );

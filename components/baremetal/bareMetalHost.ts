@@ -1,12 +1,40 @@
-import type { IHost } from "../shared/host";
+import type * as pulumi from "@pulumi/pulumi";
+import type { SiteDeclaration } from "../../site/schema";
+import { type DeclaredHost, hostFields } from "../shared/host";
+import type { WithInputs } from "../site/inputs";
+
+type Entry = Extract<NonNullable<SiteDeclaration["hosts"]>[string], { kind: "bareMetal" }>;
+
+/** The fields of an entry under [`hosts`](../../docs/reference.md#hosts). */
+export interface BareMetalHostArgs extends WithInputs<Omit<Entry, "kind" | "protect">> {
+    /** The host that it is reached through. @default - as `ssh` says */
+    readonly bastion?: DeclaredHost;
+}
+
+export interface BareMetalHostOptions {
+    /** Resources that must exist before the host is configured, besides those of its Outputs. @default - none */
+    readonly dependsOn?: readonly pulumi.Resource[];
+    /** Refuse to remove its services. @default false */
+    readonly protect?: boolean;
+}
 
 /**
- * A registered host. The site configures services on it, and never installs or wipes the machine.
+ * A machine that exists, or that another resource creates. The site configures services on it, and never installs or wipes it.
  *
  * It is not a Pulumi resource: there is nothing to create, and the engine needs time for each resource.
  */
-export class BareMetalHost implements IHost {
-    public readonly dependsOn = [];
+export class BareMetalHost implements DeclaredHost {
+    public readonly dependsOn: readonly pulumi.Resource[];
+    public readonly declaration: DeclaredHost["declaration"];
 
-    public constructor(public readonly name: string) {}
+    /** @param args may be left out for a host of a `SiteContext`, whose plan has its address */
+    public constructor(
+        public readonly name: string,
+        args?: BareMetalHostArgs,
+        { dependsOn = [], protect }: BareMetalHostOptions = {},
+    ) {
+        this.dependsOn = dependsOn;
+        const fields = { ...hostFields("bareMetal", args ?? {}), protect };
+        this.declaration = { title: `BareMetalHost "${name}"`, fields, bastion: args?.bastion };
+    }
 }

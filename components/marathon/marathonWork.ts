@@ -14,6 +14,7 @@ import { protectIf } from "../shared/protection";
 import type { IScheduler } from "../shared/schedulerService";
 import { areVolumesGuarded, declaredDeployment } from "../shared/volumeGuard";
 import { createInOrder, fillDefinition, type RoutedServer, type SecretLookup, serverArgs } from "../shared/work";
+import { scopedName } from "../shared/scope";
 
 export interface MarathonWorkArgs {
     /** Access to Marathon, and how its deployments are awaited. */
@@ -44,12 +45,12 @@ function deploymentArgs({ server: plan, secret }: MarathonItemArgs): DeploymentA
 }
 
 /** Tells the check of volumes about an app or pod. */
-function declareItem({ kind, definition }: WorkPlan["items"][number], { server }: MarathonItemArgs): void {
+function declareItem({ kind, definition }: WorkPlan["items"][number], { server }: MarathonItemArgs, parent: pulumi.Resource | undefined): void {
     const facts = { ...factsFromFlags(server), enforcedGroups: server.enforcedGroups };
     const normal = (kind === "app" ? normalizeApp : normalizePod)(definition, facts);
     // A default role may come from the running server, whose flags and groups the plugin reads.
     const isRoleKnown = definition["role"] !== undefined || normal["role"] !== facts.role;
-    declaredDeployment().items.push({ kind, definition: isRoleKnown ? normal : omitKeys(normal, "role") });
+    declaredDeployment(parent).items.push({ kind, definition: isRoleKnown ? normal : omitKeys(normal, "role") });
 }
 
 /** Registers one app or pod. @param volumeApps ids of all apps with persistent volumes */
@@ -70,9 +71,9 @@ export function createMarathonItem(
         // After `up --replace`, the engine would otherwise try the refused deletion again in every run.
         deleteBeforeReplace: true,
     };
-    declareItem(item, args);
+    declareItem(item, args, opts.parent);
     return new Item(
-        item.name,
+        scopedName(opts.parent, item.name),
         { ...deploymentArgs(args), definition, agents: args.agents, confirmed, ...volumeArgs },
         hasVolumes ? { ...opts, ...volumeOpts } : opts,
     );
@@ -87,7 +88,7 @@ export class MarathonWork extends pulumi.ComponentResource {
         const groups = args.groups.map(
             ({ id, dependencies, members, enforceRole }) =>
                 new MarathonGroup(
-                    id.slice(1),
+                    scopedName(this, id.slice(1)),
                     { server, groupId: id, dependencies, members, enforceRole },
                     { parent: this, dependsOn: [...service.ready] },
                 ),

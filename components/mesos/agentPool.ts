@@ -1,63 +1,38 @@
-import * as pulumi from "@pulumi/pulumi";
-import type { ServerArgs } from "../../provider/sdk";
-import type { HostSpec } from "../../site/plan/types";
-import { waitForRegistration } from "../shared/outputs";
-import { createHostConfig, type SiteContext } from "../shared/serviceHost";
-import { declaredDeployment } from "../shared/volumeGuard";
-import type { IMesosMasters } from "./mesosMasters";
+import type * as pulumi from "@pulumi/pulumi";
+import type { SiteDeclaration } from "../../site/schema";
+import type { DeclaredHost } from "../shared/host";
+import type { WithInputs } from "../site/inputs";
+import { draftOf, SitePart } from "../site/part";
+import { type AgentPoolArgs, createAgents, type IAgentPool } from "./agents";
+import type { MesosMasters } from "./mesosMasters";
 
-export interface AgentPoolArgs {
-    /** The plan of each agent. */
-    readonly agents: readonly HostSpec[];
-    readonly masters: IMesosMasters;
-    /**
-     * Starts the tasks of an agent elsewhere before they are ended there.
-     * @default - none: apps have fewer instances until the agent is drained
-     */
-    readonly marathon?: ServerArgs;
-    readonly site: SiteContext;
+/** The fields of an entry under [`pools`](../../docs/reference.md#pools). */
+export interface PoolDeclaration extends WithInputs<Omit<NonNullable<SiteDeclaration["pools"]>[string], "hosts" | "autoscale">> {
+    readonly hosts: readonly DeclaredHost[];
+    readonly masters: MesosMasters;
 }
 
-/**
- * Registrations of a pool that are in progress at the same time. The engine works on fewer at once, and each that waits keeps its
- * request and its promises in memory: several GiB for ten thousand hosts.
- */
-const MAX_REGISTRATIONS = 256;
-
 /** Agents with the same settings. An agent that leaves the pool is drained before its host is removed. */
-export class AgentPool extends pulumi.ComponentResource {
+export class AgentPool extends SitePart implements IAgentPool {
     /**
      * Resolves when all agents are registered with the engine. The program must not end before.
-     * @default - undefined for up to 256 agents, which the constructor registers
+     * @default - undefined for up to 256 agents, which are registered at once
      */
     public readonly registered: Promise<void> | undefined;
 
-    public constructor(
-        name: string,
-        { agents, masters, marathon, site }: AgentPoolArgs,
-        opts?: pulumi.ComponentResourceOptions,
-    ) {
-        super("pulumi-mesos:mesos:AgentPool", name, {}, opts);
-        const createAgent = (agent: HostSpec): pulumi.Resource =>
-            createHostConfig(agent, site, { parent: this, dependsOn: masters.ready }, { marathon });
-        const first = agents.slice(0, MAX_REGISTRATIONS).map(createAgent);
-        if (agents.length <= MAX_REGISTRATIONS) {
-            this.registerOutputs({});
+    public constructor(name: string, args: PoolDeclaration | AgentPoolArgs, opts?: pulumi.ComponentResourceOptions) {
+        super("mesos:AgentPool", name, "site" in args ? undefined : draftOf(args.masters, "masters"), opts);
+        if ("site" in args) {
+            this.registered = createAgents(this, args).registered;
             return;
         }
-        // The check of volumes comes before the other agents are registered, and must not take them for removed.
-        for (const agent of agents.slice(MAX_REGISTRATIONS)) declaredDeployment().services.push(agent);
-        // Shared by all of the following loops: each takes the next agent.
-        const remaining = agents.slice(MAX_REGISTRATIONS).values();
-        const createAfter = async (previous: pulumi.Resource): Promise<void> => {
-            await waitForEnd(previous);
-            for (const agent of remaining) await waitForEnd(createAgent(agent));
-        };
-        this.registered = Promise.all(first.map(createAfter)).then(() => this.registerOutputs({}));
+        const { hosts, masters, ...fields } = args;
+        const draft = draftOf(masters, "masters");
+        draft.addPool(name, this.origin, { ...fields, hosts: draft.addHosts(hosts) });
+        // The SDK waits for outputs, but not for resources that a large pool has yet to register.
+        this.registerOutputs(draft.outputs.describe(async () => {
+ await this.registered;
+ return {};
+ }));
     }
-}
-
-/** Also resolves when the registration fails: the engine then ends the run. */
-async function waitForEnd(resource: pulumi.Resource): Promise<void> {
-    await waitForRegistration(resource).catch(() => undefined);
 }

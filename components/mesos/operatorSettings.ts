@@ -4,6 +4,7 @@ import { type MastersArgs, MesosMaintenance, MesosQuota, MesosReservation, Mesos
 import type { WorkPlan } from "../../site/plan/work";
 import { protectIf } from "../shared/protection";
 import { areVolumesGuarded, declaredDeployment } from "../shared/volumeGuard";
+import { scopedName } from "../shared/scope";
 
 export interface OperatorSettingsArgs extends Pick<WorkPlan, "quotas" | "weights" | "maintenance" | "reservations"> {
     readonly masters: MastersArgs;
@@ -27,11 +28,11 @@ export class OperatorSettings extends pulumi.ComponentResource {
         const afterAgents = { ...options, dependsOn: [...after, ...args.pools.values()] };
         for (const quota of quotas) {
             const hasGuarantees = Object.keys(quota.guarantees).length > 0;
-            new MesosQuota(quota.role, { ...masters, ...quota }, hasGuarantees ? afterAgents : options);
+            new MesosQuota(scopedName(this, quota.role), { ...masters, ...quota }, hasGuarantees ? afterAgents : options);
         }
-        for (const { role, weight } of weights) new MesosWeight(role, { ...masters, role, weight }, options);
+        for (const { role, weight } of weights) new MesosWeight(scopedName(this, role), { ...masters, role, weight }, options);
         for (const { name: window, machines, start, durationSec } of maintenance)
-            new MesosMaintenance(window, { ...masters, machines, start, durationSec }, options);
+            new MesosMaintenance(scopedName(this, window), { ...masters, machines, start, durationSec }, options);
         for (const reservation of reservations) this.createReservation(reservation, args);
         this.registerOutputs({});
     }
@@ -42,9 +43,9 @@ export class OperatorSettings extends pulumi.ComponentResource {
     ): void {
         const agents = pools.get(pool ?? "");
         const hasVolumes = Object.keys(volumes).length > 0;
-        declaredDeployment().reservations.push({ hostname, role, labels, volumes });
+        declaredDeployment(this).reservations.push({ hostname, role, labels, volumes });
         new MesosReservation(
-            name,
+            scopedName(this, name),
             {
                 ...masters,
                 hostname,

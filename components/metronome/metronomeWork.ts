@@ -3,6 +3,7 @@ import { MetronomeJob, MetronomeSchedule } from "../../provider/sdk";
 import type { JobItem } from "../../site/plan/workItems";
 import type { IScheduler } from "../shared/schedulerService";
 import { createInOrder, fillDefinition, type RoutedServer, type SecretLookup, serverArgs } from "../shared/work";
+import { scopedName } from "../shared/scope";
 
 export interface MetronomeWorkArgs {
     /** Access to Metronome. */
@@ -15,10 +16,11 @@ export interface MetronomeWorkArgs {
 
 /** Registers one job, and its schedule if it has one. */
 export function createMetronomeJob(
-    { name, definition, schedule }: JobItem,
+    { name: jobName, definition, schedule }: JobItem,
     { server: plan, secret }: Pick<MetronomeWorkArgs, "server" | "secret">,
     opts: pulumi.CustomResourceOptions,
 ): pulumi.CustomResource {
+    const name = scopedName(opts.parent, jobName);
     const server = serverArgs(plan, secret);
     const job = new MetronomeJob(name, { server, definition: fillDefinition(definition, secret) }, opts);
     if (schedule !== undefined) {

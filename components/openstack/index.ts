@@ -1,5 +1,5 @@
 /** The virtual machines of a site, with their projects, networks and images. */
-import type * as pulumi from "@pulumi/pulumi";
+import * as pulumi from "@pulumi/pulumi";
 import { Lookup } from "../../provider/sdk";
 import type { InstancePlan, OpenStackPlan } from "../../site/plan/types";
 import { waitWithoutDependency } from "../shared/outputs";
@@ -11,6 +11,7 @@ import { planReplacements } from "./replacements";
 import { warnOfRecordedLists } from "./serverGroup";
 import { createNetwork, findNetwork, type SiteNetwork } from "./siteNetwork";
 import { NO_FAILURE, VirtualMachine } from "./virtualMachine";
+import { scopedName } from "../shared/scope";
 
 export interface VirtualMachines {
     readonly hosts: readonly VirtualMachine[];
@@ -27,21 +28,23 @@ export interface VirtualMachinesOptions {
     readonly services: ReadonlyMap<string, number>;
     /** Becomes part of the gate. @default - none */
     readonly checkVolumes?: VolumeCheck;
-    /** Parent of the projects. @default - the stack */
-    readonly parent?: pulumi.Resource;
+    /** Of the projects. */
+    readonly options: pulumi.ComponentResourceOptions;
+    /** Parent of a host's resources. @default - its project */
+    readonly parentOf?: (host: string) => pulumi.Resource | undefined;
 }
 
 /** Registers all virtual machines of a site, each in its project. */
 export function createVirtualMachines(
     plan: OpenStackPlan,
-    { confirmed, services, checkVolumes, parent }: VirtualMachinesOptions,
+    { confirmed, services, checkVolumes, options, parentOf }: VirtualMachinesOptions,
 ): VirtualMachines {
     if (plan.serverGroups.length > 0) warnOfRecordedLists();
     const clouds = checkClouds(plan);
     const gate = clouds.then(({ servers }) =>
         checkVolumes?.([...servers.values()].filter(({ status }) => status === "ERROR").map(({ name }) => name)),
     );
-    const projectOptions = { parent, dependsOn: waitWithoutDependency(gate) };
+    const projectOptions = pulumi.mergeOptions(options, { dependsOn: waitWithoutDependency(gate) });
     const projects = new Map(
         plan.projects.map((project) => [project.name, new Project(project, plan, projectOptions)]),
     );
@@ -55,6 +58,7 @@ export function createVirtualMachines(
         const machine = new VirtualMachine({
             plan: instance,
             project,
+            parent: parentOf?.(host) ?? project,
             cluster: plan.cluster,
             hooks: project.hooks,
             cloud: project.cloud,
@@ -80,7 +84,7 @@ function findImages({ images }: OpenStackPlan, projects: Projects): ReadonlyMap<
         images.map(({ name: alias, project: projectName, id, imageName, generation }) => {
             const project = getPlanned(projects, projectName);
             const args = { alias, cloud: project.cloud, generation, given: id, name: imageName };
-            return [alias, new Lookup(`image-${alias}`, { kind: "image", ...args }, { parent: project }).found];
+            return [alias, new Lookup(scopedName(project, `image-${alias}`), { kind: "image", ...args }, { parent: project }).found];
         }),
     );
 }

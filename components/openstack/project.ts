@@ -6,6 +6,7 @@ import { CloudProject, cloudRef } from "../../provider/sdk";
 import type { OpenStackPlan, ProjectPlan, SecurityGroupPlan, SecurityRulePlan } from "../../site/plan/types";
 import { type CloudHooks, createCloudHooks } from "./hooks";
 import { createServerGroup } from "./serverGroup";
+import { scopedName } from "../shared/scope";
 
 /**
  * The plugin's release, also in toolchain/engine/versions.mjs. The npm package asks for its own version, whose Terraform provider is two
@@ -35,16 +36,16 @@ export class Project extends pulumi.ComponentResource {
         site: OpenStackPlan,
         opts: pulumi.ComponentResourceOptions,
     ) {
-        super("pulumi-mesos:openstack:Project", plan.name, {}, opts);
+        super("pulumi-mesos:openstack:Project", scopedName(opts.parent, plan.name), {}, opts);
         this.cloud = cloudRef(plan);
-        this.hooks = createCloudHooks(plan.name, this.cloud, site.cluster);
+        this.hooks = createCloudHooks(scopedName(this, plan.name), this.cloud, site.cluster);
         const { projectId } = new CloudProject(
-            `project-${plan.name}`,
+            scopedName(this, `project-${plan.name}`),
             { project: plan.name, cloud: this.cloud },
             { parent: this },
         );
         this.provider = new openstack.Provider(
-            `openstack-${plan.name}`,
+            scopedName(this, `openstack-${plan.name}`),
             // Without the id, the plugin would use the project of the variable OS_PROJECT_ID.
             { ...providerArgs(plan), tenantId: projectId },
             { parent: this, version: PLUGIN_VERSION },
@@ -131,7 +132,7 @@ export class Project extends pulumi.ComponentResource {
 
     /** Names in OpenStack are unique in a project, those of resources in the whole stack. */
     private resourceName(name: string): string {
-        return `${this.plan.name}-${name}`;
+        return scopedName(this, `${this.plan.name}-${name}`);
     }
 }
 

@@ -3,6 +3,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import { Lookup } from "../../provider/sdk";
 import type { NetworkPlan } from "../../site/plan/types";
 import type { Project } from "./project";
+import { scopedName } from "../shared/scope";
 
 /** A network of machines, existing or created. */
 export interface SiteNetwork {
@@ -30,7 +31,7 @@ function findNetworkId(
     if ("id" in reference) return reference.id;
     const { name } = reference;
     const args = { alias: alias ?? name, cloud: project.cloud, name, generation: 1 };
-    return new Lookup(resource, { kind: "network", ...args }, { parent: project }).found;
+    return new Lookup(scopedName(project, resource), { kind: "network", ...args }, { parent: project }).found;
 }
 
 /** The name in OpenStack of a network that the site creates, and of its subnet and router. */
@@ -43,17 +44,17 @@ export function createNetwork(plan: NetworkPlan, cluster: string, project: Proje
     const { cidr, gateway, dns, routerTo } = plan;
     const name = networkName(cluster, plan.name);
     const opts = project.childOptions();
-    const network = new openstack.networking.Network(`network-${plan.name}`, { name }, opts);
+    const network = new openstack.networking.Network(scopedName(project, `network-${plan.name}`), { name }, opts);
     const subnet = new openstack.networking.Subnet(
-        `subnet-${plan.name}`,
+        scopedName(project, `subnet-${plan.name}`),
         { name, networkId: network.id, ipVersion: 4, cidr, gatewayIp: gateway, dnsNameservers: [...dns] },
         opts,
     );
     if (routerTo === undefined) return { id: network.id, subnet: subnet.id, routerInterfaces: [] };
     const externalNetworkId = findNetworkId(`network-${plan.name}-external`, routerTo, project);
-    const router = new openstack.networking.Router(`router-${plan.name}`, { name, externalNetworkId }, opts);
+    const router = new openstack.networking.Router(scopedName(project, `router-${plan.name}`), { name, externalNetworkId }, opts);
     const routerInterface = new openstack.networking.RouterInterface(
-        `router-${plan.name}-interface`,
+        scopedName(project, `router-${plan.name}-interface`),
         { routerId: router.id, subnetId: subnet.id },
         opts,
     );

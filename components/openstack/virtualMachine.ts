@@ -9,12 +9,14 @@ import { type CloudHooks, siteMark } from "./hooks";
 import type { Project } from "./project";
 import type { SiteNetwork } from "./siteNetwork";
 import { protectIf } from "../shared/protection";
+import { scopedName } from "../shared/scope";
 
 type DataVolume = NonNullable<NonNullable<IHost["machine"]>["volume"]>;
 
 export interface VirtualMachineArgs {
     readonly plan: InstancePlan;
     readonly project: Project;
+    readonly parent: pulumi.Resource;
     /** Name of the cluster. */
     readonly cluster: string;
     readonly cloud: CloudRef;
@@ -55,7 +57,7 @@ export class VirtualMachine implements IHost {
     public readonly machine: NonNullable<IHost["machine"]>;
 
     public constructor(private readonly args: VirtualMachineArgs) {
-        const { plan, project, cloud } = args;
+        const { plan, parent, cloud } = args;
         const { host, address, failureDomain } = plan;
         this.name = host;
         const port = this.createPort(host, failureDomain.network, address, failureDomain.subnet);
@@ -64,9 +66,9 @@ export class VirtualMachine implements IHost {
         const volume = this.createDataVolume(instance);
         const connection = this.createConnection(port);
         const machine = new Machine(
-            `${host}-machine`,
+            this.resourceName(`${host}-machine`),
             { host, instance: instance.id, cloud, connection },
-            { parent: project },
+            { parent },
         );
         this.dependsOn = [...attachments, machine];
         this.machine = {
@@ -77,6 +79,14 @@ export class VirtualMachine implements IHost {
                 .apply(([resolved, hostKeys]) => ({ ...resolved, hostKeys })),
             volume,
         };
+    }
+
+    private get options(): pulumi.CustomResourceOptions {
+        return { ...this.args.project.childOptions(), parent: this.args.parent };
+    }
+
+    private resourceName(name: string): string {
+        return scopedName(this.args.project, name);
     }
 
     /** @param name name in OpenStack, which the resource's name begins with */
@@ -92,7 +102,7 @@ export class VirtualMachine implements IHost {
         const subnetId = subnet ?? network.subnet ?? "";
         const securityGroupIds = [...plan.securityGroups.map((group) => project.securityGroup(group)), ...extraGroups];
         return new openstack.networking.Port(
-            `${name}-port`,
+            this.resourceName(`${name}-port`),
             {
                 name,
                 description: siteMark(cluster),
@@ -102,7 +112,7 @@ export class VirtualMachine implements IHost {
                 // project's default group.
                 ...(securityGroupIds.length > 0 ? { securityGroupIds } : { noSecurityGroups: true }),
             },
-            { ...project.childOptions(), ...hooks.port },
+            { ...this.options, ...hooks.port },
         );
     }
 
@@ -111,7 +121,7 @@ export class VirtualMachine implements IHost {
         const group = project.serverGroup(plan.tier);
         const isRootLogin = (plan.connection.user ?? "root") === "root";
         return new openstack.compute.Instance(
-            `${plan.host}-instance`,
+            this.resourceName(`${plan.host}-instance`),
             {
                 name: plan.host,
                 flavorName: plan.flavor,
@@ -129,7 +139,7 @@ export class VirtualMachine implements IHost {
                 },
             },
             {
-                ...project.childOptions(),
+                ...this.options,
                 protect: protectIf(plan.protect),
                 // The new instance uses the port of the old one.
                 deleteBeforeReplace: true,
@@ -175,27 +185,27 @@ export class VirtualMachine implements IHost {
     }
 
     private attachExtraNetworks(instance: openstack.compute.Instance): pulumi.Resource[] {
-        const { plan, project } = this.args;
+        const { plan } = this.args;
         return plan.extraNetworks.map(({ network, address }, index) => {
             const name = `${plan.host}-${network}`;
             const port = this.createPort(name, network, address, undefined);
             return new openstack.compute.InterfaceAttach(
-                `${name}-attachment${index === 0 ? "" : `-${index}`}`,
+                this.resourceName(`${name}-attachment${index === 0 ? "" : `-${index}`}`),
                 { instanceId: instance.id, portId: port.id },
-                project.childOptions(),
+                this.options,
             );
         });
     }
 
     /** The volume is attached by a resource of its own, so it survives a replacement of the instance. */
     private createDataVolume(instance: openstack.compute.Instance): DataVolume | undefined {
-        const { plan, project, confirmed, hooks } = this.args;
+        const { plan, confirmed, hooks } = this.args;
         const { dataVolume, failureDomain } = plan;
         if (dataVolume === undefined) return undefined;
         const { sizeGiB, type, mount, filesystem } = dataVolume;
         const name = `${plan.host}-data`;
         const volume = new openstack.blockstorage.Volume(
-            name,
+            this.resourceName(name),
             {
                 name,
                 size: sizeGiB,
@@ -204,30 +214,30 @@ export class VirtualMachine implements IHost {
                 enableOnlineResize: true,
             },
             {
-                ...project.childOptions(),
+                ...this.options,
                 protect: protectIf(plan.protect),
                 retainOnDelete: true,
                 ignoreChanges: confirmed ? [] : ["availabilityZone", "volumeType"],
             },
         );
         const attachment = new openstack.compute.VolumeAttach(
-            `${name}-attachment`,
+            this.resourceName(`${name}-attachment`),
             { instanceId: instance.id, volumeId: volume.id },
             // A volume can only be attached once.
-            { ...project.childOptions(), ...hooks.attachment, deleteBeforeReplace: true },
+            { ...this.options, ...hooks.attachment, deleteBeforeReplace: true },
         );
         return pulumi.all([volume.id, attachment.device]).apply(([id, device]) => ({ id, device, mount, filesystem }));
     }
 
     /** Uses the floating IP address if the machine has one. */
     private createConnection(port: openstack.networking.Port): ConnectionArgs {
-        const { plan, project, bastion } = this.args;
+        const { plan, bastion } = this.args;
         if (plan.floatingIpPool === undefined) return connectionThrough(bastion, plan.connection);
         const { routerInterfaces } = this.findNetwork(plan.failureDomain.network);
         const floatingIp = new openstack.networking.FloatingIp(
-            `${plan.host}-floating-ip`,
+            this.resourceName(`${plan.host}-floating-ip`),
             { pool: plan.floatingIpPool, portId: port.id },
-            { ...project.childOptions(), dependsOn: [...routerInterfaces] },
+            { ...this.options, dependsOn: [...routerInterfaces] },
         );
         return { ...plan.connection, jump: undefined, address: floatingIp.address };
     }

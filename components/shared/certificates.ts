@@ -11,6 +11,7 @@ import {
 import type { CertificatesPlan } from "../../site/plan/types";
 import { readStackValue } from "./stackConfig";
 import { protectIf } from "./protection";
+import { scopedName } from "./scope";
 
 /** The certificates that `adopt` has read from the hosts, by server. They decide which resources the program registers. */
 function readAdoptedCertificates(): AdoptedCertificates {
@@ -27,7 +28,7 @@ export class SiteCertificates extends pulumi.ComponentResource {
     public constructor(name: string, plan: CertificatesPlan, opts?: pulumi.ComponentResourceOptions) {
         super("pulumi-mesos:shared:SiteCertificates", name, {}, opts);
         const { protect, ...authorityArgs } = plan.authority;
-        const authority = new CertificateAuthority("authority", authorityArgs, {
+        const authority = new CertificateAuthority(scopedName(this, "authority"), authorityArgs, {
             parent: this,
             protect: protectIf(protect),
         });
@@ -43,7 +44,7 @@ export class SiteCertificates extends pulumi.ComponentResource {
             const existing = adopted[server];
             const signed =
                 existing === undefined
-                    ? new Certificate(server, { ...args, ...signingArgs }, { parent: this })
+                    ? new Certificate(scopedName(this, server), { ...args, ...signingArgs }, { parent: this })
                     : { certificate: pulumi.output(existing.certificate), key: pulumi.secret(existing.key) };
             values.set(certificateValue(server), signed.certificate);
             values.set(privateKeySecret(server), signed.key);

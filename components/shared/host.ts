@@ -20,6 +20,28 @@ export interface IHost {
     };
 }
 
+/** A host that a program passes to components: a `BareMetalHost` or an `OpenStackHost`. */
+export interface DeclaredHost extends IHost {
+    readonly declaration: {
+        /** For messages. */
+        readonly title: string;
+        /** Its entry under `hosts`. */
+        readonly fields: object;
+        /** The site's section `openstack`. @default - it is a registered host */
+        readonly openstack?: object;
+        readonly bastion?: DeclaredHost;
+    };
+    /** Parent of its machine. @default - it is a registered host */
+    readonly component?: pulumi.Resource;
+    /** Called when a site takes it. @param created resolves when the site has registered its resources */
+    join?(created: Promise<unknown>): void;
+}
+
+/** The entry under `hosts` of a host whose bastion is given as a host. */
+export function hostFields(kind: string, { bastion, ...fields }: { readonly bastion?: DeclaredHost; readonly ssh?: object }): object {
+    return { kind, ...fields, ssh: bastion === undefined ? fields.ssh : { ...fields.ssh, bastion: bastion.name } };
+}
+
 /**
  * Completes a connection whose jump host is a virtual machine of the site: its floating IP address and its host keys are known
  * only when it exists.

@@ -11,6 +11,7 @@ import { secretsIn } from "../../site/plan/secrets";
 import { fillMarks } from "./secrets";
 import { hostConnection, orderDependencies, type SiteContext } from "./serviceHost";
 import type { SecretLookup } from "./work";
+import { scopedName } from "./scope";
 
 /**
  * Relative to the folder of the program, where Pulumi starts plugins too. The state keeps the command, and a colleague's checkout lies
@@ -79,7 +80,7 @@ export class HostSetup extends pulumi.ComponentResource {
         const connection = pulumi.output(hostConnection(plan, site)) as pulumi.Output<Connection>;
         const dependsOn = [...(site.hosts.get(host)?.dependsOn ?? []), ...after];
         const command = new local.Command(
-            `${host}/${name}`,
+            scopedName(this, `${host}/${name}`),
             {
                 create: `${program} run`,
                 ...(undo !== undefined && { delete: `${program} undo` }),

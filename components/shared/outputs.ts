@@ -1,4 +1,4 @@
-/** Waits for Outputs of the SDK, which has the methods for it but leaves them out of its types. */
+/** Waits for Outputs and resources. The SDK has the means for that, but leaves some of them out of its types. */
 import * as pulumi from "@pulumi/pulumi";
 
 interface SettlingOutput<T> {
@@ -27,4 +27,15 @@ export async function waitForRegistration({ urn }: pulumi.Resource): Promise<voi
 export async function waitWithoutDependency(promise: Promise<void>): Promise<pulumi.Input<pulumi.Resource>[]> {
     await promise;
     return [];
+}
+
+/** A resource that takes the result as an input waits for the resources, and depends on them. */
+export function withDependencies<T>(value: T, resources: readonly pulumi.Resource[]): pulumi.Output<pulumi.Unwrap<T>> {
+    return pulumi.all(resources.map(({ urn }) => urn)).apply(() => pulumi.output(value));
+}
+
+/** Makes `dependsOn: [component]` wait for a resource that has another parent. */
+export function countAsChild(component: pulumi.ComponentResource, resource: pulumi.Resource): void {
+    const family = component as unknown as { __childResources?: Set<pulumi.Resource> };
+    (family.__childResources ??= new Set()).add(resource);
 }

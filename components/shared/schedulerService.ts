@@ -1,8 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { HostConfigArgs } from "../../provider/sdk";
 import type { HostSpec, LoginPlan, SchedulerPlan } from "../../site/plan/types";
-import type { IMesosMasters } from "../mesos/mesosMasters";
-import type { IZooKeeperEnsemble } from "../zookeeper/zooKeeperEnsemble";
+import type { IMesosMasters } from "../mesos/masters";
+import type { IZooKeeperEnsemble } from "../zookeeper/ensemble";
 import { createStateOwner } from "../zookeeper/stateOwner";
 import { createHostConfig, hostDependencies, type SiteContext } from "./serviceHost";
 
@@ -21,35 +21,35 @@ export interface SchedulerServiceArgs extends Pick<SchedulerPlan, "kind" | "memb
 }
 
 /**
- * A Mesos framework on several hosts: Marathon, Metronome or one of the site's own. The servers share their state in ZooKeeper. They
- * are restarted one at a time, the leader last.
+ * Registers a Mesos framework on several hosts: Marathon, Metronome or one of the site's own. The servers share their state in
+ * ZooKeeper. They are restarted one at a time, the leader last.
  */
+export function createScheduler(
+    parent: pulumi.Resource,
+    { kind, members, login, stateOwner, zookeeper, masters, site, after = [] }: SchedulerServiceArgs,
+): IScheduler {
+    const dependsOn = [...after, ...zookeeper.ready, ...masters.ready, ...hostDependencies(members, site)];
+    if (zookeeper.root !== undefined) dependsOn.push(zookeeper.root);
+    const credentials = {
+        stateOwner: credentialArgs(stateOwner, site),
+        login: login && credentialArgs(login, site),
+    };
+    const ready = members.map((member) =>
+        createHostConfig(member, site, { parent, dependsOn }, { ...credentials, service: serviceArgs(member, site) }),
+    );
+    const service = members[0]?.service;
+    if (site.plan.renewsSecrets === true && service !== undefined && "zookeeper" in service)
+        createStateOwner(kind, { ...service.zookeeper, ...stateOwner }, members, site, { parent, dependsOn: ready });
+    return { ready };
+}
+
+/** A framework of the site's own. */
 export abstract class SchedulerService extends pulumi.ComponentResource implements IScheduler {
     public readonly ready: readonly pulumi.Resource[];
 
-    protected constructor(
-        type: string,
-        name: string,
-        { kind, members, login, stateOwner, zookeeper, masters, site, after = [] }: SchedulerServiceArgs,
-        opts?: pulumi.ComponentResourceOptions,
-    ) {
+    protected constructor(type: string, name: string, args: SchedulerServiceArgs, opts?: pulumi.ComponentResourceOptions) {
         super(type, name, {}, opts);
-        const dependsOn = [...after, ...zookeeper.ready, ...masters.ready, ...hostDependencies(members, site)];
-        if (zookeeper.root !== undefined) dependsOn.push(zookeeper.root);
-        const credentials = {
-            stateOwner: credentialArgs(stateOwner, site),
-            login: login && credentialArgs(login, site),
-        };
-        this.ready = members.map((member) => {
-            const service = serviceArgs(member, site);
-            return createHostConfig(member, site, { parent: this, dependsOn }, { ...credentials, service });
-        });
-        const service = members[0]?.service;
-        if (site.plan.renewsSecrets === true && service !== undefined && "zookeeper" in service)
-            createStateOwner(kind, { ...service.zookeeper, ...stateOwner }, members, site, {
-                parent: this,
-                dependsOn: [...this.ready],
-            });
+        this.ready = createScheduler(this, args).ready;
         this.registerOutputs({});
     }
 }

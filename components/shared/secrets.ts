@@ -2,6 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { GeneratedSecret } from "../../provider/sdk";
 import type { ManagedFile, SecretPlan } from "../../site/plan/types";
 import { fillSecrets, secretsIn, valuesIn } from "../../site/plan/secrets";
+import { scopedName, SECRETS_TYPE } from "./scope";
 
 /** Replaces the marks of secrets and other values in a text. Returns a plain string if there are none. */
 export function fillMarks(text: string, readValue: (name: string) => pulumi.Output<string>): pulumi.Input<string> {
@@ -37,11 +38,11 @@ export class SiteSecrets extends pulumi.ComponentResource {
         created: ReadonlyMap<string, pulumi.Output<string>> = new Map(),
         opts?: pulumi.ComponentResourceOptions,
     ) {
-        super("pulumi-mesos:shared:SiteSecrets", name, {}, opts);
+        super(SECRETS_TYPE, name, {}, opts);
         const notRenewable: string[] = [];
         for (const { name: secret, given: isAlwaysGiven, ...args } of plans) {
             const given = readGiven(secret);
-            this.values.set(secret, given ?? new GeneratedSecret(secret, args, { parent: this }).value);
+            this.values.set(secret, given ?? new GeneratedSecret(scopedName(this, secret), args, { parent: this }).value);
             const hasGeneration = args.generation !== undefined || args.ownGeneration !== undefined;
             if (given !== undefined && hasGeneration && isAlwaysGiven !== true) notRenewable.push(secret);
         }

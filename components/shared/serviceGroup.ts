@@ -20,10 +20,9 @@ export abstract class ServiceGroup extends pulumi.ComponentResource {
         name: string,
         { members, site, after = [] }: ServiceGroupArgs,
         opts?: pulumi.ComponentResourceOptions,
-        outputs: pulumi.Inputs = {},
     ) {
         super(`pulumi-mesos:${type}`, name, {}, opts);
         this.ready = members.map((member) => createHostConfig(member, site, { parent: this, dependsOn: after }));
-        this.registerOutputs(outputs);
+        this.registerOutputs({});
     }
 }

@@ -10,6 +10,7 @@ import type { SiteSecrets } from "./secrets";
 import type { Turns } from "./turns";
 import { declaredDeployment } from "./volumeGuard";
 import { protectIf } from "./protection";
+import { scopedName } from "./scope";
 
 /** What all services of a site share. */
 export interface SiteContext {
@@ -47,12 +48,12 @@ export function createHostConfig(
     opts: { parent: pulumi.Resource; dependsOn: readonly pulumi.Resource[] },
     kindArgs: ServiceKindArgs = {},
 ): HostConfig {
-    declaredDeployment().services.push(spec);
+    declaredDeployment(opts.parent).services.push(spec);
     const { protect, ...args } = spec;
     const { cluster, confirm } = site.plan;
     const dependencies = [...hostDependencies([spec], site), ...opts.dependsOn];
     const service = new HostConfig(
-        `${resourcePrefix(spec)}-${spec.host}`,
+        scopedName(opts.parent, `${resourcePrefix(spec)}-${spec.host}`),
         {
             ...args,
             // A part of `volume`.

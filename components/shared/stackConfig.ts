@@ -36,8 +36,18 @@ export function isStackSecret(name: string): boolean {
     return secrets.includes(findKey(name) ?? "");
 }
 
-/** @returns undefined when the configuration has no such value */
-export function readStackSecret(name: string): pulumi.Output<string> | undefined {
-    const value = readStackValue(name);
-    return value === undefined ? undefined : pulumi.secret(value);
+/** Secrets that a site does not generate. */
+export interface GivenSecrets {
+    /** @returns undefined if there is none of this name */
+    readonly value: (name: string) => pulumi.Output<string> | undefined;
+    /** For checks. @returns undefined also if a preview does not know it */
+    readonly text: (name: string) => string | undefined;
 }
+
+export const stackSecrets: GivenSecrets = {
+    value(name) {
+        const text = readStackValue(name);
+        return text === undefined ? undefined : pulumi.secret(text);
+    },
+    text: readStackValue,
+};

@@ -19,12 +19,12 @@ import { fitMesosLaunchers } from "../../site/plan/launchers";
 import { zookeeperSecret } from "../../site/plan/principals";
 import { listAllWork } from "../../site/plan/work";
 import type { SiteDeclaration } from "../../site/schema";
-import { isStackSecret, readStackSource, readStackValue, type StackSource } from "./stackConfig";
-import { stackState } from "./stackState";
+import { type GivenSecrets, isStackSecret, readStackSource, readStackValue, type StackSource } from "./stackConfig";
+import type { StackState } from "../../site/deployed/state";
 
 export type { SiteDeclaration };
 
-const makeError = (issues: readonly Issue[]): pulumi.RunError =>
+export const makeError = (issues: readonly Issue[]): pulumi.RunError =>
     new pulumi.RunError(
         `the site of stack ${pulumi.getStack()} has ${issues.length} error${issues.length === 1 ? "" : "s"}; nothing was changed\n${formatIssues(issues)}`,
     );
@@ -34,13 +34,21 @@ function logWarnings(warnings: readonly Issue[]): void {
     void pulumi.log.warn(`in the site of stack ${pulumi.getStack()}\n${formatIssues(warnings, "warning")}`);
 }
 
-export type PlannedSite = Extract<PlanResult, { plan: unknown }> & {
-    /** @default - the site is not declared in the stack file */
-    readonly source?: StackSource;
-};
+/** Where a site comes from. */
+export interface SiteSource {
+    /** Without Outputs. @default - the stack's */
+    readonly declaration?: unknown;
+    readonly secrets: GivenSecrets;
+    readonly state: StackState;
+    /** Says where each issue was written. @default - in the stack file, if the site is declared there */
+    readonly locate?: (issues: readonly Issue[]) => readonly Issue[];
+}
 
-const locate = (issues: readonly Issue[], source?: StackSource): readonly Issue[] =>
-    source?.stack.locate(issues, source.file) ?? issues;
+export type PlannedSite = Extract<PlanResult, { plan: unknown }> &
+    Required<Omit<SiteSource, "declaration">> & {
+        /** @default - the site is not declared in the stack file */
+        readonly source?: StackSource;
+    };
 
 function readDeclaration(): unknown {
     const text = readStackValue("site");
@@ -51,28 +59,27 @@ function readDeclaration(): unknown {
     return JSON.parse(text);
 }
 
-/**
- * @param declaration by default the stack's
- * @throws {pulumi.RunError} with every error in the declaration
- */
-export function readSite(declaration?: unknown): PlannedSite {
-    const result = planSite(expandHome(declaration ?? readDeclaration(), homedir()), stackState.resources);
+/** @throws {pulumi.RunError} with every error in the declaration */
+export function readSite({ declaration, secrets, state, locate: locateInProgram }: SiteSource): PlannedSite {
+    const result = planSite(expandHome(declaration ?? readDeclaration(), homedir()), state.resources);
     const inFile = declaration === undefined ? readStackSource() : undefined;
     const source = inFile?.stack.config === undefined ? undefined : inFile;
-    if ("issues" in result) throw makeError(locate(result.issues, source));
-    const secretIssues = checkGivenSecrets(result.plan.secrets, readStackValue);
+    const locate = locateInProgram ?? ((issues) => source?.stack.locate(issues, source.file) ?? issues);
+    if ("issues" in result) throw makeError(locate(result.issues));
+    const secretIssues = checkGivenSecrets(result.plan.secrets, secrets.text);
     if (secretIssues.length > 0) throw makeError(secretIssues);
-    logWarnings(locate([...(source?.stack.warnings ?? []), ...result.plan.warnings], source));
-    return { ...result, source, plan: fitMesosLaunchers(result.plan, readStackValue(zookeeperSecret)) };
+    logWarnings(locate([...(source?.stack.warnings ?? []), ...result.plan.warnings]));
+    const plan = fitMesosLaunchers(result.plan, secrets.text(zookeeperSecret));
+    return { site: result.site, plan, source, secrets, state, locate };
 }
 
-function warnOfJobDeletions(work: WorkPlan): void {
-    const warning = describeJobDeletions(listAllWork(work).jobs, stackState.resources);
+function warnOfJobDeletions(work: WorkPlan, state: StackState): void {
+    const warning = describeJobDeletions(listAllWork(work).jobs, state.resources);
     if (warning !== undefined) void pulumi.log.warn(warning);
 }
 
 /** @throws {pulumi.RunError} with every error in apps, jobs, quotas, other settings of the masters, and scripts for hosts */
-export function readWork({ site, plan, source }: PlannedSite): {
+export function readWork({ site, plan, source, secrets, state, locate }: PlannedSite): {
     readonly work: WorkPlan;
     readonly setup: readonly HostSetupPlan[];
 } {
@@ -84,13 +91,13 @@ export function readWork({ site, plan, source }: PlannedSite): {
             // A secret must not be filled in as plain text.
             config: (name) => (isStackSecret(name) ? undefined : readStackValue(name)),
             numberText: (source ?? readStackSource())?.stack.values.numberText,
-            hasSecret: (name) => readStackValue(name) !== undefined,
+            hasSecret: (name) => secrets.value(name) !== undefined,
         },
-        stackState,
+        state,
     );
-    if ("issues" in result) throw makeError(locate(result.issues, source));
-    logWarnings(locate(result.work.warnings, source));
-    if (pulumi.runtime.isDryRun()) warnOfJobDeletions(result.work);
+    if ("issues" in result) throw makeError(locate(result.issues));
+    logWarnings(locate(result.work.warnings));
+    if (pulumi.runtime.isDryRun()) warnOfJobDeletions(result.work, state);
     return result;
 }
 
@@ -99,11 +106,11 @@ export function readWork({ site, plan, source }: PlannedSite): {
  *
  * @throws {pulumi.RunError} with the commands that set the missing ones
  */
-export function requireSecrets({ secrets }: SitePlan, work: WorkPlan): void {
+export function requireSecrets({ secrets }: SitePlan, work: WorkPlan, present: GivenSecrets): void {
     const listed = new Set(secrets.map(({ name }) => name));
     const given = secrets.filter((secret) => secret.given === true).map(({ name }) => name);
     const missing = [...given, ...work.secrets.filter((name) => !listed.has(name))].filter(
-        (name) => readStackValue(name) === undefined,
+        (name) => present.value(name) === undefined,
     );
     if (missing.length === 0) return;
     const commands = missing.map((name) => `    pulumi config set --stack ${pulumi.getStack()} --secret ${name}`);
@@ -117,11 +124,11 @@ export function requireSecrets({ secrets }: SitePlan, work: WorkPlan): void {
  *
  * @throws {pulumi.RunError}
  */
-export function requireOwnKeys({ site }: PlannedSite): void {
+export function requireOwnKeys({ site, secrets }: PlannedSite): void {
     const issues = (["marathon", "metronome"] as const).flatMap((kind) => {
         const { tls } = site[kind] ?? {};
         if (tls === undefined || tls.issuer === "site") return [];
-        const key = readStackValue(tls.keySecret);
+        const key = secrets.text(tls.keySecret);
         const fault = key === undefined ? undefined : findKeyFault(tls.certificate, key);
         if (fault === undefined) return [];
         const fix = `pulumi config set --secret ${tls.keySecret} < key.pem`;

@@ -4,7 +4,8 @@ import type { RecordedResource } from "../../clients/pulumiState";
 import { REPAIR_VARIABLE } from "../../site/change/volumes/deployment";
 import type { ReadResources, StackState } from "../../site/deployed/state";
 import { exportOwnState, hasEngine, oncePerRun, readOwnResources } from "./ownState";
-import { readStackValue } from "./stackConfig";
+import type { GivenSecrets } from "./stackConfig";
+import { type Scope, selectResources } from "./scope";
 
 function readOrWarn(read: () => readonly RecordedResource[] | Error): ReadResources {
     const readOnce = oncePerRun(() => {
@@ -21,9 +22,21 @@ function readOrWarn(read: () => readonly RecordedResource[] | Error): ReadResour
     };
 }
 
-export const stackState: StackState = {
-    resources: readOrWarn(readOwnResources),
-    revealed: readOrWarn(() => exportOwnState("--show-secrets")),
-    isOutdated: Boolean(process.env[REPAIR_VARIABLE]),
-    secret: readStackValue,
-};
+const readResources = readOrWarn(readOwnResources);
+const revealResources = readOrWarn(() => exportOwnState("--show-secrets"));
+
+/** The part of the state that belongs to a site. */
+export function stateOf(scope: Scope | undefined, secrets: GivenSecrets): StackState {
+    const select =
+        (read: ReadResources): ReadResources =>
+        () => {
+            const resources = read();
+            return resources && selectResources(scope, resources);
+        };
+    return {
+        resources: select(readResources),
+        revealed: select(revealResources),
+        isOutdated: Boolean(process.env[REPAIR_VARIABLE]),
+        secret: secrets.text,
+    };
+}

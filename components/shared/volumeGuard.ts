@@ -9,6 +9,7 @@ import { readVolumeAccess, type VolumeAccess } from "../../provider/volumes/acce
 import type { SitePlan } from "../../site";
 import {
     type Deployment,
+    emptyDeployment,
     listExpectedVolumes,
     readDeployment,
     REPAIR_VARIABLE,
@@ -18,6 +19,7 @@ import { findReplacedMachines } from "../../site/change/volumes/machines";
 import { findVolumeRisks, type VolumeRisk } from "../../site/change/volumes/risks";
 import { type Resize, RESIZE_VARIABLE } from "../../site/plan/elastic";
 import { exportOwnState, hasEngine, oncePerRun, readOwnResources } from "./ownState";
+import { findScope, selectResources } from "./scope";
 
 const MAX_PROBLEMS = 5;
 
@@ -25,56 +27,69 @@ const MAX_PROBLEMS = 5;
 const PROTECTED_FIX =
     "fix: the state protects the resource; first run up without this change (and without a `protect` option on its parents)";
 
-const emptyDeployment = (): Deployment => ({ services: [], items: [], reservations: [] });
+const unnamedDeployment = oncePerRun(emptyDeployment);
 
-/** Components add what they register, so that those beside a `MesosSite` count too. */
-export const declaredDeployment = oncePerRun(emptyDeployment);
+/** Components add what they register. Those outside a named site count for the site without a name. */
+export function declaredDeployment(parent: pulumi.Resource | undefined): Deployment {
+    const scope = findScope(parent);
+    return scope?.name === undefined ? unnamedDeployment() : scope.deployment;
+}
+
+/** The site whose volumes are checked. */
+interface GuardedSite {
+    readonly plan: SitePlan;
+    /** Its component. @default - it is the stack's own */
+    readonly owner: pulumi.Resource | undefined;
+    /** Its part of the state. */
+    readonly resources: readonly RecordedResource[];
+}
 
 const currentRun = oncePerRun(() => ({ isGuarded: false }));
 
 /** Where nothing checks the run, resources with volumes need Pulumi's protection. */
 export const areVolumesGuarded = (): boolean => currentRun().isGuarded;
 
-function findRisks(resources: readonly RecordedResource[], plan: SitePlan, failed: readonly string[]): VolumeRisk[] {
+function findRisks({ plan, owner, resources }: GuardedSite, failed: readonly string[]): VolumeRisk[] {
     if (process.env[REPAIR_VARIABLE]) return [];
     const before = readDeployment(resources);
     const resize = process.env[RESIZE_VARIABLE];
     if (!resize)
-        return findVolumeRisks(before, declaredDeployment(), findReplacedMachines(resources, plan.openstack, failed));
+        return findVolumeRisks(before, declaredDeployment(owner), findReplacedMachines(resources, plan.openstack, failed));
     // The autoscaler applies no other pending changes.
     const { remove } = JSON.parse(resize) as Resize;
     const services = before.services.filter(({ host }) => remove.includes(host));
     return findVolumeRisks({ ...emptyDeployment(), services }, emptyDeployment());
 }
 
-function readAccess(resources: readonly RecordedResource[]): VolumeAccess {
+function readAccess({ owner, resources }: GuardedSite): VolumeAccess {
     const revealed = exportOwnState("--show-secrets");
-    if (!(revealed instanceof Error)) return readVolumeAccess(revealed);
+    if (!(revealed instanceof Error)) return readVolumeAccess(selectResources(findScope(owner), revealed));
     // For example, the passphrase was typed at the engine's prompt. The agents' disks can still be read.
     void pulumi.log.warn(`the masters cannot be asked for persistent volumes: ${revealed.message}`);
     return { ...readVolumeAccess(resources), masters: undefined };
 }
 
-async function checkRun(
-    resources: readonly RecordedResource[],
-    plan: SitePlan,
-    failed: readonly string[],
+async function checkRun(site: GuardedSite,    failed: readonly string[],
 ): Promise<void> {
     // Lets the program declare the rest.
     await setImmediate();
+    const { plan, owner, resources } = site;
     const { cluster, confirm } = plan;
-    const risks = findRisks(resources, plan, failed);
+    const risks = findRisks(site, failed);
     // A confirmation is never meant for the autoscaler.
     const isConfirmed = !process.env[RESIZE_VARIABLE] && isLossConfirmed({ cluster, confirmed: confirm === cluster });
     const args: CheckVolumesArgs = {
+        cluster: findScope(owner)?.name === undefined ? undefined : cluster,
         isConfirmed,
         risks,
         expected: listExpectedVolumes(readDeployment(resources)),
-        access: risks.length === 0 ? readVolumeAccess([]) : readAccess(resources),
+        access: risks.length === 0 ? readVolumeAccess([]) : readAccess(site),
     };
     const { losses = [], problems = [] } = (await pulumi.runtime.invoke(
         "mesos:index:checkVolumes",
         args,
+        // The plugin that deletes the resources must get the verdict.
+        { parent: owner },
     )) as CheckVolumesResult;
     if (losses.length === 0) return;
     const isProtected = losses.some((loss) => loss.isProtected);
@@ -96,17 +111,18 @@ async function checkRun(
 export type VolumeCheck = (failed: readonly string[]) => Promise<void>;
 
 /** @returns undefined where there is nothing to compare with */
-export function guardVolumes(plan: SitePlan): VolumeCheck | undefined {
-    const resources = readOwnResources();
-    if (resources instanceof Error) {
+export function guardVolumes(plan: SitePlan, owner: pulumi.Resource | undefined): VolumeCheck | undefined {
+    const state = readOwnResources();
+    if (state instanceof Error) {
         if (hasEngine())
             void pulumi.log.warn(
-                `persistent volumes are checked at each step only, not before the run: ${resources.message}`,
+                `persistent volumes are checked at each step only, not before the run: ${state.message}`,
             );
         return undefined;
     }
     currentRun().isGuarded = true;
+    const resources = selectResources(findScope(owner), state);
     return resources.some(({ type }) => type.startsWith("mesos:"))
-        ? (failed) => checkRun(resources, plan, failed)
+        ? (failed) => checkRun({ plan, owner, resources }, failed)
         : undefined;
 }

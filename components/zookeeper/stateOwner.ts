@@ -2,6 +2,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import { ZooKeeperOwner } from "../../provider/sdk";
 import type { HostSpec, StatePlan } from "../../site/plan/types";
 import { hostConnection, type SiteContext } from "../shared/serviceHost";
+import { scopedName } from "../shared/scope";
 
 /**
  * Restricts nodes in ZooKeeper to the service that owns them.
@@ -22,5 +23,5 @@ export function createStateOwner(
     const [first] = members;
     if (first === undefined) return;
     const owner = { principal: user, secret: site.secrets.value(secret) };
-    new ZooKeeperOwner(name, { servers, path, owner, connection: hostConnection(first, site) }, opts);
+    new ZooKeeperOwner(scopedName(opts.parent, name), { servers, path, owner, connection: hostConnection(first, site) }, opts);
 }

@@ -1,58 +1,69 @@
 import type * as pulumi from "@pulumi/pulumi";
-import { ZooKeeperRoot } from "../../provider/sdk";
-import type { HostSpec, LoginPlan, RootPlan } from "../../site/plan/types";
-import { ServiceGroup } from "../shared/serviceGroup";
-import { hostConnection, hostDependencies, type SiteContext } from "../shared/serviceHost";
+import type { SiteDeclaration } from "../../site/schema";
+import type { DeclaredHost } from "../shared/host";
+import { SiteDraft, type SiteSettings } from "../site/draft";
+import type { WithInputs } from "../site/inputs";
+import { draftOf, SitePart } from "../site/part";
+import { recordSite } from "../site/programSite";
+import { createEnsemble, type IZooKeeperEnsemble, type ZooKeeperEnsembleArgs } from "./ensemble";
 
-/** A ZooKeeper ensemble for masters and schedulers, managed by this stack or not. */
-export interface IZooKeeperEnsemble {
-    /** `host:port,host:port,…` */
-    readonly connect: string;
-    /** Resources that must exist before a client connects; empty for an ensemble that this stack does not manage. */
-    readonly ready: readonly pulumi.Resource[];
-    /** Must exist before a framework can create its node. @default - the stack does not manage the root */
-    readonly root?: pulumi.Resource;
+/** The fields of the section [`zookeeper`](../../docs/reference.md#zookeeper), and settings for an ensemble without masters. */
+export interface ZooKeeperDeclaration
+    extends
+        WithInputs<Omit<SiteDeclaration["zookeeper"], "members">>,
+        Pick<SiteSettings, "cluster" | "confirm" | "ssh" | "certificates" | "secrets" | "givenSecrets"> {
+    /** An odd number. @default - none; `existing` names the servers */
+    readonly hosts?: readonly DeclaredHost[];
+    /** By host name. An id must stay with its host, so set them before you remove one. @default - the position in `hosts`, from 1 */
+    readonly serverIds?: Readonly<Record<string, number>>;
 }
 
-export interface ZooKeeperEnsembleArgs {
-    /** The plan of each server. */
-    readonly members: readonly HostSpec[];
-    /** `host:port,host:port,…` */
-    readonly connect: string;
-    /** Who may use the root. @default - its permissions are left alone */
-    readonly root?: RootPlan;
-    readonly site: SiteContext;
-}
+/**
+ * A ZooKeeper server on each host, in one quorum.
+ *
+ * It begins a site: the site's secrets and certificates are its children, and its name begins the names of all resources.
+ */
+export class ZooKeeperEnsemble extends SitePart implements IZooKeeperEnsemble {
+    readonly #planned: IZooKeeperEnsemble | undefined;
 
-/** A ZooKeeper server on each member, in one quorum. */
-export class ZooKeeperEnsemble extends ServiceGroup implements IZooKeeperEnsemble {
-    public readonly connect: string;
-    public readonly root?: pulumi.Resource;
+    public constructor(name: string, args: ZooKeeperDeclaration | ZooKeeperEnsembleArgs, opts: pulumi.ComponentResourceOptions = {}) {
+        super("zookeeper:ZooKeeperEnsemble", name, "site" in args ? undefined : new SiteDraft(name, opts), opts);
+        if ("site" in args) {
+            this.#planned = createEnsemble(this, args, name);
+            this.registerOutputs({ connect: args.connect });
+            return;
+        }
+        const { hosts, serverIds = {}, ...fields } = args;
+        const draft = draftOf(this, "zookeeper");
+        const ids = draft.addHosts(hosts)?.map((host, index) => [host, index + 1] as const);
+        const members = ids && { ...Object.fromEntries(ids), ...serverIds };
+        draft.addSection("zookeeper", this.origin, { ...fields, members });
+        this.registerOutputs(draft.outputs.describe((site) => (draft.hasMasters ? recordSite(site) : {})));
+    }
 
-    public constructor(
-        name: string,
-        { members, connect, root, site }: ZooKeeperEnsembleArgs,
-        opts?: pulumi.ComponentResourceOptions,
-    ) {
-        const group = { members, site, after: hostDependencies(members, site) };
-        super("zookeeper:ZooKeeperEnsemble", name, group, opts, { connect });
-        this.connect = connect;
-        const [first] = members;
-        if (root === undefined || first === undefined) return;
-        const login = ({ user, secret }: LoginPlan) => ({ principal: user, secret: site.secrets.value(secret) });
-        const args = {
-            ...root,
-            owner: login(root.owner),
-            users: root.users.map(login),
-            servers: connect.split(","),
-            connection: hostConnection(first, site),
-        };
-        this.root = new ZooKeeperRoot(name, args, { parent: this, dependsOn: [...this.ready] });
-        site.turns?.addAfterQuorum(this.root);
+    /** `host:port,host:port,…`, when the ensemble serves. */
+    public get connectString(): pulumi.Output<string> {
+        return this.outputs.read(
+            ({ zookeeper }) => zookeeper.connect,
+            ({ zookeeper }) => zookeeper.ready,
+        );
+    }
+
+    /** `host:port,host:port,…` of an ensemble that was created from a plan. */
+    public get connect(): string {
+        return this.requirePlanned(this.#planned, "connect", "connectString").connect;
+    }
+
+    public get ready(): readonly pulumi.Resource[] {
+        return this.#planned?.ready ?? [this];
+    }
+
+    public get root(): pulumi.Resource | undefined {
+        return this.#planned?.root;
     }
 
     /**
-     * An ensemble that this stack does not manage.
+     * An ensemble that this stack does not manage, for components that are created from a plan.
      *
      * @param connect `host:port,host:port,…`
      */

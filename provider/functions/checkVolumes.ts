@@ -9,7 +9,9 @@ import { takeInventory, type VolumeSources } from "../volumes/inventory";
 import type { Properties } from "../wire";
 
 export interface CheckVolumesArgs {
-    /** Holds for all deletions of this run. */
+    /** @default - the site has no name, and every other site of the program has its own verdict */
+    readonly cluster?: string;
+    /** Holds for all deletions of the site in this run. */
     readonly isConfirmed: boolean;
     readonly risks: readonly VolumeRisk[];
     readonly expected: readonly ExpectedVolume[];
@@ -25,7 +27,7 @@ export interface CheckVolumesResult {
 export const checkVolumes =
     (sources: VolumeSources): PluginFunction =>
     async (args) => {
-        const { isConfirmed, risks, expected, access } = args as unknown as CheckVolumesArgs;
+        const { cluster, isConfirmed, risks, expected, access } = args as unknown as CheckVolumesArgs;
         const inventory = await takeInventory(
             sources,
             access,
@@ -38,6 +40,6 @@ export const checkVolumes =
             if (loss !== undefined) losses.push(loss);
             else if (risk.scope.app !== undefined) emptyApps.push(risk.scope.app);
         }
-        setVerdict({ isConfirmed, emptyApps });
+        setVerdict({ isConfirmed, emptyApps }, cluster);
         return { losses, problems: inventory.problems } as unknown as Properties;
     };

@@ -3,7 +3,7 @@ import type { Endpoint } from "../../clients/http/group";
 import type { MarathonClient } from "../../clients/marathon/client";
 import type { DeploymentWatch } from "../../clients/marathon/deploymentWatch";
 import type { ConcurrencyLimit } from "../../common/concurrencyLimit";
-import { isObject, type Json } from "../../common/json";
+import { isObject, type Json, UNKNOWN } from "../../common/json";
 import type { LiveAgent } from "./liveAgents";
 import type { MastersInputs } from "./mesosOperator";
 
@@ -30,8 +30,13 @@ export interface MarathonDependencies {
     readLiveAgents(masters: MastersInputs): Promise<readonly LiveAgent[] | undefined>;
 }
 
-export const parseServer = (server: Json | undefined): ServerInputs | undefined =>
-    isObject(server) ? (server as unknown as ServerInputs) : undefined;
+/** A server that a preview does not know is one that does not answer, and never that of the plugin's configuration. */
+export function parseServer(server: Json | undefined): ServerInputs | undefined {
+    if (server === UNKNOWN) return { urls: [UNKNOWN] };
+    if (!isObject(server)) return undefined;
+    const known = Object.fromEntries(Object.entries(server).filter(([, value]) => value !== UNKNOWN));
+    return { urls: [UNKNOWN], ...known };
+}
 
 /** Properties that say how a server is reached and how long to wait, and change nothing on it. */
 export const SERVER_PROPERTIES = ["server", "timeoutSec", "onFailure", "agents"];

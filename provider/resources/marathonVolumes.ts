@@ -19,7 +19,7 @@ export function checkVolumeLoss(previous: Properties, wanted: Properties, defini
     const before = asObject(previous["definition"]) as App;
     if (
         !isResident(before) ||
-        isEmptyApp(before.id) ||
+        isEmptyApp(before.id, asString(previous["cluster"])) ||
         isConfirmed({ cluster: asString(previous["cluster"]), ...wanted })
     )
         return [];
@@ -39,7 +39,7 @@ export function withDeletionCheck(type: ResourceType): ResourceType {
             const { cluster, confirmed, definition } = inputs;
             if (
                 typeof cluster === "string" &&
-                !isEmptyApp(id) &&
+                !isEmptyApp(id, cluster) &&
                 !mayDeleteVolumes({ cluster, confirmed: confirmed === true })
             ) {
                 const refusal = refuseLoss(`${id} is deleted`, listItemVolumes(asObject(definition)), cluster);
@@ -64,7 +64,7 @@ export async function checkRename(
     const former = objectsIn(apps)
         .filter(
             (app) =>
-                isResident(app) && !isEmptyApp(formatValue(app["id"])) && !volumeApps.includes(formatValue(app["id"])),
+                isResident(app) && !isEmptyApp(formatValue(app["id"]), asString(wanted["cluster"])) && !volumeApps.includes(formatValue(app["id"])),
         )
         .map((app) => normalize(app as App))
         .find((app) => {

@@ -16,7 +16,7 @@ import { type DependentJobs, describeMissedRuns } from "../../clients/metronome/
 import { realClock } from "../../common/clock";
 import { UserError } from "../../common/errors";
 import { formatIssues } from "../../common/issue";
-import { isObject, type JsonObject, asObject, objectsIn, formatValue } from "../../common/json";
+import { type JsonObject, asObject, objectsIn, formatValue } from "../../common/json";
 import type { Properties } from "../wire";
 import { SERVER_PROPERTIES } from "./marathonServer";
 import type { MetronomePreview } from "./metronomePreview";
@@ -29,6 +29,7 @@ import {
     type ResourceType,
     warnOfFindings,
 } from "./resource";
+import { parseServer } from "./marathonServer";
 
 export interface MetronomeDependencies {
     /** The same client for the same server. Without inputs, the server of the plugin's configuration. */
@@ -42,14 +43,11 @@ const PAUSE_MS = 2000;
 
 const definitionOf = (properties: Properties): JsonObject => asObject(properties["definition"]);
 
-const serverOf = ({ server }: Properties): Endpoint | undefined =>
-    isObject(server) ? (server as unknown as Endpoint) : undefined;
-
 const openClient = (dependencies: MetronomeDependencies, properties: Properties): MetronomeClient =>
-    dependencies.connectMetronome(serverOf(properties));
+    dependencies.connectMetronome(parseServer(properties["server"]));
 
 const openPreview = (dependencies: MetronomeDependencies, properties: Properties): MetronomePreview =>
-    dependencies.previewMetronome(serverOf(properties));
+    dependencies.previewMetronome(parseServer(properties["server"]));
 
 /** Fails on what the server would refuse, and logs the warnings. */
 function reportFindings(

@@ -1,4 +1,4 @@
-/** The tiers of this run by name, and everything that a HostConfig needs. */
+/** The tiers of this run by cluster and name, and everything that a HostConfig needs. */
 import type { MesosClient } from "../../clients/mesos/client";
 import type { ProbeClient } from "../../clients/probe";
 import type { SchedulerClient } from "../../clients/schedulerHealth";
@@ -104,8 +104,8 @@ export function hostDependencies(clients: Clients, quietMs?: QuietMs): HostConfi
         timer: timerStrategy,
     };
     const tiers = new Map<string, TierEntry>();
-    const findTier = ({ rollout, service: { kind } }: HostConfigInputs): TierEntry =>
-        getOrCreate(tiers, rollout.tier, () => {
+    const findTier = ({ cluster, rollout, service: { kind } }: HostConfigInputs): TierEntry =>
+        getOrCreate(tiers, `${cluster} ${rollout.tier}`, () => {
             const strategy = strategies[serviceKinds()[kind].servers](kind);
             return { strategy, tier: new Tier(strategy, clients, quietMs), orderPreview: new OrderPreview(strategy) };
         });

@@ -143,9 +143,9 @@ export class TypeReader {
         return this.nameObject(type, name);
     }
 
-    /** Names end in `Args` only in TypeScript: other languages add that themselves. */
+    /** Names end in `Args` or `Input` only in TypeScript: other languages add that themselves. */
     private createToken(symbol: ts.Symbol | undefined, name: string): string {
-        return `${this.prefix}${(symbol?.name ?? name).replace(/Args$/, "")}`;
+        return `${this.prefix}${(symbol?.name ?? name).replace(/(Args|Input)$/, "")}`;
     }
 
     /** `Omit`, `Readonly` and the like name an operation, not its result. */

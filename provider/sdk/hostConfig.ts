@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { HostSpec, Service } from "../../site/plan/types";
 import type { ConnectionArgs } from "./connection";
-import type { CredentialArgs, MesosTlsArgs, ServerArgs } from "./servers";
+import type { CredentialArgs, MesosTlsArgs, ServerInput } from "./servers";
 
 /** The virtual machine of a host. */
 export interface HostMachineArgs {
@@ -52,7 +52,7 @@ export interface HostConfigArgs extends Omit<HostSpec, "files" | "protect" | "mo
     /** For a scheduler's own API. @default - none */
     readonly login?: CredentialArgs;
     /** For an agent: the Marathon that starts its tasks elsewhere before they are ended here. @default - none */
-    readonly marathon?: ServerArgs;
+    readonly marathon?: ServerInput;
     /** For a scheduler: the owner of its state in ZooKeeper. @default - it has none */
     readonly stateOwner?: CredentialArgs;
     /** The stack file repeats the cluster's name, which allows changes that lose data. */

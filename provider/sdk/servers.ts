@@ -3,32 +3,32 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { MesosTlsMode } from "../../clients/tls";
 import type { RouteArgs } from "./connection";
 
-export interface ServerArgs {
+export interface ServerInput {
     /** Base URLs of all servers, e.g. ["http://10.0.0.1:8080"]. The leader is found among them. */
-    readonly urls: readonly string[];
+    readonly urls: pulumi.Input<readonly pulumi.Input<string>[]>;
     /** For HTTP basic authentication. @default - none */
-    readonly username?: pulumi.Input<string>;
+    readonly username?: pulumi.Input<string | undefined>;
     /**
      * For HTTP basic authentication.
      * @default - none
      * @secret
      */
-    readonly password?: pulumi.Input<string>;
+    readonly password?: pulumi.Input<string | undefined>;
     /** Certificates of the authorities that may have signed the servers', PEM. @default - public authorities */
-    readonly ca?: pulumi.Input<string>;
+    readonly ca?: pulumi.Input<string | undefined>;
     /** For servers behind a bastion. @default - as the SSH configuration of the machine that runs Pulumi says */
-    readonly route?: RouteArgs;
+    readonly route?: pulumi.Input<RouteArgs | undefined>;
 }
 
-export interface MarathonServerArgs extends ServerArgs {
+export interface MarathonServerInput extends ServerInput {
     /** `--mesos_role`, for checks while the server does not answer. @default "*" */
-    readonly role?: string;
+    readonly role?: pulumi.Input<string | undefined>;
     /** `--enable_features`, likewise. @default - none */
-    readonly features?: readonly string[];
+    readonly features?: pulumi.Input<readonly string[] | undefined>;
     /** `--default_network_name`, likewise. @default - none */
-    readonly defaultNetworkName?: string;
+    readonly defaultNetworkName?: pulumi.Input<string | undefined>;
     /** Top-level groups that enforce their role, or will when this stack has created them. @default - as the server reports */
-    readonly enforcedGroups?: readonly string[];
+    readonly enforcedGroups?: pulumi.Input<readonly string[] | undefined>;
 }
 
 export interface MesosTlsArgs {
@@ -45,21 +45,51 @@ export interface CredentialArgs {
     readonly secret: pulumi.Input<string>;
 }
 
-export interface MasterAddressArgs {
+export interface MasterAddressInput {
     /** For messages. */
     readonly name: string;
     /** Address or host name. */
-    readonly address: string;
+    readonly address: pulumi.Input<string>;
     readonly port: number;
 }
 
-export interface MastersArgs {
+export interface MastersInput {
     /** All masters. The leader is found among them. @default - those of the plugin's configuration, `mesos:masters` */
-    readonly masters?: readonly MasterAddressArgs[];
+    readonly masters?: pulumi.Input<readonly MasterAddressInput[] | undefined>;
     /** For the operator API. @default - none; the masters have no HTTP authentication */
-    readonly operator?: CredentialArgs;
+    readonly operator?: pulumi.Input<CredentialArgs | undefined>;
     /** @default - plain text */
-    readonly tls?: MesosTlsArgs;
+    readonly tls?: pulumi.Input<MesosTlsArgs | undefined>;
     /** For masters behind a bastion. @default - as the SSH configuration of the machine that runs Pulumi says */
+    readonly connection?: pulumi.Input<RouteArgs | undefined>;
+}
+
+/** A {@link ServerInput} whose URLs are plain values. */
+export interface ServerArgs extends ServerInput {
+    readonly urls: readonly string[];
+    readonly username?: pulumi.Input<string>;
+    readonly password?: pulumi.Input<string>;
+    readonly ca?: pulumi.Input<string>;
+    readonly route?: RouteArgs;
+}
+
+/** A {@link MarathonServerInput} whose URLs and flags are plain values. */
+export interface MarathonServerArgs extends ServerArgs {
+    readonly role?: string;
+    readonly features?: readonly string[];
+    readonly defaultNetworkName?: string;
+    readonly enforcedGroups?: readonly string[];
+}
+
+/** A {@link MasterAddressInput} whose address is a plain value. */
+export interface MasterAddressArgs extends MasterAddressInput {
+    readonly address: string;
+}
+
+/** A {@link MastersInput} whose addresses are plain values. */
+export interface MastersArgs extends MastersInput {
+    readonly masters?: readonly MasterAddressArgs[];
+    readonly operator?: CredentialArgs;
+    readonly tls?: MesosTlsArgs;
     readonly connection?: RouteArgs;
 }

@@ -5,18 +5,18 @@ import type { DefinitionOf } from "./definitions/inputs";
 import type { JobDefinition } from "./definitions/job";
 import type { PodDefinition } from "./definitions/pod";
 import type { ScheduleDefinition } from "./definitions/schedule";
-import type { MarathonServerArgs, MastersArgs, ServerArgs } from "./servers";
+import type { MarathonServerInput, MastersInput, ServerInput } from "./servers";
 
 /** What happens to a deployment that is not finished in time. */
 export type LateDeployment = "keep" | "rollBack";
 
 export interface MarathonDefinitionArgs<Definition = Record<string, unknown>> {
     /** @default - that of the plugin's configuration, `mesos:marathon` */
-    readonly server?: MarathonServerArgs;
+    readonly server?: pulumi.Input<MarathonServerInput>;
     /** As in Marathon's API; old spellings are accepted. @open */
     readonly definition: pulumi.Input<Definition>;
     /** Masters whose agents must have room for it: a preview warns otherwise. @default - running agents are not checked */
-    readonly agents?: MastersArgs;
+    readonly agents?: MastersInput;
     /** How long a deployment may take, seconds. @default 600 */
     readonly timeoutSec?: number;
     /** What happens to a deployment that is not finished in time. @default "keep" */
@@ -30,7 +30,7 @@ export interface MarathonDefinitionArgs<Definition = Record<string, unknown>> {
 }
 
 /** An app of Marathon. It is created or changed when all of its instances run and are healthy. */
-export class MarathonApp<Given = never> extends pulumi.CustomResource {
+export class MarathonApp<Given = unknown> extends pulumi.CustomResource {
     /** The id of the definition, absolute. */
     declare public readonly appId: pulumi.Output<string>;
     /** The server's version of the definition. */
@@ -46,7 +46,7 @@ export class MarathonApp<Given = never> extends pulumi.CustomResource {
 }
 
 /** A pod of Marathon. */
-export class MarathonPod<Given = never> extends pulumi.CustomResource {
+export class MarathonPod<Given = unknown> extends pulumi.CustomResource {
     /** The id of the definition, absolute. */
     declare public readonly appId: pulumi.Output<string>;
     /** The server's version of the definition. */
@@ -63,7 +63,7 @@ export class MarathonPod<Given = never> extends pulumi.CustomResource {
 
 export interface MarathonGroupArgs {
     /** @default - that of the plugin's configuration, `mesos:marathon` */
-    readonly server?: MarathonServerArgs;
+    readonly server?: pulumi.Input<MarathonServerInput>;
     /** Absolute, never the root. */
     readonly groupId: string;
     /** Groups and apps that must run first. @default - none */
@@ -83,13 +83,13 @@ export class MarathonGroup extends pulumi.CustomResource {
 
 export interface MetronomeJobArgs<Definition = Record<string, unknown>> {
     /** @default - that of the plugin's configuration, `mesos:metronome` */
-    readonly server?: ServerArgs;
+    readonly server?: pulumi.Input<ServerInput>;
     /** As in Metronome's API, without schedules. @open */
     readonly definition: pulumi.Input<Definition>;
 }
 
 /** A job of Metronome. Its runs are never touched. */
-export class MetronomeJob<Given = never> extends pulumi.CustomResource {
+export class MetronomeJob<Given = unknown> extends pulumi.CustomResource {
     /** The id of the definition. */
     declare public readonly jobId: pulumi.Output<string>;
 
@@ -104,7 +104,7 @@ export class MetronomeJob<Given = never> extends pulumi.CustomResource {
 
 export interface MetronomeScheduleArgs<Definition = Record<string, unknown>> {
     /** @default - that of the plugin's configuration, `mesos:metronome` */
-    readonly server?: ServerArgs;
+    readonly server?: pulumi.Input<ServerInput>;
     /** Output of the job's resource, so that the job is created first. */
     readonly jobId: pulumi.Input<string>;
     /** As in Metronome's API. @open */
@@ -112,7 +112,7 @@ export interface MetronomeScheduleArgs<Definition = Record<string, unknown>> {
 }
 
 /** When a job runs. A job has at most one schedule. */
-export class MetronomeSchedule<Given = never> extends pulumi.CustomResource {
+export class MetronomeSchedule<Given = unknown> extends pulumi.CustomResource {
     /** The id of the definition. */
     declare public readonly scheduleId: pulumi.Output<string>;
 
@@ -137,7 +137,7 @@ export interface AmountsArgs {
     readonly gpus?: number;
 }
 
-export interface MesosQuotaArgs extends MastersArgs {
+export interface MesosQuotaArgs extends MastersInput {
     /** Any but `*`, which all frameworks share. */
     readonly role: string;
     /** Most that the role may use. @default - no limit */
@@ -155,7 +155,7 @@ export class MesosQuota extends pulumi.CustomResource {
     }
 }
 
-export interface MesosWeightArgs extends MastersArgs {
+export interface MesosWeightArgs extends MastersInput {
     /** Any but `*`, which all frameworks share. */
     readonly role: string;
     /** More than 0. @fraction */
@@ -175,7 +175,7 @@ export interface MaintainedMachineArgs {
     readonly ip: string;
 }
 
-export interface MesosMaintenanceArgs extends MastersArgs {
+export interface MesosMaintenanceArgs extends MastersInput {
     /** Agents that will be away. */
     readonly machines: readonly MaintainedMachineArgs[];
     /** A time with its zone, e.g. "2027-01-31T22:00:00Z". */
@@ -198,7 +198,7 @@ export interface ReservedVolumeArgs {
     readonly containerPath: string;
 }
 
-export interface MesosReservationArgs extends MastersArgs {
+export interface MesosReservationArgs extends MastersInput {
     /** As the agent registered it. */
     readonly hostname: string;
     /** Any but `*`. */

@@ -13,11 +13,13 @@ interface Verdict {
     readonly emptyApps: readonly string[];
 }
 
-/** Undefined in a `destroy`, and for programs without a `MesosSite`. */
-let verdict: Verdict | undefined;
+/** By cluster; that of the site without a name under `undefined`. Empty in a `destroy`, and for programs without a site. */
+const verdicts = new Map<string | undefined, Verdict | undefined>();
 
-export function setVerdict(given: Verdict | undefined): void {
-    verdict = given;
+const findVerdict = (cluster: string): Verdict | undefined => verdicts.get(cluster) ?? verdicts.get(undefined);
+
+export function setVerdict(given: Verdict | undefined, cluster?: string): void {
+    verdicts.set(cluster, given);
 }
 
 interface Confirmation {
@@ -26,9 +28,9 @@ interface Confirmation {
 }
 
 /** For a resource that is being deleted. @param recorded its inputs of the last run */
-export const mayDeleteVolumes = (recorded: Confirmation): boolean => verdict?.isConfirmed ?? isLossConfirmed(recorded);
+export const mayDeleteVolumes = (recorded: Confirmation): boolean => findVerdict(recorded.cluster)?.isConfirmed ?? isLossConfirmed(recorded);
 
-export const isEmptyApp = (id: string): boolean => verdict?.emptyApps.includes(id) === true;
+export const isEmptyApp = (id: string, cluster: string): boolean => findVerdict(cluster)?.emptyApps.includes(id) === true;
 
 export class VolumeLossError extends UserError {
     public constructor(

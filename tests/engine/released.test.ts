@@ -41,23 +41,32 @@ describe.each(releases)("the lab of $commit", ({ commit, project, zookeeperNodes
     });
     afterAll(() => stack.remove());
 
-    test("its state is what today's program declares, except for the known changes", () => {
-        expect(stack.pulumi("stack", "select", "--create", "lab")).toMatchObject({ ok: true });
-        const imported = stack.pulumi("stack", "import", "--stack", "lab", "--file", join(files, "stack-export.json"));
-        expect(imported).toMatchObject({ ok: true });
+    function listChanges(): string[] {
         const { ok, text } = stack.pulumi("preview", "--stack", "lab", "--json");
         expect({ ok, text }).toMatchObject({ ok: true });
         expect(text).toContain("warning USER_NOBODY");
         const { steps } = JSON.parse(text.slice(0, text.lastIndexOf("}") + 1)) as Preview;
-        const planned = steps
+        return steps
             .filter(
                 ({ op, detailedDiff }) =>
                     op !== "same" && !(op === "update" && isProgramUpdate(Object.keys(detailedDiff ?? {}))),
             )
             .map(({ op, urn, detailedDiff }) =>
                 [op, urn.split("::").at(-1), ...Object.keys(detailedDiff ?? {})].join(" "),
-            );
-        expect(planned.sort()).toEqual(changes);
+            )
+            .sort();
+    }
+
+    test("its state is what today's program declares, except for the known changes", () => {
+        expect(stack.pulumi("stack", "select", "--create", "lab")).toMatchObject({ ok: true });
+        const imported = stack.pulumi("stack", "import", "--stack", "lab", "--file", join(files, "stack-export.json"));
+        expect(imported).toMatchObject({ ok: true });
+        expect(listChanges()).toEqual(changes);
+    });
+
+    test("a program with `new MesosSite()` keeps every URN, and only adds the site's component", () => {
+        stack.useProgram("new mesos.MesosSite();");
+        expect(listChanges()).toEqual(["create site", ...changes].sort());
     });
 
     test("its backup opens with its key", () => {

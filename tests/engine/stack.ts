@@ -135,6 +135,15 @@ export class Stack {
         writeFileSync(file, stringify({ ...present, config: { ...present.config, "pulumi-mesos:site": site } }));
     }
 
+    /** Replaces the project's program with JavaScript that has the package as `mesos`, and the SDK as `pulumi`. */
+    public useProgram(code: string): void {
+        const imports = `const pulumi = require("@pulumi/pulumi"), mesos = require(${JSON.stringify(join(root, "bin", "api.js"))});`;
+        writeFileSync(join(this.dir, "program.js"), `${imports}\n${code}\n`);
+        const file = join(this.dir, "Pulumi.yaml");
+        const runtime = { name: "nodejs", options: { typescript: false } };
+        writeFileSync(file, stringify({ ...(parse(readFileSync(file, "utf8")) as object), runtime, main: "program.js" }));
+    }
+
     private run(program: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): ToolResult {
         const { status, stdout, stderr } = spawnSync(program, args, {
             encoding: "utf8",

@@ -13,6 +13,9 @@ export interface Registered {
     readonly type: string;
     readonly name: string;
     readonly inputs: Record<string, unknown>;
+    /** URNs. Not enumerable, so snapshots do not show them. */
+    readonly parent: string;
+    readonly provider: string;
     readonly options: {
         readonly protect: boolean;
         readonly retainOnDelete: boolean;
@@ -84,15 +87,17 @@ async function registerHere(
 ): Promise<Registered[]> {
     const registered: Registered[] = [];
     const options = new Map<string, Registered["options"]>();
+    const relatives = new Map<string, PropertyDescriptorMap>();
     await sdk.runtime.setMocks(
         {
             newResource({ type, name, inputs }: { type: string; name: string; inputs: Record<string, unknown> }) {
-                registered.push({
+                const resource = {
                     type,
                     name,
                     inputs: decodeProperties(inputs).value,
                     options: options.get(`${type} ${name}`) as Registered["options"],
-                });
+                };
+                registered.push(Object.defineProperties(resource, relatives.get(`${type} ${name}`) ?? {}) as Registered);
                 const made: Record<string, Record<string, unknown>> = {
                     "mesos:index:Certificate": { certificate: `certificate-of-${name}`, key: `key-of-${name}` },
                     "mesos:index:CertificateAuthority": {
@@ -130,6 +135,7 @@ async function registerHere(
             replaceOnChanges: sent.getReplaceonchangesList(),
             dependsOn: sent.getDependenciesList().map(nameOf),
         });
+        relatives.set(`${sent.getType()} ${sent.getName()}`, { parent: { value: sent.getParent() }, provider: { value: sent.getProvider() } });
         return plain(request, done);
     };
     sdk.runtime.setAllConfig({ ...config, "pulumi-mesos:site": JSON.stringify(site) });

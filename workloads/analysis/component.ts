@@ -28,12 +28,12 @@ export class Notebooks extends pulumi.ComponentResource {
     }
 }
 
-export const createAnalysis: CreateWorkload = ({ plan, core, work, marathon, pools, options }) => {
+export const createAnalysis: CreateWorkload = ({ plan, core, work, marathon, pools, options, scoped }) => {
     const { analysis } = plan;
     if (analysis === undefined) return {};
-    new DaskClusters("analysis", { ...analysis, ...core }, options);
+    new DaskClusters(scoped("analysis"), { ...analysis, ...core }, options);
     const apps = work["analysis"]?.items;
-    if (apps !== undefined && marathon !== undefined) new Notebooks("notebooks", { apps, marathon, pools }, options);
+    if (apps !== undefined && marathon !== undefined) new Notebooks(scoped("notebooks"), { apps, marathon, pools }, options);
     const notebooks = analysis.notebooks.map(
         ({ name, url, secret }) => [name, { url, token: core.site.secrets.value(secret) }] as const,
     );

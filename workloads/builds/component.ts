@@ -41,16 +41,16 @@ export class ReleaseDelivery extends ServiceGroup {
     }
 }
 
-export const createBuilds: CreateWorkload = ({ plan, core, work, marathon, metronome, pools, options }) => {
+export const createBuilds: CreateWorkload = ({ plan, core, work, marathon, metronome, pools, options, scoped }) => {
     const { site, zookeeper, masters } = core;
     const { builds, deliveries } = plan;
     if (builds === undefined) return {};
     const { items = [], jobs = [] } = work["builds"] ?? {};
     const [store] = items;
     if (store !== undefined && marathon !== undefined && metronome !== undefined)
-        new ReleaseBuilder("builds", { store, jobs, marathon, metronome, pools }, options);
+        new ReleaseBuilder(scoped("builds"), { store, jobs, marathon, metronome, pools }, options);
     if (deliveries === undefined) return { builds };
     const after = [...zookeeper.ready, ...masters.ready];
-    new ReleaseDelivery("deliveries", { members: deliveries.members, site, after }, options);
+    new ReleaseDelivery(scoped("deliveries"), { members: deliveries.members, site, after }, options);
     return { builds, deliveries: deliveries.urls };
 };

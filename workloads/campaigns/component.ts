@@ -33,13 +33,13 @@ export class MonteCarlo extends ServiceGroup {
     }
 }
 
-export const createCampaigns: CreateWorkload = ({ plan, core: { site }, pools, settings, offered, options }) => {
+export const createCampaigns: CreateWorkload = ({ plan, core: { site }, pools, settings, offered, options, scoped }) => {
     const { campaigns } = plan;
     const queue = offered.find((component) => component instanceof WorkQueue);
     if (queue !== undefined)
         for (const { name, kind, member } of campaigns) {
             const Campaign = kind === "validation" ? ReleaseValidation : MonteCarlo;
-            new Campaign(name, { member, queue, after: [...pools, ...settings], site }, options);
+            new Campaign(scoped(name), { member, queue, after: [...pools, ...settings], site }, options);
         }
     return { campaigns: Object.fromEntries(campaigns.map(({ kind, name, url }) => [`${kind}/${name}`, url])) };
 };

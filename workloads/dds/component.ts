@@ -9,9 +9,9 @@ export class DdsSession extends SchedulerService {
     }
 }
 
-export const createDds: CreateWorkload = ({ plan, core, options }) => {
+export const createDds: CreateWorkload = ({ plan, core, options, scoped }) => {
     const { dds } = plan;
     if (dds === undefined) return {};
-    new DdsSession("dds", { ...dds, ...core }, options);
+    new DdsSession(scoped("dds"), { ...dds, ...core }, options);
     return { dds: dds.urls };
 };

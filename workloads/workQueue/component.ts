@@ -32,15 +32,15 @@ export class WorkQueue extends SchedulerService {
         const { ready } =
             catalogs.length === 0
                 ? { ready: [] }
-                : new WorkQueueCatalog(`${name}-catalog`, { members: catalogs, site }, { parent: opts?.parent });
+                : new WorkQueueCatalog(`${name}-catalog`, { members: catalogs, site }, { ...opts, aliases: undefined });
         super("pulumi-mesos:workloads:WorkQueue", name, { ...args, after: [...after, ...ready] }, opts);
     }
 }
 
-export const createWorkQueue: CreateWorkload = ({ plan, core, offered, options }) => {
+export const createWorkQueue: CreateWorkload = ({ plan, core, offered, options, scoped }) => {
     const { workQueue } = plan;
     if (workQueue === undefined) return {};
-    offered.push(new WorkQueue("work-queue", { ...workQueue, ...core }, options));
+    offered.push(new WorkQueue(scoped("work-queue"), { ...workQueue, ...core }, options));
     const { catalogAddresses, urls, password } = workQueue;
     const outputs = { catalogs: catalogAddresses, workQueue: urls };
     return password === undefined ? outputs : { ...outputs, password: core.site.secrets.value(password) };

@@ -36,9 +36,11 @@ export interface Deployment {
     readonly reservations: DeployedReservation[];
 }
 
+export const emptyDeployment = (): Deployment => ({ services: [], items: [], reservations: [] });
+
 /** Only children of this package's components: nothing tells whether a program still registers its other resources. */
 export function readDeployment(resources: readonly RecordedResource[]): Deployment {
-    const deployment: Deployment = { services: [], items: [], reservations: [] };
+    const deployment = emptyDeployment();
     for (const { urn, inputs = {}, protect: isProtected } of resources) {
         const type = /pulumi-mesos:\w+:\w+\$mesos:index:(\w+)::/.exec(urn)?.[1];
         const definition = asObject(inputs["definition"]);

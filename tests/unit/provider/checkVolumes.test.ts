@@ -95,9 +95,9 @@ test("a host that is down may have the declared volumes that are found nowhere e
 
 test("an app is known to have no volumes only when all agents were checked", async () => {
     expect(await findVolumes(sourcesOf({ a2: [] }, ["a1"]), { app: "/shop/db" })).toHaveLength(1);
-    expect(isEmptyApp("/shop/db")).toBe(false);
+    expect(isEmptyApp("/shop/db", "small")).toBe(false);
     expect(await findVolumes(sourcesOf({ a1: [], a2: [] }), { app: "/shop/db" })).toEqual([]);
-    expect(isEmptyApp("/shop/db")).toBe(true);
+    expect(isEmptyApp("/shop/db", "small")).toBe(true);
 });
 
 test.each([true, false])("deletions follow this run's confirmation, %s, not the last one's", async (isConfirmed) => {
@@ -129,4 +129,12 @@ describe("destroy", () => {
     test("asks for a declared volume that was not found, because the app's own step would", async () => {
         await expect(destroy([])).rejects.toThrow("/shop/db: data, 10 MiB (declared");
     });
+});
+
+test("a confirmation for one site of a program does not hold for another", () => {
+    setVerdict({ isConfirmed: true, emptyApps: ["/db"] }, "test");
+    setVerdict({ isConfirmed: false, emptyApps: [] }, "production");
+    expect(mayDeleteVolumes({ cluster: "test", confirmed: false })).toBe(true);
+    expect(mayDeleteVolumes({ cluster: "production", confirmed: true })).toBe(false);
+    expect([isEmptyApp("/db", "test"), isEmptyApp("/db", "production")]).toEqual([true, false]);
 });

@@ -52,7 +52,7 @@ function connect(stackFile = file, root = folder): SiteServers {
     const { result } = planStackFile(stackFile);
     if ("issues" in result) throw new Error(formatIssues(result.issues));
     const { site, plan } = result;
-    const work = planDeclaredWork(stackFile, root, site, plan);
+    const work = planDeclaredWork({ file: stackFile, folder: root }, site, plan);
     const access = {
         site,
         plan: { ...plan, schedulers: [] },

@@ -1,0 +1,49 @@
+/** The site of a stack whose program declares it, as the last `up` has recorded it. */
+import { existsSync } from "node:fs";
+import { basename } from "node:path";
+import { asObject, asString, type Json } from "../common/json";
+import { listSiteRecords } from "../site/deployed/record";
+import { isWork, recordedId } from "../site/deployed/state";
+import { expandHome, loadStack } from "../site/load";
+import { UsageError } from "./commandLine";
+import { PulumiStack } from "./rescue/pulumiStack";
+import { locateStack, type RecordedSite, type StackLocation } from "./stack";
+
+const declaresSite = (file: string): boolean =>
+    existsSync(file) && !loadStack(file).issues.some(({ code }) => code === "SITE_MISSING");
+
+async function readRecordedSites({ stack, folder }: StackLocation): Promise<RecordedSite[]> {
+    const state = new PulumiStack(folder, stack).readOnly();
+    if ((await state.exportState()) === undefined) return [];
+    const resources = await state.revealResources();
+    const workIds = resources.filter(isWork).map(recordedId);
+    return listSiteRecords(resources).map(({ declaration, secrets, authorities }) => {
+        const written = JSON.parse(declaration) as Json;
+        const cluster = asString(asObject(written)["cluster"]);
+        return { cluster, config: expandHome(written), secrets, authorities, workIds };
+    });
+}
+
+/**
+ * Like {@link locateStack}. If the stack file declares no site, the result has the one from the state.
+ *
+ * @param options `cluster`: which site, if the program has several
+ * @throws {UsageError} when there is no such project, stack or site
+ */
+export async function locateSite(options: { readonly stack?: string; readonly cwd?: string; readonly cluster?: string }): Promise<StackLocation> {
+    const location = locateStack(options, false);
+    const { cluster } = options;
+    const hasSite = declaresSite(location.file);
+    if (hasSite && (cluster === undefined || asObject(loadStack(location.file).config as Json)["cluster"] === cluster)) return location;
+    const sites = await readRecordedSites(location);
+    const [recorded, ...others] = sites.filter((site) => cluster === undefined || site.cluster === cluster);
+    if (recorded !== undefined && others.length === 0) return { ...location, recorded };
+    // The usual errors: there is no stack file, or it has no site.
+    if (sites.length === 0 && !hasSite) return locateStack(options);
+    const clusters = [...(hasSite ? [`that of ${basename(location.file)}`] : []), ...sites.map((site) => site.cluster)].join(", ");
+    throw new UsageError(
+        cluster === undefined
+            ? `say which site: --cluster NAME; there are ${clusters}`
+            : `--cluster is "${cluster}", but the stack has ${clusters}`,
+    );
+}

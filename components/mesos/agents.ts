@@ -1,0 +1,55 @@
+/** The resources of a planned pool. */
+import type * as pulumi from "@pulumi/pulumi";
+import type { ServerArgs } from "../../provider/sdk";
+import type { HostSpec } from "../../site/plan/types";
+import { waitForRegistration } from "../shared/outputs";
+import { createHostConfig, type SiteContext } from "../shared/serviceHost";
+import { declaredDeployment } from "../shared/volumeGuard";
+import type { IMesosMasters } from "./masters";
+
+export interface AgentPoolArgs {
+    /** The plan of each agent. */
+    readonly agents: readonly HostSpec[];
+    readonly masters: IMesosMasters;
+    /**
+     * Starts the tasks of an agent elsewhere before they are ended there.
+     * @default - none: apps have fewer instances until the agent is drained
+     */
+    readonly marathon?: ServerArgs;
+    readonly site: SiteContext;
+}
+
+/**
+ * Registrations of a pool that are in progress at the same time. The engine works on fewer at once, and each that waits keeps its
+ * request and its promises in memory: several GiB for ten thousand hosts.
+ */
+const MAX_REGISTRATIONS = 256;
+
+export interface IAgentPool {
+    /**
+     * Resolves when all agents are registered with the engine. The program must not end before.
+     * @default - undefined for up to 256 agents, which are registered at once
+     */
+    readonly registered: Promise<void> | undefined;
+}
+
+export function createAgents(parent: pulumi.Resource, { agents, masters, marathon, site }: AgentPoolArgs): IAgentPool {
+    const createAgent = (agent: HostSpec): pulumi.Resource =>
+        createHostConfig(agent, site, { parent, dependsOn: masters.ready }, { marathon });
+    const first = agents.slice(0, MAX_REGISTRATIONS).map(createAgent);
+    if (agents.length <= MAX_REGISTRATIONS) return { registered: undefined };
+    // The check of volumes comes before the other agents are registered, and must not take them for removed.
+    for (const agent of agents.slice(MAX_REGISTRATIONS)) declaredDeployment(parent).services.push(agent);
+    // Shared by all of the following loops: each takes the next agent.
+    const remaining = agents.slice(MAX_REGISTRATIONS).values();
+    const createAfter = async (previous: pulumi.Resource): Promise<void> => {
+        await waitForEnd(previous);
+        for (const agent of remaining) await waitForEnd(createAgent(agent));
+    };
+    return { registered: Promise.all(first.map(createAfter)).then(() => undefined) };
+}
+
+/** Also resolves when the registration fails: the engine then ends the run. */
+async function waitForEnd(resource: pulumi.Resource): Promise<void> {
+    await waitForRegistration(resource).catch(() => undefined);
+}

@@ -1,0 +1,181 @@
+/**
+ * Outputs in the declaration of a site.
+ *
+ * The planners work on plain values, so a site waits for its Outputs. An address that a preview cannot know gets a placeholder,
+ * and the site is planned with that. Each text that contains the value of an Output, real or not, is then tied to that Output
+ * again: it depends on the Output's resources, and is unknown if the Output is.
+ */
+import * as pulumi from "@pulumi/pulumi";
+import { escapePattern } from "../../common/formats/pattern";
+import { type Issue, makeIssue } from "../../common/issue";
+import { formatPath } from "../../site/fieldPath";
+import { resolveOutput } from "../shared/outputs";
+import { type GivenSecrets, stackSecrets } from "../shared/stackConfig";
+
+/** A declaration in which every free text may come from another resource. */
+export type WithInputs<T> = T extends string
+    ? string extends T
+        ? pulumi.Input<string>
+        : T
+    : T extends readonly (infer Item)[]
+      ? readonly WithInputs<Item>[]
+      : T extends object
+        ? { readonly [Key in keyof T]: WithInputs<T[Key]> }
+        : T;
+
+export type SecretInputs = Readonly<Record<string, pulumi.Input<string>>>;
+
+type Path = readonly (string | number)[];
+
+/** Addresses in the network 240.0.0.0/4 are reserved (RFC 1112), so no host has one. */
+const PLACEHOLDER_PREFIX = "240.255.";
+
+/** A valid value with an address, by the name of the field, or of the list or map that it is in. */
+const placeholders: Readonly<Record<string, (address: string) => string>> = {
+    address: (address) => address,
+    addresses: (address) => address,
+    hostname: (address) => address,
+    proxyJump: (address) => address,
+    servers: (address) => `${address}:2181`,
+    urls: (address) => `http://${address}`,
+    endpoint: (address) => `https://${address}`,
+    key: (address) => `https://${address}/key`,
+    source: (address) => `https://${address}/file`,
+};
+
+const isPlainObject = (value: unknown): value is Record<string, unknown> =>
+    typeof value === "object" &&
+    value !== null &&
+    Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) === null;
+
+const isPending = (value: unknown): boolean =>
+    pulumi.Output.isInstance(value) || typeof (value as { then?: unknown } | null | undefined)?.then === "function";
+
+/** The SDK's types have no Output of `unknown`. */
+const toOutput = (input: unknown): pulumi.Output<object> => pulumi.output(input as object);
+
+/** Copies lists and plain objects, and replaces everything else in them. */
+function mapLeaves(value: unknown, replace: (leaf: unknown, path: Path) => unknown, path: Path = []): unknown {
+    if (isPending(value)) return replace(value, path);
+    if (Array.isArray(value)) return value.map((item, index) => mapLeaves(item, replace, [...path, index]));
+    if (!isPlainObject(value)) return replace(value, path);
+    return Object.fromEntries(
+        Object.entries(value).map(([key, item]) => [key, mapLeaves(item, replace, [...path, key])]),
+    );
+}
+
+function listPending(value: unknown): { readonly input: unknown; readonly path: Path }[] {
+    const found: { input: unknown; path: Path }[] = [];
+    mapLeaves(value, (input, path) => isPending(input) && found.push({ input, path }));
+    return found;
+}
+
+/** The values of a declaration's Outputs, and the way back to them. */
+export class SiteInputs {
+    /** Inputs that cannot be used. */
+    public readonly issues: Issue[] = [];
+    /** By the path of the field. */
+    private readonly values = new Map<string, unknown>();
+    private readonly outputsByText = new Map<string, pulumi.Output<unknown>[]>();
+    private readonly placeholderAddresses = new Map<unknown, string>();
+    private readonly secretTexts = new Map<string, string | undefined>();
+    private pattern: RegExp | undefined;
+
+    public constructor(
+        private readonly written: unknown,
+        private readonly givenSecrets: SecretInputs = {},
+    ) {
+        for (const [name, value] of Object.entries(givenSecrets))
+            if (typeof value === "string") this.secretTexts.set(name, value);
+    }
+
+    /** Whether {@link resolve} must be awaited before the site is planned. */
+    public get isPending(): boolean {
+        return listPending([this.written, this.givenSecrets]).length > 0;
+    }
+
+    public async resolve(): Promise<void> {
+        for (const { input, path } of listPending(this.written)) await this.resolveField(input, path);
+        for (const [name, value] of Object.entries(this.givenSecrets))
+            this.secretTexts.set(name, await resolveOutput(pulumi.output(value)));
+        const texts = [...this.outputsByText.keys()].sort((a, b) => b.length - a.length).map(escapePattern);
+        if (texts.length > 0) this.pattern = new RegExp(`(?<!\\w)(?:${texts.join("|")})(?!\\w)`, "g");
+    }
+
+    private async resolveField(input: unknown, path: Path): Promise<void> {
+        const output = toOutput(input);
+        const field = formatPath(path);
+        if (await pulumi.isSecret(output)) {
+            const fix = "pass secrets in `givenSecrets`; if this is none, write pulumi.unsecret(VALUE)";
+            this.issues.push(
+                makeIssue("INPUT_SECRET", field, "is a secret, but would be written in plain text", { fix }),
+            );
+            return;
+        }
+        const known = await resolveOutput(output.apply((value) => ({ value })));
+        if (known !== undefined) {
+            this.values.set(field, known.value);
+            mapLeaves(known.value, (leaf) => typeof leaf === "string" && this.addText(leaf, output));
+            return;
+        }
+        const format = path
+            .slice(-2)
+            .flatMap((key) => (Object.hasOwn(placeholders, key) ? placeholders[key] : []) ?? [])
+            .at(-1);
+        if (format === undefined) {
+            const allowed = `only these fields may be unknown: ${Object.keys(placeholders).join(", ")}`;
+            const fix = "give the value itself, or create its resource first with up --target";
+            this.issues.push(makeIssue("INPUT_UNKNOWN", field, "must be known in a preview", { allowed, fix }));
+            return;
+        }
+        const count = this.placeholderAddresses.size;
+        const address =
+            this.placeholderAddresses.get(input) ??
+            `${PLACEHOLDER_PREFIX}${Math.floor(count / 250)}.${(count % 250) + 1}`;
+        this.placeholderAddresses.set(input, address);
+        this.values.set(field, format(address));
+        this.addText(address, output);
+    }
+
+    private addText(text: string, output: pulumi.Output<unknown>): void {
+        if (text !== "") this.outputsByText.set(text, [...(this.outputsByText.get(text) ?? []), output]);
+    }
+
+    /** With plain values, and without the fields that are undefined. */
+    public get declaration(): unknown {
+        if (this.written === undefined) return undefined;
+        const plain = mapLeaves(this.written, (leaf, path) =>
+            isPending(leaf) ? this.values.get(formatPath(path)) : leaf,
+        );
+        return JSON.parse(JSON.stringify(plain));
+    }
+
+    /** Those of the program, then those of the stack's configuration. */
+    public readonly secrets: GivenSecrets = {
+        value: (name) =>
+            Object.hasOwn(this.givenSecrets, name)
+                ? pulumi.secret(this.givenSecrets[name] ?? "")
+                : stackSecrets.value(name),
+        text: (name) => (Object.hasOwn(this.givenSecrets, name) ? this.secretTexts.get(name) : stackSecrets.text(name)),
+    };
+
+    /** @returns the value with an Output in place of each text that was planned from Outputs */
+    public readonly tie = <T>(value: T): T =>
+        this.pattern === undefined ? value : (mapLeaves(value, (leaf) => this.tieLeaf(leaf)) as T);
+
+    private tieLeaf(leaf: unknown): unknown {
+        if (isPending(leaf)) return toOutput(leaf).apply((value) => pulumi.output(this.tie(value)));
+        const texts = typeof leaf === "string" && this.pattern !== undefined ? leaf.match(this.pattern) : null;
+        if (texts === null) return leaf;
+        return pulumi.all([...new Set(texts)].flatMap((text) => this.outputsByText.get(text) ?? [])).apply(() => leaf);
+    }
+
+    /** A message must not show a placeholder. */
+    public hidePlaceholders(issue: Issue): Issue {
+        if (this.placeholderAddresses.size === 0) return issue;
+        const pattern = new RegExp(`${escapePattern(PLACEHOLDER_PREFIX)}\\d+\\.\\d+`, "g");
+        return mapLeaves(issue, (leaf) =>
+            typeof leaf === "string" ? leaf.replace(pattern, "[unknown]") : leaf,
+        ) as Issue;
+    }
+}

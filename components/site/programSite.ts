@@ -1,0 +1,134 @@
+/** A site that a program declares, and the Outputs that it gives to other resources. */
+import * as pulumi from "@pulumi/pulumi";
+import type { Issue } from "../../common/issue";
+import type { MarathonServerInput, MastersInput, ServerInput } from "../../provider/sdk";
+import { SITE_RECORD, type SiteRecord } from "../../site/deployed/record";
+import { withDependencies } from "../shared/outputs";
+import type { Scope } from "../shared/scope";
+import { makeError } from "../shared/stackFile";
+import { serverArgs } from "../shared/work";
+import type { SiteInputs } from "./inputs";
+import { type Layout, type Pool, Site } from "./site";
+
+export interface ProgramSite<P extends Pool = Pool> {
+    readonly site: Site<P>;
+    readonly inputs: SiteInputs;
+}
+
+/**
+ * @param inputs resolved, if they are pending
+ * @param findOrigin names the component in which a field was declared
+ * @throws {pulumi.RunError} with every error in the declaration
+ */
+export function createProgramSite<P extends Pool>(
+    inputs: SiteInputs,
+    scope: Scope,
+    layout: Layout<P>,
+    findOrigin: (path: string) => string | undefined,
+): ProgramSite<P> {
+    const { declaration, secrets } = inputs;
+    const locate = (issues: readonly Issue[]): Issue[] =>
+        issues.map((issue) => ({ ...inputs.hidePlaceholders(issue), file: issue.file ?? findOrigin(issue.path) }));
+    if (inputs.issues.length > 0) throw makeError(locate(inputs.issues));
+    scope.tie = inputs.tie;
+    const site = new Site({ declaration, secrets, locate: declaration === undefined ? undefined : locate }, layout);
+    return { site, inputs };
+}
+
+/**
+ * For the error of a site that is planned later. It reaches every resource that waits for the site, and the SDK would put the
+ * names of their properties before its message, and print a stack without a line of the program.
+ */
+export function keepMessage(error: unknown): never {
+    if (!pulumi.RunError.isInstance(error)) throw error;
+    const { message } = error;
+    error.stack = message;
+    throw Object.defineProperty(error, "message", { get: () => message, set: () => undefined });
+}
+
+/** The outputs of a site's component, from which `status`, `why` and `backup` know the site. */
+export function recordSite({ site, inputs }: ProgramSite): pulumi.Inputs {
+    const { declaration } = inputs;
+    if (declaration === undefined) return {};
+    const passwords = Object.values(site.servers).flatMap((server) => server?.passwordSecret ?? []);
+    const names = [site.plan.operator.secret, ...passwords];
+    const record: Record<keyof SiteRecord, unknown> = {
+        declaration: inputs.tie(JSON.stringify(declaration)),
+        secrets: Object.fromEntries(names.map((name) => [name, site.readSecret(name)])),
+        authorities: site.authorities,
+    };
+    return { [SITE_RECORD]: record };
+}
+
+/** Values of a site that is planned later. */
+export class SiteOutputs {
+    public constructor(private readonly created: Promise<ProgramSite>) {}
+
+    /** For `registerOutputs`. A site that was not planned has none. */
+    public describe(select: (site: ProgramSite) => pulumi.Inputs | Promise<pulumi.Inputs>): Promise<pulumi.Inputs> {
+        return this.created.then(select, () => ({}));
+    }
+
+    /** @param after the resources that the value depends on */
+    public read<T>(
+        select: (site: Site) => T,
+        after: (site: Site) => readonly pulumi.Resource[] = () => [],
+    ): pulumi.Output<pulumi.Unwrap<T>> {
+        const value = this.created.then(({ site, inputs }) => withDependencies(inputs.tie(select(site)), after(site)));
+        return pulumi.output(value) as pulumi.Output<pulumi.Unwrap<T>>;
+    }
+
+    /** Each field is an Output of its own: a preview that does not know the password still knows the role. */
+    public server(kind: "marathon" | "metronome"): ServerInput {
+        const field = <Key extends keyof ServerInput>(key: Key) => this.read((site) => readServer(site, kind)[key]);
+        return {
+            urls: this.read(
+                (site) => readServer(site, kind).urls,
+                (site) => site.schedulers[kind]?.ready ?? [],
+            ),
+            username: field("username"),
+            password: field("password"),
+            ca: field("ca"),
+            route: field("route"),
+        };
+    }
+
+    public marathon(): MarathonServerInput {
+        return {
+            ...this.server("marathon"),
+            role: this.read(({ servers }) => servers.marathon?.role),
+            features: this.read(({ servers }) => servers.marathon?.features),
+            defaultNetworkName: this.read(({ servers }) => servers.marathon?.defaultNetworkName),
+            enforcedGroups: this.read(({ servers }) => servers.marathon?.enforcedGroups),
+        };
+    }
+
+    public masters(): MastersInput {
+        return {
+            masters: this.read(
+                ({ masters }) => masters.endpoints,
+                ({ masters }) => masters.ready,
+            ),
+            operator: this.read((site) => site.mastersArgs().operator),
+            tls: this.read((site) => site.mastersArgs().tls),
+            connection: this.read((site) => site.mastersArgs().connection),
+        };
+    }
+
+    /** @param frameworks as declared */
+    public frameworks(frameworks: object = {}): Readonly<Record<string, { readonly secret: pulumi.Output<string> }>> {
+        return Object.fromEntries(
+            Object.keys(frameworks).map((principal) => [
+                principal,
+                { secret: this.read((site) => site.frameworks[principal]?.secret ?? "") },
+            ]),
+        );
+    }
+}
+
+function readServer(site: Site, kind: "marathon" | "metronome"): ServerInput {
+    const server = site.servers[kind];
+    if (server === undefined)
+        throw new pulumi.RunError(`the site of the cluster ${site.plan.cluster} declares no ${kind}`);
+    return serverArgs(server, site.readSecret);
+}

@@ -1,0 +1,339 @@
+/** Plans a site and registers its resources. The stack file, `MesosSite` and the single components all come here. */
+import * as pulumi from "@pulumi/pulumi";
+import type { MastersArgs, RouteArgs } from "../../provider/sdk";
+import type { HostSetupPlan, SchedulerPlan, SitePlan } from "../../site";
+import { findAbsentHosts, keepMembers, listElasticPools } from "../../site/plan/elastic";
+import { routeTo, routeToScheduler } from "../../site/plan/routes";
+import { listServices } from "../../site/plan/services";
+import type { WorkPlan } from "../../site/plan/work";
+import { Autoscaler } from "../autoscale/autoscaler";
+import { readMembers } from "../autoscale/members";
+import { HostBackups } from "../backup/hostBackups";
+import { Discovery, LoadBalancer } from "../discovery/discovery";
+import { MarathonWork } from "../marathon/marathonWork";
+import type { AgentPoolArgs, IAgentPool } from "../mesos/agents";
+import type { IMesosMasters, MesosMastersArgs } from "../mesos/masters";
+import { OperatorSettings } from "../mesos/operatorSettings";
+import { MetronomeFirewall } from "../metronome/metronomeFirewall";
+import { MetronomeWork } from "../metronome/metronomeWork";
+import { Monitoring } from "../monitoring/monitoring";
+import { SiteCertificates } from "../shared/certificates";
+import { type IHost, routeArgs } from "../shared/host";
+import type { HostSetup, HostSetupArgs } from "../shared/hostSetup";
+import { waitWithoutDependency } from "../shared/outputs";
+import type { IScheduler, SchedulerServiceArgs } from "../shared/schedulerService";
+import { SiteSecrets } from "../shared/secrets";
+import { countServicesByHost, type SiteContext } from "../shared/serviceHost";
+import type { GivenSecrets } from "../shared/stackConfig";
+import { findScope, scopedName } from "../shared/scope";
+import { stateOf } from "../shared/stackState";
+import { readSite, readWork, requireOwnKeys, requireSecrets, type SiteSource } from "../shared/stackFile";
+import { guardVolumes, type VolumeCheck } from "../shared/volumeGuard";
+import { endpointArgs } from "../shared/work";
+import { workloadComponents, type WorkloadOutputs, type WorkloadSite } from "../workload";
+import type { IZooKeeperEnsemble, ZooKeeperEnsembleArgs } from "../zookeeper/ensemble";
+import { checkIdentity } from "./identity";
+
+type Options = pulumi.ComponentResourceOptions;
+type SchedulerKind = "marathon" | "metronome";
+export type Pool = pulumi.Resource & IAgentPool;
+
+/** Where the resources of a site go: into new components, or into those that the program has declared. */
+export interface Layout<P extends Pool> {
+    /** The component that has the site's scope. @default - the site is the stack's own */
+    readonly owner?: pulumi.Resource;
+    /** Options of the components that belong to the whole site, or to one of its parts. */
+    optionsFor(part: "site" | "masters" | SchedulerKind): Options;
+    /** @default - the program has declared no hosts of its own */
+    readonly hosts?: ReadonlyMap<string, IHost & { readonly component?: pulumi.Resource }>;
+    /** Each of these registers the resources of a part. `options` are for a new component. */
+    zookeeper(args: ZooKeeperEnsembleArgs, options: Options): IZooKeeperEnsemble;
+    masters(args: MesosMastersArgs, options: Options): IMesosMasters;
+    pool(name: string, args: AgentPoolArgs, options: Options): P;
+    scheduler(kind: SchedulerKind, args: SchedulerServiceArgs, options: Options): IScheduler;
+}
+
+function createHosts(
+    plan: SitePlan,
+    layout: Layout<Pool>,
+    checkVolumes: VolumeCheck | undefined,
+): Pick<SiteContext, "hosts" | "gate" | "turns"> {
+    const hosts = new Map<string, IHost>(
+        listServices(plan).map(({ host: name }) => [name, layout.hosts?.get(name) ?? { name, dependsOn: [] }]),
+    );
+    if (plan.openstack === undefined) return { hosts };
+    // Loaded only when it is needed: the OpenStack SDK takes most of the time that a program needs to start.
+    // eslint-disable-next-line @typescript-eslint/no-require-imports
+    const { createVirtualMachines } = require("../openstack") as typeof import("../openstack");
+    const machines = createVirtualMachines(plan.openstack, {
+        confirmed: plan.confirm === plan.cluster,
+        services: countServicesByHost(plan),
+        checkVolumes,
+        options: layout.optionsFor("site"),
+        parentOf: (host) => layout.hosts?.get(host)?.component,
+    });
+    for (const host of machines.hosts) hosts.set(host.name, host);
+    return { hosts, gate: machines.gate, turns: machines.turns };
+}
+
+/** A registered site: ZooKeeper, masters, agent pools, schedulers, monitoring, backups, and the site's work. */
+export class Site<P extends Pool = Pool> {
+    public readonly zookeeper: IZooKeeperEnsemble;
+    public readonly masters: IMesosMasters;
+    /** By name. */
+    public readonly pools: ReadonlyMap<string, P>;
+    public readonly schedulers: Partial<Record<SchedulerKind, IScheduler>> = {};
+    /** The cluster's name, when all agents are registered with the engine. */
+    public readonly cluster: pulumi.Output<string>;
+    /** Addresses of the site's servers, by kind. */
+    public readonly endpoints: SitePlan["endpoints"];
+    /** The credential for Mesos' operator API. */
+    public readonly operator: { readonly principal: string; readonly secret: pulumi.Output<string> };
+    /** Certificates of the site's own authority, PEM; empty if it has none. */
+    public readonly authorities: pulumi.Output<string>;
+    /** Secrets of the frameworks, by principal. */
+    public readonly frameworks: Readonly<Record<string, { readonly secret: pulumi.Output<string> }>>;
+    public readonly workloads: WorkloadOutputs;
+
+    /** What further components of the site need. */
+    public readonly context: SiteContext;
+    public readonly plan: SitePlan;
+    /** Resolves when the checks before the run have passed. @default - there are none */
+    public readonly gate: Promise<void> | undefined;
+
+    private readonly work: WorkPlan;
+    private readonly routes: Readonly<Record<"masters" | SchedulerKind, RouteArgs | undefined>>;
+    private readonly given: GivenSecrets;
+    private readonly secrets: SiteSecrets;
+
+    /** @throws {pulumi.RunError} with every error in the declaration, before any resource is registered */
+    public constructor(
+        source: Omit<SiteSource, "state">,
+        private readonly layout: Layout<P>,
+    ) {
+        const scope = findScope(layout.owner);
+        const site = readSite({ ...source, state: stateOf(scope, source.secrets) });
+        checkIdentity(site.plan, scope);
+        this.given = source.secrets;
+        const members = readMembers(site.plan);
+        const plan = keepMembers(site.plan, members);
+        this.plan = plan;
+        // Apps and jobs are checked against the agents that elastic pools can have.
+        const { work, setup: declaredSetup } = readWork(site);
+        const absent = findAbsentHosts(site.plan, members);
+        const setup = declaredSetup.filter(({ host }) => !absent.has(host));
+        this.work = work;
+        requireSecrets(plan, work, this.given);
+        requireOwnKeys(site);
+
+        const checkVolumes = guardVolumes(plan, layout.owner);
+        const machines = createHosts(plan, layout, checkVolumes);
+        this.gate = checkVolumes && (machines.gate ?? checkVolumes([]));
+
+        const { options, scoped } = this;
+        const certificates = plan.certificates && new SiteCertificates(scoped("certificates"), plan.certificates, options);
+        this.secrets = new SiteSecrets(scoped("secrets"), plan.secrets, this.given.value, certificates?.values, options);
+        const hosts = { plan, secrets: this.secrets, ...machines };
+        this.context = { ...hosts, ...(declaredSetup.length > 0 && { setup: this.createSetup(setup, hosts) }) };
+        this.routes = {
+            masters: routeArgs(routeTo(site, plan.masters.members), machines.hosts),
+            marathon: routeArgs(routeToScheduler(site, "marathon"), machines.hosts),
+            metronome: routeArgs(routeToScheduler(site, "metronome"), machines.hosts),
+        };
+        this.zookeeper = this.createZooKeeper();
+        this.masters = this.createMasters();
+        this.pools = this.createPools();
+        this.createServicesBesideMesos();
+        this.workloads = this.createWork();
+
+        this.cluster = pulumi.output(Promise.all(this.registrations()).then(() => plan.cluster));
+        this.endpoints = plan.endpoints;
+        this.operator = { principal: plan.operator.principal, secret: this.secrets.value(plan.operator.secret) };
+        this.authorities = certificates?.trusted ?? pulumi.output("");
+        this.frameworks = Object.fromEntries(
+            plan.frameworks.map(({ principal, secret }) => [principal, { secret: this.secrets.value(secret) }]),
+        );
+    }
+
+    private createSetup(hosts: readonly HostSetupPlan[], site: HostSetupArgs["site"]): HostSetup {
+        // Loaded only when it is needed, like the OpenStack SDK.
+        // eslint-disable-next-line @typescript-eslint/no-require-imports
+        const loaded = require("../shared/hostSetup") as typeof import("../shared/hostSetup");
+        return new loaded.HostSetup(this.scoped("setup"), { hosts, secret: this.readSecret, site }, this.options);
+    }
+
+    private createZooKeeper(): IZooKeeperEnsemble {
+        const { zookeeper } = this.plan;
+        return zookeeper.members.length > 0
+            ? this.layout.zookeeper({ ...zookeeper, site: this.context }, this.options)
+            : { connect: zookeeper.connect, ready: [] };
+    }
+
+    private createMasters(): IMesosMasters {
+        const { masters } = this.plan;
+        const { zookeeper, context } = this;
+        return masters.members.length > 0
+            ? this.layout.masters({ ...masters, zookeeper, site: context }, this.options)
+            : { endpoints: masters.endpoints, ready: [] };
+    }
+
+    private createPools(): ReadonlyMap<string, P> {
+        const { masters, context, servers, options } = this;
+        const marathon = servers.marathon && endpointArgs(servers.marathon, this.readSecret);
+        return new Map(
+            this.plan.pools.map(({ name, agents }) => [
+                name,
+                this.layout.pool(name, { agents, masters, site: context, ...(marathon && { marathon }) }, options),
+            ]),
+        );
+    }
+
+    /** Backups, monitoring and the autoscaler. */
+    private createServicesBesideMesos(): void {
+        const { plan, scoped } = this;
+        const options = this.optionsFor("masters");
+        const args = { site: this.context, after: this.quorum };
+        if (plan.backups.length > 0) new HostBackups(scoped("backups"), { members: plan.backups, ...args }, options);
+        if (plan.autoscaler !== undefined)
+            new Autoscaler(scoped("autoscaler"), { members: [plan.autoscaler], ...args }, options);
+        if (plan.monitoring !== undefined) new Monitoring(scoped("monitoring"), { ...plan.monitoring, ...args }, options);
+    }
+
+    /** Settings of the masters, schedulers with their apps and jobs, discovery, and the site's own frameworks. */
+    private createWork(): WorkloadOutputs {
+        const { plan, work, servers, options, scoped } = this;
+        const settings = this.createOperatorSettings();
+        const secret = this.readSecret;
+        const marathon = servers.marathon && {
+            server: servers.marathon,
+            secret,
+            service: this.createScheduler("marathon"),
+        };
+        const metronome = servers.metronome && {
+            server: servers.metronome,
+            secret,
+            service: this.createScheduler("metronome"),
+        };
+        this.createDiscovery(marathon?.service);
+        // The site without a name has these components even if they are empty: they are in people's states.
+        const isNamed = findScope(this.layout.owner)?.name !== undefined;
+        if (marathon !== undefined && (!isNamed || work.items.length + work.groups.length > 0)) {
+            // Apps are compared with the agents of the stack, or with those that the masters report.
+            const agents = plan.pools.length === 0 ? { agents: this.mastersArgs() } : {};
+            const confirmation = { cluster: plan.cluster, confirmed: plan.confirm === plan.cluster };
+            new MarathonWork(scoped("marathon"), { ...work, ...marathon, ...agents, ...confirmation }, options);
+        }
+        if (metronome !== undefined && (!isNamed || work.jobs.length > 0)) new MetronomeWork(scoped("metronome"), { ...work, ...metronome }, options);
+        const site: WorkloadSite = {
+            plan: plan.workloads,
+            core: { zookeeper: this.zookeeper, masters: this.masters, site: this.context },
+            work: work.workloads,
+            marathon,
+            metronome,
+            pools: [...this.fixedPools.values()],
+            settings,
+            offered: [],
+            options,
+            scoped,
+        };
+        const outputs: Partial<WorkloadOutputs> = {
+            ...(marathon && { marathon: endpointArgs(marathon.server, secret) }),
+            ...(metronome && { metronome: endpointArgs(metronome.server, secret) }),
+        };
+        return Object.assign(outputs, ...workloadComponents.list().map((create) => create(site))) as WorkloadOutputs;
+    }
+
+    private createOperatorSettings(): pulumi.Resource[] {
+        const { plan, work, fixedPools: pools } = this;
+        if (work.quotas.length + work.weights.length + work.maintenance.length + work.reservations.length === 0)
+            return [];
+        const args = {
+            ...work,
+            masters: this.mastersArgs(),
+            cluster: plan.cluster,
+            confirmed: plan.confirm === plan.cluster,
+            after: this.masters.ready,
+            pools,
+        };
+        return [new OperatorSettings(this.scoped("settings"), args, this.options)];
+    }
+
+    private createScheduler(kind: SchedulerKind): IScheduler {
+        const { zookeeper, masters, context } = this;
+        const scheduler = this.plan.schedulers.find((candidate) => candidate.kind === kind);
+        const after = kind === "metronome" ? this.createFirewalls(scheduler) : [];
+        const args = scheduler && { ...scheduler, zookeeper, masters, after, site: context };
+        this.schedulers[kind] = args === undefined ? { ready: [] } : this.layout.scheduler(kind, args, this.options);
+        return this.schedulers[kind];
+    }
+
+    /** @returns those on Metronome's own hosts, which it must not start without */
+    private createFirewalls(metronome: SchedulerPlan | undefined): pulumi.Resource[] {
+        const { firewalls: members = [] } = this.plan;
+        if (metronome === undefined || members.length === 0) return [];
+        const { ready } = new MetronomeFirewall(this.scoped("firewall"), { members, site: this.context }, this.optionsFor("metronome"));
+        return ready.filter((_, index) => metronome.members.some(({ host }) => host === members[index]?.host));
+    }
+
+    private createDiscovery(marathon: IScheduler | undefined): void {
+        const { loadBalancers, nameServers } = this.plan;
+        const args = { site: this.context, after: [...this.quorum, ...(marathon?.ready ?? [])] };
+        if (loadBalancers.length > 0)
+            new LoadBalancer(this.scoped("load-balancer"), { members: loadBalancers, ...args }, this.options);
+        if (nameServers.length > 0) new Discovery(this.scoped("discovery"), { members: nameServers, ...args }, this.options);
+    }
+
+    /** Resources wait for their parents, so the gate holds back the whole site. */
+    private optionsFor(part: Parameters<Layout<P>["optionsFor"]>[0]): Options {
+        const options = this.layout.optionsFor(part);
+        return this.gate ? pulumi.mergeOptions(options, { dependsOn: waitWithoutDependency(this.gate) }) : options;
+    }
+
+    private get options(): Options {
+        return this.optionsFor("site");
+    }
+
+    private readonly scoped = (name: string): string => scopedName(this.layout.owner, name);
+
+    /** Nothing may depend on an elastic pool: the engine would refuse to delete its agents alone. */
+    private get fixedPools(): ReadonlyMap<string, P> {
+        const elastic = new Set(listElasticPools(this.plan).map(({ name }) => name));
+        return new Map([...this.pools].filter(([name]) => !elastic.has(name)));
+    }
+
+    /** Marathon and Metronome, with the routes to them. */
+    public get servers() {
+        const { work, routes } = this;
+        return {
+            marathon: work.marathon && { ...work.marathon, route: routes.marathon },
+            metronome: work.metronome && { ...work.metronome, route: routes.metronome },
+        };
+    }
+
+    /** The services that all others need. */
+    private get quorum(): readonly pulumi.Resource[] {
+        return [...this.zookeeper.ready, ...this.masters.ready];
+    }
+
+    public mastersArgs(): MastersArgs {
+        const { masters, operator } = this.plan;
+        return {
+            masters: this.masters.endpoints,
+            connection: this.routes.masters,
+            operator: { principal: operator.principal, secret: this.secrets.value(operator.secret) },
+            ...(masters.tls && { tls: { mode: masters.tls.mode, ca: this.secrets.fillText(masters.tls.ca) } }),
+        };
+    }
+
+    /** A secret of the site, generated or given. */
+    public readonly readSecret = (name: string): pulumi.Output<string> => {
+        const value = this.secrets.has(name) ? this.secrets.value(name) : this.given.value(name);
+        if (value === undefined) throw new pulumi.RunError(`the stack has no secret ${name}`);
+        return value;
+    };
+
+    /** The program must not end before large pools are registered: the SDK waits for outputs, not for future resources. */
+    private registrations(): Promise<void>[] {
+        return [...this.pools.values()].flatMap((pool) => pool.registered ?? []);
+    }
+}

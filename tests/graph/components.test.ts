@@ -1,0 +1,179 @@
+/** Sites from single components and from named `MesosSite`s, with Pulumi's mocks. */
+import * as pulumi from "@pulumi/pulumi";
+import * as mesos from "../../api";
+import { changed, openstackSection, smallSite, type Tree } from "../unit/site/sites";
+import { register, type Registered } from "./register";
+
+jest.mock("../../components/shared/programs", () => ({ programText: () => undefined }));
+
+const run = (program: () => unknown): Promise<Registered[]> => register({}, {}, undefined, program);
+const named = (all: readonly Registered[], name: string) => all.find((resource) => resource.name === name);
+const ofPlugins = (all: readonly Registered[]) => all.filter(({ type }) => /^(mesos|openstack):/.test(type));
+
+/** A machine of another provider. */
+class Vm extends pulumi.CustomResource {
+    declare public readonly address: pulumi.Output<string>;
+
+    public constructor(name: string, address: string) {
+        super("test:index:Vm", name, { address });
+    }
+}
+
+const resources = { cpus: 4, memMiB: 4096, diskMiB: 10000 };
+const frameworks = { marathon: { roles: ["services"] }, metronome: { roles: ["jobs"] } };
+const zones = ["a", "b", "c"];
+
+function declareParts(createHost: (number: number, zone: string) => mesos.DeclaredHost, settings = {}, opts = {}) {
+    const all = [1, 2, 3, 4, 5, 6].map((number) => createHost(number, zones[(number - 1) % 3] ?? ""));
+    const hosts = all.slice(0, 3);
+    const zookeeper = new mesos.ZooKeeperEnsemble("zk", { hosts }, opts);
+    const masters = new mesos.MesosMasters(
+        "small",
+        { hosts, zookeeper, distribution: { kind: "apt" }, frameworks, recoveryAgentRemovalLimitPercent: 100, ...settings },
+        opts,
+    );
+    const pool = new mesos.AgentPool("work", { masters, hosts: all.slice(3), resources }, opts);
+    const marathon = new mesos.MarathonService("marathon", { masters, hosts, tls: { issuer: "site" } }, opts);
+    const metronome = new mesos.MetronomeService("metronome", { masters, hosts }, opts);
+    return { zookeeper, masters, pool, marathon, metronome };
+}
+
+const onVm = (number: number, zone: string) =>
+    new mesos.BareMetalHost(`bm${number}`, { address: new Vm(`vm${number}`, `10.0.0.${number}`).address, zone });
+
+const withSchedulers = (site: Tree = smallSite()): Tree =>
+    changed({ frameworks, marathon: { members: ["bm[1-3]"], tls: { issuer: "site" } }, metronome: { members: ["bm[1-3]"] } }, site);
+
+/** Without the site's prefix, which the mocks also put into ids and secrets. */
+const describeInputs = (all: readonly Registered[]): unknown =>
+    JSON.parse(
+        JSON.stringify(Object.fromEntries(ofPlugins(all).map(({ type, name, inputs }) => [`${type} ${name}`, inputs]))).replaceAll(
+            /zk:(?!\/)/g,
+            "",
+        ),
+    );
+
+test("components give the same resources as a stack file", async () => {
+    const ofStackFile = describeInputs(await register(withSchedulers()));
+    expect(Object.keys(ofStackFile as object).length).toBeGreaterThan(25);
+    expect(describeInputs(await run(() => declareParts(onVm)))).toEqual(ofStackFile);
+});
+
+test("so do hosts on OpenStack, as the parents of their machines", async () => {
+    const openstack = changed(Object.fromEntries(zones.map((zone) => [`failureDomains ${zone} network`, "n"])), openstackSection());
+    const hosts = { "bm[1-6]": { kind: "openstack", flavor: "f", address: "10.0.0.[1-6]", zone: zones } };
+    const ofStackFile = await register(withSchedulers(changed({ openstack, hosts })));
+    const ofParts = await run(() =>
+        declareParts(
+            (number, zone) =>
+                new mesos.OpenStackHost(
+                    `bm${number}`,
+                    { openstack: openstack as unknown as mesos.OpenStackDeclaration, flavor: "f", address: `10.0.0.${number}`, zone },
+                ),
+        ),
+    );
+    expect(describeInputs(ofParts)).toEqual(describeInputs(ofStackFile));
+    expect(named(ofParts, "zk:bm4-instance")?.parent).toMatch(/OpenStackHost::bm4$/);
+}, 60_000);
+
+test("resources depend on the sources of their addresses, and work on its servers", async () => {
+    const all = await run(() => {
+        const { marathon, metronome, masters, zookeeper, pool } = declareParts(onVm);
+        new mesos.MarathonApp("web", { server: marathon.server, definition: { id: "/web" } });
+        new mesos.MetronomeJob("job", { server: metronome.server, definition: { id: "job" } });
+        new mesos.MesosQuota("quota", { ...masters.api, role: "services" });
+        new mesos.Provider("client", { marathon: zookeeper.connectString });
+        new mesos.MesosWeight("late", { role: "services", weight: 2 }, { dependsOn: [pool] });
+    });
+    const dependenciesOf = (name: string) => named(all, name)?.options.dependsOn;
+    expect(dependenciesOf("zk:agent-bm4")).toEqual(expect.arrayContaining(["vm1", "vm4", "zk:master-bm1"]));
+    expect(dependenciesOf("zk:agent-bm4")).not.toContain("vm5");
+    expect(dependenciesOf("web")).toEqual(expect.arrayContaining(["zk:marathon-bm1", "zk:marathon-bm3"]));
+    expect(dependenciesOf("job")).toContain("zk:metronome-bm2");
+    expect(dependenciesOf("quota")).toContain("zk:master-bm2");
+    expect(dependenciesOf("client")).toContain("zk:zookeeper-bm3");
+    expect(dependenciesOf("late")).toContain("zk:agent-bm6");
+    expect(named(all, "web")?.inputs["server"]).toMatchObject({
+        urls: [1, 2, 3].map((number) => `https://10.0.0.${number}:8080`),
+        password: "value-of-zk:marathon-http",
+        ca: "all authorities",
+        role: "services",
+    });
+});
+
+test("an ensemble can stand alone, and leaves its root to other clients", async () => {
+    const all = await run(() => new mesos.ZooKeeperEnsemble("zk", { hosts: [onVm(1, "a")] }));
+    expect(all.filter(({ type }) => type.endsWith("HostConfig")).map(({ name }) => name)).toEqual(["zk:zookeeper-bm1"]);
+    expect(named(all, "zk:zookeeper")?.inputs).toMatchObject({ mode: "shared" });
+});
+
+test("a pool joins existing masters with the secrets that the program gives", async () => {
+    const all = await run(() => {
+        const { address } = new Vm("theirs", "10.0.0.1");
+        const zookeeper = new mesos.ZooKeeperEnsemble("zk", {
+            existing: { servers: [pulumi.interpolate`${address}:2181`], authenticated: false },
+        });
+        const masters = new mesos.MesosMasters("theirs", {
+            zookeeper,
+            existing: { addresses: { m1: address } },
+            distribution: { kind: "apt" },
+            givenSecrets: { "principal-agent": pulumi.secret("of the agents"), "principal-operator": "of the operator" },
+        });
+        new mesos.AgentPool("work", { masters, hosts: [onVm(4, "a")], resources });
+    });
+    const agent = named(all, "zk:agent-bm4");
+    expect(JSON.stringify(agent?.inputs["files"])).toMatch(/of the agents/);
+    expect(agent?.inputs).toMatchObject({ operator: { secret: "of the operator" } });
+    expect(agent?.options.dependsOn).toContain("theirs");
+});
+
+describe("MesosSite", () => {
+    const declaration = (site: Tree) => ({ site: site as mesos.SiteDeclaration });
+
+    test("two sites with the same parts have no name in common", async () => {
+        const full = (cluster: string) =>
+            withSchedulers(
+                changed({
+                    cluster,
+                    secrets: { generation: 1 },
+                    quotas: { services: { limits: { cpus: 1 } } },
+                    weights: { services: 2 },
+                    monitoring: { members: ["bm1"] },
+                    loadBalancer: { members: ["bm2"] },
+                    openstack: changed({ "failureDomains a network": "n" }, openstackSection()),
+                    "hosts vm1": { kind: "openstack", flavor: "f", address: "10.0.0.21", zone: "a", dataVolume: { sizeGiB: 9 } },
+                    "pools virtual": { hosts: ["vm1"], resources },
+                    workloads: { workQueue: { members: ["bm1"], principal: "marathon", catalog: { members: ["bm1"] } } },
+                }),
+            );
+        const all = await run(() => ["a", "b"].map((name) => new mesos.MesosSite(name, declaration(full(name)))));
+        const children = all.filter(({ type }) => !/Stack$|MesosSite$/.test(type)).map(({ name }) => name);
+        expect(children).toEqual(expect.arrayContaining(["a:vm1-data", "b:workqueue-bm1", "b:services"]));
+        expect(children.filter((name) => !/^[ab]:/.test(name))).toEqual([]);
+    }, 60_000);
+
+    test.each([
+        ["with a name", (opts: object) => new mesos.MesosSite("s", declaration(withSchedulers()), opts), "s:"],
+        ["without one", (opts: object) => new mesos.MesosSite(declaration(withSchedulers()), opts), ""],
+    ])("%s, it passes on its options, and others can wait for it", async (_title, create, prefix) => {
+        const all = await run(() => {
+            const site = create({ protect: true, providers: [new mesos.Provider("mine")] });
+            new mesos.MarathonApp("web", { server: site.workloads.marathon, definition: { id: "/web" } });
+            new mesos.MesosWeight("late", { role: "services", weight: 2 }, { dependsOn: [site] });
+        });
+        const own = ofPlugins(all).filter(({ name }) => !["web", "late"].includes(name));
+        expect(own.filter(({ options, provider }) => !options.protect || !provider.includes("::mine::"))).toEqual([]);
+        expect(named(all, "web")?.options.dependsOn).toContain(`${prefix}marathon-bm2`);
+        expect(named(all, "late")?.options.dependsOn).toContain(`${prefix}agent-bm5`);
+    });
+
+    test("with Outputs, its plain fields name what to use instead", async () => {
+        await run(() => {
+            const hosts = { bm1: { kind: "bareMetal", address: new Vm("vm", "10.0.0.1").address } };
+            const single = changed({ hosts, pools: {}, "zookeeper members": { bm1: 1 }, "masters members": ["bm1"] });
+            const site = new mesos.MesosSite("s", declaration(single));
+            expect(() => site.endpoints).toThrow(/fix: use `endpointsOutput`/);
+            new mesos.Provider("client", { masters: site.endpointsOutput.apply(({ masters }) => masters[0]?.address ?? "") });
+        }).then((all) => expect(named(all, "client")?.inputs).toEqual({ masters: "10.0.0.1" }));
+    });
+});
