@@ -10,7 +10,8 @@
 //   bin/schema.js                       writes the plugin's package schema (npm run generated)
 //   bin/setup.js                        runs a script of `setup` on a host; the plugin `command` starts it
 //   bin/policy.js                       the policy pack
-//   bin/programs/*.js                   the project's programs for a site's hosts (npm run packages); they run on Debian 12's Node.js
+//   bin/programs/*.js                   the workloads' programs, which `up` copies to hosts; they run on Debian 12's Node.js
+//   bin/host/autoscaler.js              the autoscaler's service, which `up` copies too
 //   bin/host/exporter.js                the exporter of Mesos and ZooKeeper for Prometheus; also for Debian 12's Node.js
 //   bin/host/discovery.js               the programs beside HAProxy and for DNS names; also for Debian 12's Node.js
 //   bin/labSchedulers.js                declares a real Marathon or Metronome in the lab's stack file
@@ -20,6 +21,7 @@ import { build } from "esbuild";
 import { chmodSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
+import { listPrograms } from "./toolchain/workloads.mjs";
 
 const root = dirname(fileURLToPath(import.meta.url));
 const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
@@ -97,11 +99,13 @@ export const bundles = {
     "bin/labSchedulers.js": { entry: "lab/schedulers.ts", ...lean },
     "bin/lab/marathon-stand-in.js": { entry: "lab/marathon/main.ts", ...debian12 },
     "bin/lab/metronome-stand-in.js": { entry: "lab/metronome/main.ts", ...debian12 },
-    "bin/programs/mesos-workqueue.js": { entry: "workloads/workQueue/program/main.ts", ...debian12 },
-    "bin/programs/mesos-campaign.js": { entry: "workloads/campaigns/program/main.ts", ...debian12 },
-    "bin/programs/mesos-analysis.js": { entry: "workloads/analysis/program/main.ts", ...debian12 },
-    "bin/programs/mesos-dds.js": { entry: "workloads/dds/program/main.ts", ...debian12 },
-    "bin/programs/mesos-builds.js": { entry: "workloads/builds/program/main.ts", ...debian12 },
+    ...Object.fromEntries(
+        listPrograms().map(({ name, folder }) => [
+            `bin/programs/${name}.js`,
+            { entry: `${folder}/program/main.ts`, ...debian12 },
+        ]),
+    ),
+    "bin/host/autoscaler.js": { entry: "cli/autoscale/service.ts", ...lean },
     "bin/host/discovery.js": { entry: "programs/discovery/main.ts", ...debian12 },
     "bin/host/exporter.js": { entry: "programs/exporter/main.ts", ...debian12 },
     "bin/plugin/plugin.js": { entry: "toolchain/start/plugin.ts" },

@@ -8,5 +8,8 @@ function findProject(folder: string): string {
     return findProject(dirname(folder));
 }
 
-export const PROJECT_DIR = findProject(__dirname);
+/** Names the package's folder for a bundle that was copied out of it, as the autoscaler is. */
+export const PACKAGE_VARIABLE = "PULUMI_MESOS_PACKAGE";
+
+export const PROJECT_DIR = process.env[PACKAGE_VARIABLE] ?? findProject(__dirname);
 export const TEMPLATES_DIR = join(PROJECT_DIR, "ansible-templates");

@@ -9,7 +9,7 @@ import { ensurePackages } from "../toolchain/debian.mjs";
 import { withLock } from "../toolchain/lock.mjs";
 import { cacheDir } from "../toolchain/places.mjs";
 import { commandLine, signal } from "../toolchain/processes.mjs";
-import { ensureSitePackages } from "../toolchain/programs.mjs";
+import { listEnvironments } from "../toolchain/workloads.mjs";
 import { Failure, run, say, step } from "../toolchain/steps.mjs";
 import { cgroups, clearCgroups, hostDir, hostNames, initPid, linkOf, supervisorPid } from "./hosts/inventory.mjs";
 import { createHost, writeSshFiles } from "./hosts/make.mjs";
@@ -19,6 +19,7 @@ import { ensureBase, ensureRepository } from "./images.mjs";
 import { ensureMesosPackage } from "./mesos.mjs";
 import { addressOf, hybridEnv, numberOf, readSchedulerFiles, readSettings } from "./settings.mjs";
 import { ensureStandInPackages } from "./stand-ins.mjs";
+import { offerWheels } from "./wheels.mjs";
 import { refuseShared, registerLab, unregisterLab } from "./users.mjs";
 
 export { hostNames, initPid } from "./hosts/inventory.mjs";
@@ -71,7 +72,7 @@ export async function checkMachine(settings = readSettings()) {
 
 /**
  * Creates base tree, packages, network and package server. The server also offers the package files in `further`.
- * @returns the packages of this checkout's programs
+ * @returns the packages of this checkout's stand-ins
  */
 export async function prepareMachine(settings = readSettings(), { log = say, further = [] } = {}) {
   const schedulers = readSchedulerFiles().filter((file) => file.endsWith(".deb"));
@@ -82,8 +83,9 @@ export async function prepareMachine(settings = readSettings(), { log = say, fur
   await ensureBase(settings, { log });
   // The previous release too, because hosts may return to it.
   const mesos = [await ensureMesosPackage("1.11.0", { log }), await ensureMesosPackage("1.10.0", { log })];
-  const programs = [...(await ensureStandInPackages({ log })), ...(await ensureSitePackages({ dir: join(cacheDir(), "programs"), log }))];
+  const programs = await ensureStandInPackages({ log });
   await ensureRepository(settings, [...mesos, ...programs, ...schedulers, ...further], { log });
+  await offerWheels(settings, listEnvironments().filter(({ isLarge }) => !isLarge), { log });
   ensureWatches();
   await ensureNetwork(settings);
   await ensureServer(settings);
@@ -92,7 +94,7 @@ export async function prepareMachine(settings = readSettings(), { log = say, fur
 }
 
 /**
- * Shell command that replaces other versions of these packages on a host. `pulumi up` does not replace programs of an earlier checkout,
+ * Shell command that replaces other versions of these packages on a host. `pulumi up` does not replace stand-ins of an earlier checkout,
  * because their names are the same. Running services keep their program until they restart.
  */
 export function upgradeCommand(files) {

@@ -13,7 +13,7 @@ const basePackages = [
 const repositoryPackages = [
   "libzookeeper-java", "openjdk-17-jre-headless", "zookeeper", "haproxy", "prometheus", "prometheus-node-exporter", "chrony", "rsync",
   "libsvn1", "libapr1", "libcurl4", "libsasl2-2", "libsasl2-modules", "zlib1g", "nodejs", "coop-computing-tools", "age", "git", "python3-boto3",
-  "nftables",
+  "nftables", "python3-venv",
   // Marathon's own package depends on these.
   "lsb-release", "unzip",
 ];

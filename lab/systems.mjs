@@ -40,7 +40,8 @@ export function systemSettings(settings, { suite, renamed, hasDnf }) {
     suite,
     aptConfig: join(settings.images, "suites", suite, "apt.conf"),
     repository: join(settings.repository, suite),
-    repositoryPackages: settings.repositoryPackages.map((name) => renamed[name] ?? name).filter(Boolean),
+    // The lab's wheels are for the Python of its own suite.
+    repositoryPackages: settings.repositoryPackages.filter((name) => name !== "python3-venv").map((name) => renamed[name] ?? name).filter(Boolean),
   };
 }
 

@@ -4,7 +4,7 @@ import { autoscalerSchema } from "./schema/autoscale";
 import { backupSchema } from "./schema/backup";
 import { certificatesSchema } from "./schema/certificates";
 import { discoverySchema, loadBalancerSchema } from "./schema/discovery";
-import { distributionSchema, releaseArchive } from "./schema/distribution";
+import { distributionSchema, pythonSchema, releaseArchive } from "./schema/distribution";
 import { hostsSchema, sshSchema } from "./schema/hosts";
 import { mastersSchema } from "./schema/masters";
 import { monitoringSchema } from "./schema/monitoring";
@@ -84,6 +84,7 @@ const fieldsBeforeWorkloads = {
     nodejs: releaseArchive(
         "Archive of Node.js for the site's own programs. It is installed below `/opt/pulumi-mesos`, and only on hosts whose system has no Node.js 18 or newer. Default: an official release of Node.js 22, which these hosts download.",
     ),
+    python: pythonSchema.optional(),
     domain: z
         .strictObject({
             region: nonEmptyText("Region of the masters, and of every host without its own `region`."),

@@ -12,6 +12,7 @@ module.exports.tier = (name) => ({
     testEnvironment: "node",
     runtime: "<rootDir>/tests/runtime.js",
     transform,
+    moduleNameMapper: { "/packageFile$": "<rootDir>/tests/packageFile.js" },
     setupFiles: ["<rootDir>/tests/workloads.js"],
     testMatch: [`<rootDir>/tests/${name}/**/*.test.ts`],
 });

@@ -5,45 +5,11 @@ import { dirname, join } from "node:path";
 import { runVerbIfMain } from "./command.mjs";
 import { packTree } from "./debian.mjs";
 import { cacheDir, digest, isCheckout, packageVersion, projectDir } from "./places.mjs";
-import { ensureAliBuildPackage } from "./alibuild.mjs";
-import { ensureAnalysisEnvironment, readDaskModule } from "./analysis.mjs";
 import { ensureModules } from "./project.mjs";
 import { convertToRpm } from "./rpm.mjs";
 import { run, say, step } from "./steps.mjs";
-
-/** A line of shell that finds Node.js. The plugin installs one of its own where the system's is older than 18. */
-const findNode = 'node=/opt/pulumi-mesos/node/bin/node; [ -x "$node" ] || node=/usr/bin/node';
-
-/** The project's programs that run on a site's hosts. `what` and `more` are the package's description, `scripts` are additional files. */
-export const sitePrograms = {
-  "mesos-workqueue": {
-    what: "Mesos framework that gives Work Queue projects workers",
-    more: "It watches Work Queue catalogs (CCTools), and starts workers of the right size\nas Mesos tasks as long as projects have tasks that wait.",
-  },
-  "mesos-campaign": {
-    what: "runs Monte Carlo productions and release validations on Work Queue",
-    more: "It plans a campaign's tasks, runs them with makeflow (CCTools), resumes after a\nrestart, and accounts for every result.",
-  },
-  "mesos-dds": {
-    what: "Mesos framework that keeps agents of DDS sessions running",
-    more: "It starts agents from a session's worker package as Mesos tasks, counts them\nat the session's commander, and replaces those that are lost.",
-    // The path where `dds-submit -r mesos --path /usr/lib/mesos-dds/plugins` looks. Node.js must not use the commander's libraries.
-    scripts: {
-      "plugins/dds-submit-mesos/dds-submit-mesos":
-        `#!/bin/sh\nunset LD_LIBRARY_PATH\n${findNode}\nexec "$node" /usr/lib/mesos-dds/mesos-dds.js plug-in "$@"\n`,
-    },
-  },
-  "mesos-analysis": {
-    what: "Mesos framework that runs the workers of Dask clusters",
-    more: "It starts the workers that notebooks ask for, and shares the agents among users\nby weight. Includes the Python module pulumi_mesos_dask.",
-    scripts: readDaskModule(),
-  },
-  "mesos-builds": {
-    what: "builds releases with aliBuild, and stores those that pass their tests",
-    more: "One program for builders (Metronome jobs) and for the store of their packages\n(a Marathon app), which serves them by rsync and their sources by git.",
-    depends: "git, rsync",
-  },
-};
+import { ensureVenvPackage } from "./venvPackage.mjs";
+import { listEnvironments, listPrograms } from "./workloads.mjs";
 
 /** The control file of a package. @param more lines of the long description, shorter than 79 letters each */
 export const controlOf = (name, version, { what, more, depends }) => `Package: ${name}
@@ -58,7 +24,8 @@ ${more.split("\n").map((line) => ` ${line}`).join("\n")}
 `;
 
 /** The command in /usr/bin. */
-export const launcherOf = (name) => `#!/bin/sh\n${findNode}\nexec "$node" /usr/lib/${name}/${name}.js "$@"\n`;
+export const launcherOf = (name) =>
+  readFileSync(join(projectDir, "ansible-templates", "templates", "program-launch.j2"), "utf8").replaceAll("{{ name }}", name);
 
 async function pack(name, bundle, control, file, scripts = {}) {
   const tree = mkdtempSync(join(tmpdir(), `${name}-`));
@@ -105,17 +72,26 @@ export async function ensureProgramPackages({ programs, target, bundles, dir, lo
   return files;
 }
 
-/** Packages of the site's programs, and aliBuild's, for its repository. */
-export async function ensureSitePackages({ dir = isCheckout ? join(projectDir, "bin", "packages") : join(cacheDir(), "packages"), log = say } = {}) {
-  const programs = await ensureProgramPackages({ programs: sitePrograms, target: "programs", bundles: join("bin", "programs"), dir, log });
-  return [...programs, await ensureAliBuildPackage({ dir, log })];
+/** As `ensureProgramPackages` takes it. */
+function describeProgram({ name, summary, description, packages, files = {} }) {
+  const scripts = Object.entries(files).map(([path, source]) => [path, readFileSync(join(projectDir, source), "utf8")]);
+  return [name, { what: summary, more: description, depends: packages?.join(", "), scripts: Object.fromEntries(scripts) }];
+}
+
+/** @returns the paths of the packages of the workloads' programs in `dir` */
+export function ensureWorkloadPackages({ dir, log = say }) {
+  const programs = Object.fromEntries(listPrograms().map(describeProgram));
+  return ensureProgramPackages({ programs, target: "programs", bundles: join("bin", "programs"), dir, log });
 }
 
 /** `pulumi-mesos packages`: builds them, and prints their paths. */
 export async function buildPackages({ rpm, analysis, requirements }) {
-  const files = await ensureSitePackages();
-  const dir = dirname(files[0]);
-  if (analysis || requirements !== undefined) files.push(await ensureAnalysisEnvironment({ requirements, dir }));
+  const dir = isCheckout ? join(projectDir, "bin", "packages") : join(cacheDir(), "packages");
+  const files = await ensureWorkloadPackages({ dir });
+  for (const environment of listEnvironments().filter(({ isLarge }) => !isLarge)) files.push(await ensureVenvPackage(environment, { dir }));
+  if (analysis || requirements !== undefined)
+    for (const environment of listEnvironments().filter(({ isLarge }) => isLarge))
+      files.push(await ensureVenvPackage(environment, { dir, requirements }));
   // A repository must not offer packages of earlier builds.
   for (const name of readdirSync(dir)) if (!files.includes(join(dir, name))) rmSync(join(dir, name), { force: true });
   // The others contain libraries for Debian's Python.

@@ -2,55 +2,57 @@
 // (Debian 12 has Python 3.11).
 import { chmodSync, cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { packTree } from "./debian.mjs";
-import { digest, packageVersion } from "./places.mjs";
+import { digest, packageVersion, projectDir } from "./places.mjs";
 import { ensureVenv } from "./python.mjs";
-import { run, say, step } from "./steps.mjs";
+import { Failure, run, say, step } from "./steps.mjs";
 
-/**
- * @typedef {object} Environment
- * @property {string} name of the package, and of its folder below /usr/lib
- * @property {string} title for lines of progress
- * @property {string} version to which a digest of the contents is added
- * @property {string} requirements file that pins every wheel with its hashes
- * @property {string} description as in a control file
- * @property {string[]} depends packages besides Python
- * @property {string[]} [commands] are linked into /usr/bin
- * @property {RegExp} [omitted] paths that are left out
- */
-
-const controlOf = ({ name, depends, description }, version, architecture, python) => `Package: ${name}
+const controlOf = ({ name, packages, description }, version, architecture, python) => `Package: ${name}
 Version: ${version}
 Architecture: ${architecture}
 Maintainer: pulumi-mesos <root@localhost>
-Depends: ${[python, ...depends].join(", ")}
+Depends: ${[python, ...packages].join(", ")}
 Section: devel
 Priority: optional
 Description: ${description}
 `;
 
 /** @returns the folder of the environment on this machine */
-export function ensurePinnedVenv({ name, title, requirements }, { log = say } = {}) {
+export function ensurePinnedVenv({ name, title, lockFile }, { log = say, requirements = join(projectDir, lockFile) } = {}) {
   const pip = ["--only-binary", ":all:", "--no-deps", "--require-hashes", "-r", requirements];
   return ensureVenv(name, pip, { what: title, log, inputs: [requirements] });
 }
 
+/** That of the project that the environment is named after, or else this package's. */
+function readVersion({ name, pins = [] }, requirements) {
+  if (!existsSync(requirements)) throw new Failure(`there is no file ${requirements}`);
+  const text = readFileSync(requirements, "utf8");
+  const versionOf = (project) => new RegExp(`^${project}==(\\S+)`, "im").exec(text)?.[1];
+  const lacking = pins.filter((project) => versionOf(project) === undefined);
+  if (lacking.length > 0)
+    throw new Failure(`${requirements} does not pin ${lacking.join(", ")}: add what is missing, and run pip-compile --generate-hashes`);
+  return versionOf(name) ?? JSON.parse(readFileSync(join(projectDir, "package.json"), "utf8")).version;
+}
+
 /**
- * @param {Environment} environment
+ * @param {import("./workloads.mjs").Environment} environment
+ * @param options `requirements`: a lock file in place of the environment's own
  * @returns path of the package below `dir`
  */
-export async function ensureVenvPackage(environment, { dir, log = say }) {
-  const { name, requirements, commands, omitted } = environment;
+export async function ensureVenvPackage(environment, { dir, log = say, requirements: given }) {
+  const { name, lockFile, commands, omitted } = environment;
+  const requirements = given === undefined ? join(projectDir, lockFile) : resolve(given);
+  const ownVersion = readVersion(environment, requirements);
   const { stdout } = await run("dpkg", ["--print-architecture"]);
   const architecture = stdout.trim();
   const texts = [controlOf(environment, "", "", ""), String(commands), String(omitted)];
   const sources = digest({ files: [requirements, fileURLToPath(import.meta.url)], texts });
-  const version = packageVersion({ dir, name, version: environment.version, sources });
+  const version = packageVersion({ dir, name, version: ownVersion, sources });
   const file = join(dir, `${name}_${version}_${architecture}.deb`);
   if (existsSync(file)) return file;
-  const venv = await ensurePinnedVenv(environment, { log });
+  const venv = await ensurePinnedVenv(environment, { log, requirements });
   mkdirSync(dir, { recursive: true });
   await step(`${name} package`, () => pack(environment, { venv, version, architecture, file }).then(() => version), { log });
   return file;
@@ -71,7 +73,7 @@ async function pack(environment, { venv, version, architecture, file }) {
   const { name, commands = [], omitted } = environment;
   const home = `/usr/lib/${name}`;
   const [python] = readdirSync(join(venv, "lib"));
-  const isPacked = (path) => omitted?.test(path) !== true;
+  const isPacked = (path) => omitted === undefined || !new RegExp(omitted).test(path);
   const tree = mkdtempSync(join(tmpdir(), `${name}-`));
   try {
     chmodSync(tree, 0o755);

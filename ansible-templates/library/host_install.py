@@ -1,4 +1,4 @@
-"""Installs packages, package files and tarballs with the host's own apt-get, dnf and tar."""
+"""Installs packages, package files, tarballs and Python environments with the host's own apt-get, dnf, tar and pip."""
 import base64
 import contextlib
 import fcntl
@@ -13,7 +13,8 @@ import tempfile
 import time
 
 from host_base import ROOT_FILE, must, read_bytes, run, write_file
-from host_packages import artifact_stamp, has_node, is_artifact_installed, package_manager, package_names
+from host_packages import artifact_stamp, has_node, is_artifact_installed, package_manager, package_names, package_versions
+from host_python import can_create_environment, create_environment
 from host_units import find_rivals
 
 CACHE = "/var/cache/pulumi-mesos"
@@ -178,20 +179,41 @@ def unpack_tarball(artifact, path):
     return {"prefix": artifact["prefix"], "files": files}
 
 
+def install_environment(artifact, lock_file):
+    """A package with the environment's name comes first: a site may have built it from a lock file of its own."""
+    package = {"name": os.path.basename(artifact["prefix"])}
+    if not package_versions([package]):
+        refresh_lists()
+        if not is_available(package["name"]):
+            if not can_create_environment():
+                run_package_manager(["python3-venv" if package_manager() == "apt" else "python3-pip"])
+            return create_environment(artifact, lock_file)
+        # dpkg would unpack it through the link to an environment that was made here.
+        if os.path.islink(artifact["prefix"]):
+            os.unlink(artifact["prefix"])
+        run_package_manager([package["name"]])
+    return {"package": package["name"], "version": package_versions([package])[package["name"]]}
+
+
 def install_artifact(artifact, upload=None):
-    """Installs a package file or a tarball, and records what it has installed."""
+    """Installs a package file, a tarball or a Python environment, and records what it has installed."""
     with installing():
         # Another service of the host may have installed it meanwhile.
         if is_artifact_installed(artifact["sha256"]):
             return []
         os.makedirs(CACHE, exist_ok=True)
         with tempfile.TemporaryDirectory(dir=CACHE) as folder:
-            suffix = ".tar" if artifact["kind"] == "tarball" else {"apt": ".deb", "dnf": ".rpm"}[package_manager()]
+            suffix, install = {
+                "tarball": (".tar", lambda path: unpack_tarball(artifact, path)),
+                "python": (".txt", lambda path: install_environment(artifact, path)),
+                "package": (".deb" if package_manager() == "apt" else ".rpm", install_package_file),
+            }[artifact["kind"]]
             path = os.path.join(folder, artifact["sha256"] + suffix)
             save_checked(artifact, upload, path)
-            installed = unpack_tarball(artifact, path) if suffix == ".tar" else install_package_file(path)
+            installed = install(path)
         write_file(artifact_stamp(artifact["sha256"]), json.dumps(installed).encode(), ROOT_FILE)
-    return ["installed " + os.path.basename(artifact["source"].partition("?")[0])]
+    name = artifact["prefix"] if artifact["kind"] == "python" else artifact["source"].partition("?")[0]
+    return ["installed " + os.path.basename(name)]
 
 
 def install_node(artifact, upload=None):

@@ -53,7 +53,10 @@ def complete_request(request: Json) -> Json:
         if path not in request["contents"]:
             data = read_bytes(path)
             if data is None:
-                sys.exit(f"{path} is missing, and the export has no secrets: export again with --vault-password-file")
+                sys.exit(
+                    f"{path} is missing, and not in the export: for a secret, export again with --vault-password-file; "
+                    "for a program, with the version of pulumi-mesos that ran the last up"
+                )
             request["contents"][path] = base64.b64encode(data).decode()
         want["sha256"] = sha256(base64.b64decode(request["contents"][path]))
     return request

@@ -2,21 +2,19 @@
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { findStateFolder } from "../../clients/pulumiProject";
-import { failureReason, runProcess } from "../../common/process";
 import { startHttpServer } from "../../programs/service/httpServer";
 import { answerStatus } from "../../programs/service/statusServer";
 import { prepareCloudVariables } from "../cloudVariables";
 import { UsageError } from "../commandLine";
 import { locateStack, planStack, type StackLocation } from "../stack";
 import { Autoscaler } from "./autoscaler";
+import { updateCheckout } from "./checkout";
 import { PoolCloud } from "./cloud";
 import { ResizeEngine } from "./engine";
 import { readJournal, writeJournal } from "./journal";
 import { connectToSite } from "./observe";
 import { createPages, formatStatus } from "./pages";
 import type { AutoscaleOptions } from "./verb";
-
-const UPDATE_TIMEOUT_SEC = 600;
 
 const log = (line: string): void => void process.stderr.write(`${line}\n`);
 
@@ -26,26 +24,15 @@ function readSettings({ stack, folder, file }: StackLocation) {
     return { ...site.autoscaler, cluster: site.cluster, address: plan.autoscaler?.connection.address };
 }
 
-/** A failure is only logged: the checkout may well be current, and if not, its plans are refused. */
-async function updateCheckout(command: string | undefined, folder: string): Promise<void> {
-    if (command === undefined) return;
-    const result = await runProcess("sh", ["-c", command], {
-        title: "autoscaler.update",
-        cwd: folder,
-        timeoutSec: UPDATE_TIMEOUT_SEC,
-    });
-    if (result.code !== 0) log(`autoscaler.update failed: ${failureReason(result)}`);
-}
-
-function createAutoscaler(location: StackLocation): Autoscaler {
-    const { cluster, update } = readSettings(location);
+function createAutoscaler(location: StackLocation, bundle?: string): Autoscaler {
+    const { cluster } = readSettings(location);
     const file = join(findStateFolder(), "autoscaler", `${cluster}.json`);
     const journal = readJournal(file);
     return new Autoscaler({
         connect: () => connectToSite(location),
         readCloud: (plan, pool) => PoolCloud.read(plan, pool),
         engine: new ResizeEngine(location, log),
-        updateCheckout: () => updateCheckout(update, location.folder),
+        updateCheckout: () => updateCheckout(location, log, bundle),
         journal,
         saveJournal: () => writeJournal(file, journal),
         log,
@@ -53,10 +40,12 @@ function createAutoscaler(location: StackLocation): Autoscaler {
     });
 }
 
-async function serve(location: StackLocation): Promise<never> {
-    await updateCheckout(readSettings(location).update, location.folder);
+/** @param bundle the copy of the autoscaler that runs. @default - it runs from the checkout's own package */
+export async function serve(location: StackLocation, bundle?: string): Promise<never> {
+    await updateCheckout(location, log, bundle);
+    Object.assign(process.env, prepareCloudVariables(location, "change"));
     const { host, address, port, pollSec } = readSettings(location);
-    const autoscaler = createAutoscaler(location);
+    const autoscaler = createAutoscaler(location, bundle);
     // Address and port also keep a second autoscaler from starting, on this host or on another.
     await startHttpServer({ host: address, port }, ({ path }) =>
         answerStatus(path, createPages(autoscaler.status)),
@@ -73,8 +62,8 @@ async function serve(location: StackLocation): Promise<never> {
 export async function runAutoscale(options: AutoscaleOptions): Promise<number> {
     if (options.serve && options.json) throw new UsageError("--serve excludes --json");
     const location = locateStack(options);
-    Object.assign(process.env, prepareCloudVariables(location, "change"));
     if (options.serve) return serve(location);
+    Object.assign(process.env, prepareCloudVariables(location, "change"));
     const autoscaler = createAutoscaler(location);
     await autoscaler.assess();
     // Only the service has the history.

@@ -1,6 +1,7 @@
 /** The services in Pulumi's state, as the role of an exported playbook takes them. */
 import { parseExport, type RecordedResource } from "../../clients/pulumiState";
 import { asObject } from "../../common/json";
+import { readContent } from "../../common/programMark";
 import { type HostConfigInputs, parseHostConfig } from "../../provider/host/config";
 import { buildHostRequest, type FileState, type HostRequest } from "../../provider/host/inspect";
 import { officialNode } from "../../provider/host/packages";
@@ -10,7 +11,7 @@ import { serviceKinds } from "../../site/serviceKinds";
 
 export interface ServiceFile {
     readonly path: string;
-    /** Undefined for a secret that was not read. */
+    /** Undefined for a secret that was not read, and for a program of another version than the installed one. */
     readonly content: Buffer | undefined;
     readonly isSecret: boolean;
 }
@@ -60,7 +61,7 @@ export function readServices(encrypted: string, revealed: readonly RecordedResou
             asObject(asObject((revealedInputs.get(urn) ?? inputs)["files"])[path])["content"];
         const files = Object.entries(recorded.files).map(([path, file]): ServiceFile => {
             const text = contentOf(path);
-            const content = typeof text === "string" ? Buffer.from(text) : undefined;
+            const content = typeof text === "string" ? readContent(text) : undefined;
             return { path, content, isSecret: typeof file.content !== "string" };
         });
         const withoutSecrets = Object.entries(recorded.files).map(

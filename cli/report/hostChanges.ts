@@ -1,5 +1,6 @@
 /** What changes for a service on a host, from the inputs of its HostConfig before and after. */
 import { UNKNOWN } from "../../common/json";
+import { contentDigest, parseProgramMark } from "../../common/programMark";
 import { type HostConfigInputs, isControlOnly, planRestarts } from "../../provider/host/config";
 import type { Role } from "../../provider/rollout/order";
 import { type AgentChange, classifyAgentChange } from "../../site/change/agentChange";
@@ -93,7 +94,9 @@ function contentChanges(before: string, after: string): string[] {
     if (after === UNKNOWN) return ["(the new content is known after up)"];
     const isSecret = before === secretText || after === secretText || after === changedSecretText;
     if (isSecret) return before === after ? [] : ["(secret content)"];
-    return changedLines(before, after);
+    if (parseProgramMark(after) === undefined) return changedLines(before, after);
+    const [old, next] = [before, after].map((content) => contentDigest(content).slice(0, 12));
+    return old === next ? [] : [`(another version of the program: sha256 ${old ?? ""}… → ${next ?? ""}…)`];
 }
 
 function fileChanges(before: HostConfigInputs, after: HostConfigInputs): FileChange[] {

@@ -2,15 +2,14 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type ConnectionArgs, HostConfig, type HostConfigArgs } from "../../provider/sdk";
 import { listServices } from "../../site/plan/services";
-import { resourcePrefix } from "../../site/serviceKinds";
 import type { HostSpec, SitePlan } from "../../site/plan/types";
+import { resourcePrefix } from "../../site/serviceKinds";
 import { connectionThrough, type IHost } from "./host";
-import { programText } from "./programs";
+import { protectIf } from "./protection";
+import { scopedName } from "./scope";
 import type { SiteSecrets } from "./secrets";
 import type { Turns } from "./turns";
 import { declaredDeployment } from "./volumeGuard";
-import { protectIf } from "./protection";
-import { scopedName } from "./scope";
 
 /** What all services of a site share. */
 export interface SiteContext {
@@ -85,13 +84,12 @@ function machineArgs({ host }: HostSpec, { hosts }: SiteContext): Pick<HostConfi
     return { machine: pulumi.output(instance).apply((id) => ({ instance: id, zone })), volume };
 }
 
-/** Files with programs and secrets in place of their marks. */
+/** Files with secrets in place of their marks. */
 function fileArgs({ files }: HostSpec, { secrets }: SiteContext): HostConfigArgs["files"] {
     return Object.fromEntries(
         Object.entries(files).map(([path, file]) => {
-            const { mode, owner, group } = file;
-            const content = programText(file.content) ?? secrets.fileContent(file);
-            return [path, { content, mode, owner, group }];
+            const { mode, owner, group, isShared } = file;
+            return [path, { content: secrets.fileContent(file), mode, owner, group, isShared }];
         }),
     );
 }

@@ -28,6 +28,7 @@ export function hostFiles(settings, name, options = {}) {
     // Hosts have no access beyond the lab: this machine serves their packages.
     ["etc/apt/sources.list", `deb [signed-by=/etc/apt/keyrings/lab.asc] ${url}/${suite} ./\n`, 0o644],
     ["etc/apt/apt.conf.d/90lab", 'APT::Install-Recommends "false";\nAcquire::Languages "none";\n', 0o644],
+    ["etc/pip.conf", `[global]\nno-index = true\nfind-links = ${url}/wheels/\ntrusted-host = ${settings.gateway}\n`, 0o644],
     ["etc/dpkg/dpkg.cfg.d/90lab", "force-unsafe-io\n", 0o644],
     ["etc/systemd/system/lab-cgroups.service", readFileSync(join(texts, "lab-cgroups.service"), "utf8"), 0o644],
     ["usr/local/sbin/lab-cgroups", readFileSync(join(texts, "lab-cgroups"), "utf8"), 0o755],

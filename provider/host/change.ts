@@ -1,16 +1,19 @@
 /** Brings hosts to their plan over SSH: files, packages and units. */
+import { isDeepStrictEqual } from "node:util";
 import type { Ssh } from "../../clients/ssh/ssh";
 import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { HostError } from "../../common/errors";
+import { contentDigest, parseProgramMark, readContent } from "../../common/programMark";
 import type { Artifact } from "../../site/plan/types";
 import type { HostConfigInputs } from "./config";
 import {
     buildHostRequest,
+    type HostRequest,
     missingArtifacts,
     missingPackages,
     type Observation,
     type Obsolete,
-    sha256Of,
+    withoutSharedFiles,
 } from "./inspect";
 import { runOnHost, toPython } from "./library";
 import { officialNode, withOtherNames } from "./packages";
@@ -54,11 +57,33 @@ export interface HostStep {
 const STEP_TIMEOUT_SEC = 1800;
 const MAX_HOSTS_AT_ONCE = 32;
 
+/**
+ * Programs are large, and are only sent to a host that lacks them.
+ *
+ * @throws {HostError} for a program that the installed version does not have
+ */
+function readContents({ config, seen }: HostJob, request: HostRequest, isInstalling: boolean): [string, Buffer][] {
+    return Object.entries(config.files).flatMap(([path, { content }]): [string, Buffer][] => {
+        // rpm replaces files that a package has too.
+        if (
+            !isInstalling &&
+            parseProgramMark(content) !== undefined &&
+            isDeepStrictEqual(seen.files[path], request.files[path])
+        )
+            return [];
+        const data = readContent(content);
+        if (data !== undefined) return [[path, data]];
+        const fix =
+            "run up again; if this remains, make Pulumi.yaml name the plugin of the package that the program imports";
+        throw new HostError(config.host, "files", `${path} was planned by another version than the plugin's`, fix);
+    });
+}
+
 /** The request with the contents of the files, and with what the inspection has found: each step is a process of its own. */
-function completeRequest({ config, seen, forget, left, remove }: HostJob): object {
-    const request = buildHostRequest(config, forget, left);
-    const texts = Object.entries(config.files).map(([path, { content }]) => [path, Buffer.from(content)] as const);
-    const files = remove === true ? [] : [...texts, ...driverFiles(config)];
+function completeRequest(job: HostJob, isInstalling: boolean): object {
+    const { config, seen, forget, left, remove } = job;
+    const request = buildHostRequest(remove === true ? withoutSharedFiles(config) : config, forget, left);
+    const files = remove === true ? [] : [...readContents(job, request, isInstalling), ...driverFiles(config)];
     return {
         ...request,
         contents: Object.fromEntries(files.map(([path, content]) => [path, content.toString("base64")])),
@@ -71,7 +96,7 @@ function completeRequest({ config, seen, forget, left, remove }: HostJob): objec
 /** Other changes must not depend on the server that has the key. */
 const changesSources = ({ config, seen }: HostJob): boolean =>
     Object.entries(config.files).some(
-        ([path, { content }]) => path.startsWith("/etc/apt/") && seen.files[path]?.sha256 !== sha256Of(content),
+        ([path, { content }]) => path.startsWith("/etc/apt/") && seen.files[path]?.sha256 !== contentDigest(content),
     );
 
 function artifactStep(title: string, call: HostStep["call"], artifact: Artifact | undefined): HostStep {
@@ -82,7 +107,13 @@ function artifactStep(title: string, call: HostStep["call"], artifact: Artifact 
 function planInstallation({ config, seen }: HostJob): HostStep[] {
     const packages = missingPackages(config, seen).map(withOtherNames);
     const steps = missingArtifacts(config, seen).map((artifact) =>
-        artifactStep("install package files and tarballs", "install_artifact", artifact),
+        artifactStep(
+            artifact.kind === "python"
+                ? `create the Python environment ${artifact.prefix ?? ""}`
+                : "install package files and tarballs",
+            "install_artifact",
+            artifact,
+        ),
     );
     if (packages.length > 0) steps.unshift({ title: "install packages", call: "install_packages", args: { packages } });
     if (seen.lacksNode === true)
@@ -93,14 +124,14 @@ function planInstallation({ config, seen }: HostJob): HostStep[] {
 /** The role in ansible-templates/roles has the same order. */
 export function planSteps(job: HostJob): HostStep[] {
     const { config, seen } = job;
-    const request = completeRequest(job);
+    const installation = job.remove === true ? [] : planInstallation(job);
+    const request = completeRequest(job, installation.length > 0);
     const converge = (title: string, phase: string): HostStep => ({
         title,
         call: "converge",
         args: { request, phase },
     });
     if (job.remove === true) return [converge("remove the service", "remove")];
-    const installation = planInstallation(job);
     const steps: HostStep[] = [];
     // Before the package source that names it: apt refuses to work while the key of one of its sources is missing.
     if (config.repositoryKey !== undefined && (installation.length > 0 || changesSources(job)))

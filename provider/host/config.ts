@@ -3,6 +3,7 @@ import type { Credential } from "../../clients/credential";
 import type { Endpoint } from "../../clients/http/group";
 import type { MesosTls } from "../../clients/tls";
 import { UNKNOWN } from "../../common/json";
+import { isSameContent } from "../../common/programMark";
 import type { HostSpec, ManagedFile } from "../../site/plan/types";
 import type { Path, Properties } from "../wire";
 
@@ -92,6 +93,8 @@ const CONTROL_ONLY: readonly string[] = [
 export function isControlOnly(path: Path): boolean {
     // Only policies read it.
     if (path[0] === "packages" && path[2] === "provides") return true;
+    // The lock file decides what is installed, wherever it comes from.
+    if (path[0] === "artifacts" && path[2] === "pipOptions") return true;
     return CONTROL_ONLY.includes(String(path[0])) || CONTROL_ONLY.includes(path.slice(0, 2).join("."));
 }
 
@@ -102,9 +105,13 @@ export function planRestarts(before: HostConfigInputs, after: HostConfigInputs):
         .map(({ name, version }) => `package ${name} ${version ?? "(newest)"}`);
     const newArtifacts = after.artifacts
         .filter(({ sha256 }) => !before.artifacts.some((old) => old.sha256 === sha256))
-        .map(({ source }) => `package file ${source}`);
+        .map(({ kind, source, prefix = "" }) =>
+            kind === "python" ? `Python environment ${prefix}` : `package file ${source}`,
+        );
     return Object.entries(after.units).flatMap(([unit, { active, restartOn }]) => {
-        const files = restartOn.filter((path) => before.files[path]?.content !== after.files[path]?.content);
+        const files = restartOn.filter(
+            (path) => !isSameContent(before.files[path]?.content, after.files[path]?.content),
+        );
         // A refresh reports a unit as inactive when it is stopped, or still runs with its old configuration.
         const isStopped = before.units[unit]?.active === false;
         const because = [

@@ -1,7 +1,7 @@
 /** Reads the state of a host through one SSH command, and compares it with the plan. */
-import { createHash } from "node:crypto";
 import type { Ssh } from "../../clients/ssh/ssh";
 import { HostError } from "../../common/errors";
+import { contentDigest } from "../../common/programMark";
 import { isAdoptable, type RunningServer } from "../../site/adopt/runningServer";
 import type { ManagedPackage } from "../../site/plan/types";
 import type { HostConfigInputs } from "./config";
@@ -103,16 +103,22 @@ export interface HostRequest {
     readonly volume?: HostConfigInputs["volume"];
 }
 
+/** What is removed with the service. */
+export const withoutSharedFiles = (config: HostConfigInputs): HostConfigInputs => ({
+    ...config,
+    files: Object.fromEntries(Object.entries(config.files).filter(([, { isShared }]) => isShared !== true)),
+});
+
 /** @returns undefined when the service still has all of its units and files */
 export function findObsolete(before: HostConfigInputs | undefined, after: HostConfigInputs): Obsolete | undefined {
     if (before === undefined) return undefined;
     const missingIn = (now: object, old: object): string[] => Object.keys(old).filter((name) => !(name in now));
-    const obsolete = { units: missingIn(after.units, before.units), files: missingIn(after.files, before.files) };
+    const obsolete = {
+        units: missingIn(after.units, before.units),
+        files: missingIn(after.files, withoutSharedFiles(before).files),
+    };
     return obsolete.units.length + obsolete.files.length > 0 ? obsolete : undefined;
 }
-
-/** SHA-256 of a text, in hex. */
-export const sha256Of = (text: string): string => createHash("sha256").update(text).digest("hex");
 
 /** The link to an agent's checkpointed identity: without it the agent registers as a new one. */
 export const agentIdentityPaths = ({ service }: HostConfigInputs): string[] =>
@@ -130,7 +136,8 @@ export function buildHostRequest(
     left?: Obsolete,
 ): HostRequest {
     const files = Object.entries(config.files).map(
-        ([path, { content, mode, owner, group }]) => [path, { sha256: sha256Of(content), mode, owner, group }] as const,
+        ([path, { content, mode, owner, group }]) =>
+            [path, { sha256: contentDigest(content), mode, owner, group }] as const,
     );
     return {
         files: Object.fromEntries(files),
@@ -239,7 +246,7 @@ export function requiresRestart(config: HostConfigInputs, seen: Observation): bo
     const isInstalling = missingPackages(config, seen).length + missingArtifacts(config, seen).length > 0;
     const isReplaced = (path: string): boolean => {
         const wanted = config.files[path];
-        return wanted !== undefined && seen.files[path]?.sha256 !== sha256Of(wanted.content);
+        return wanted !== undefined && seen.files[path]?.sha256 !== contentDigest(wanted.content);
     };
     return Object.entries(config.units).some(([name, { active, restartOn }]) => {
         const unit = seen.units[name];

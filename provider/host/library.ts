@@ -28,7 +28,7 @@ function readModule(name: string): string {
 }
 
 function listTexts(modules: readonly Module[]): string[] {
-    const names = [...CORE, ...modules];
+    const names = [...CORE, ...modules.flatMap((name) => (name === "host_install" ? ["host_python", name] : name))];
     // The modules share the program's namespace, so they import from the program itself.
     const prelude = `import sys\nsys.modules.update(dict.fromkeys(${JSON.stringify(names)}, sys.modules[__name__]))`;
     return [prelude, ...names.map(readModule)];

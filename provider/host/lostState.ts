@@ -3,8 +3,9 @@
  * host while nobody knows the old ones, and masters, agents and frameworks would lose each other.
  */
 import { HostError } from "../../common/errors";
+import { contentDigest } from "../../common/programMark";
 import type { HostConfigInputs } from "./config";
-import { type Observation, sha256Of } from "./inspect";
+import type { Observation } from "./inspect";
 
 /** Generated secrets and the lines of keys in a text. */
 const findSecrets = (text: string): string[] => text.match(/(?=[A-Za-z]*\d)[A-Za-z0-9]{24,}/g) ?? [];
@@ -14,7 +15,7 @@ const findSecrets = (text: string): string[] => text.match(/(?=[A-Za-z]*\d)[A-Za
  * similar that was set up by hand has another unit file.
  */
 export function classifySecrets({ files, units }: HostConfigInputs, seen: Observation): "same" | "different" | "none" {
-    const isPlanned = (path: string): boolean => seen.files[path]?.sha256 === sha256Of(files[path]?.content ?? "");
+    const isPlanned = (path: string): boolean => seen.files[path]?.sha256 === contentDigest(files[path]?.content ?? "");
     const matches = Object.entries(files).flatMap(([path, { content, mode }]) => {
         const secrets = ["0600", "0640"].includes(mode) ? findSecrets(content) : [];
         if (secrets.length === 0 || !seen.files[path]) return [];

@@ -1,12 +1,13 @@
 /** The inputs that describe a host as it is now, for the state after a refresh. */
+import { contentDigest, parseProgramMark } from "../../common/programMark";
 import type { HostConfigInputs } from "./config";
-import { isInstalled, missingArtifacts, type Observation, sha256Of } from "./inspect";
+import { isInstalled, missingArtifacts, type Observation } from "./inspect";
 import { needsNode } from "./packages";
 
-/** The text on the host. A file that is too large to be sent is represented by its digest. */
+/** The text on the host. A program, or a file that is too large to be sent, is represented by its digest. */
 function contentOf(planned: string, sha256: string, base64: string | undefined): string {
-    if (sha256 === sha256Of(planned)) return planned;
-    return base64 === undefined
+    if (sha256 === contentDigest(planned)) return planned;
+    return base64 === undefined || parseProgramMark(planned) !== undefined
         ? `(different content, sha256 ${sha256})`
         : Buffer.from(base64, "base64").toString("utf8");
 }
@@ -18,7 +19,7 @@ export function readObservedInputs(config: HostConfigInputs, seen: Observation):
         if (!file) return [];
         const { sha256, mode, owner, group } = file;
         const content = contentOf(planned.content, sha256, seen.contents[path]);
-        return [[path, { content, mode, owner, group }] as const];
+        return [[path, { ...planned, content, mode, owner, group }] as const];
     });
     const units = Object.entries(config.units).map(([name, planned]) => {
         const unit = seen.units[name];

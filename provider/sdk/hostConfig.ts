@@ -23,12 +23,14 @@ export interface HostVolumeArgs {
 }
 
 export interface HostFileArgs {
-    /** The whole text. */
+    /** The whole text, or the mark of one of the package's programs. */
     readonly content: pulumi.Input<string>;
     /** Octal, four digits, e.g. "0644". */
     readonly mode: string;
     readonly owner: string;
     readonly group: string;
+    /** It stays on the host when the service is removed. @default false */
+    readonly isShared?: boolean;
 }
 
 export interface HostConfigArgs extends Omit<HostSpec, "files" | "protect" | "mount" | "connection" | "service"> {

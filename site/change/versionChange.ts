@@ -7,10 +7,13 @@ export interface VersionedService {
     readonly host: string;
     readonly rollout: Pick<HostSpec["rollout"], "tier">;
     readonly packages: readonly ManagedPackage[];
-    readonly artifacts: readonly Pick<Artifact, "source" | "sha256">[];
+    readonly artifacts: readonly (Pick<Artifact, "source" | "sha256"> & Partial<Pick<Artifact, "kind">>)[];
     readonly files: Readonly<Record<string, { readonly content: unknown }>>;
     readonly units: Readonly<Record<string, Pick<ManagedUnit, "restartOn">>>;
 }
+
+/** A Python environment is for tasks, not for the service. */
+const ownArtifacts = ({ artifacts }: VersionedService) => artifacts.filter(({ kind }) => kind !== "python");
 
 /** Packages and artifacts with another version than before. Additional ones do not count. */
 function findNewVersions(before: VersionedService, after: VersionedService): string[] {
@@ -18,9 +21,11 @@ function findNewVersions(before: VersionedService, after: VersionedService): str
         const old = before.packages.find((item) => item.name === name)?.version;
         return old === undefined || version === undefined || old === version ? [] : [`${name} ${old} → ${version}`];
     });
-    if (before.artifacts.length === 0) return packages;
-    const known = before.artifacts.map(({ sha256 }) => sha256);
-    const artifacts = after.artifacts.filter(({ sha256 }) => !known.includes(sha256)).map(({ source }) => source);
+    const known = ownArtifacts(before).map(({ sha256 }) => sha256);
+    if (known.length === 0) return packages;
+    const artifacts = ownArtifacts(after)
+        .filter(({ sha256 }) => !known.includes(sha256))
+        .map(({ source }) => source);
     return [...packages, ...artifacts];
 }
 

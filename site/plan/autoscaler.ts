@@ -1,14 +1,19 @@
 /** Plans the service that resizes elastic pools. */
 import { createHash } from "node:crypto";
+import { PACKAGE_VARIABLE } from "../../common/project";
 import { renderTemplate } from "../render/templates";
 import type { SiteConfig } from "../schema";
 import type { PlanContext } from "./context";
-import { enabledUnit, managedFile } from "./files";
+import { enabledUnit, managedFile, programFile } from "./files";
 import { resolveMembers } from "./hosts";
 import { makeHostSpec } from "./makeHostSpec";
 import type { HostSpec } from "./types";
 
 const unit = "pulumi-mesos-autoscaler.service";
+const copyPath = "/usr/local/lib/pulumi-mesos/autoscaler.js";
+
+/** In the package. */
+export const AUTOSCALER_BUNDLE = "bin/host/autoscaler.js";
 
 /** Paths that depend on the home folder of whoever runs Pulumi, and what is set for one run only. */
 const personalKeys: ReadonlySet<string> = new Set(["privateKeyFile", "knownHostsFile", "publicKeyFile", "confirm"]);
@@ -26,16 +31,25 @@ export function planAutoscaler({ site, hosts }: PlanContext): HostSpec | undefin
     const host = hosts.get(site.autoscaler?.host ?? "");
     if (site.autoscaler === undefined || host === undefined) return undefined;
     const { directory, stack, user, environmentFile, port, healthTimeoutSec } = site.autoscaler;
-    const program = site.autoscaler.program ?? `${directory}/node_modules/.bin/pulumi-mesos`;
-    const command = `${program} autoscale --serve${stack === undefined ? "" : ` --stack ${stack}`}`;
+    const { program } = site.autoscaler;
+    const copy = [
+        `/usr/bin/env ${PACKAGE_VARIABLE}=${directory}/node_modules/pulumi-mesos node ${copyPath}`,
+        stack ?? [],
+    ];
+    const own = [`${program ?? ""} autoscale --serve`, stack === undefined ? [] : ["--stack", stack]];
+    const command = (program === undefined ? copy : own).flat().join(" ");
     const digest = digestDeclaration(site);
     const path = `/etc/systemd/system/${unit}`;
     const text = renderTemplate("autoscaler.service", { user, directory, environmentFile, command, digest });
+    const files = {
+        [path]: managedFile(text),
+        ...(program === undefined && { [copyPath]: programFile(AUTOSCALER_BUNDLE) }),
+    };
     return makeHostSpec(host, {
         rollout: { tier: "autoscaler", healthTimeoutSec },
         packages: [],
-        files: { [path]: managedFile(text) },
-        units: { [unit]: enabledUnit([path]) },
+        files,
+        units: { [unit]: enabledUnit(Object.keys(files)) },
         service: { kind: "autoscaler", port, members: resolveMembers([host.name], hosts) },
     });
 }

@@ -4,7 +4,7 @@ import { renderTemplate } from "../render/templates";
 import type { SiteConfig } from "../schema";
 import type { PlanContext } from "./context";
 import { distributionOf, mesosInstall } from "./distribution";
-import { enabledUnit, jsonFile, managedDirectory, managedFile, programMark } from "./files";
+import { enabledUnit, jsonFile, managedDirectory, managedFile, programFile } from "./files";
 import { type Host, resolveHosts, resolveMembers } from "./hosts";
 import { makeHostSpec } from "./makeHostSpec";
 import { masterPaths } from "./paths";
@@ -136,7 +136,7 @@ export function planBackups({ site, hosts }: PlanContext, frameworks: readonly S
     const statePaths = frameworkStates(frameworks).map(({ path }) => path);
     const shared: Record<string, ManagedFile> = {
         ...Object.fromEntries(
-            backupPrograms.map((name) => [`${paths.programs}/${name}`, managedFile(programMark(name))]),
+            backupPrograms.map((name) => [`${paths.programs}/${name}`, programFile(`programs/backup/${name}`)]),
         ),
         ...access.files,
         [paths.service]: managedFile(

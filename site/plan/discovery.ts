@@ -3,7 +3,7 @@ import type { HaproxyPaths, LoadBalancerFile, NamesFile } from "../../programs/d
 import { renderTemplate } from "../render/templates";
 import type { SiteConfig } from "../schema";
 import type { PlanContext } from "./context";
-import { enabledUnit, jsonFile, managedDirectory, managedFile, programMark } from "./files";
+import { enabledUnit, jsonFile, managedDirectory, managedFile, programFile } from "./files";
 import { resolveHosts, resolveMembers } from "./hosts";
 import { makeHostSpec } from "./makeHostSpec";
 import { planMesosDns } from "./mesosDns";
@@ -82,7 +82,7 @@ function followerFiles(
         command: `${nodeCommand} ${paths.program} ${verb} ${paths.settings}`,
     });
     return {
-        [paths.program]: managedFile(programMark("discovery")),
+        [paths.program]: programFile("bin/host/discovery.js"),
         [paths.settings]: jsonFile({
             marathon: { urls, caFile: ca && paths.authorities, ...credentials },
             ...settings,

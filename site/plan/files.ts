@@ -1,5 +1,6 @@
 /** Building blocks of a {@link HostSpec}: files, directories and units. */
 import { escapeVariable, quoteVariable } from "../../common/formats/systemd";
+import { programMark } from "../../common/programMark";
 import { renderTemplate } from "../render/templates";
 import { escapeSecrets, secretsIn, valuesIn } from "./secrets";
 import type { ManagedDirectory, ManagedFile, ManagedUnit } from "./types";
@@ -25,8 +26,8 @@ export function managedDirectory(owner = "root", mode = "0755"): ManagedDirector
     return { mode, owner, group: owner };
 }
 
-/** Stands for the text of a program, which is inserted when the resource is created, so that a plan stays readable. */
-export const programMark = (name: string): string => `@@program:${name}@@\n`;
+/** A program of the installed version. @param path relative to the package's folder */
+export const programFile = (path: string, mode?: string): ManagedFile => managedFile(programMark(path), mode);
 
 /** A unit that runs and is started at boot. */
 export function enabledUnit(restartOn: readonly string[]): ManagedUnit {

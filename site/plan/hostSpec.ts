@@ -8,7 +8,7 @@ import type { MesosTlsMode } from "../../clients/tls";
 
 /** A file on a host. */
 export interface ManagedFile {
-    /** The complete text, with `secretMark(name)` in place of secrets and `valueMark(name)` in place of public values. */
+    /** The complete text, with `secretMark(name)` in place of secrets and `valueMark(name)` in place of public values; or the mark of a program. */
     readonly content: string;
     /** Octal, four digits, e.g. "0644". A file with secrets is always 0600 or 0640. */
     readonly mode: string;
@@ -18,6 +18,8 @@ export interface ManagedFile {
     readonly secrets: readonly string[];
     /** Names of the public values in `content`. @default - none */
     readonly values?: readonly string[];
+    /** Other services and tasks use it too, so it stays on the host when the service is removed, as packages do. @default false */
+    readonly isShared?: boolean;
 }
 
 export interface ManagedDirectory {
@@ -56,17 +58,21 @@ export interface ManagedPackage {
     readonly provides?: string;
 }
 
-/** A package file or tarball that is not in a repository. */
+/** A package file, a tarball, or the lock file of a Python environment. */
 export interface Artifact {
     /** `http(s)://…` for the host to fetch, or an absolute path on the machine that runs Pulumi. */
     readonly source: string;
     /** Hex digest. A file with another digest is not installed. */
     readonly sha256: string;
-    readonly kind: "package" | "tarball";
-    /** Directory that a tarball is unpacked in. */
+    readonly kind: "package" | "tarball" | "python";
+    /** Directory that a tarball is unpacked in, or that becomes the environment. */
     readonly prefix?: string;
     /** Everything in the tarball is in one folder, whose content is unpacked. @default false */
     readonly hasTopFolder?: boolean;
+    /** Commands of an environment that are linked into /usr/bin. @default - none */
+    readonly commands?: readonly string[];
+    /** Options of pip that say where an environment's wheels are. @default - as pip is configured on the host */
+    readonly pipOptions?: readonly string[];
 }
 
 /** The key of an apt repository, which the host fetches before it installs packages. */

@@ -9,7 +9,7 @@ import { listParts } from "../workloads/workload";
 import { alertRules, type MonitoredServices } from "./alerts";
 import type { PlanContext } from "./context";
 import { listElasticPools, listPoolHosts } from "./elastic";
-import { enabledUnit, jsonFile, managedDirectory, managedFile, programMark } from "./files";
+import { enabledUnit, jsonFile, managedDirectory, managedFile, programFile } from "./files";
 import { type Host, resolveHosts, resolveMembers } from "./hosts";
 import { makeHostSpec } from "./makeHostSpec";
 import { monitorPrincipal, principalSecret } from "./principals";
@@ -207,7 +207,7 @@ function exporterFiles(site: SiteConfig, plan: ServicesPlan, settings: ExporterF
         ca === undefined ? [] : [[paths.authorities(kind), managedFile(ca)]],
     );
     return {
-        [paths.program]: managedFile(programMark("exporter")),
+        [paths.program]: programFile("bin/host/exporter.js"),
         [paths.settings]: jsonFile(settings),
         ...(Object.fromEntries([...passwords, ...authorities]) as Record<string, ManagedFile>),
         [`/etc/systemd/system/${exporterUnit}`]: managedFile(

@@ -15,6 +15,7 @@ import launch from "../../ansible-templates/templates/mesos-launch.j2";
 import mesosUnit from "../../ansible-templates/templates/mesos.service.j2";
 import nodeExporterLaunch from "../../ansible-templates/templates/node-exporter-launch.j2";
 import nodeExporterUnit from "../../ansible-templates/templates/node-exporter.service.j2";
+import programLaunch from "../../ansible-templates/templates/program-launch.j2";
 import programUnit from "../../ansible-templates/templates/program.service.j2";
 import prometheusUnit from "../../ansible-templates/templates/prometheus.service.j2";
 import schedulerUnit from "../../ansible-templates/templates/scheduler.service.j2";
@@ -49,6 +50,7 @@ const templates = {
     "mesos.service": mesosUnit,
     "node-exporter-launch": nodeExporterLaunch,
     "node-exporter.service": nodeExporterUnit,
+    "program-launch": programLaunch,
     "program.service": programUnit,
     "prometheus.service": prometheusUnit,
     "scheduler.service": schedulerUnit,

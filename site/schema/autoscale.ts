@@ -36,7 +36,7 @@ export const autoscalerSchema = z
             "Name of this stack. Default: the selected stack of the checkout, or its only one.",
         ).optional(),
         program: plainPath(
-            "The command `pulumi-mesos` on the host. Default: `<directory>/node_modules/.bin/pulumi-mesos`.",
+            "A command `pulumi-mesos` that you install and upgrade on the host yourself. Default: `up` copies the autoscaler of the installed version.",
         ).optional(),
         update: nonEmptyText(
             "Shell command that updates the checkout, e.g. `git pull --ff-only`. It runs in `directory` when the autoscaler starts and before each change. Default: none.",

@@ -86,3 +86,27 @@ export const distributionSchema = z
         }),
     ])
     .describe("How Mesos is installed.");
+
+export const pythonSchema = z
+    .strictObject({
+        index: z
+            .string()
+            .regex(/^https?:\/\/[\w.-]+(:\d{1,4}|:[1-5]\d{4})?(\/[^\s@]*)?$/, {
+                error: "must be an http or https URL without a password",
+            })
+            .optional()
+            .describe("URL of a package index, e.g. `https://pypi.example.org/simple`."),
+        wheels: z
+            .string()
+            .regex(/^(\/\S*|https?:\/\/[\w.-]+(:\d{1,4}|:[1-5]\d{4})?(\/[^\s@]*)?)$/, {
+                error: "must be an absolute path, or an http or https URL without a password",
+            })
+            .optional()
+            .describe("Folder of wheels on the hosts, or the URL of a page that lists them; instead of `index`."),
+    })
+    .refine(({ index, wheels }) => index === undefined || wheels === undefined, {
+        error: "must have either index or wheels, not both",
+    })
+    .describe(
+        "Where hosts get the wheels of the workloads' Python environments. Default: as pip is configured on each host, which is PyPI unless `/etc/pip.conf` says otherwise.",
+    );

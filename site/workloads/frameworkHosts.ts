@@ -13,6 +13,7 @@ import type { Placement } from "../ports";
 import { renderTemplate } from "../render/templates";
 import type { SiteConfig } from "../schema";
 import type { FrameworkConfig } from "./frameworkSchema";
+import { type HostProgram, planProgram } from "./hostProgram";
 import type { DeclaredFramework } from "./needs";
 
 /** Files that a framework reads on its hosts. */
@@ -56,7 +57,7 @@ export const frameworkSettings = <T extends object>(
 /** What distinguishes a framework from the others. */
 export interface Framework {
     readonly kind: SchedulerPlan["kind"];
-    readonly program: string;
+    readonly program: HostProgram;
     readonly title: string;
     /** Owner of its nodes in ZooKeeper. */
     readonly stateOwner: LoginPlan;
@@ -69,7 +70,9 @@ export interface Framework {
 }
 
 export function planFramework(context: PlanContext, config: FrameworkConfig, framework: Framework): SchedulerPlan {
-    const { kind, program, title, stateOwner } = framework;
+    const { kind, title, stateOwner } = framework;
+    const program = framework.program.name;
+    const software = planProgram(framework.program, config.package);
     const members = resolveMembers(config.members, context.hosts);
     const paths = frameworkPaths(program);
     const owner = config.systemUser;
@@ -80,6 +83,7 @@ export function planFramework(context: PlanContext, config: FrameworkConfig, fra
         ...(tls && { [paths.authorities]: managedFile(tls.ca) }),
         [paths.digest]: managedFile(`${stateOwner.user}:${secretMark(stateOwner.secret)}`, "0600", owner),
         ...framework.files,
+        ...software.files,
         [unitPath(program)]: managedFile(
             renderTemplate("workload.service", { title, user: owner, command: `/usr/bin/${program} ${paths.config}` }),
         ),
@@ -92,7 +96,7 @@ export function planFramework(context: PlanContext, config: FrameworkConfig, fra
             const files = { [paths.config]: jsonFile(framework.settings(host.address)), ...shared };
             return makeHostSpec(host, {
                 rollout: { tier: kind, healthTimeoutSec: config.healthTimeoutSec },
-                packages: [config.package],
+                packages: software.packages,
                 users: [{ name: owner }],
                 directories: { [paths.etc]: managedDirectory(), ...framework.directories },
                 files,

@@ -2,8 +2,6 @@
  * Agents of DDS sessions by `pulumi up` on real Mesos, counted at their commander; the lab's stand-in is commander and agent. How Mesos
  * says that an agent has ended tells nothing: it is 0 whatever has happened.
  */
-import { ask, leadingMaster } from "./support/endpoints";
-import { addressOf, AGENTS, on, QUORUM, tryOn } from "./support/hosts";
 import {
     addSession,
     COMMANDER,
@@ -18,8 +16,12 @@ import {
     traces,
     type Wish,
 } from "./support/dds";
+import { ask, leadingMaster } from "./support/endpoints";
+import { addressOf, AGENTS, on, QUORUM, tryOn } from "./support/hosts";
+import { ROOT } from "./support/places";
+import { must } from "./support/processes";
 import { onTheLabThroughout } from "./support/site";
-import { declare, NOW, outputs, preview, startPulumi, startUp, up } from "./support/stack";
+import { declare, exportState, NOW, outputs, preview, startPulumi, startUp, up } from "./support/stack";
 import { eventually, pause } from "./support/steps";
 
 let id = "";
@@ -189,6 +191,40 @@ test("with its session all agents end, nothing is started again, and it is said 
     id = await startSession();
     await wish({ agents: 2 });
     await joined(2);
+});
+
+test("a site can keep the framework's package, and go over to the copied program; its agents stay", async () => {
+    const offer = `
+        import { prepareMachine } from "./lab/hosts.mjs";
+        import { cacheDir } from "./toolchain/places.mjs";
+        import { ensureWorkloadPackages } from "./toolchain/programs.mjs";
+        const all = process.argv[1] === "packages" ? await ensureWorkloadPackages({ dir: cacheDir() + "/programs" }) : [];
+        await prepareMachine(undefined, { further: all });`;
+    const fillRepository = (content: string) =>
+        must(process.execPath, ["--input-type=module", "-e", offer, content], { cwd: ROOT });
+    const bundle = "/usr/lib/mesos-dds/mesos-dds.js";
+    const before = (await joined(2)).agents.map(({ taskId }) => taskId).sort();
+    expect(await tryOn(COMMANDER, "dpkg-query -W mesos-dds")).toMatchObject({ code: 1 });
+    await fillRepository("packages");
+    try {
+        declare((site) => {
+            addSession(site, { agents: 2 });
+            Object.assign((site["workloads"] as { dds: object }).dds, { package: {} });
+        });
+        await up();
+        expect(await on(COMMANDER, `dpkg-query -S ${bundle}`)).toContain("mesos-dds:");
+        // Stands for an older version of the package.
+        await on(COMMANDER, `echo "// older" >>${bundle}`);
+        await wish({ agents: 2 });
+        expect(await on(COMMANDER, `tail -n 1 ${bundle}`)).not.toContain("older");
+    } finally {
+        await Promise.all(QUORUM.map((host) => tryOn(host, "dpkg --purge mesos-dds")));
+        await fillRepository("nothing");
+    }
+    expect(await preview("--refresh")).toMatch(/@@program:bin\/programs\/mesos-dds\.js sha256:/);
+    await up("--refresh");
+    expect((await joined(2)).agents.map(({ taskId }) => taskId).sort()).toEqual(before);
+    expect((await exportState()).text).not.toContain("DDS_FRAMEWORK_CONFIG");
 });
 
 test("without the session in the stack file no task is left, and no message queue", async () => {

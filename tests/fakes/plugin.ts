@@ -7,9 +7,10 @@ import { join } from "node:path";
 import type { Agent, Framework } from "../../clients/mesos/client";
 import type { OpenStack } from "../../clients/openstack/client";
 import { HostError } from "../../common/errors";
+import { contentDigest } from "../../common/programMark";
 import { checkVolumes } from "../../provider/functions/checkVolumes";
 import type { HostJob } from "../../provider/host/change";
-import { sha256Of, type FileState, type HostRequest, type Observation } from "../../provider/host/inspect";
+import type { FileState, HostRequest, Observation } from "../../provider/host/inspect";
 import { certificateType } from "../../provider/resources/certificate";
 import { certificateAuthorityType } from "../../provider/resources/certificateAuthority";
 import { cloudProjectType } from "../../provider/resources/cloudProject";
@@ -57,11 +58,11 @@ function look(there: FakeHost, request: HostRequest): Observation {
             path,
             file === undefined
                 ? null
-                : { sha256: sha256Of(file.content), mode: file.mode, owner: file.owner, group: file.group },
+                : { sha256: contentDigest(file.content), mode: file.mode, owner: file.owner, group: file.group },
         ] as const;
     });
     const contents = Object.entries(there.files).filter(
-        ([path, { content }]) => request.files[path]?.sha256 !== sha256Of(content),
+        ([path, { content }]) => request.files[path]?.sha256 !== contentDigest(content),
     );
     return {
         os: "debian",

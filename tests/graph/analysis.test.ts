@@ -2,8 +2,6 @@
 import { register, siteOf } from "./register";
 
 // The load balancer's program exists only beside the bundle.
-jest.mock("../../components/shared/programs", () => ({ programText: () => undefined }));
-
 test("a JupyterLab waits for Marathon, and for the agent that has its user and token", async () => {
     const all = await register(siteOf("examples/Pulumi.analysis.yaml"));
     const dependenciesOf = (wanted: string) => all.find(({ name }) => name === wanted)?.options.dependsOn;

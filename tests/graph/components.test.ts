@@ -4,8 +4,6 @@ import * as mesos from "../../api";
 import { changed, openstackSection, smallSite, type Tree } from "../unit/site/sites";
 import { register, type Registered } from "./register";
 
-jest.mock("../../components/shared/programs", () => ({ programText: () => undefined }));
-
 const run = (program: () => unknown): Promise<Registered[]> => register({}, {}, undefined, program);
 const named = (all: readonly Registered[], name: string) => all.find((resource) => resource.name === name);
 const ofPlugins = (all: readonly Registered[]) => all.filter(({ type }) => /^(mesos|openstack):/.test(type));
@@ -29,7 +27,14 @@ function declareParts(createHost: (number: number, zone: string) => mesos.Declar
     const zookeeper = new mesos.ZooKeeperEnsemble("zk", { hosts }, opts);
     const masters = new mesos.MesosMasters(
         "small",
-        { hosts, zookeeper, distribution: { kind: "apt" }, frameworks, recoveryAgentRemovalLimitPercent: 100, ...settings },
+        {
+            hosts,
+            zookeeper,
+            distribution: { kind: "apt" },
+            frameworks,
+            recoveryAgentRemovalLimitPercent: 100,
+            ...settings,
+        },
         opts,
     );
     const pool = new mesos.AgentPool("work", { masters, hosts: all.slice(3), resources }, opts);
@@ -42,15 +47,21 @@ const onVm = (number: number, zone: string) =>
     new mesos.BareMetalHost(`bm${number}`, { address: new Vm(`vm${number}`, `10.0.0.${number}`).address, zone });
 
 const withSchedulers = (site: Tree = smallSite()): Tree =>
-    changed({ frameworks, marathon: { members: ["bm[1-3]"], tls: { issuer: "site" } }, metronome: { members: ["bm[1-3]"] } }, site);
+    changed(
+        {
+            frameworks,
+            marathon: { members: ["bm[1-3]"], tls: { issuer: "site" } },
+            metronome: { members: ["bm[1-3]"] },
+        },
+        site,
+    );
 
 /** Without the site's prefix, which the mocks also put into ids and secrets. */
 const describeInputs = (all: readonly Registered[]): unknown =>
     JSON.parse(
-        JSON.stringify(Object.fromEntries(ofPlugins(all).map(({ type, name, inputs }) => [`${type} ${name}`, inputs]))).replaceAll(
-            /zk:(?!\/)/g,
-            "",
-        ),
+        JSON.stringify(
+            Object.fromEntries(ofPlugins(all).map(({ type, name, inputs }) => [`${type} ${name}`, inputs])),
+        ).replaceAll(/zk:(?!\/)/g, ""),
     );
 
 test("components give the same resources as a stack file", async () => {
@@ -60,16 +71,21 @@ test("components give the same resources as a stack file", async () => {
 });
 
 test("so do hosts on OpenStack, as the parents of their machines", async () => {
-    const openstack = changed(Object.fromEntries(zones.map((zone) => [`failureDomains ${zone} network`, "n"])), openstackSection());
+    const openstack = changed(
+        Object.fromEntries(zones.map((zone) => [`failureDomains ${zone} network`, "n"])),
+        openstackSection(),
+    );
     const hosts = { "bm[1-6]": { kind: "openstack", flavor: "f", address: "10.0.0.[1-6]", zone: zones } };
     const ofStackFile = await register(withSchedulers(changed({ openstack, hosts })));
     const ofParts = await run(() =>
         declareParts(
             (number, zone) =>
-                new mesos.OpenStackHost(
-                    `bm${number}`,
-                    { openstack: openstack as unknown as mesos.OpenStackDeclaration, flavor: "f", address: `10.0.0.${number}`, zone },
-                ),
+                new mesos.OpenStackHost(`bm${number}`, {
+                    openstack: openstack as unknown as mesos.OpenStackDeclaration,
+                    flavor: "f",
+                    address: `10.0.0.${number}`,
+                    zone,
+                }),
         ),
     );
     expect(describeInputs(ofParts)).toEqual(describeInputs(ofStackFile));
@@ -117,7 +133,10 @@ test("a pool joins existing masters with the secrets that the program gives", as
             zookeeper,
             existing: { addresses: { m1: address } },
             distribution: { kind: "apt" },
-            givenSecrets: { "principal-agent": pulumi.secret("of the agents"), "principal-operator": "of the operator" },
+            givenSecrets: {
+                "principal-agent": pulumi.secret("of the agents"),
+                "principal-operator": "of the operator",
+            },
         });
         new mesos.AgentPool("work", { masters, hosts: [onVm(4, "a")], resources });
     });
@@ -141,9 +160,17 @@ describe("MesosSite", () => {
                     monitoring: { members: ["bm1"] },
                     loadBalancer: { members: ["bm2"] },
                     openstack: changed({ "failureDomains a network": "n" }, openstackSection()),
-                    "hosts vm1": { kind: "openstack", flavor: "f", address: "10.0.0.21", zone: "a", dataVolume: { sizeGiB: 9 } },
+                    "hosts vm1": {
+                        kind: "openstack",
+                        flavor: "f",
+                        address: "10.0.0.21",
+                        zone: "a",
+                        dataVolume: { sizeGiB: 9 },
+                    },
                     "pools virtual": { hosts: ["vm1"], resources },
-                    workloads: { workQueue: { members: ["bm1"], principal: "marathon", catalog: { members: ["bm1"] } } },
+                    workloads: {
+                        workQueue: { members: ["bm1"], principal: "marathon", catalog: { members: ["bm1"] } },
+                    },
                 }),
             );
         const all = await run(() => ["a", "b"].map((name) => new mesos.MesosSite(name, declaration(full(name)))));
@@ -173,7 +200,9 @@ describe("MesosSite", () => {
             const single = changed({ hosts, pools: {}, "zookeeper members": { bm1: 1 }, "masters members": ["bm1"] });
             const site = new mesos.MesosSite("s", declaration(single));
             expect(() => site.endpoints).toThrow(/fix: use `endpointsOutput`/);
-            new mesos.Provider("client", { masters: site.endpointsOutput.apply(({ masters }) => masters[0]?.address ?? "") });
+            new mesos.Provider("client", {
+                masters: site.endpointsOutput.apply(({ masters }) => masters[0]?.address ?? ""),
+            });
         }).then((all) => expect(named(all, "client")?.inputs).toEqual({ masters: "10.0.0.1" }));
     });
 });

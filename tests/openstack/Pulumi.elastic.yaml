@@ -32,7 +32,6 @@ config:
     autoscaler:
       host: hy2
       directory: /srv/site
-      program: /srv/site/cli/pulumi-mesos.mjs
       update: cp ~/Pulumi.elastic.yaml .
       pollSec: 3
     marathon: {members: [hy1], package: {name: marathon-stand-in}, program: /usr/bin/marathon-stand-in}

@@ -10,19 +10,14 @@ import { secretMark } from "../../site/plan/secrets";
 import type { HostSpec, ManagedFile, SecretPlan, SitePlan } from "../../site/plan/types";
 import type { SiteConfig } from "../../site/schema";
 import { frameworkPaths, frameworkSettings, planFramework } from "../../site/workloads/frameworkHosts";
+import { addEnvironment, addProgram } from "../../site/workloads/hostProgram";
 import { type AnalysisConfig, type Analyst, listAnalysts, notebookAppId, runsWorkers } from "./analysts";
-import {
-    AGENT_DIR,
-    ENVIRONMENT_PACKAGE,
-    launchCommand,
-    launchVariables,
-    launchVolumes,
-    usesPackage,
-} from "./program/launch";
+import { AGENT_DIR, launchCommand, launchVariables, launchVolumes, usesDefaultEnvironment } from "./program/launch";
 import { type ConfigText, type Size, subtractSize, sumSizes } from "./program/settings";
+import hostProgram from "./program.json";
 import type { AnalysisPlan } from "./types";
 
-const program = "mesos-analysis";
+const program = hostProgram.name;
 const zookeeperSecret = "analysis-zookeeper";
 const tokenSecret = (name: string): string => `analysis-${name}-token`;
 
@@ -82,7 +77,7 @@ export function planAnalysis(context: PlanContext): AnalysisPlan | undefined {
     const analysts = listAnalysts(site);
     const framework = planFramework(context, analysis, {
         kind: "analysis",
-        program,
+        program: hostProgram,
         title: "Workers of Dask clusters on Mesos",
         stateOwner: { user: "analysis", secret: zookeeperSecret },
         settings: (address) => analysisSettings(context, analysis, address),
@@ -105,26 +100,22 @@ export function withAnalysisFiles({ site, hosts }: PlanContext, pool: string, sp
     if (analysts.length === 0) return spec;
     const { members, port, worker, idleSec } = analysis;
     const servers = resolveHosts(members, hosts).map(({ address }) => `${address}:${port}`);
-    const packages = [
-        program,
-        ...(analysts.some(({ software }) => usesPackage(software)) ? [ENVIRONMENT_PACKAGE] : []),
-    ];
+    // A site with a package of the framework has always had the one of this name on its agents.
+    const withProgram = addProgram(spec, hostProgram, analysis.package && { name: program });
+    const needsEnvironment = analysts.some(({ software }) => usesDefaultEnvironment(software));
+    const agent = needsEnvironment ? addEnvironment(withProgram, hostProgram.environment, site) : withProgram;
     const homes = analysts
         .filter(({ host, createsHome }) => host === spec.host && createsHome)
         .map(({ home, user }) => [home, { ...managedDirectory("root", "0700"), owner: user }] as const);
     return {
-        ...spec,
-        packages: addMissing(
-            spec.packages,
-            packages.map((name) => ({ name })),
-        ),
+        ...agent,
         users: addMissing(
             spec.users,
             analysts.map(({ user, uid }) => omitUndefined({ name: user, uid })),
         ),
         directories: { ...spec.directories, [AGENT_DIR]: managedDirectory(), ...Object.fromEntries(homes) },
         files: {
-            ...spec.files,
+            ...agent.files,
             [`${AGENT_DIR}/settings.json`]: jsonFile({ address: spec.connection.address, servers, worker, idleSec }),
             ...tokenFiles(AGENT_DIR, analysts),
         },

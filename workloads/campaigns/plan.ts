@@ -6,8 +6,10 @@ import { makeHostSpec } from "../../site/plan/makeHostSpec";
 import { secretMark } from "../../site/plan/secrets";
 import { renderTemplate } from "../../site/render/templates";
 import type { SiteConfig } from "../../site/schema";
+import { planProgram } from "../../site/workloads/hostProgram";
 import { catalogAddresses, cctoolsPackage, type WorkQueueConfig, workQueuePasswordSecret } from "../workQueue/plan";
 import type { CampaignText, Work } from "./program/settings";
+import hostProgram from "./program.json";
 import type { CampaignPlan } from "./types";
 
 type CampaignKind = "validations" | "productions";
@@ -61,7 +63,9 @@ function planCampaign(
         work: campaignWork(kind, config),
     };
     const unitName = `mesos-campaign-${project}`;
+    const software = planProgram(hostProgram);
     const files = {
+        ...software.files,
         [paths.settings]: jsonFile(settings),
         ...(authentication && {
             [paths.password]: managedFile(secretMark(workQueuePasswordSecret), "0600", systemUser),
@@ -76,7 +80,7 @@ function planCampaign(
     };
     const member = makeHostSpec(host, {
         rollout: { tier: `${singular[kind]}/${name}`, healthTimeoutSec: 60 },
-        packages: [{ name: "mesos-campaign" }, { name: cctoolsPackage }],
+        packages: [...software.packages, { name: cctoolsPackage }],
         users: [{ name: systemUser }],
         directories: { [etc]: managedDirectory(), [dir]: managedDirectory(systemUser) },
         files,

@@ -5,13 +5,14 @@ import type { SchedulerPlan } from "../../site/plan/types";
 import type { SiteConfig } from "../../site/schema";
 import { frameworkSettings, planFramework } from "../../site/workloads/frameworkHosts";
 import type { ConfigText } from "./program/settings";
+import hostProgram from "./program.json";
 
 export type DdsConfig = NonNullable<SiteConfig["workloads"]["dds"]>;
 
 /** Secret for its nodes in ZooKeeper, which hold packages and the ids of sessions. */
 export const ddsSecret = "dds-zookeeper";
 
-const program = "mesos-dds";
+const program = hostProgram.name;
 const stateDir = `/var/lib/${program}`;
 
 export function ddsSettings(site: SiteConfig, config: DdsConfig, place: Omit<InstanceContext, "site">): ConfigText {
@@ -26,7 +27,7 @@ export function planDds(context: PlanContext): SchedulerPlan | undefined {
     if (dds === undefined) return undefined;
     return planFramework(context, dds, {
         kind: "dds",
-        program,
+        program: hostProgram,
         title: "Agents of DDS sessions on Mesos",
         stateOwner: { user: "dds", secret: ddsSecret },
         settings: (address) => ddsSettings(site, dds, { servers, address }),

@@ -9,6 +9,7 @@ import { renderTemplate } from "../../site/render/templates";
 import type { SiteConfig } from "../../site/schema";
 import { frameworkPaths, frameworkSettings, planFramework } from "../../site/workloads/frameworkHosts";
 import type { ConfigText } from "./program/settings";
+import hostProgram from "./program.json";
 import type { WorkQueuePlan } from "./types";
 
 export type WorkQueueConfig = NonNullable<SiteConfig["workloads"]["workQueue"]>;
@@ -28,7 +29,7 @@ export function catalogAddresses({ catalog }: WorkQueueConfig, hosts: PlanContex
     return existing ?? resolveHosts(catalog.hosts ?? [], hosts).map(({ address }) => `${address}:${port}`);
 }
 
-const program = "mesos-workqueue";
+const program = hostProgram.name;
 const passwordFile = `${frameworkPaths(program).etc}/password`;
 
 export function workQueueSettings(
@@ -94,7 +95,7 @@ export function planWorkQueue(config: WorkQueueConfig, context: PlanContext): Wo
     const password = managedFile(secretMark(workQueuePasswordSecret), "0600", systemUser);
     const framework = planFramework(context, config, {
         kind: "workQueue",
-        program,
+        program: hostProgram,
         title: "Workers for Work Queue projects on Mesos",
         stateOwner: { user: "workqueue", secret: zookeeperSecret },
         settings: (address) => workQueueSettings(site, config, { catalogs, servers, address }),

@@ -19,15 +19,14 @@ export const PYTHON = "/usr/lib/mesos-analysis-env/bin/python3";
 export const BALANCER_IDLE_SEC = 15;
 const BALANCER = `${addressOf(QUORUM[2])}:80`;
 
-/** Other suites do without the environment, whose package takes minutes to build. */
+/** Other suites do without the environment, whose wheels take minutes to download. */
 export async function offerEnvironment(): Promise<void> {
     const program = `
-        import { prepareMachine } from "./lab/hosts.mjs";
-        import { ensureAnalysisEnvironment } from "./toolchain/analysis.mjs";
-        import { cacheDir } from "./toolchain/places.mjs";
-        await prepareMachine(undefined, { further: [await ensureAnalysisEnvironment({ dir: cacheDir() + "/programs" })] });`;
+        import { readSettings } from "./lab/settings.mjs";
+        import { offerWheels } from "./lab/wheels.mjs";
+        import { listEnvironments } from "./toolchain/workloads.mjs";
+        await offerWheels(readSettings(), listEnvironments());`;
     await must(process.execPath, ["--input-type=module", "-e", program], { cwd: ROOT, timeoutSec: 590 });
-    await Promise.all(AGENTS.map((host) => on(host, "apt-get update -qq")));
 }
 
 const scriptText = (name: string): string => readFileSync(join(__dirname, "analysis", name), "utf8");

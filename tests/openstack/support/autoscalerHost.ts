@@ -39,10 +39,12 @@ export async function prepareAutoscalerHost(
         "bin",
         "cli/pulumi-mesos.mjs",
         "package.json",
-        "programs/driver",
+        "programs",
         "toolchain",
+        "workloads",
     ];
     await copyTo(CHECKOUT, copyDir(), [...installed, "node_modules/@pulumi/pulumi", "Pulumi.yaml", stackFile]);
+    await on(AUTOSCALER, `ln -sfn .. ${CHECKOUT}/node_modules/pulumi-mesos`);
     await copyTo(HYBRID, HYBRID, ["id_ed25519", "id_ed25519.pub", "known_hosts"]);
     await copyTo(`${HOME}/.config/openstack`, dirname(CLOUDS_FILE), [basename(CLOUDS_FILE)]);
     const all = { ...variables, PULUMI_MESOS_ENGINE: "build" };

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { parse } from "yaml";
 import { PROJECT_DIR } from "../../../common/project";
 import { declareRealSchedulers } from "../../../lab/schedulers";
-import { sha256Of } from "../../../provider/host/inspect";
+import { sha256Of } from "../../../programs/service/files";
 import { planOf } from "../site/sites";
 
 const dir = mkdtempSync(join(tmpdir(), "pulumi-mesos-lab-"));

@@ -1,5 +1,5 @@
 /** Which definitions compile in a program that imports the package. One run of the compiler serves all tests. */
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as ts from "typescript";
@@ -80,10 +80,55 @@ export class Web extends MarathonApp {
         pulumi.output(args.definition).apply((definition) => definition["id"]);
     }
 }
+export class Loose extends MarathonApp {
+    constructor(name: string) {
+        super(name, { definition: { id: record["id"], former: null } });
+    }
+}
 export function createJob(job: mesos.MetronomeJobArgs, schedule: mesos.MetronomeScheduleArgs): unknown {
     new MetronomeSchedule("a", { ...schedule, jobId: new MetronomeJob("a", job).jobId });
     return pulumi.output(job.definition).apply((definition) => definition["run"]);
 }
+`;
+
+/** A whole program for 52f782f, which reads every field of a site and extends it. */
+const releasedSite = `
+const parent = new pulumi.ComponentResource("my:index:Site", "mine");
+declare const declaration: mesos.SiteDeclaration;
+const args: mesos.MesosSiteArgs = { site: declaration };
+const site = [new mesos.MesosSite(), new mesos.MesosSite({}, { parent }), new mesos.MesosSite(args)][0]!;
+export const addresses: string[] = site.masters.endpoints.map(({ address }) => address.trim());
+export const servers: string[] = site.zookeeper.connect.split(",");
+export const ports: number[] = site.endpoints.agents.map(({ port }) => port);
+export const texts: pulumi.Output<string>[] = [site.cluster, site.operator.secret, site.authorities, site.frameworks["a"]!.secret];
+export const pool: mesos.AgentPool | undefined = site.pools.get("work");
+export const registered: Promise<void> | undefined = pool?.registered;
+const server: mesos.ServerArgs | undefined = site.workloads.marathon;
+export const url: string | undefined = server?.urls[0];
+const masters: mesos.MastersArgs = { masters: site.masters.endpoints, operator: site.operator };
+export const first: string | undefined = masters.masters?.[0]?.address;
+new MarathonApp("web", { server, agents: masters, definition: { id: "/web" } }, { dependsOn: [...site.masters.ready] });
+new mesos.MesosQuota("quota", { ...masters, role: "a" });
+export const host: mesos.IHost = new mesos.BareMetalHost("bm1");
+
+declare const plan: mesos.SitePlan;
+const zookeeper = new mesos.ZooKeeperEnsemble("zk", { ...plan.zookeeper, site: site.context });
+export const connect: string = zookeeper.connect + mesos.ZooKeeperEnsemble.fromExisting("a:1").connect;
+const own = new mesos.MesosMasters("masters", { ...plan.masters, zookeeper, site: site.context });
+new mesos.AgentPool("more", { agents: [], masters: mesos.MesosMasters.fromExisting(own.endpoints), site: site.context });
+export const scheduler: mesos.IScheduler = new mesos.MarathonService("m", { ...plan.schedulers[0]!, zookeeper, masters: own, site: site.context });
+export const others: mesos.IScheduler[] = [mesos.MarathonService.fromExisting(), mesos.MetronomeService.fromExisting()];
+export class OwnSite extends mesos.MesosSite {
+    constructor() {
+        super({}, { parent });
+    }
+}
+`;
+
+const parts = `
+declare const masters: mesos.MesosMasters;
+declare const hosts: mesos.BareMetalHost[];
+declare const address: pulumi.Output<string>;
 `;
 
 const typed = `
@@ -136,6 +181,9 @@ const mistakes: readonly (readonly [string, string])[] = [
     [create("MetronomeJob", '{ id: "a", run: { cpu: 1 } }'), "'cpu' does not exist"],
     [create("MetronomeSchedule", '{ id: "a", timeZone: "UTC" }'), "'timeZone' does not exist"],
     ['const web: mesos.AppDefinition = { cmd: "serve" };', "'id' is missing"],
+    [`${parts} new mesos.BareMetalHost("a", { adress: address });`, "'adress' does not exist"],
+    [`${parts} new mesos.AgentPool("a", { masters, hosts });`, "'resources' is missing"],
+    [`${parts} new mesos.MarathonService("a", { masters, hosts, prot: 1 });`, "'prot' does not exist"],
 ];
 
 /** Every sample that the checks accept, as a literal. */
@@ -153,33 +201,31 @@ function renderSamples(): string {
 }
 
 const pathOf = (name: string): string => join(folder, `${name}.ts`);
+const example = join(repository, "examples/components/index.ts");
 let program: ts.Program;
 
 beforeAll(() => {
-    const sources = Object.entries({ released, typed, samples: renderSamples() });
+    const sources = Object.entries({ released, releasedSite, typed, samples: renderSamples() });
     mistakes.forEach(([code], index) => sources.push([`mistake${index}`, code]));
     for (const [name, code] of sources) writeFileSync(pathOf(name), IMPORTS + code);
     const web = { id: "/web", networks: [{ mode: "host" }], healthChecks: [{ protocol: "TCP" }, { path: "/" }] };
     writeFileSync(join(folder, "web.json"), JSON.stringify(web));
-    program = ts.createProgram(
-        sources.map(([name]) => pathOf(name)),
-        {
-            strict: true,
-            target: ts.ScriptTarget.ES2022,
-            module: ts.ModuleKind.Node16,
-            esModuleInterop: true,
-            resolveJsonModule: true,
-            types: [],
-            paths: {
-                "pulumi-mesos": [join(repository, "api.ts")],
-                "@pulumi/pulumi": [join(repository, "node_modules/@pulumi/pulumi/index.d.ts")],
-            },
+    program = ts.createProgram([...sources.map(([name]) => pathOf(name)), example], {
+        strict: true,
+        target: ts.ScriptTarget.ES2022,
+        module: ts.ModuleKind.Node16,
+        esModuleInterop: true,
+        resolveJsonModule: true,
+        types: [],
+        paths: {
+            "pulumi-mesos": [join(repository, "api.ts")],
+            "@pulumi/pulumi": [join(repository, "node_modules/@pulumi/pulumi/index.d.ts")],
         },
-    );
+    });
 }, 180_000);
 
 function listErrors(name: string): string[] {
-    const source = program.getSourceFile(pathOf(name));
+    const source = program.getSourceFile(name === "example" ? example : pathOf(name));
     if (source === undefined) throw new Error(`${name} was not compiled`);
     return [...program.getSyntacticDiagnostics(source), ...program.getSemanticDiagnostics(source)].map(
         ({ start = 0, messageText }) =>
@@ -189,6 +235,17 @@ function listErrors(name: string): string[] {
 
 test("a program written for untyped definitions compiles", () => {
     expect(listErrors("released")).toEqual([]);
+});
+
+test("a program written for the released components compiles", () => {
+    expect(listErrors("releasedSite")).toEqual([]);
+});
+
+test("the example with single components compiles, and the manual shows it", () => {
+    expect(listErrors("example")).toEqual([]);
+    expect(readFileSync(join(repository, "docs/programs.md"), "utf8")).toContain(
+        readFileSync(example, "utf8").replace(/^.*\n/, ""),
+    );
 });
 
 test("the types are exported, and take inputs at any depth", () => {

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync,
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import type { Ssh } from "../../../clients/ssh/ssh";
-import { sha256Of } from "../../../provider/host/inspect";
+import { sha256Of } from "../../../programs/service/files";
 import { runOnHost, toPython } from "../../../provider/host/library";
 
 const dir = mkdtempSync(join(tmpdir(), "pulumi-mesos-library-"));

@@ -1,5 +1,6 @@
+import { sha256Of } from "../../../programs/service/files";
 import type { HostConfigInputs } from "../../../provider/host/config";
-import { sha256Of, type Observation } from "../../../provider/host/inspect";
+import type { Observation } from "../../../provider/host/inspect";
 import { classifySecrets } from "../../../provider/host/lostState";
 import { hostConfig, masterService, observation } from "../../fakes/host";
 

@@ -1,8 +1,9 @@
 import type { Ssh } from "../../../clients/ssh/ssh";
 import { HostError } from "../../../common/errors";
+import { sha256Of } from "../../../programs/service/files";
 import type { HostChanger, HostJob } from "../../../provider/host/change";
 import type { HostConfigInputs } from "../../../provider/host/config";
-import { agentIdentityPaths, sha256Of, type Observation } from "../../../provider/host/inspect";
+import { agentIdentityPaths, type Observation } from "../../../provider/host/inspect";
 import { planPoolWaves, planQuorumWaves, type Role } from "../../../provider/rollout/order";
 import type { PreparedHost, Strategy } from "../../../provider/rollout/strategy";
 import { Tier } from "../../../provider/rollout/tier";

@@ -1,6 +1,5 @@
 /** `loadBalancer` and `discovery`: files on hosts, and errors. */
-import { programText } from "../../../components/shared/programs";
-import { programMark } from "../../../site/plan/files";
+import { programMark } from "../../../common/programMark";
 import { changed, faultsOf, planOf, textOf } from "./sites";
 
 const both = {
@@ -48,9 +47,7 @@ test("the plan contains a mark in place of a program's text", () => {
     const [first] = planOf(changed(both)).loadBalancers;
     if (first === undefined) throw new Error("no load balancer");
     const path = "/usr/local/lib/pulumi-mesos/balance.js";
-    expect(first.files[path]?.content).toBe(programMark("discovery"));
-    expect(programText(programMark("mesos_backup.py"))).toMatch(/^import mesos_stores|^from mesos_stores import/m);
-    expect(programText(first.files["/etc/pulumi-mesos/balance.json"]?.content ?? "")).toBeUndefined();
+    expect(first.files[path]?.content).toBe(programMark("bin/host/discovery.js"));
 });
 
 describe("with Mesos-DNS", () => {

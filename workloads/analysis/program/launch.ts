@@ -5,14 +5,15 @@ import type { Software } from "./settings";
 
 /** On every agent: `settings.json`, and `USER.token` for each user. */
 export const AGENT_DIR = "/etc/mesos-dask";
-export const ENVIRONMENT_PACKAGE = "mesos-analysis-env";
+const DEFAULT_PYTHON = "/usr/lib/mesos-analysis-env/bin/python3";
 const MODULE_DIR = "/usr/lib/mesos-analysis/python";
 const SETUP_FAILED = 78;
 
-export const usesPackage = ({ python, setup, image }: Software): boolean => (python ?? setup ?? image) === undefined;
+export const usesDefaultEnvironment = ({ python, setup, image }: Software): boolean =>
+    (python ?? setup ?? image) === undefined;
 
 const pythonOf = (software: Software): string =>
-    software.python ?? (usesPackage(software) ? `/usr/lib/${ENVIRONMENT_PACKAGE}/bin/python3` : "python3");
+    software.python ?? (usesDefaultEnvironment(software) ? DEFAULT_PYTHON : "python3");
 
 /**
  * A shell command whose process becomes Python, which therefore receives Mesos' signals.

@@ -32,7 +32,7 @@ export const softwareSchema = z
             .regex(/^[\w/][\w/.+@-]*$/, "must be the path or the name of a program, without arguments")
             .optional()
             .describe(
-                "Python of an environment with `jupyterlab`, `distributed` and `cryptography`. Default: `python3` with `setup` or `image`; otherwise that of the package `mesos-analysis-env`, which is then installed.",
+                "Python of an environment with `jupyterlab`, `distributed` and `cryptography`. Default: `python3` with `setup` or `image`; otherwise that of `/usr/lib/mesos-analysis-env`, which `up` then creates.",
             ),
         setup: plainPathSchema.optional().describe("Script that bash sources first, such as a `setup.sh` in /cvmfs."),
         image: z.string().min(1).optional().describe("Docker image with bash and Python, for the Mesos containerizer."),

@@ -3,7 +3,9 @@ import { managedDirectory, managedFile } from "../../../site/plan/files";
 import { secretMark } from "../../../site/plan/secrets";
 import type { HostSpec, SecretPlan } from "../../../site/plan/types";
 import type { SiteConfig } from "../../../site/schema";
+import { addEnvironment, addProgram } from "../../../site/workloads/hostProgram";
 import { CHECK_LOGIN } from "../program/settings";
+import hostProgram from "../program.json";
 import {
     checkCopiesDir,
     checkPasswordFile,
@@ -64,8 +66,6 @@ export function withBuildFiles(site: SiteConfig, pool: string, spec: HostSpec): 
         files[loginsFile] = secretFile(owner, `${builderLogin.user}:${secretMark(passwordSecret)}\n${checkLogin}`);
         for (const name of listGivenSecrets(site)) files[givenSecretFile(name)] = secretFile(owner, secretMark(name));
     }
-    const present = new Set(spec.packages.map(({ name }) => name));
-    const added = ["mesos-builds", ...(isBuilder ? ["alibuild"] : [])].filter((name) => !present.has(name));
-    const packages = [...spec.packages, ...added.map((name) => ({ name }))];
-    return { ...spec, packages, directories, files, preflight: { ...spec.preflight, freeMiB } };
+    const agent = addProgram({ ...spec, directories, files, preflight: { ...spec.preflight, freeMiB } }, hostProgram);
+    return isBuilder ? addEnvironment(agent, hostProgram.environment, site) : agent;
 }

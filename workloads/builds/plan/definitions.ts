@@ -2,12 +2,15 @@
 import type { Definition } from "../../../clients/definitions/files";
 import { readAttribute } from "../../../clients/mesos/attributes";
 import { type JsonObject, omitUndefined } from "../../../common/json";
+import { programDigest } from "../../../common/programMark";
 import { formatPath } from "../../../site/fieldPath";
 import { expandNames } from "../../../site/plan/hosts";
 import { schedulerServer } from "../../../site/plan/schedulers";
 import type { SitePlan } from "../../../site/plan/types";
 import type { PoolConfig, SiteConfig } from "../../../site/schema";
+import { bundleOf } from "../../../site/workloads/hostProgram";
 import { type BuildText, CHECK_LOGIN, type StoreText } from "../program/settings";
+import hostProgram from "../program.json";
 import type { BuildsConfig } from "../schema";
 import type { BuildsPlan } from "../types";
 import { builderLogin, loginsFile } from "./agents";
@@ -237,7 +240,12 @@ function storeDefinition(config: BuildsConfig, site: SiteConfig, plan: BuildsCon
         mem: store.memMiB,
         instances: 1,
         user: storeUserOf(config),
-        env: omitUndefined({ MESOS_BUILDS_STORE: JSON.stringify(settings), NODE_EXTRA_CA_CERTS: store.caFile }),
+        env: omitUndefined({
+            MESOS_BUILDS_STORE: JSON.stringify(settings),
+            // Marathon restarts the store for a new version of its program.
+            MESOS_BUILDS_SHA256: programDigest(bundleOf(hostProgram)),
+            NODE_EXTRA_CA_CERTS: store.caFile,
+        }),
         constraints: [["hostname", "LIKE", storeHostname(config, plan).replaceAll(".", "\\.")]],
         portDefinitions: [],
         healthChecks: [

@@ -6,8 +6,10 @@ import { makeHostSpec } from "../../../site/plan/makeHostSpec";
 import type { HostSpec } from "../../../site/plan/types";
 import { renderText } from "../../../site/render/templates";
 import type { SiteConfig } from "../../../site/schema";
+import { planProgram } from "../../../site/workloads/hostProgram";
 import type { DeclaredDelivery } from "../deliverySchema";
 import type { DeliveryText } from "../program/delivery/settings";
+import hostProgram from "../program.json";
 import type { BuildsConfig } from "../schema";
 import type { DeliveryPlan } from "../types";
 import { buildName } from "./definitions";
@@ -65,10 +67,11 @@ function planMember(name: string, config: DeclaredDelivery, text: DeliveryText, 
         settings,
         hasCvmfs: cvmfs !== undefined,
     });
-    const files = { [settings]: jsonFile(text), [unitPath(unit)]: managedFile(unitText) };
+    const software = planProgram(hostProgram);
+    const files = { ...software.files, [settings]: jsonFile(text), [unitPath(unit)]: managedFile(unitText) };
     return makeHostSpec(host, {
         rollout: { tier: `delivery/${name}`, healthTimeoutSec: 60 },
-        packages: ["mesos-builds", ...listTools(config)].map((pkg) => ({ name: pkg })),
+        packages: [...software.packages, ...listTools(config).map((tool) => ({ name: tool }))],
         users: [{ name: user }],
         // The group stays root: not every user has a group of the same name.
         directories: { [etc]: managedDirectory(), [text.dir]: { ...managedDirectory(), owner: user } },

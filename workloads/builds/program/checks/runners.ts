@@ -40,9 +40,7 @@ export class Runners {
         }
         if (active >= count) return;
         if (this.startsSinceClaim - active >= MAX_SILENT_RUNS && nowMs - this.lastStartMs < PAUSE_MS)
-            throw new Error(
-                `runs of the job ${this.job} end before they ask for work: see their sandboxes, and upgrade mesos-builds on the builders`,
-            );
+            throw new Error(`runs of the job ${this.job} end before they ask for work: see their sandboxes`);
         for (; active < count; active++) {
             await metronome.startRun(this.job);
             this.startsSinceClaim++;

@@ -1,0 +1,51 @@
+"""Creates Python environments from lock files."""
+
+import glob
+import os
+import shutil
+from typing import Any, Dict
+
+from host_base import must, run
+
+SYSTEM_PYTHON = "/usr/bin/python3"
+# The lock file is complete, and nothing is compiled on a host.
+PIP_INSTALL = ["install", "-q", "--disable-pip-version-check", "--no-input", "--no-cache-dir"]
+PIP_LOCKED = ["--only-binary", ":all:", "--no-deps", "--require-hashes"]
+PIP_FIX = "set `python.index` or `python.wheels` in the stack file to a source with these wheels for the host's Python"
+
+
+def can_create_environment() -> bool:
+    """Debian has pip for new environments in a package of its own."""
+    return bool(run(SYSTEM_PYTHON, "-c", "import ensurepip")[0] == 0)
+
+
+def replace_link(target: str, link: str) -> None:
+    if os.path.lexists(link + ".new"):
+        os.unlink(link + ".new")
+    os.symlink(target, link + ".new")
+    os.replace(link + ".new", link)
+
+
+def create_environment(artifact: Dict[str, Any], lock_file: str) -> Dict[str, Any]:
+    """`prefix` becomes a link to it when it is complete, so a failure leaves the former one in use.
+
+    Returns the record for `is_artifact_installed`."""
+    prefix = artifact["prefix"]
+    home = f"{prefix}@{artifact['sha256'][:12]}"
+    shutil.rmtree(home, ignore_errors=True)
+    try:
+        must(SYSTEM_PYTHON, "-m", "venv", home)
+        must(home + "/bin/pip", *PIP_INSTALL, *PIP_LOCKED, *artifact.get("pipOptions", []), "-r", lock_file)
+    except RuntimeError as error:
+        shutil.rmtree(home, ignore_errors=True)
+        raise RuntimeError(f"{str(error).partition('.txt: ')[2] or error}; {PIP_FIX}") from None
+    # A removed package leaves its compiled modules behind.
+    if os.path.isdir(prefix) and not os.path.islink(prefix):
+        shutil.rmtree(prefix)
+    replace_link(home, prefix)
+    commands = ["/usr/bin/" + name for name in artifact.get("commands", [])]
+    for command in commands:
+        replace_link(f"{prefix}/bin/{os.path.basename(command)}", command)
+    for former in set(glob.glob(prefix + "@*")) - {home}:
+        shutil.rmtree(former)
+    return {"prefix": home, "files": ["bin/python3", prefix, *commands]}

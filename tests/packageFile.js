@@ -1,0 +1,2 @@
+/** Stands in for common/packageFile.ts in Jest's own process: plans need no bundles there, and their digests stay the same. */
+module.exports.readPackageFile = (path) => Buffer.from(`contents of ${path}`);
