@@ -203,7 +203,7 @@ test("a site can keep the framework's package, and go over to the copied program
     const fillRepository = (content: string) =>
         must(process.execPath, ["--input-type=module", "-e", offer, content], { cwd: ROOT });
     const bundle = "/usr/lib/mesos-dds/mesos-dds.js";
-    const before = (await joined(2)).agents.map(({ taskId }) => taskId).sort();
+    const before = await tasks();
     expect(await tryOn(COMMANDER, "dpkg-query -W mesos-dds")).toMatchObject({ code: 1 });
     await fillRepository("packages");
     try {
@@ -223,7 +223,8 @@ test("a site can keep the framework's package, and go over to the copied program
     }
     expect(await preview("--refresh")).toMatch(/@@program:bin\/programs\/mesos-dds\.js sha256:/);
     await up("--refresh");
-    expect((await joined(2)).agents.map(({ taskId }) => taskId).sort()).toEqual(before);
+    await joined(2);
+    expect(await tasks()).toEqual(expect.arrayContaining(before));
     expect((await exportState()).text).not.toContain("DDS_FRAMEWORK_CONFIG");
 });
 

@@ -123,6 +123,12 @@ test("two sites are built side by side, and the verbs find each in the state", (
     expect(stack.up()).toMatchObject({ ok: true });
     expect(stack.readFile("2-w0", "/etc/mesos/agent.env")).toContain("MESOS_IP=10.2.0.4");
     expect(stack.preview("--expect-no-changes")).toMatchObject({ ok: true });
+    const { text: state } = stack.pulumi("stack", "export", "-s", "test");
+    const [, secret = "?"] =
+        /"secret": "(\w+)"/.exec(stack.readFile("2-w0", "/etc/mesos/agent-http-credentials.json")) ?? [];
+    expect(secret).toHaveLength(32);
+    expect(state).toContain("siteRecord");
+    expect(state).not.toContain(secret);
     const list = (...args: string[]) => stack.tool("rescue", "list", ...args);
     expect(list().stderr).toContain("say which site: --cluster NAME; there are masters");
     expect(list("--cluster", "masters1").stdout).toContain("has no backups");

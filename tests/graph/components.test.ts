@@ -46,6 +46,14 @@ function declareParts(createHost: (number: number, zone: string) => mesos.Declar
 const onVm = (number: number, zone: string) =>
     new mesos.BareMetalHost(`bm${number}`, { address: new Vm(`vm${number}`, `10.0.0.${number}`).address, zone });
 
+const listHosts = (fields: object) =>
+    Object.fromEntries(
+        [1, 2, 3, 4, 5, 6].map((number) => [
+            `bm${number}`,
+            { ...fields, address: `10.0.0.${number}`, zone: zones[(number - 1) % 3] },
+        ]),
+    );
+
 const withSchedulers = (site: Tree = smallSite()): Tree =>
     changed(
         {
@@ -65,7 +73,9 @@ const describeInputs = (all: readonly Registered[]): unknown =>
     );
 
 test("components give the same resources as a stack file", async () => {
-    const ofStackFile = describeInputs(await register(withSchedulers()));
+    const ofStackFile = describeInputs(
+        await register(withSchedulers(changed({ hosts: listHosts({ kind: "bareMetal" }) }))),
+    );
     expect(Object.keys(ofStackFile as object).length).toBeGreaterThan(25);
     expect(describeInputs(await run(() => declareParts(onVm)))).toEqual(ofStackFile);
 });
@@ -75,7 +85,7 @@ test("so do hosts on OpenStack, as the parents of their machines", async () => {
         Object.fromEntries(zones.map((zone) => [`failureDomains ${zone} network`, "n"])),
         openstackSection(),
     );
-    const hosts = { "bm[1-6]": { kind: "openstack", flavor: "f", address: "10.0.0.[1-6]", zone: zones } };
+    const hosts = listHosts({ kind: "openstack", flavor: "f" });
     const ofStackFile = await register(withSchedulers(changed({ openstack, hosts })));
     const ofParts = await run(() =>
         declareParts(
@@ -157,8 +167,8 @@ describe("MesosSite", () => {
                     secrets: { generation: 1 },
                     quotas: { services: { limits: { cpus: 1 } } },
                     weights: { services: 2 },
-                    monitoring: { members: ["bm1"] },
-                    loadBalancer: { members: ["bm2"] },
+                    monitoring: { hosts: ["bm1"] },
+                    loadBalancer: { hosts: ["bm2"] },
                     openstack: changed({ "failureDomains a network": "n" }, openstackSection()),
                     "hosts vm1": {
                         kind: "openstack",
@@ -169,7 +179,12 @@ describe("MesosSite", () => {
                     },
                     "pools virtual": { hosts: ["vm1"], resources },
                     workloads: {
-                        workQueue: { members: ["bm1"], principal: "marathon", catalog: { members: ["bm1"] } },
+                        workQueue: {
+                            members: ["bm1"],
+                            principal: "marathon",
+                            catalog: { hosts: ["bm1"] },
+                            sizes: [{ name: "s", cores: 1, memMiB: 100, diskMiB: 100 }],
+                        },
                     },
                 }),
             );

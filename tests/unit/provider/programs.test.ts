@@ -12,7 +12,9 @@ const BUNDLE = "/usr/lib/mesos-dds/mesos-dds.js";
 const TEXT = "contents of bin/programs/mesos-dds.js";
 
 function planDds(settings: object = {}): HostConfigInputs {
-    const plan = planOf(changed({ "frameworks dds": {}, "workloads dds": { members: ["bm1"], ...settings } }));
+    const plan = planOf(
+        changed({ "frameworks dds": { roles: ["dds"] }, "workloads dds": { members: ["bm1"], ...settings } }),
+    );
     return plan.workloads.dds?.members[0] as unknown as HostConfigInputs;
 }
 
