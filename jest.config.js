@@ -16,7 +16,7 @@ module.exports = {
     testTimeout: 60_000,
     projects: ["unit", "golden", "graph", "contract"].map((name) => ({
         ...tier(name),
-        moduleNameMapper: unused,
+        moduleNameMapper: { ...tier(name).moduleNameMapper, ...unused },
         testPathIgnorePatterns: ["/node_modules/", `/tests/(${processSuites.join("|")})\\.test`],
     })),
 };

@@ -42,6 +42,7 @@ export function createEnsemble(
         users: root.users.map(login),
         servers: connect.split(","),
         connection: hostConnection(first, site),
+        machine: members.length === 1 ? site.hosts.get(first.host)?.machine?.instance : undefined,
     };
     const rootResource = new ZooKeeperRoot(scopedName(parent, rootName), args, { parent, dependsOn: ready });
     site.turns?.addAfterQuorum(rootResource);

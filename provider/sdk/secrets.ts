@@ -53,6 +53,8 @@ export interface ZooKeeperRootArgs {
     readonly paths: readonly string[];
     /** How to reach the servers: like one of their hosts. */
     readonly connection: ConnectionArgs;
+    /** Nova's id of the only member's machine. A new machine may have a new root, which is open. @default - the data outlives every machine */
+    readonly machine?: pulumi.Input<string>;
 }
 
 /** The permissions of ZooKeeper's root. Deleting the resource opens the root to everybody again. */
