@@ -1,12 +1,12 @@
 import { importModule } from "./importModule";
-import type { OptionsOf } from "./verb";
 import { runIn, unbundledVerb } from "./unbundled";
+import type { OptionsOf } from "./verb";
 
 const declarePackages = () =>
     unbundledVerb("packages", {
-        summary: "build packages of the programs that workloads need",
+        summary: "build packages of the workloads' programs",
         description:
-            "Builds Debian packages of the programs that workloads need, for your package repository, and prints their paths.",
+            "Builds Debian packages of the workloads' programs, and prints their paths. A site does not need them: up copies the programs.",
         ignoresExtraArguments: true,
     })
         .option("--rpm", "also build RPM packages, except for aliBuild and mesos-analysis-env")

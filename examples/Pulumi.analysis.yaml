@@ -39,4 +39,4 @@ config:
             host: login1
             notebook: {cpus: 4, memMiB: 16000}
             maxWorkers: 400
-            software: {setup: /cvmfs/sw.example.org/analysis/setup.sh} # instead of the package mesos-analysis-env
+            software: {setup: /cvmfs/sw.example.org/analysis/setup.sh} # instead of the environment that up creates

@@ -58,6 +58,9 @@ def file_state(path):
 
 
 def make_directory(path, mode="0755", owner="root", group="root"):
+    # Missing parents must not get the login's umask.
+    if not os.path.isdir(os.path.dirname(os.path.abspath(path))):
+        make_directory(os.path.dirname(os.path.abspath(path)))
     os.makedirs(path, exist_ok=True)
     os.chmod(path, int(mode, 8))
     shutil.chown(path, owner, group)

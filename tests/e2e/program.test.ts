@@ -11,7 +11,8 @@ import { must, run } from "./support/processes";
 import { onTheLabThroughout } from "./support/site";
 import { baseSite, destroy, NOW } from "./support/stack";
 
-const folder = join(copyDir(), "own-program");
+// The copy is not built again for sources in a hidden folder.
+const folder = join(copyDir(), ".own-program");
 const keyFile = join(folder, "age.key");
 const env = { ...process.env, PULUMI_BACKEND_URL: `file://${folder}/state`, PULUMI_CONFIG_PASSPHRASE: "test" };
 const command = (...args: string[]): string[] => [join(copyDir(), "cli", "pulumi-mesos.mjs"), ...args];

@@ -109,6 +109,12 @@ test("a site grows by a new machine, and is renamed only with an alias", () => {
     expect(created(grown).sort()).toEqual(["vm-1-w1", "zk:agent-1-w1"]);
     expect(grown).not.toMatch(/to (update|replace|delete)/);
 
+    // The machines are replaced, so their addresses are unknown again.
+    stack.useProgram(`${HELPERS.replace("length: 32", "length: 33")} declareSite("zk", 1, ["10.1.0.4"]);`);
+    const replaced = stack.preview();
+    expect(replaced).toMatchObject({ ok: true });
+    expect(replaced.text).not.toMatch(/HostConfig: \((replace|delete)/);
+
     use(`declareSite("other", 1, ["10.1.0.4"]);`);
     stack.done();
     expect(stack.up().text).toContain('add the option aliases: [{ name: "zk" }]');

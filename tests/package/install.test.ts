@@ -38,8 +38,10 @@ beforeAll(() => {
 
 test("the package holds no tests, sources or caches", () => {
     const files = run(folder, "tar", "tzf", packed).trim().split("\n");
-    expect(files.filter((file) => /(^|\/)tests?\/|\.cache|node_modules|(?<!\.d)\.ts$/.test(file))).toEqual([
-        // An example to read and copy.
+    expect(files.filter((file) => /(^|\/)tests?\/|\.cache|node_modules|(?<!\.d)\.ts$/.test(file)).sort()).toEqual([
+        // Examples to read and copy.
+        "package/examples/components/index.ts",
+        "package/examples/components/machines.ts",
         "package/examples/program/index.ts",
     ]);
 });
@@ -132,7 +134,7 @@ test("in a clone, plain pulumi runs the program after the README's install step"
     expect(run(clone, "env", ...variables, "pulumi", "up", "--yes")).toMatch(/\d+ created/);
 });
 
-test("the example program compiles, and adds a site to other resources", () => {
+test("the example programs compile, and add a site to other resources", () => {
     const program = join(folder, "program");
     cpSync(join(root, "examples", "program"), program, { recursive: true });
     run(program, "npm", "install", packed);
@@ -140,4 +142,17 @@ test("the example program compiles, and adds a site to other resources", () => {
     const preview = mesos(program, "preview", "--suppress-outputs");
     expect(preview).toMatch(/openstack:dns:RecordSet/);
     expect(preview).toMatch(/master-mesos1/);
+
+    for (const file of ["index.ts", "machines.ts"])
+        cpSync(join(root, "examples", "components", file), join(program, file));
+    run(program, "npx", "tsc", "--noEmit", "-p", ".");
+    expect(mesos(program, "preview", "--suppress-outputs")).toMatch(/zk:agent-w1/);
+});
+
+test("the package has every file that the plans of workloads name", () => {
+    const site = makeFolder("workloads");
+    run(site, "npm", "install", packed);
+    const examples = join(site, "node_modules", "pulumi-mesos", "examples");
+    for (const name of ["analysis", "builds", "dds", "workloads"])
+        expect(mesos(site, "plan", "-s", join(examples, `Pulumi.${name}.yaml`))).toContain("agent");
 });

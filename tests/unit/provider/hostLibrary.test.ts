@@ -1,6 +1,15 @@
 /** The Python of ansible-templates/library as the plugin sends it, on a folder and with stand-ins for the system's commands. */
 import { execFileSync, spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import {
+    existsSync,
+    mkdirSync,
+    mkdtempSync,
+    readdirSync,
+    readFileSync,
+    rmSync,
+    truncateSync,
+    writeFileSync,
+} from "node:fs";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import type { Ssh } from "../../../clients/ssh/ssh";
@@ -111,6 +120,58 @@ test.each([
     const artifact = { kind: "package", source: `file://${dir}/tool`, sha256: sha256Of(manager) };
     expect(await evaluate(`install_artifact(${toPython(artifact)})`, setup)).toEqual(["installed tool"]);
     expect(readFileSync(join(dir, "artifacts", artifact.sha256), "utf8")).toContain('"version": "1.0"');
+});
+
+describe("a Python environment", () => {
+    const prefix = join(dir, "environment");
+    const setup = 'package_manager = lambda: "apt"\npackage_versions = lambda packages: {}';
+
+    /** A lock file of one module, whose wheel is in a folder. */
+    function lock(version: string): object {
+        const wheel = join(dir, "wheels", `tool-${version}-py3-none-any.whl`);
+        const info = `tool-${version}.dist-info`;
+        const files = {
+            "tool.py": `print("${version}")`,
+            [`${info}/METADATA`]: `Metadata-Version: 2.1\nName: tool\nVersion: ${version}\n`,
+            [`${info}/WHEEL`]: "Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: py3-none-any\n",
+            [`${info}/RECORD`]: "",
+        };
+        mkdirSync(join(dir, "wheels"), { recursive: true });
+        const code = `import json, zipfile\nwith zipfile.ZipFile("${wheel}", "w") as z:\n  for item in ${toPython(files)}.items(): z.writestr(*item)`;
+        execFileSync("python3", ["-c", code]);
+        const text = `tool==${version} --hash=sha256:${sha256Of(readFileSync(wheel))}\n`;
+        writeFileSync(join(dir, "lock.txt"), text);
+        const pipOptions = ["--no-index", "--find-links", join(dir, "wheels")];
+        return { kind: "python", source: `file://${dir}/lock.txt`, sha256: sha256Of(text), prefix, pipOptions };
+    }
+    const install = (artifact: object) => evaluate(`install_artifact(${toPython(artifact)})`, setup);
+    const installedVersion = () => execFileSync(join(prefix, "bin", "python3"), ["-c", "import tool"]).toString();
+    const hasPip = spawnSync("/usr/bin/python3", ["-c", "import ensurepip"]).status === 0;
+
+    (hasPip ? test : test.skip)(
+        "follows its lock file, and survives one that cannot be installed",
+        async () => {
+            const first = lock("1");
+            expect([await install(first), await install(first)]).toEqual([["installed environment"], []]);
+            const second = lock("2");
+            await expect(install({ ...second, pipOptions: ["--no-index"] })).rejects.toThrow(
+                /tool==2[^]*set `python.index`/,
+            );
+            expect(installedVersion()).toBe("1\n");
+            await install(second);
+            expect(installedVersion()).toBe("2\n");
+            expect(readdirSync(dir).filter((name) => name.startsWith("environment@"))).toHaveLength(1);
+        },
+        300_000,
+    );
+
+    test("gives way to a package of its name", async () => {
+        const artifact = toPython({ ...lock("3"), prefix: "/nowhere/other" });
+        const installed =
+            'package_manager = lambda: "apt"\npackage_versions = lambda _: {"other": "1"} if "--allow-downgrades other\\n" in open("calls").read() else {}\nopen("calls", "a").close()';
+        expect(await evaluate(`install_artifact(${artifact})`, installed)).toEqual(["installed other"]);
+        expect(existsSync("/nowhere")).toBe(false);
+    });
 });
 
 test("an upload follows the program on standard input", async () => {
