@@ -79,9 +79,7 @@ export class SiteDraft {
     public constructor(name: string, opts: pulumi.ComponentResourceOptions) {
         this.scope = createScope(name, opts);
         this.defaultCluster = name;
-        this.created = setImmediate()
-            .then(() => this.create())
-            .catch(keepMessage);
+        this.created = this.create().catch(keepMessage);
         this.outputs = new SiteOutputs(this.created);
     }
 
@@ -161,6 +159,8 @@ export class SiteDraft {
     }
 
     private async create(): Promise<ProgramSite> {
+        // Lets the program declare the other parts.
+        await setImmediate();
         this.isClosed = true;
         // Without the components that would have come after the error, it is another site.
         if (pulumi.log.hasErrors())

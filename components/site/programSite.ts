@@ -74,13 +74,8 @@ export class SiteOutputs {
         select: (site: Site) => T,
         after: (site: Site) => readonly pulumi.Resource[] = () => [],
     ): pulumi.Output<pulumi.Unwrap<T>> {
-        const build = this.created.then(
-            ({ site, inputs }) =>
-                () =>
-                    withDependencies(inputs.tie(select(site)), after(site)),
-        );
-        // An Output in a promise would lose its dependencies; one that `apply` returns keeps them.
-        return pulumi.output(build).apply((read) => read());
+        const value = this.created.then(({ site, inputs }) => withDependencies(inputs.tie(select(site)), after(site)));
+        return pulumi.output(value) as pulumi.Output<pulumi.Unwrap<T>>;
     }
 
     /** Each field is an Output of its own: a preview that does not know the password still knows the role. */

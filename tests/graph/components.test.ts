@@ -190,7 +190,7 @@ describe("MesosSite", () => {
             );
         const all = await run(() => ["a", "b"].map((name) => new mesos.MesosSite(name, declaration(full(name)))));
         const children = all.filter(({ type }) => !/Stack$|MesosSite$/.test(type)).map(({ name }) => name);
-        expect(children).toEqual(expect.arrayContaining(["a:vm1-data", "b:workqueue-bm1", "b:services"]));
+        expect(children).toEqual(expect.arrayContaining(["a:vm1-data", "b:workQueue-bm1", "b:services"]));
         expect(children.filter((name) => !/^[ab]:/.test(name))).toEqual([]);
     }, 60_000);
 

@@ -1,17 +1,8 @@
 /** The resources of Marathon, Metronome, load balancers and name servers, with Pulumi's mocks. */
-import fs from "node:fs";
 import { register, type Registered, siteOf } from "./register";
 
 let all: Registered[];
 beforeAll(async () => {
-    // The program for hosts is made by the build, beside the bundle: here is no bundle.
-    const read = fs.readFileSync;
-    const program = jest
-        .spyOn(fs, "readFileSync")
-        .mockImplementation(((path: string, ...more: never[]) =>
-            /components.shared.host.(discovery|exporter)\.js$/.test(path)
-                ? "the program"
-                : read(path, ...more)) as typeof fs.readFileSync);
     all = await register({
         ...siteOf("lab/Pulumi.lab.yaml"),
         marathon: { members: ["bm[1-2]"] },
@@ -21,7 +12,6 @@ beforeAll(async () => {
         monitoring: { hosts: ["bm3"] },
         backup: { recipients: [`age1${"q".repeat(58)}`], to: "/mnt/b", timer: { to: "/mnt/b" } },
     });
-    program.mockRestore();
 });
 
 const one = (name: string): Registered => {
@@ -73,19 +63,23 @@ test.each([
     expect(one(name).options.dependsOn).toEqual(expect.arrayContaining(needed));
 });
 
-test("hosts with a backup timer get the text of the backup programs", () => {
+test("hosts with a backup timer get the backup programs", () => {
     const files = filesOf("backup-bm1");
     for (const name of ["mesos_backup.py", "mesos_copies.py"])
-        expect(files[`/usr/local/lib/pulumi-mesos/backup/${name}`]?.content).toMatch(/^\s*(#!.*\n)?"""/);
+        expect(files[`/usr/local/lib/pulumi-mesos/backup/${name}`]?.content).toMatch(
+            `@@program:programs/backup/${name} sha256:`,
+        );
 });
 
-test("hosts get the text of the discovery program, and Marathon's password in a file that only its user can read", () => {
+test("hosts get the discovery program, and Marathon's password in a file that only its user can read", () => {
     for (const [name, verb] of [
         ["balancer-bm1", "balance"],
         ["names-bm3", "names"],
     ] as const) {
         const files = filesOf(name);
-        expect(files[`/usr/local/lib/pulumi-mesos/${verb}.js`]?.content).toBe("the program");
+        expect(files[`/usr/local/lib/pulumi-mesos/${verb}.js`]?.content).toMatch(
+            "@@program:bin/host/discovery.js sha256:",
+        );
         expect(files[`/etc/pulumi-mesos/${verb}-password`]).toMatchObject({
             content: "value-of-marathon-http",
             mode: "0600",

@@ -3,14 +3,14 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import type { SitePlan } from "../../../../site";
 import type { Answer } from "../../../../cli/why/answer";
+import type { SitePlan } from "../../../../site";
 import { AnsweringServer } from "../../../fakes/answers";
 import { pulumiMesos } from "../runCommandLine";
 import { app, framework, mesosAnswers, queue, role, slave, task, unusedOffer } from "./answers";
 
 jest.mock("../../../../cli/stackSecrets", () => ({
-    readStackSecrets: (_stack: string, _folder: string, plan: SitePlan) => ({
+    readStackSecrets: (_location: unknown, plan: SitePlan) => ({
         plan,
         operator: { principal: "operator", secret: "s3cret" },
         authorities: undefined,

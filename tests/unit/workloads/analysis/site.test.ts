@@ -1,5 +1,5 @@
 /** `workloads.analysis`: files on hosts, apps, rights, and errors. */
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { packTasks } from "../../../../cli/autoscale/packing";
 import { checkGivenSecrets } from "../../../../site/checks/givenSecrets";
@@ -47,10 +47,20 @@ test("workers get the chosen pools, less the room of notebooks", () => {
     expect(settingsOf(example({ [`${root} pools`]: ["login"] })).agents).toMatchObject({ login1: { cpus: 9 } });
 });
 
+test("agents get every file of the Python module", () => {
+    const modules = readdirSync("workloads/analysis/program/python/pulumi_mesos_dask").filter((name) =>
+        name.endsWith(".py"),
+    );
+    const paths = Object.keys(plan.pools[0]?.agents[0]?.files ?? {}).filter((path) => path.endsWith(".py"));
+    expect(paths.sort()).toEqual(
+        modules.sort().map((name) => `/usr/lib/mesos-analysis/python/pulumi_mesos_dask/${name}`),
+    );
+});
+
 test("tokens and homes are private, and a home is only on its user's host", () => {
     const [worker, login] = plan.pools.map(({ agents }) => agents[0]);
     expect(worker?.files["/etc/mesos-dask/alice.token"]).toMatchObject({ mode: "0600", owner: "analyst-alice" });
-    expect(worker?.packages).toContainEqual({ name: "mesos-analysis-env" });
+    expect(worker?.artifacts).toMatchObject([{ kind: "python", prefix: "/usr/lib/mesos-analysis-env" }]);
     expect(worker?.directories["/srv/analysis/alice"]).toBeUndefined();
     expect(login?.directories["/srv/analysis/alice"]).toMatchObject({ mode: "0700", owner: "analyst-alice" });
 });
@@ -84,7 +94,7 @@ test("an image gets the token, the module and the home folder", () => {
         docker: { image: "physics:1" },
         volumes: [{ hostPath: "/etc/mesos-dask" }, { mode: "RO" }, { hostPath: "/srv/analysis/alice", mode: "RW" }],
     });
-    expect(planOf(tree).pools[0]?.agents[0]?.packages).not.toContainEqual({ name: "mesos-analysis-env" });
+    expect(planOf(tree).pools[0]?.agents[0]?.artifacts).toEqual([]);
 });
 
 test("a short token is refused, and the site's generation renews none", () => {

@@ -38,8 +38,8 @@ test("two deliveries share a host, each with its own settings, tools and privile
         /User=mesos-delivery\n.*NoNewPrivileges=true/s,
     );
     expect(members.map((member) => member.packages.map(({ name }) => name).join(" "))).toEqual([
-        "mesos-builds tar",
-        "mesos-builds tar rpm-build createrepo-c rpm-sign gnupg",
+        "nodejs git rsync tar",
+        "nodejs git rsync tar rpm-build createrepo-c rpm-sign gnupg",
     ]);
 });
 

@@ -109,12 +109,14 @@ test("only builders and the store's host get programs, folders and a password, w
             .map(([path, { mode, owner, secrets: names }]) => [path, mode, owner, ...names]);
     expect(secrets(build01)).toEqual([["/etc/mesos-builds/password", "0600", "mesos-build", "builds-password"]]);
     expect(secrets(store1)).toEqual([["/etc/mesos-builds/logins", "0600", "mesos-store", "builds-password"]]);
-    expect(build01?.packages.map(({ name }) => name)).toEqual(["mesos", "mesos-builds", "alibuild"]);
-    expect(store1?.packages.map(({ name }) => name)).toEqual(["mesos", "mesos-builds"]);
+    expect(build01?.packages.map(({ name }) => name)).toEqual(["mesos", "nodejs", "git", "rsync"]);
+    for (const host of [build01, store1]) expect(host?.files["/usr/lib/mesos-builds/mesos-builds.js"]).toBeDefined();
+    expect(build01?.artifacts).toMatchObject([{ kind: "python", prefix: "/usr/lib/alibuild", commands: ["aliBuild"] }]);
+    expect(store1?.artifacts).toEqual([]);
+    expect(build01?.units["mesos-agent.service"]?.restartOn.join()).not.toContain("mesos-builds");
     expect(store1?.directories["/srv/builds"]).toMatchObject({ owner: "mesos-store" });
     expect(build01?.directories["/var/lib/mesos-builds"]).toMatchObject({ owner: "mesos-build", mode: "0700" });
     expect(store1?.preflight.freeMiB["/srv/builds"]).toBe(20_000);
-    expect(build01?.units["mesos-agent.service"]?.restartOn).not.toContain("/etc/mesos-builds/password");
     expect(plan.secrets.map(({ name }) => name)).toContain("builds-password");
     const without = planOf(changed({ "workloads builds": undefined }, example()));
     expect(JSON.stringify(without.pools)).not.toContain("mesos-builds");
