@@ -1,7 +1,9 @@
 /** The site of a stack whose program declares it, as the last `up` has recorded it. */
 import { existsSync } from "node:fs";
-import { basename } from "node:path";
+import { basename, join, resolve } from "node:path";
+import { findPulumiProject } from "../clients/pulumiProject";
 import { asObject, asString, type Json } from "../common/json";
+import { PROJECT_DIR } from "../common/project";
 import { listSiteRecords } from "../site/deployed/record";
 import { isWork, recordedId } from "../site/deployed/state";
 import { expandHome, loadStack } from "../site/load";
@@ -12,7 +14,18 @@ import { locateStack, type RecordedSite, type StackLocation } from "./stack";
 const declaresSite = (file: string): boolean =>
     existsSync(file) && !loadStack(file).issues.some(({ code }) => code === "SITE_MISSING");
 
+/** The package's own program declares only the site of the stack file. */
+function runsPackageProgram(folder: string): boolean {
+    const main = findPulumiProject(folder)?.main ?? "";
+    return (
+        /(^|\/)pulumi-mesos\/bin\/index\.js$/.test(main) ||
+        resolve(folder, main) === join(PROJECT_DIR, "bin", "index.js")
+    );
+}
+
 async function readRecordedSites({ stack, folder }: StackLocation): Promise<RecordedSite[]> {
+    // A mistyped stack must not start the engine.
+    if (runsPackageProgram(folder)) return [];
     const state = new PulumiStack(folder, stack).readOnly();
     if ((await state.exportState()) === undefined) return [];
     const resources = await state.revealResources();
@@ -30,17 +43,25 @@ async function readRecordedSites({ stack, folder }: StackLocation): Promise<Reco
  * @param options `cluster`: which site, if the program has several
  * @throws {UsageError} when there is no such project, stack or site
  */
-export async function locateSite(options: { readonly stack?: string; readonly cwd?: string; readonly cluster?: string }): Promise<StackLocation> {
+export async function locateSite(options: {
+    readonly stack?: string;
+    readonly cwd?: string;
+    readonly cluster?: string;
+}): Promise<StackLocation> {
     const location = locateStack(options, false);
     const { cluster } = options;
     const hasSite = declaresSite(location.file);
-    if (hasSite && (cluster === undefined || asObject(loadStack(location.file).config as Json)["cluster"] === cluster)) return location;
+    if (hasSite && (cluster === undefined || asObject(loadStack(location.file).config)["cluster"] === cluster))
+        return location;
     const sites = await readRecordedSites(location);
     const [recorded, ...others] = sites.filter((site) => cluster === undefined || site.cluster === cluster);
     if (recorded !== undefined && others.length === 0) return { ...location, recorded };
     // The usual errors: there is no stack file, or it has no site.
     if (sites.length === 0 && !hasSite) return locateStack(options);
-    const clusters = [...(hasSite ? [`that of ${basename(location.file)}`] : []), ...sites.map((site) => site.cluster)].join(", ");
+    const clusters = [
+        ...(hasSite ? [`that of ${basename(location.file)}`] : []),
+        ...sites.map((site) => site.cluster),
+    ].join(", ");
     throw new UsageError(
         cluster === undefined
             ? `say which site: --cluster NAME; there are ${clusters}`

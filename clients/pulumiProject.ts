@@ -16,6 +16,8 @@ export interface PulumiProject {
     readonly stackFolder: string;
     /** URL of the backend that the project itself names. */
     readonly backend?: string;
+    /** The program, relative to `folder`. @default - as the language finds it */
+    readonly main?: string;
 }
 
 /** As Pulumi itself looks for them (`sdk/go/common/workspace/paths.go`). */
@@ -27,6 +29,7 @@ function readProject(file: string): PulumiProject {
         Record<string, unknown>
     > | null;
     const name = settings?.["name"];
+    const main = settings?.["main"];
     const stackFolder = settings?.["stackConfigDir"] ?? settings?.["config"];
     const backend = (settings?.["backend"] as { readonly url?: string } | null | undefined)?.url;
     return {
@@ -35,6 +38,7 @@ function readProject(file: string): PulumiProject {
         folder,
         stackFolder: typeof stackFolder === "string" ? resolve(folder, stackFolder) : folder,
         ...(typeof backend === "string" && backend !== "" ? { backend } : {}),
+        main: typeof main === "string" ? main : undefined,
     };
 }
 

@@ -7,7 +7,6 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { runVerbIfMain } from "../toolchain/command.mjs";
 import { ensurePackages } from "../toolchain/debian.mjs";
 import { withLock } from "../toolchain/lock.mjs";
-import { cacheDir } from "../toolchain/places.mjs";
 import { commandLine, signal } from "../toolchain/processes.mjs";
 import { listEnvironments } from "../toolchain/workloads.mjs";
 import { Failure, run, say, step } from "../toolchain/steps.mjs";

@@ -1,7 +1,7 @@
 /** The site's checkout on the autoscaler's host. */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { asObject, asString, type Json } from "../../common/json";
+import { asObject, asString } from "../../common/json";
 import { failureReason, runProcess } from "../../common/process";
 import { PROJECT_DIR } from "../../common/project";
 import { loadStack } from "../../site/load";
@@ -12,7 +12,7 @@ const TIMEOUT_SEC = 600;
 
 /** Not from the plan, which needs the package that the checkout may still lack. */
 const readUpdateCommand = (file: string): string =>
-    asString(asObject(asObject(loadStack(file).config as Json)["autoscaler"])["update"]);
+    asString(asObject(asObject(loadStack(file).config)["autoscaler"])["update"]);
 
 function hasVersionOf(bundle: string): boolean {
     const installed = join(PROJECT_DIR, AUTOSCALER_BUNDLE);

@@ -147,7 +147,7 @@ export class SiteInputs {
         const plain = mapLeaves(this.written, (leaf, path) =>
             isPending(leaf) ? this.values.get(formatPath(path)) : leaf,
         );
-        return JSON.parse(JSON.stringify(plain));
+        return JSON.parse(JSON.stringify(plain)) as unknown;
     }
 
     /** Those of the program, then those of the stack's configuration. */
