@@ -27,17 +27,17 @@ function digestDeclaration(site: SiteConfig): string {
     return createHash("sha256").update(text).digest("hex").slice(0, 16);
 }
 
+function formatCommand({ directory, program, stack }: NonNullable<SiteConfig["autoscaler"]>): string {
+    if (program !== undefined) return `${program} autoscale --serve${stack === undefined ? "" : ` --stack ${stack}`}`;
+    const variable = `${PACKAGE_VARIABLE}=${directory}/node_modules/pulumi-mesos`;
+    return `/usr/bin/env ${variable} node ${copyPath} ${stack ?? ""}`.trimEnd();
+}
+
 export function planAutoscaler({ site, hosts }: PlanContext): HostSpec | undefined {
     const host = hosts.get(site.autoscaler?.host ?? "");
     if (site.autoscaler === undefined || host === undefined) return undefined;
-    const { directory, stack, user, environmentFile, port, healthTimeoutSec } = site.autoscaler;
-    const { program } = site.autoscaler;
-    const copy = [
-        `/usr/bin/env ${PACKAGE_VARIABLE}=${directory}/node_modules/pulumi-mesos node ${copyPath}`,
-        stack ?? [],
-    ];
-    const own = [`${program ?? ""} autoscale --serve`, stack === undefined ? [] : ["--stack", stack]];
-    const command = (program === undefined ? copy : own).flat().join(" ");
+    const { directory, program, user, environmentFile, port, healthTimeoutSec } = site.autoscaler;
+    const command = formatCommand(site.autoscaler);
     const digest = digestDeclaration(site);
     const path = `/etc/systemd/system/${unit}`;
     const text = renderTemplate("autoscaler.service", { user, directory, environmentFile, command, digest });
