@@ -90,10 +90,19 @@ export const declared = [
     {
         word: /\banalysis\b/,
         places: onHosts,
-        needs: ["bin/programs/mesos-analysis.js", "workloads/analysis/program/python/"],
+        needs: [
+            "bin/programs/mesos-analysis.js",
+            "workloads/analysis/program/python/",
+            "workloads/analysis/environment.txt",
+        ],
         why: "the framework for Dask clusters",
     },
-    { word: /\bdds\b/, places: onHosts, needs: ["bin/programs/mesos-dds.js"], why: "the framework for DDS sessions" },
+    {
+        word: /\bdds\b/,
+        places: onHosts,
+        needs: ["bin/programs/mesos-dds.js", "workloads/dds/program/dds-submit-mesos.sh"],
+        why: "the framework for DDS sessions",
+    },
     {
         word: /\b(workQueue|mesos-workqueue)\b/,
         places: onHosts,
@@ -109,7 +118,7 @@ export const declared = [
     {
         word: /\b(builders|mesos-builds)\b/,
         places: onHosts,
-        needs: ["bin/programs/mesos-builds.js"],
+        needs: ["bin/programs/mesos-builds.js", "workloads/builds/alibuild.txt"],
         why: "release builds",
     },
     {
@@ -125,6 +134,7 @@ export const declared = [
         why: "it runs beside HAProxy and as name server",
     },
     { word: /\bmonitoring\b/, places: inPlans, needs: ["bin/host/exporter.js"], why: "it runs beside Prometheus" },
+    { word: /\bautoscaler\b/, places: inPlans, needs: ["bin/host/autoscaler.js"], why: "it resizes elastic pools" },
 ];
 
 /** Is `file` the path of such an entry, or below it? @param {{path: string}} entry */
