@@ -23,7 +23,7 @@ import { AGENTS, lab, on, powerOn } from "./support/hosts";
 import { copyDir } from "./support/places";
 import { run } from "./support/processes";
 import { healthy, onTheLabThroughout } from "./support/site";
-import { declare, forgetOutputs, preview, up } from "./support/stack";
+import { declare, forgetOutputs, NOW, preview, startPulumi, up } from "./support/stack";
 import { pause, tell } from "./support/steps";
 
 const HISTOGRAM = Array.from({ length: FILE_COUNT }, (_, bin) => 100 + bin);
@@ -45,7 +45,8 @@ onTheLabThroughout({ place: offerEnvironment, remove: removeFiles });
 
 test("one up gives each user a JupyterLab that only their own token opens", async () => {
     declare(addAnalysis);
-    await up();
+    // Each agent unpacks and compiles a gigabyte of Python.
+    expect(await startPulumi(["up", ...NOW], {}, 900).ended).toMatchObject({ code: 0 });
     forgetOutputs();
     await placeFiles();
     [alice, bob] = [await Kernel.start("alice"), await Kernel.start("bob")];

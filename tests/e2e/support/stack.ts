@@ -70,12 +70,13 @@ export function declare(change?: (site: Site) => void): Site {
 }
 
 /** Starts a Pulumi command the way `npm run -s pulumi --` does. */
-export function startPulumi(args: readonly string[], env: NodeJS.ProcessEnv = {}): Running {
+export function startPulumi(args: readonly string[], env: NodeJS.ProcessEnv = {}, timeoutSec?: number): Running {
     tell(`pulumi ${args.join(" ")}`);
     const all = ["toolchain/pulumi.mjs", ...args, "--stack", "lab", "--color", "never"];
     return new Running(`pulumi ${args[0] ?? ""}`, process.execPath, all, {
         cwd: copyDir(),
         env: { ...process.env, ...env },
+        timeoutSec,
     });
 }
 
