@@ -53,7 +53,8 @@ export function recordSite({ site, inputs }: ProgramSite): pulumi.Inputs {
     const passwords = Object.values(site.servers).flatMap((server) => server?.passwordSecret ?? []);
     const names = [site.plan.operator.secret, ...passwords];
     const record: Record<keyof SiteRecord, unknown> = {
-        declaration: inputs.tie(JSON.stringify(declaration)),
+        // Its URLs may contain logins.
+        declaration: pulumi.secret(inputs.tie(JSON.stringify(declaration))),
         secrets: Object.fromEntries(names.map((name) => [name, site.readSecret(name)])),
         authorities: site.authorities,
     };

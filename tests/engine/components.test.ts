@@ -1,5 +1,5 @@
 /** Programs that declare sites from components, run by the real engine. */
-import { readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
 import { Stack } from "./stack";
@@ -103,11 +103,18 @@ test("a site grows by a new machine, and is renamed only with an alias", () => {
     use(`declareSite("zk", 1, ["10.1.0.4"]);`);
     expect(stack.up()).toMatchObject({ ok: true });
     expect(stack.readFile("1-w0", "/etc/mesos/agent.env")).toContain("MESOS_IP=10.1.0.4");
+    const exported = join(stack.dir, "playbook");
+    expect(stack.tool("export", "ansible", exported)).toMatchObject({ status: 0 });
+    expect(existsSync(join(exported, "hosts", "1-w0", "agent.json"))).toBe(true);
 
     use(`declareSite("zk", 1, ["10.1.0.4", "10.1.0.5"]);`);
     const grown = stack.preview().text;
     expect(created(grown).sort()).toEqual(["vm-1-w1", "zk:agent-1-w1"]);
     expect(grown).not.toMatch(/to (update|replace|delete)/);
+    expect(stack.tool("report", "--look", "no")).toMatchObject({
+        status: 0,
+        stdout: expect.stringContaining("1-w1") as string,
+    });
 
     // The machines are replaced, so their addresses are unknown again.
     stack.useProgram(`${HELPERS.replace("length: 32", "length: 33")} declareSite("zk", 1, ["10.1.0.4"]);`);
