@@ -19,10 +19,26 @@ const firewallUpdates = ["bm2", "bm3"].map(
     (host) => `update firewall-${host} files["/etc/pulumi-mesos/firewall.nft"].content`,
 );
 
+/** `up` copies the workloads' programs in place of their packages. */
+const copies = [
+    "agent-bm6",
+    "analysis-bm1",
+    "analysis-bm2",
+    "production-pilot-bm3",
+    "workQueue-bm1",
+    "workQueue-bm2",
+].map((name) => `update ${name} (copy)`);
+const isCopy = (path: string): boolean =>
+    /^(artifacts\[|packages\[|files\["\/usr\/(bin\/mesos-|lib\/mesos-|local\/lib\/pulumi-mesos\/mesos-)|units\[.*\.restartOn\[)/.test(
+        path,
+    );
+const summarize = (paths: readonly string[]): readonly string[] =>
+    paths.length > 0 && paths.every(isCopy) ? ["(copy)"] : paths;
+
 /** `changes` are all that an update to today's version makes, besides new versions of our own programs. */
 const releases = [
     { commit: "09ab702", project: "pulumi-mesos", zookeeperNodes: 13, changes: ["create zookeeper"] },
-    { commit: "52f782f", project: "site", zookeeperNodes: 50, changes: firewallUpdates },
+    { commit: "52f782f", project: "site", zookeeperNodes: 50, changes: [...firewallUpdates, ...copies].sort() },
 ];
 
 const isProgramUpdate = (paths: readonly string[]): boolean =>
@@ -52,7 +68,7 @@ describe.each(releases)("the lab of $commit", ({ commit, project, zookeeperNodes
                     op !== "same" && !(op === "update" && isProgramUpdate(Object.keys(detailedDiff ?? {}))),
             )
             .map(({ op, urn, detailedDiff }) =>
-                [op, urn.split("::").at(-1), ...Object.keys(detailedDiff ?? {})].join(" "),
+                [op, urn.split("::").at(-1), ...summarize(Object.keys(detailedDiff ?? {}))].join(" "),
             )
             .sort();
     }
