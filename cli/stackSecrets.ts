@@ -24,7 +24,10 @@ export interface StackSecrets {
 }
 
 /** Reads the outputs of the last `up`. Without one, the command continues without them. */
-export function readStackSecrets({ stack, folder, recorded }: Omit<StackLocation, "file">, plan: SitePlan): StackSecrets {
+export function readStackSecrets(
+    { stack, folder, recorded }: Omit<StackLocation, "file">,
+    plan: SitePlan,
+): StackSecrets {
     if (recorded !== undefined) {
         const { principal, secret } = plan.operator;
         const authorities = plan.certificates && recorded.authorities;

@@ -14,7 +14,10 @@ function subtract(ids: readonly string[], declared: readonly string[]): string[]
  * @param recordedIds of the work that a program declares beside the site
  * @returns undefined when the site has neither Marathon nor Metronome
  */
-export async function readUndeclared(servers: SiteServers, recordedIds: readonly string[] = []): Promise<UndeclaredWork | undefined> {
+export async function readUndeclared(
+    servers: SiteServers,
+    recordedIds: readonly string[] = [],
+): Promise<UndeclaredWork | undefined> {
     const { site, work } = servers.access;
     if (servers.marathon === undefined && servers.metronome === undefined) return undefined;
     const shared = (["marathon", "metronome"] as const).filter((kind) => site[kind]?.existing !== undefined);

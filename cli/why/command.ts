@@ -86,10 +86,7 @@ async function connect(location: StackLocation): Promise<SiteServers> {
     const { plan: declared, site } = requirePlan(location);
     const state = new PulumiStack(folder, stack);
     const members = await readMembers(declared, state);
-    const { plan, operator } = readStackSecrets(
-        location,
-        await connectBastion(keepMembers(declared, members), state),
-    );
+    const { plan, operator } = readStackSecrets(location, await connectBastion(keepMembers(declared, members), state));
     const marathon = site.marathon && schedulerServer("marathon", site, plan);
     const metronome = site.metronome && schedulerServer("metronome", site, plan);
     const passwords = await readPasswords(location, [marathon, metronome]);

@@ -7,11 +7,17 @@ import { type SchedulerDeclaration, SchedulerPart } from "../site/schedulerPart"
 
 /** The fields of the section [`marathon`](../../docs/reference.md#marathon). */
 export interface MarathonDeclaration
-    extends WithInputs<Omit<NonNullable<SiteDeclaration["marathon"]>, "members" | "groups" | "timeoutSec" | "onFailure">>, SchedulerDeclaration {}
+    extends
+        WithInputs<Omit<NonNullable<SiteDeclaration["marathon"]>, "members" | "groups" | "timeoutSec" | "onFailure">>,
+        SchedulerDeclaration {}
 
 /** Marathon on the site's hosts. Its tasks keep running when it restarts. */
 export class MarathonService extends SchedulerPart {
-    public constructor(name: string, args: MarathonDeclaration | SchedulerServiceArgs, opts?: pulumi.ComponentResourceOptions) {
+    public constructor(
+        name: string,
+        args: MarathonDeclaration | SchedulerServiceArgs,
+        opts?: pulumi.ComponentResourceOptions,
+    ) {
         super("marathon", "MarathonService", name, args, opts);
     }
 

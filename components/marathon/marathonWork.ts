@@ -45,7 +45,11 @@ function deploymentArgs({ server: plan, secret }: MarathonItemArgs): DeploymentA
 }
 
 /** Tells the check of volumes about an app or pod. */
-function declareItem({ kind, definition }: WorkPlan["items"][number], { server }: MarathonItemArgs, parent: pulumi.Resource | undefined): void {
+function declareItem(
+    { kind, definition }: WorkPlan["items"][number],
+    { server }: MarathonItemArgs,
+    parent: pulumi.Resource | undefined,
+): void {
     const facts = { ...factsFromFlags(server), enforcedGroups: server.enforcedGroups };
     const normal = (kind === "app" ? normalizeApp : normalizePod)(definition, facts);
     // A default role may come from the running server, whose flags and groups the plugin reads.

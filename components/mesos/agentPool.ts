@@ -7,7 +7,9 @@ import { type AgentPoolArgs, createAgents, type IAgentPool } from "./agents";
 import type { MesosMasters } from "./mesosMasters";
 
 /** The fields of an entry under [`pools`](../../docs/reference.md#pools). */
-export interface PoolDeclaration extends WithInputs<Omit<NonNullable<SiteDeclaration["pools"]>[string], "hosts" | "autoscale">> {
+export interface PoolDeclaration extends WithInputs<
+    Omit<NonNullable<SiteDeclaration["pools"]>[string], "hosts" | "autoscale">
+> {
     readonly hosts: readonly DeclaredHost[];
     readonly masters: MesosMasters;
 }
@@ -30,9 +32,11 @@ export class AgentPool extends SitePart implements IAgentPool {
         const draft = draftOf(masters, "masters");
         draft.addPool(name, this.origin, { ...fields, hosts: draft.addHosts(hosts) });
         // The SDK waits for outputs, but not for resources that a large pool has yet to register.
-        this.registerOutputs(draft.outputs.describe(async () => {
- await this.registered;
- return {};
- }));
+        this.registerOutputs(
+            draft.outputs.describe(async () => {
+                await this.registered;
+                return {};
+            }),
+        );
     }
 }

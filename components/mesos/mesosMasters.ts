@@ -22,7 +22,11 @@ export class MesosMasters extends SitePart implements IMesosMasters {
     readonly #planned: IMesosMasters | undefined;
     readonly #frameworks: object | undefined;
 
-    public constructor(name: string, args: MastersDeclaration | MesosMastersArgs, opts?: pulumi.ComponentResourceOptions) {
+    public constructor(
+        name: string,
+        args: MastersDeclaration | MesosMastersArgs,
+        opts?: pulumi.ComponentResourceOptions,
+    ) {
         super("mesos:MesosMasters", name, "site" in args ? undefined : draftOf(args.zookeeper, "zookeeper"), opts);
         if ("site" in args) {
             this.#planned = createMasters(this, args);

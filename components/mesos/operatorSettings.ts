@@ -28,9 +28,14 @@ export class OperatorSettings extends pulumi.ComponentResource {
         const afterAgents = { ...options, dependsOn: [...after, ...args.pools.values()] };
         for (const quota of quotas) {
             const hasGuarantees = Object.keys(quota.guarantees).length > 0;
-            new MesosQuota(scopedName(this, quota.role), { ...masters, ...quota }, hasGuarantees ? afterAgents : options);
+            new MesosQuota(
+                scopedName(this, quota.role),
+                { ...masters, ...quota },
+                hasGuarantees ? afterAgents : options,
+            );
         }
-        for (const { role, weight } of weights) new MesosWeight(scopedName(this, role), { ...masters, role, weight }, options);
+        for (const { role, weight } of weights)
+            new MesosWeight(scopedName(this, role), { ...masters, role, weight }, options);
         for (const { name: window, machines, start, durationSec } of maintenance)
             new MesosMaintenance(scopedName(this, window), { ...masters, machines, start, durationSec }, options);
         for (const reservation of reservations) this.createReservation(reservation, args);

@@ -11,7 +11,11 @@ export interface MetronomeDeclaration
 
 /** Metronome on the site's hosts. Running jobs continue when it restarts. */
 export class MetronomeService extends SchedulerPart {
-    public constructor(name: string, args: MetronomeDeclaration | SchedulerServiceArgs, opts?: pulumi.ComponentResourceOptions) {
+    public constructor(
+        name: string,
+        args: MetronomeDeclaration | SchedulerServiceArgs,
+        opts?: pulumi.ComponentResourceOptions,
+    ) {
         super("metronome", "MetronomeService", name, args, opts);
     }
 

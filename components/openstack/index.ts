@@ -84,7 +84,11 @@ function findImages({ images }: OpenStackPlan, projects: Projects): ReadonlyMap<
         images.map(({ name: alias, project: projectName, id, imageName, generation }) => {
             const project = getPlanned(projects, projectName);
             const args = { alias, cloud: project.cloud, generation, given: id, name: imageName };
-            return [alias, new Lookup(scopedName(project, `image-${alias}`), { kind: "image", ...args }, { parent: project }).found];
+            return [
+                alias,
+                new Lookup(scopedName(project, `image-${alias}`), { kind: "image", ...args }, { parent: project })
+                    .found,
+            ];
         }),
     );
 }

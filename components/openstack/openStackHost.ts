@@ -33,7 +33,12 @@ export class OpenStackHost extends pulumi.ComponentResource implements DeclaredH
         { openstack, ...args }: OpenStackHostArgs,
         opts: pulumi.ComponentResourceOptions = {},
     ) {
-        super("pulumi-mesos:openstack:OpenStackHost", name, {}, pulumi.mergeOptions(opts, { transformations: [inheritScope] }));
+        super(
+            "pulumi-mesos:openstack:OpenStackHost",
+            name,
+            {},
+            pulumi.mergeOptions(opts, { transformations: [inheritScope] }),
+        );
         const fields = { ...hostFields("openstack", args), protect: opts.protect };
         this.#declaration = { title: `OpenStackHost "${name}"`, fields, openstack, bastion: args.bastion };
     }
@@ -49,14 +54,18 @@ export class OpenStackHost extends pulumi.ComponentResource implements DeclaredH
     /** @throws {pulumi.RunError} if another site has it */
     public join(created: Promise<unknown>): void {
         if (this.#created !== undefined)
-            throw new pulumi.RunError(`${this.declaration.title} is in two sites\n  fix: give each site its own machines`);
+            throw new pulumi.RunError(
+                `${this.declaration.title} is in two sites\n  fix: give each site its own machines`,
+            );
         this.#created = created;
     }
 
     protected override async initialize(): Promise<void> {
         await setImmediate();
         if (this.#created === undefined && !pulumi.log.hasErrors())
-            throw new pulumi.RunError(`${this.declaration.title} is not among the hosts of any component\n  ${LATE_FIX}`);
+            throw new pulumi.RunError(
+                `${this.declaration.title} is not among the hosts of any component\n  ${LATE_FIX}`,
+            );
         await this.#created;
     }
 }

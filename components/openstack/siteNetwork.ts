@@ -52,7 +52,11 @@ export function createNetwork(plan: NetworkPlan, cluster: string, project: Proje
     );
     if (routerTo === undefined) return { id: network.id, subnet: subnet.id, routerInterfaces: [] };
     const externalNetworkId = findNetworkId(`network-${plan.name}-external`, routerTo, project);
-    const router = new openstack.networking.Router(scopedName(project, `router-${plan.name}`), { name, externalNetworkId }, opts);
+    const router = new openstack.networking.Router(
+        scopedName(project, `router-${plan.name}`),
+        { name, externalNetworkId },
+        opts,
+    );
     const routerInterface = new openstack.networking.RouterInterface(
         scopedName(project, `router-${plan.name}-interface`),
         { routerId: router.id, subnetId: subnet.id },

@@ -38,7 +38,10 @@ export interface DeclaredHost extends IHost {
 }
 
 /** The entry under `hosts` of a host whose bastion is given as a host. */
-export function hostFields(kind: string, { bastion, ...fields }: { readonly bastion?: DeclaredHost; readonly ssh?: object }): object {
+export function hostFields(
+    kind: string,
+    { bastion, ...fields }: { readonly bastion?: DeclaredHost; readonly ssh?: object },
+): object {
     return { kind, ...fields, ssh: bastion === undefined ? fields.ssh : { ...fields.ssh, bastion: bastion.name } };
 }
 

@@ -47,7 +47,12 @@ export function createScheduler(
 export abstract class SchedulerService extends pulumi.ComponentResource implements IScheduler {
     public readonly ready: readonly pulumi.Resource[];
 
-    protected constructor(type: string, name: string, args: SchedulerServiceArgs, opts?: pulumi.ComponentResourceOptions) {
+    protected constructor(
+        type: string,
+        name: string,
+        args: SchedulerServiceArgs,
+        opts?: pulumi.ComponentResourceOptions,
+    ) {
         super(type, name, {}, opts);
         this.ready = createScheduler(this, args).ready;
         this.registerOutputs({});

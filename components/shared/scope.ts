@@ -66,7 +66,10 @@ export const inheritScope: pulumi.ResourceTransformation = (args) => {
 };
 
 /** The resources of a state that belong to a site. The site without a name has all that no other has. */
-export function selectResources(scope: Scope | undefined, resources: readonly RecordedResource[]): readonly RecordedResource[] {
+export function selectResources(
+    scope: Scope | undefined,
+    resources: readonly RecordedResource[],
+): readonly RecordedResource[] {
     const belongsTo = (sites: readonly string[], { urn }: RecordedResource): boolean =>
         sites.some((site) => nameOf(urn).startsWith(site + SEPARATOR));
     if (scope?.name !== undefined) {

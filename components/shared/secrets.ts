@@ -42,7 +42,10 @@ export class SiteSecrets extends pulumi.ComponentResource {
         const notRenewable: string[] = [];
         for (const { name: secret, given: isAlwaysGiven, ...args } of plans) {
             const given = readGiven(secret);
-            this.values.set(secret, given ?? new GeneratedSecret(scopedName(this, secret), args, { parent: this }).value);
+            this.values.set(
+                secret,
+                given ?? new GeneratedSecret(scopedName(this, secret), args, { parent: this }).value,
+            );
             const hasGeneration = args.generation !== undefined || args.ownGeneration !== undefined;
             if (given !== undefined && hasGeneration && isAlwaysGiven !== true) notRenewable.push(secret);
         }

@@ -54,7 +54,11 @@ function findRisks({ plan, owner, resources }: GuardedSite, failed: readonly str
     const before = readDeployment(resources);
     const resize = process.env[RESIZE_VARIABLE];
     if (!resize)
-        return findVolumeRisks(before, declaredDeployment(owner), findReplacedMachines(resources, plan.openstack, failed));
+        return findVolumeRisks(
+            before,
+            declaredDeployment(owner),
+            findReplacedMachines(resources, plan.openstack, failed),
+        );
     // The autoscaler applies no other pending changes.
     const { remove } = JSON.parse(resize) as Resize;
     const services = before.services.filter(({ host }) => remove.includes(host));
@@ -69,8 +73,7 @@ function readAccess({ owner, resources }: GuardedSite): VolumeAccess {
     return { ...readVolumeAccess(resources), masters: undefined };
 }
 
-async function checkRun(site: GuardedSite,    failed: readonly string[],
-): Promise<void> {
+async function checkRun(site: GuardedSite, failed: readonly string[]): Promise<void> {
     // Lets the program declare the rest.
     await setImmediate();
     const { plan, owner, resources } = site;

@@ -23,10 +23,7 @@ function findMisplacedService(plan: SitePlan, scope: Scope | undefined): Recorde
     const others = resources.filter((resource) => resource.type === "mesos:index:HostConfig" && !own.has(resource));
     if (others.length === 0) return undefined;
     const hosts = new Set(listServices(plan).map(identifyHost));
-    return others.find(
-        ({ inputs = {} }) =>
-            inputs["cluster"] === plan.cluster || hosts.has(identifyHost(inputs)),
-    );
+    return others.find(({ inputs = {} }) => inputs["cluster"] === plan.cluster || hosts.has(identifyHost(inputs)));
 }
 
 /** Under a new name, every service would be created again on its host, and then removed from it with the old resource. */
@@ -34,7 +31,8 @@ function refuseRenaming({ urn }: RecordedResource, cluster: string, scope: Scope
     const [former] = nameOf(urn).split(SEPARATOR).slice(0, -1);
     const describe = (name: string | undefined): string =>
         name === undefined ? "the site without a name" : `the site "${name}"`;
-    const alias = former !== undefined && scope?.name !== undefined ? `, or add the option aliases: [{ name: "${former}" }]` : "";
+    const alias =
+        former !== undefined && scope?.name !== undefined ? `, or add the option aliases: [{ name: "${former}" }]` : "";
     throw new pulumi.RunError(
         `${describe(scope?.name)} declares the cluster ${cluster}, whose services the state has in ${describe(former)}; nothing was changed\n  fix: declare the site as before${alias}; if a host moves to another site, first remove it from its own and run up`,
     );

@@ -27,7 +27,12 @@ export abstract class SitePart extends pulumi.ComponentResource {
     readonly #title: string;
 
     /** @param draft undefined for a part that is planned already */
-    protected constructor(type: string, name: string, draft: SiteDraft | undefined, opts: pulumi.ComponentResourceOptions = {}) {
+    protected constructor(
+        type: string,
+        name: string,
+        draft: SiteDraft | undefined,
+        opts: pulumi.ComponentResourceOptions = {},
+    ) {
         // Resources wait for their parents, so none is registered before all checks of the site have passed.
         const checked = draft && waitWithoutDependency(draft.created.then(({ site }) => site.gate));
         super(
@@ -58,7 +63,9 @@ export abstract class SitePart extends pulumi.ComponentResource {
      */
     protected requirePlanned<T>(value: T | undefined, field: string, instead: string): T {
         if (value !== undefined) return value;
-        throw new pulumi.RunError(`\`${field}\` of ${this.#title} is not known before its site is planned\n  fix: use \`${instead}\``);
+        throw new pulumi.RunError(
+            `\`${field}\` of ${this.#title} is not known before its site is planned\n  fix: use \`${instead}\``,
+        );
     }
 
     /** An Output that only a declared part has. */

@@ -131,8 +131,15 @@ export class Site<P extends Pool = Pool> {
         this.gate = checkVolumes && (machines.gate ?? checkVolumes([]));
 
         const { options, scoped } = this;
-        const certificates = plan.certificates && new SiteCertificates(scoped("certificates"), plan.certificates, options);
-        this.secrets = new SiteSecrets(scoped("secrets"), plan.secrets, this.given.value, certificates?.values, options);
+        const certificates =
+            plan.certificates && new SiteCertificates(scoped("certificates"), plan.certificates, options);
+        this.secrets = new SiteSecrets(
+            scoped("secrets"),
+            plan.secrets,
+            this.given.value,
+            certificates?.values,
+            options,
+        );
         const hosts = { plan, secrets: this.secrets, ...machines };
         this.context = { ...hosts, ...(declaredSetup.length > 0 && { setup: this.createSetup(setup, hosts) }) };
         this.routes = {
@@ -196,7 +203,8 @@ export class Site<P extends Pool = Pool> {
         if (plan.backups.length > 0) new HostBackups(scoped("backups"), { members: plan.backups, ...args }, options);
         if (plan.autoscaler !== undefined)
             new Autoscaler(scoped("autoscaler"), { members: [plan.autoscaler], ...args }, options);
-        if (plan.monitoring !== undefined) new Monitoring(scoped("monitoring"), { ...plan.monitoring, ...args }, options);
+        if (plan.monitoring !== undefined)
+            new Monitoring(scoped("monitoring"), { ...plan.monitoring, ...args }, options);
     }
 
     /** Settings of the masters, schedulers with their apps and jobs, discovery, and the site's own frameworks. */
@@ -223,7 +231,8 @@ export class Site<P extends Pool = Pool> {
             const confirmation = { cluster: plan.cluster, confirmed: plan.confirm === plan.cluster };
             new MarathonWork(scoped("marathon"), { ...work, ...marathon, ...agents, ...confirmation }, options);
         }
-        if (metronome !== undefined && (!isNamed || work.jobs.length > 0)) new MetronomeWork(scoped("metronome"), { ...work, ...metronome }, options);
+        if (metronome !== undefined && (!isNamed || work.jobs.length > 0))
+            new MetronomeWork(scoped("metronome"), { ...work, ...metronome }, options);
         const site: WorkloadSite = {
             plan: plan.workloads,
             core: { zookeeper: this.zookeeper, masters: this.masters, site: this.context },
@@ -271,7 +280,11 @@ export class Site<P extends Pool = Pool> {
     private createFirewalls(metronome: SchedulerPlan | undefined): pulumi.Resource[] {
         const { firewalls: members = [] } = this.plan;
         if (metronome === undefined || members.length === 0) return [];
-        const { ready } = new MetronomeFirewall(this.scoped("firewall"), { members, site: this.context }, this.optionsFor("metronome"));
+        const { ready } = new MetronomeFirewall(
+            this.scoped("firewall"),
+            { members, site: this.context },
+            this.optionsFor("metronome"),
+        );
         return ready.filter((_, index) => metronome.members.some(({ host }) => host === members[index]?.host));
     }
 
@@ -280,7 +293,8 @@ export class Site<P extends Pool = Pool> {
         const args = { site: this.context, after: [...this.quorum, ...(marathon?.ready ?? [])] };
         if (loadBalancers.length > 0)
             new LoadBalancer(this.scoped("load-balancer"), { members: loadBalancers, ...args }, this.options);
-        if (nameServers.length > 0) new Discovery(this.scoped("discovery"), { members: nameServers, ...args }, this.options);
+        if (nameServers.length > 0)
+            new Discovery(this.scoped("discovery"), { members: nameServers, ...args }, this.options);
     }
 
     /** Resources wait for their parents, so the gate holds back the whole site. */

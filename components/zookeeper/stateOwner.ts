@@ -23,5 +23,9 @@ export function createStateOwner(
     const [first] = members;
     if (first === undefined) return;
     const owner = { principal: user, secret: site.secrets.value(secret) };
-    new ZooKeeperOwner(scopedName(opts.parent, name), { servers, path, owner, connection: hostConnection(first, site) }, opts);
+    new ZooKeeperOwner(
+        scopedName(opts.parent, name),
+        { servers, path, owner, connection: hostConnection(first, site) },
+        opts,
+    );
 }

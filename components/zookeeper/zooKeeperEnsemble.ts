@@ -26,7 +26,11 @@ export interface ZooKeeperDeclaration
 export class ZooKeeperEnsemble extends SitePart implements IZooKeeperEnsemble {
     readonly #planned: IZooKeeperEnsemble | undefined;
 
-    public constructor(name: string, args: ZooKeeperDeclaration | ZooKeeperEnsembleArgs, opts: pulumi.ComponentResourceOptions = {}) {
+    public constructor(
+        name: string,
+        args: ZooKeeperDeclaration | ZooKeeperEnsembleArgs,
+        opts: pulumi.ComponentResourceOptions = {},
+    ) {
         super("zookeeper:ZooKeeperEnsemble", name, "site" in args ? undefined : new SiteDraft(name, opts), opts);
         if ("site" in args) {
             this.#planned = createEnsemble(this, args, name);

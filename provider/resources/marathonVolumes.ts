@@ -64,7 +64,9 @@ export async function checkRename(
     const former = objectsIn(apps)
         .filter(
             (app) =>
-                isResident(app) && !isEmptyApp(formatValue(app["id"]), asString(wanted["cluster"])) && !volumeApps.includes(formatValue(app["id"])),
+                isResident(app) &&
+                !isEmptyApp(formatValue(app["id"]), asString(wanted["cluster"])) &&
+                !volumeApps.includes(formatValue(app["id"])),
         )
         .map((app) => normalize(app as App))
         .find((app) => {

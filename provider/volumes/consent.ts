@@ -28,9 +28,11 @@ interface Confirmation {
 }
 
 /** For a resource that is being deleted. @param recorded its inputs of the last run */
-export const mayDeleteVolumes = (recorded: Confirmation): boolean => findVerdict(recorded.cluster)?.isConfirmed ?? isLossConfirmed(recorded);
+export const mayDeleteVolumes = (recorded: Confirmation): boolean =>
+    findVerdict(recorded.cluster)?.isConfirmed ?? isLossConfirmed(recorded);
 
-export const isEmptyApp = (id: string, cluster: string): boolean => findVerdict(cluster)?.emptyApps.includes(id) === true;
+export const isEmptyApp = (id: string, cluster: string): boolean =>
+    findVerdict(cluster)?.emptyApps.includes(id) === true;
 
 export class VolumeLossError extends UserError {
     public constructor(

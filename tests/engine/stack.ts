@@ -141,7 +141,10 @@ export class Stack {
         writeFileSync(join(this.dir, "program.js"), `${imports}\n${code}\n`);
         const file = join(this.dir, "Pulumi.yaml");
         const runtime = { name: "nodejs", options: { typescript: false } };
-        writeFileSync(file, stringify({ ...(parse(readFileSync(file, "utf8")) as object), runtime, main: "program.js" }));
+        writeFileSync(
+            file,
+            stringify({ ...(parse(readFileSync(file, "utf8")) as object), runtime, main: "program.js" }),
+        );
     }
 
     private run(program: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): ToolResult {

@@ -97,7 +97,9 @@ async function registerHere(
                     inputs: decodeProperties(inputs).value,
                     options: options.get(`${type} ${name}`) as Registered["options"],
                 };
-                registered.push(Object.defineProperties(resource, relatives.get(`${type} ${name}`) ?? {}) as Registered);
+                registered.push(
+                    Object.defineProperties(resource, relatives.get(`${type} ${name}`) ?? {}) as Registered,
+                );
                 const made: Record<string, Record<string, unknown>> = {
                     "mesos:index:Certificate": { certificate: `certificate-of-${name}`, key: `key-of-${name}` },
                     "mesos:index:CertificateAuthority": {
@@ -135,7 +137,10 @@ async function registerHere(
             replaceOnChanges: sent.getReplaceonchangesList(),
             dependsOn: sent.getDependenciesList().map(nameOf),
         });
-        relatives.set(`${sent.getType()} ${sent.getName()}`, { parent: { value: sent.getParent() }, provider: { value: sent.getProvider() } });
+        relatives.set(`${sent.getType()} ${sent.getName()}`, {
+            parent: { value: sent.getParent() },
+            provider: { value: sent.getProvider() },
+        });
         return plain(request, done);
     };
     sdk.runtime.setAllConfig({ ...config, "pulumi-mesos:site": JSON.stringify(site) });

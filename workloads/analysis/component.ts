@@ -33,7 +33,8 @@ export const createAnalysis: CreateWorkload = ({ plan, core, work, marathon, poo
     if (analysis === undefined) return {};
     new DaskClusters(scoped("analysis"), { ...analysis, ...core }, options);
     const apps = work["analysis"]?.items;
-    if (apps !== undefined && marathon !== undefined) new Notebooks(scoped("notebooks"), { apps, marathon, pools }, options);
+    if (apps !== undefined && marathon !== undefined)
+        new Notebooks(scoped("notebooks"), { apps, marathon, pools }, options);
     const notebooks = analysis.notebooks.map(
         ({ name, url, secret }) => [name, { url, token: core.site.secrets.value(secret) }] as const,
     );

@@ -33,7 +33,15 @@ export class MonteCarlo extends ServiceGroup {
     }
 }
 
-export const createCampaigns: CreateWorkload = ({ plan, core: { site }, pools, settings, offered, options, scoped }) => {
+export const createCampaigns: CreateWorkload = ({
+    plan,
+    core: { site },
+    pools,
+    settings,
+    offered,
+    options,
+    scoped,
+}) => {
     const { campaigns } = plan;
     const queue = offered.find((component) => component instanceof WorkQueue);
     if (queue !== undefined)
