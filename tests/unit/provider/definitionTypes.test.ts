@@ -243,9 +243,10 @@ test("a program written for the released components compiles", () => {
 
 test("the example with single components compiles, and the manual shows it", () => {
     expect(listErrors("example")).toEqual([]);
-    expect(readFileSync(join(repository, "docs/programs.md"), "utf8")).toContain(
-        readFileSync(example, "utf8").replace(/^.*\n/, ""),
-    );
+    // The formatter treats code in documents differently.
+    const squeeze = (text: string): string => text.replaceAll(/\s/g, "");
+    const code = readFileSync(example, "utf8").replace(/^.*\n/, "");
+    expect(squeeze(readFileSync(join(repository, "docs/programs.md"), "utf8"))).toContain(squeeze(code));
 });
 
 test("the types are exported, and take inputs at any depth", () => {
