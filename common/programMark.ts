@@ -27,7 +27,7 @@ export function parseProgramMark(content: string): { readonly path: string; read
 /** SHA-256 of the file that a planned content becomes on the host, in hex. */
 export const contentDigest = (content: string): string => parseProgramMark(content)?.sha256 ?? sha256Of(content);
 
-/** Earlier versions recorded the text of a program, which is the same as its mark. */
+/** Older states have the text of a program instead of its mark. With the same digest, nothing has changed. */
 export function isSameContent(before: unknown, after: unknown): boolean {
     if (before === after) return true;
     if (typeof before !== "string" || typeof after !== "string") return false;

@@ -84,7 +84,7 @@ export class MesosSite extends pulumi.ComponentResource {
     readonly #outputs: SiteOutputs;
 
     /**
-     * A site with a name, which begins the names of all its resources. A program can have several.
+     * A site with a name, which prefixes the names of all its resources. A program can have several.
      *
      * @throws {pulumi.RunError} with every error in the declaration, before any of the site's resources is registered
      */

@@ -75,7 +75,7 @@ export class SiteDraft {
     private defaultCluster: string;
     private isClosed = false;
 
-    /** @param name of the ensemble, which begins the names of all resources */
+    /** @param name of the ensemble, the prefix of all resource names */
     public constructor(name: string, opts: pulumi.ComponentResourceOptions) {
         this.scope = createScope(name, opts);
         this.defaultCluster = name;
@@ -162,7 +162,7 @@ export class SiteDraft {
         // Lets the program declare the other parts.
         await setImmediate();
         this.isClosed = true;
-        // Without the components that would have come after the error, it is another site.
+        // The components after the error were never declared, so the plan would be incomplete.
         if (pulumi.log.hasErrors())
             throw new pulumi.RunError("the site was not planned, because the program has failed");
         if (!this.hasMasters) this.assumeMasters();

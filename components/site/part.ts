@@ -11,7 +11,7 @@ const drafts = new WeakMap<object, SiteDraft>();
  *
  * @param part the component that it builds on
  * @param argument for the error, e.g. `masters`
- * @throws {pulumi.RunError} if that is no component, or belongs to a `MesosSite`
+ * @throws {pulumi.RunError} if that is not a component, or belongs to a `MesosSite`
  */
 export function draftOf(part: object | undefined, argument: string): SiteDraft {
     const draft = part && drafts.get(part);

@@ -21,7 +21,7 @@ export interface ZooKeeperDeclaration
 /**
  * A ZooKeeper server on each host, in one quorum.
  *
- * It begins a site: the site's secrets and certificates are its children, and its name begins the names of all resources.
+ * It is the root of a site: the site's secrets and certificates are its children, and its name prefixes all resource names.
  */
 export class ZooKeeperEnsemble extends SitePart implements IZooKeeperEnsemble {
     readonly #planned: IZooKeeperEnsemble | undefined;
