@@ -1,27 +1,17 @@
 /** The site of a stack whose program declares it, as the last `up` has recorded it. */
 import { existsSync } from "node:fs";
-import { basename, join, resolve } from "node:path";
-import { findPulumiProject } from "../clients/pulumiProject";
+import { basename } from "node:path";
 import { asObject, asString, type Json } from "../common/json";
-import { PROJECT_DIR } from "../common/project";
 import { listSiteRecords } from "../site/deployed/record";
 import { isWork, recordedId } from "../site/deployed/state";
 import { expandHome, loadStack } from "../site/load";
 import { UsageError } from "./commandLine";
+import { runsPackageProgram } from "./packageProgram";
 import { PulumiStack } from "./rescue/pulumiStack";
 import { locateStack, type RecordedSite, type StackLocation } from "./stack";
 
 const declaresSite = (file: string): boolean =>
     existsSync(file) && !loadStack(file).issues.some(({ code }) => code === "SITE_MISSING");
-
-/** The package's own program declares only the site of the stack file. */
-function runsPackageProgram(folder: string): boolean {
-    const main = findPulumiProject(folder)?.main ?? "";
-    return (
-        /(^|\/)pulumi-mesos\/bin\/index\.js$/.test(main) ||
-        resolve(folder, main) === join(PROJECT_DIR, "bin", "index.js")
-    );
-}
 
 async function readRecordedSites({ stack, folder }: StackLocation): Promise<RecordedSite[]> {
     // A mistyped stack must not start the engine.

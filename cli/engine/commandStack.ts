@@ -9,6 +9,7 @@ import {
     shortStackName,
     stackFileOf,
 } from "../../clients/pulumiProject";
+import { runsPackageProgram } from "../packageProgram";
 import { DEPLOYING_COMMANDS, type EngineArguments, readArguments } from "./arguments";
 import { type CommandStack, findStateFile, type QueryEngine, readRecord } from "./backends";
 
@@ -80,12 +81,16 @@ async function findPluginsInState(stack: CommandStack, query: QueryEngine): Prom
     return findProviders(stdout);
 }
 
-/** Names of the plugins that a deployment needs: for what the stack file declares, and for what is in the state and may have to be removed. */
+/**
+ * Names of the plugins that a deployment needs: for what the stack file declares, and for what is in the state and may have to be
+ * removed. A program of the user's gets all of them, because only running it shows what it declares.
+ */
 export async function findNeededPlugins(
     args: readonly string[],
     stack: CommandStack,
     query: QueryEngine,
 ): Promise<string[]> {
+    if (!runsPackageProgram(stack.folder)) return Object.keys(PLUGINS);
     const text = existsSync(stack.file) ? readFileSync(stack.file, "utf8") : "";
     const inState = await findPluginsInState(stack, query);
     return Object.entries(PLUGINS)

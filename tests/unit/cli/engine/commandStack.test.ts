@@ -14,8 +14,10 @@ const surroundings = {
 };
 beforeAll(() => {
     mkdirSync(state, { recursive: true });
-    writeFileSync(join(folder, "Pulumi.yaml"), "name: grid\nruntime: nodejs\n");
 });
+const setProgram = (main: string): void =>
+    writeFileSync(join(folder, "Pulumi.yaml"), `name: grid\nruntime: nodejs\nmain: ${main}\n`);
+beforeEach(() => setProgram("node_modules/pulumi-mesos/bin/index.js"));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 test.each([
@@ -52,4 +54,11 @@ test.each<[string, string, string, string, string[]]>([
     const args = `${line} -s prod`.split(" ");
     const stack = findStack(args, surroundings);
     expect(stack && (await findNeededPlugins(args, stack, jest.fn()))).toEqual(expected);
+});
+
+test("the first deployment of a program of the user's gets every plugin", async () => {
+    setProgram("index.js");
+    const args = ["up", "-s", "new"];
+    const stack = findStack(args, surroundings);
+    expect(stack && (await findNeededPlugins(args, stack, jest.fn()))).toEqual(["openstack", "command"]);
 });
