@@ -95,6 +95,11 @@ export function metronomeJobType(dependencies: MetronomeDependencies): ResourceT
         check(properties, _previous, context) {
             const job = definitionOf(properties);
             const normal = normalizeJob(job);
+            if (objectsIn(job["schedules"]).length > 0)
+                context.log(
+                    "warning",
+                    `job ${normal.id}: \`schedules\` has no effect here\n  fix: declare a MetronomeSchedule for the job`,
+                );
             return reportFindings(checkJob(job), `job ${normal.id}`, { ...properties, definition: normal }, context);
         },
 

@@ -37,6 +37,14 @@ async function create(type: ResourceType, given: Properties): Promise<[Propertie
     return [inputs, await type.create(inputs, false, context)];
 }
 
+test("a schedule inside a job's definition is not applied, and a warning says so", async () => {
+    await create(job, jobInputs({ ...backup, schedules: [nightly] }));
+    expect(fake.metronome.jobs.get("backup")?.schedules).toEqual([]);
+    expect(messages).toEqual([
+        expect.stringMatching(/^warning job backup: `schedules` has no effect[^]*MetronomeSchedule/),
+    ]);
+});
+
 test("a job and its schedule are changed and deleted separately", async () => {
     const [jobGood, jobState] = await create(job, jobInputs(backup));
     const [good, state] = await create(schedule, scheduleInputs(nightly));
