@@ -69,7 +69,7 @@ export class SiteCertificates extends pulumi.ComponentResource {
 
 function warnOfPause(hosts: readonly string[]): void {
     void pulumi.log.warn(
-        `the renewal of the certificate authority waits for ${hosts.join(", ")}, which missed its last step\n  fix: run up until every host has caught up, then once more; mark hosts that stay down with \`offline\``,
+        `the renewal of the certificate authority waits for ${hosts.join(", ")}, which missed the previous step\n  fix: run up until every host has caught up, then once more; mark hosts that stay down with \`offline\``,
     );
 }
 

@@ -4,7 +4,7 @@ import { siteOf, Stack } from "./stack";
 const lab = siteOf("lab/Pulumi.lab.yaml");
 const hosts = lab["hosts"] as Record<string, object>;
 const pools = lab["pools"] as Record<string, object>;
-const WAITS = "the renewal of the certificate authority waits for bm6, which missed its last step";
+const WAITS = "the renewal of the certificate authority waits for bm6, which missed the previous step";
 
 const siteWith = (generation: number, offline: string[] = []) => ({
     ...lab,
