@@ -58,10 +58,12 @@ const unfinishedError = (error: unknown, state: State, secretInputs: readonly Pa
 
 function createContext(request: ResourceRequest, log: ResourceLog, outputs?: Struct): Context {
     const urn = request.getUrn();
+    const recorded = outputs && splitRecorded(decodeStruct(outputs).value);
     return {
         urn,
         name: nameOf(urn),
-        outputs: outputs && splitRecorded(decodeStruct(outputs).value).outputs,
+        outputs: recorded?.outputs,
+        isIncomplete: recorded?.reason !== undefined || findPending(recorded?.outputs) !== undefined,
         log: (severity, message, fact) => log.write(severity, message, fact),
     };
 }

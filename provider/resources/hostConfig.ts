@@ -97,6 +97,8 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
         warn: (line) => context.log("warning", `${config.host}: ${line}`),
     });
 
+    const noteUnchanged = (config: HostConfigInputs): void => dependencies.tier(config).noteUnchanged(config.host);
+
     /** Without the masters only the host itself can be checked. */
     async function observeService(config: HostConfigInputs, context: Context): Promise<ObservedService> {
         try {
@@ -206,21 +208,27 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
             return { failures: [], inputs: postponed.config as unknown as Properties };
         },
 
-        diff(before, after, { urn }): DiffResult {
+        diff(before, after, { urn, isIncomplete }): DiffResult {
             if (isMachineReplaced(before, after)) {
                 // The service must be removed from the old machine first, and an agent drained.
                 returning.add(urn);
                 const path = ["machine"];
                 return { changes: [{ path, kind: "update" }], replaces: [path], deleteBeforeReplace: true };
             }
-            const changes = findDifferences(before, after).filter(({ path }) => !isControlOnly(path));
-            return { changes: ignoreUnknown(changes, after) };
+            const differences = findDifferences(before, after).filter(({ path }) => !isControlOnly(path));
+            const changes = ignoreUnknown(differences, after);
+            if (changes.length === 0 && isIncomplete !== true) noteUnchanged(parseHostConfig(before));
+            return { changes };
         },
 
         async create(inputs, preview, context): Promise<State> {
             const config = parseHostConfig(inputs);
             const id = `${config.rollout.tier}/${config.host}`;
-            if (preview) return { id, outputs: outputsBefore(config, true) };
+            if (preview) {
+                // A new server has no turn among those that restart.
+                noteUnchanged(config);
+                return { id, outputs: outputsBefore(config, true) };
+            }
             try {
                 const request = { kind: "converge" as const, ...createRequest(config, context) };
                 return { id, outputs: outputsAfter(config, await dependencies.tier(config).submit(request)) };

@@ -18,6 +18,8 @@ export interface Context {
     readonly name: string;
     /** For `diff` and `update`: the outputs of the last run. */
     readonly outputs?: Properties;
+    /** For `diff`: the last change has failed half-way or is pending, so an update follows even if nothing differs. @default false */
+    readonly isIncomplete?: boolean;
     /**
      * Writes a line to the engine's log, attached to the resource. Never pass a secret. While the resource is created, updated or
      * deleted, `info` is a status line: only its first line is shown, and in a terminal only until the next one.

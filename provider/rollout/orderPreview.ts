@@ -5,11 +5,9 @@ import type { TurnFact } from "../facts";
 import { type HostConfigInputs, planRestarts } from "../host/config";
 import { findUnreachable } from "../host/inspect";
 import { isServing, planQuorumWaves, type Role } from "./order";
+import type { RollCall } from "./rollCall";
 import type { Strategy } from "./strategy";
 import { unreachableMemberError } from "./unreachable";
-
-/** A preview's order is complete after this time without a request, milliseconds. */
-const QUIET_MS = 1000;
 
 interface PreviewRequest {
     readonly config: HostConfigInputs;
@@ -22,12 +20,12 @@ const restartsService = ({ before, config }: PreviewRequest): boolean => planRes
 
 /** Collects the previewed changes of one tier, and answers each with its place in the order. */
 export class OrderPreview {
-    private requests: PreviewRequest[] = [];
-    private timer: NodeJS.Timeout | undefined;
+    private readonly requests: PreviewRequest[] = [];
 
     public constructor(
         private readonly strategy: Strategy,
         private readonly ssh: Ssh,
+        private readonly rollCall: RollCall,
     ) {}
 
     /**
@@ -37,9 +35,8 @@ export class OrderPreview {
     public findTurn(config: HostConfigInputs, before: HostConfigInputs): Promise<TurnFact | undefined> {
         return new Promise((resolve, reject) => {
             this.requests.push({ config, before, resolve, reject });
-            clearTimeout(this.timer);
-            const isComplete = "members" in config.service && this.requests.length >= config.service.members.length;
-            this.timer = setTimeout(() => void this.answerAll(), isComplete ? 0 : QUIET_MS);
+            this.rollCall.noteHeard(config.host);
+            if (this.requests.length === 1) void this.rollCall.waitForAll(config.service).then(() => this.answerAll());
         });
     }
 
@@ -71,8 +68,7 @@ export class OrderPreview {
     }
 
     private async answerAll(): Promise<void> {
-        const requests = this.requests;
-        this.requests = [];
+        const requests = this.requests.splice(0);
         const roles = await this.strategy
             .readRoles(requests.map(({ before }) => before))
             .catch(() => new Map<string, Role>());

@@ -15,9 +15,10 @@ import { MasterQuorum } from "./masters";
 import type { ServiceMover } from "./moving";
 import { OrderPreview } from "./orderPreview";
 import { QuorumStrategy } from "./quorum";
+import { type QuietMs, RollCall } from "./rollCall";
 import { SchedulerStrategy } from "./schedulers";
 import type { Strategy } from "./strategy";
-import { type QuietMs, Tier } from "./tier";
+import { Tier } from "./tier";
 import { ZooKeeperEnsemble } from "./zookeeper";
 
 /** All connections of the plugin to the outside. Tests replace them. */
@@ -53,10 +54,11 @@ export function hostDependencies(clients: Clients, quietMs?: QuietMs): HostConfi
     const findTier = ({ cluster, rollout, service: { kind } }: HostConfigInputs): TierEntry =>
         getOrCreate(tiers, `${cluster} ${rollout.tier}`, () => {
             const strategy = strategies[serviceKinds()[kind].servers](kind);
+            const rollCall = new RollCall(quietMs);
             return {
                 strategy,
-                tier: new Tier(strategy, clients, quietMs),
-                orderPreview: new OrderPreview(strategy, clients.ssh),
+                tier: new Tier(strategy, clients, rollCall),
+                orderPreview: new OrderPreview(strategy, clients.ssh, rollCall),
             };
         });
     return {

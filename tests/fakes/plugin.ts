@@ -267,8 +267,7 @@ const openstack = (): OpenStack =>
         getServer: () => Promise.resolve(undefined),
     }) as unknown as OpenStack;
 
-// On a busy machine one certificate may be ready a second after the other, and the order of a whole quorum is what tests are about.
-const dependencies = hostDependencies(clients, { quorum: 3000, pool: 250 });
+const dependencies = hostDependencies(clients, { ordered: 10_000, unordered: 250 });
 const connections = new Connections({
     http: { answerMs: 30_000, failoverMs: 3000, retryMs: 300 },
     pollMs: 200,

@@ -5,6 +5,7 @@ import type { HostChanger, HostJob } from "../../../provider/host/change";
 import type { HostConfigInputs } from "../../../provider/host/config";
 import { agentIdentityPaths, type Observation } from "../../../provider/host/inspect";
 import { planPoolWaves, planQuorumWaves, type Role } from "../../../provider/rollout/order";
+import { RollCall } from "../../../provider/rollout/rollCall";
 import type { PreparedHost, Strategy } from "../../../provider/rollout/strategy";
 import { Tier } from "../../../provider/rollout/tier";
 import { agentService, hostConfig, observation, zookeeperService } from "../../fakes/host";
@@ -102,7 +103,11 @@ class World {
         machine?: HostConfigInputs["machine"],
         refused?: string,
     ): Promise<Record<string, string>> {
-        const tier = new Tier({ ...this.strategy, isQuorum: this.quorum }, this);
+        const tier = new Tier(
+            { ...this.strategy, isQuorum: this.quorum },
+            this,
+            new RollCall({ ordered: 1, unordered: 1 }),
+        );
         if (refused !== undefined) {
             tier.noteRefusal(refused);
         }
