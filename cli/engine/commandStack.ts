@@ -9,6 +9,7 @@ import {
     shortStackName,
     stackFileOf,
 } from "../../clients/pulumiProject";
+import { firstLine } from "../../common/errors";
 import { runsPackageProgram } from "../packageProgram";
 import { DEPLOYING_COMMANDS, type EngineArguments, readArguments } from "./arguments";
 import { type CommandStack, findStateFile, type QueryEngine, readRecord } from "./backends";
@@ -26,6 +27,15 @@ export interface Surroundings {
     readonly findBackend: FindBackend;
 }
 
+export interface PluginSource {
+    /** The user's own variables. */
+    readonly env: NodeJS.ProcessEnv;
+    /** Finds, downloads or builds plugins. */
+    readonly prepare: (names: readonly string[]) => Promise<void>;
+    readonly say: (text: string) => void;
+}
+
+const NO_ACQUISITION = "PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION";
 /** Subcommands of `pulumi stack` that need no existing stack. */
 const STACKLESS = ["init", "new", "ls", "list", "unselect", "migrate"];
 /** Subcommands of `pulumi stack` that name the stack without an option. */
@@ -81,16 +91,12 @@ async function findPluginsInState(stack: CommandStack, query: QueryEngine): Prom
     return findProviders(stdout);
 }
 
-/**
- * Names of the plugins that a deployment needs: for what the stack file declares, and for what is in the state and may have to be
- * removed. A program of the user's gets all of them, because only running it shows what it declares.
- */
+/** Names of the plugins that a deployment needs: for what the stack file declares, and for what is in the state and may have to be removed. */
 export async function findNeededPlugins(
     args: readonly string[],
     stack: CommandStack,
     query: QueryEngine,
 ): Promise<string[]> {
-    if (!runsPackageProgram(stack.folder)) return Object.keys(PLUGINS);
     const text = existsSync(stack.file) ? readFileSync(stack.file, "utf8") : "";
     const inState = await findPluginsInState(stack, query);
     return Object.entries(PLUGINS)
@@ -99,4 +105,23 @@ export async function findNeededPlugins(
                 sign.test(text) || args.some((arg) => arg.startsWith(`${name}:`)) || inState.includes(name),
         )
         .map(([name]) => name);
+}
+
+/**
+ * Prepares all other plugins for a program of the user's, because only running it shows what it declares. It may need none of them, so a
+ * failure is only reported.
+ */
+export async function offerPlugins(
+    stack: CommandStack,
+    needed: readonly string[],
+    { env, prepare, say }: PluginSource,
+): Promise<void> {
+    if (runsPackageProgram(stack.folder) || env[NO_ACQUISITION] === "true") return;
+    for (const name of Object.keys(PLUGINS).filter((plugin) => !needed.includes(plugin)))
+        await prepare([name]).catch((error: unknown) =>
+            say(
+                `warning: continuing without the plugin ${name}: ${firstLine(error)}\n` +
+                    `  fix: install it with \`pulumi plugin install\`; if the program does not use it, set ${NO_ACQUISITION}=true`,
+            ),
+        );
 }

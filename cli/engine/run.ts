@@ -6,7 +6,7 @@ import { importModule, importSteps } from "../importModule";
 import { DEPLOYING_COMMANDS, readArguments } from "./arguments";
 import { checkBackend, type CommandStack, findStateFile, type QueryEngine, writeRecord } from "./backends";
 import { checkpointEnv, previewEnv } from "./checkpoints";
-import { type FindBackend, findCommandProject, findNeededPlugins, findStack } from "./commandStack";
+import { type FindBackend, findCommandProject, findNeededPlugins, findStack, offerPlugins } from "./commandStack";
 import { clearDeadLocks } from "./locks";
 import { explainSize, explainSyntax } from "./stackFileFaults";
 
@@ -116,7 +116,9 @@ export async function runPulumi(
     const { env, stack } = await chooseBackend(args, { ...engine, cwd });
     const isDeployment = stack !== undefined && DEPLOYING_COMMANDS.includes(readArguments(args).command);
     const plugins = isDeployment ? await findNeededPlugins(args, stack, queryOf({ ...engine, env })) : [];
-    await (await importEngine()).ensurePlugins(plugins);
+    const [{ ensurePlugins }, { say }] = await Promise.all([importEngine(), importSteps()]);
+    await ensurePlugins(plugins);
+    if (isDeployment) await offerPlugins(stack, plugins, { env: process.env, prepare: ensurePlugins, say });
     const commandEnv = { ...env, ...previewEnv(args), ...checkpointEnv(args, cwd) };
     const code = await runInForeground({ ...engine, env: commandEnv }, args, cwd);
     if (code !== 0 && stack !== undefined) process.stderr.write(explainSyntax(stack.file));

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { findNeededPlugins, findStack } from "../../../../cli/engine/commandStack";
+import { findNeededPlugins, findStack, offerPlugins } from "../../../../cli/engine/commandStack";
 
 const folder = realpathSync(mkdtempSync(join(tmpdir(), "pulumi-mesos-command-")));
 const state = join(folder, "state", ".pulumi", "stacks", "grid");
@@ -56,9 +56,32 @@ test.each<[string, string, string, string, string[]]>([
     expect(stack && (await findNeededPlugins(args, stack, jest.fn()))).toEqual(expected);
 });
 
-test("the first deployment of a program of the user's gets every plugin", async () => {
-    setProgram("index.js");
-    const args = ["up", "-s", "new"];
-    const stack = findStack(args, surroundings);
-    expect(stack && (await findNeededPlugins(args, stack, jest.fn()))).toEqual(["openstack", "command"]);
+describe("plugins that nothing calls for", () => {
+    async function offer(needed: string[], env = {}) {
+        const stack = findStack(["up", "-s", "new"], surroundings);
+        const prepare = jest.fn(([name]: readonly string[]) =>
+            name === "openstack" ? Promise.reject(new Error("no answer")) : Promise.resolve(),
+        );
+        const say = jest.fn();
+        if (stack !== undefined) await offerPlugins(stack, needed, { env, prepare, say });
+        return { prepared: prepare.mock.calls.flat(2), said: say.mock.calls.flat() };
+    }
+
+    test("are not prepared for a stack file", async () => {
+        expect((await offer([])).prepared).toEqual([]);
+    });
+
+    test("are prepared for a program of the user's, which runs even if one cannot be had", async () => {
+        setProgram("index.js");
+        expect(await offer([])).toEqual({
+            prepared: ["openstack", "command"],
+            said: [expect.stringMatching(/^warning: continuing without the plugin openstack: no answer\n {2}fix: /)],
+        });
+        expect(await offer(["openstack"])).toEqual({ prepared: ["command"], said: [] });
+    });
+
+    test("are not prepared when the user has turned that off", async () => {
+        setProgram("index.js");
+        expect((await offer([], { PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION: "true" })).prepared).toEqual([]);
+    });
 });
