@@ -67,7 +67,7 @@ function startPlugin(service: Service) {
         },
         async update(host: string, isPreview = false): Promise<void> {
             await declare(host);
-            void type.update?.(host, asProperties(before(host)), asProperties(after(host)), isPreview, context);
+            void type.update(host, asProperties(before(host)), asProperties(after(host)), isPreview, context);
         },
         async previewCreation(host: string): Promise<void> {
             await declare(host);
