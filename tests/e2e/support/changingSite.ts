@@ -194,7 +194,8 @@ export class ChangingSite {
         markChanged();
         if (this.ids.size > QUORUM.length) {
             await pulumi(["destroy", "--yes", "--non-interactive", "--skip-preview"], CONFIRM);
-            for (const host of [...this.servers, ...this.agents]) await lab("remove", host);
+            // Servers that were replaced have kept their data.
+            for (const host of [...this.ids.keys(), ...this.agents]) await lab("remove", host);
             forgetOutputs();
         }
         removeDefinitions();
