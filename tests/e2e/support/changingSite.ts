@@ -1,6 +1,9 @@
 /** A site with work on it whose servers come and go, and what must hold for it whatever happens. */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { leaderBy, openSession, zookeeperMode } from "./endpoints";
 import { addressOf, AGENTS, HOSTS, lab, on, PREFIX, QUORUM } from "./hosts";
+import { LAB } from "./places";
 import { healthy, restore } from "./site";
 import { declare, forgetOutputs, markChanged, pulumi, type Site, up } from "./stack";
 import { eventually, pause } from "./steps";
@@ -194,8 +197,9 @@ export class ChangingSite {
         markChanged();
         if (this.ids.size > QUORUM.length) {
             await pulumi(["destroy", "--yes", "--non-interactive", "--skip-preview"], CONFIRM);
-            // Servers that were replaced have kept their data.
-            for (const host of [...this.ids.keys(), ...this.agents]) await lab("remove", host);
+            // Servers that were replaced have kept their data, unless a test has removed them.
+            for (const host of [...this.ids.keys(), ...this.agents])
+                if (existsSync(join(LAB, "hosts", host))) await lab("remove", host);
             forgetOutputs();
         }
         removeDefinitions();
