@@ -24,6 +24,8 @@ import { isResident, releaseUnknown, reserveInstance } from "./volumes";
 const MAX_PER_OFFER = 5;
 /** A task that ran for this long before it failed resets the back-off. */
 const RESET_BACK_OFF_MS = 60_000;
+
+const isOverOrLost = (state: TaskStatus["state"]): boolean => isTerminal(state) || state === "TASK_UNREACHABLE" || state === "TASK_UNKNOWN";
 /** Time before Mesos offers refused resources again, seconds. */
 const REFUSE_SEC = { idle: 120, waiting: 2 };
 /** Default of the real `--task_reservation_timeout`. */
@@ -190,7 +192,7 @@ export class Launcher implements TaskRunner {
         const instance = marathon.instances.get(this.byTask.get(task) ?? "");
         if (instance === undefined || !instance.tasks.includes(task)) {
             // An unknown task, or one that was replaced.
-            if (!isTerminal(status.state) && status.state !== "TASK_UNREACHABLE" && status.state !== "TASK_UNKNOWN") {
+            if (!isOverOrLost(status.state)) {
                 marathon.events.emitEvent("unknown_instance_terminated_event", { instanceId: task });
                 this.killTask(task, status.agent_id?.value);
             }
@@ -198,7 +200,7 @@ export class Launcher implements TaskRunner {
             return Promise.resolve();
         }
         this.emitStatus(instance, status);
-        if (isTerminal(status.state) || status.state === "TASK_UNREACHABLE" || status.state === "TASK_UNKNOWN") {
+        if (isOverOrLost(status.state)) {
             this.onTaskEnd(instance, status);
         } else {
             this.onTaskProgress(instance, status);
@@ -256,8 +258,11 @@ export class Launcher implements TaskRunner {
         const { marathon } = this;
         const { task_id: task, state, message = "" } = status;
         const states = { ...instance.states, [task.value]: state };
-        const remaining = instance.tasks.filter((id) => id !== task.value && !isTerminal((states[id] ?? "") as TaskStatus["state"]));
-        this.byTask.delete(task.value);
+        const remaining = instance.tasks.filter((id) => !isOverOrLost((states[id] ?? "") as TaskStatus["state"]));
+        // An unreachable task may be heard of again.
+        if (state !== "TASK_UNREACHABLE") {
+            this.byTask.delete(task.value);
+        }
         if (remaining.length > 0) {
             // The executor of a pod ends its other containers too.
             marathon.setInstance({ ...instance, states, state: "TASK_KILLING" });
@@ -270,7 +275,6 @@ export class Launcher implements TaskRunner {
         }
         const strategy = spec.definition["unreachableStrategy"];
         if (state === "TASK_UNREACHABLE" && !isObject(strategy)) {
-            this.byTask.set(task.value, instance.id);
             marathon.setInstance({ ...instance, states, state });
             return;
         }
