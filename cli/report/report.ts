@@ -127,7 +127,7 @@ function findUnseen({ refreshed, steps, failed, refreshErrors = [] }: Preview): 
             ([reason, group]) => `${summarizeNames(namesOf(group), "resources")}: ${reason}`,
         ),
         ...(leaderless.length > 0
-            ? [`the leader of ${namesOf(leaderless).join(", ")} is unknown: no member answered`]
+            ? [`the leader of ${namesOf(leaderless).join(", ")} is unknown: no member answered as the leader`]
             : []),
     ];
     return [...new Set(lines)];

@@ -40,15 +40,15 @@ export class OrderPreview {
         });
     }
 
-    /** Without a known leader the whole site may be out of this machine's reach, as in many pipelines: then no host is asked. */
+    /** When no member serves, the whole site may be out of this machine's reach, as in many pipelines: then no host is asked. */
     private async refuseUnreachable(
         requests: readonly PreviewRequest[],
         roles: ReadonlyMap<string, Role>,
     ): Promise<boolean> {
-        const isLeaderKnown = [...roles.values()].includes("leader");
+        const isSiteReached = [...roles.values()].some(isServing);
         const refusals = await Promise.all(
             requests.map(async ({ config, reject }) => {
-                const isSuspect = config.offline === true || (isLeaderKnown && !isServing(roles.get(config.host)));
+                const isSuspect = config.offline === true || (isSiteReached && !isServing(roles.get(config.host)));
                 const error = isSuspect ? await findUnreachable(this.ssh, config) : undefined;
                 if (error !== undefined) reject(unreachableMemberError(error));
                 return error;
