@@ -80,7 +80,7 @@ describe.each([
         const unknown = told(`m1: x (${subject} is not known: no member answered)`, { kind: "leaderUnknown" });
         const { rollout, unseen } = reportOf(moveMember("m1", ...unknown));
         expect(rollout).toMatchObject([{ orderKnown: false }]);
-        expect(unseen).toContain("the leader of zookeeper-m1 is unknown: no member answered");
+        expect(unseen).toContain("the leader of zookeeper-m1 is unknown: no member answered as the leader");
     });
 
     test.each(["kept as recorded", "kept as it was remembered", "checked without the masters"])(
