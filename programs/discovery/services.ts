@@ -14,14 +14,17 @@ export interface Service extends LabelledApp {
     /** Tasks that can serve requests: running, and healthy if the app has health checks. */
     readonly tasks: readonly Task[];
     /**
-     * Running tasks that serve only if no other does: those without a result yet, and doubtful ones. Marathon ends an old task as soon as a new one
-     * is healthy, before a load balancer could learn of either. @default - none
+     * Tasks that serve only if no other does: those that do not run yet or have no result yet, and doubtful ones. Marathon ends an old task as
+     * soon as a new one is healthy, before a load balancer could learn of either. @default - none
      */
     readonly starting?: readonly Task[];
 }
 
 /** Marathon's default for `maxConsecutiveFailures`. */
 const MAX_DOUBTFUL_FAILURES = 3;
+
+/** Marathon knows a task's ports from its launch, which gives a load balancer time to reload before the task runs. */
+const isLaunching = ({ state }: JsonObject): boolean => state === "TASK_STAGING" || state === "TASK_STARTING";
 
 /** Whether a task runs and has not failed a health check. */
 function isAlive(task: JsonObject): boolean {
@@ -67,7 +70,8 @@ function readTasks(
     const isKnown = ({ id }: JsonObject): boolean => readyBefore.has(asString(id)) || startingBefore.has(asString(id));
     // A new task that outlasts its grace period may still replace those that serve.
     const doubtful = listDoubtful(app, alive.length > 0 ? Infinity : MAX_DOUBTFUL_FAILURES);
-    const starting = parseTasks([...unchecked, ...doubtful.filter(isKnown)]);
+    const launching = objectsIn(app["tasks"]).filter(isLaunching);
+    const starting = parseTasks([...launching, ...unchecked, ...doubtful.filter(isKnown)]);
     return {
         tasks: parseTasks(alive.filter((task) => isChecked(task, checkCount, readyBefore))),
         starting: starting.length === 0 ? undefined : starting,

@@ -61,11 +61,18 @@ test.each([
 test.each([
     ["is not healthy", { healthCheckResults: [{ alive: false }] }],
     ["is being killed", { state: "TASK_KILLING" }],
-    ["has not started", { state: "TASK_STAGING" }],
+    ["is unreachable", { state: "TASK_UNREACHABLE" }],
     ["has an invalid address", { ipAddresses: [], host: "a b\nserver evil" }],
 ])("a task that %s gets no requests", (_what, more) => {
     expect(render(app({ tasks: [task("web.1"), task("web.2", more)] }))).toContain("server web.1");
     expect(render(app({ tasks: [task("web.1"), task("web.2", more)] }))).not.toContain("web.2");
+});
+
+test.each(["TASK_STAGING", "TASK_STARTING"])("a task in %s is a spare one, and its start needs no reload", (state) => {
+    const renderWith = (more: object) =>
+        render(app({ tasks: [task("web.1"), task("web.2", { healthCheckResults: [], ...more })] }));
+    expect(renderWith({ state })).toMatch(/^ {4}server web\.2 \S+ check backup /m);
+    expect(renderWith({ state })).toBe(renderWith({ state: "TASK_RUNNING" }));
 });
 
 test("a task without a result of its health check yet is a spare one", () => {
