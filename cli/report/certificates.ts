@@ -18,9 +18,9 @@ function describeCertificate({ change, before, messages }: Step): string {
     const validity = `valid until ${typeof end === "string" ? end.slice(0, 10) : "an unknown date"}`;
     switch (change) {
         case "create":
-            return "is new";
+            return "to be issued";
         case "delete":
-            return "is deleted";
+            return "to be deleted";
         case "same":
             return validity;
         default:

@@ -23,7 +23,7 @@ test("changes come first, with the provider's message; equal ones share an entry
         ]).map(({ names, text }) => `${names.join(", ")}: ${text}`),
     ).toEqual([
         "marathon-bm1, marathon-bm2: a new key and certificate: 28 days are left of a lifetime of 90 days (the present one is valid until 2026-12-25)",
-        "metronome-bm3: is new",
+        "metronome-bm3: to be issued",
         "authority: valid until 2036-11-24",
     ]);
 });
