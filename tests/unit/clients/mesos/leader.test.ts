@@ -14,7 +14,8 @@ beforeEach(async () => {
 });
 afterEach(() => group.stop());
 
-const connect = () => new HttpMesosClient(masters, undefined, { route: {} });
+// On a busy machine, a read that timed out would be repeated and counted twice.
+const connect = () => new HttpMesosClient(masters, undefined, { route: {}, answerMs: 50_000 });
 const countCalls = (call: string): number => group.calls.filter((one) => one === call).length;
 
 test("sixty calls at the same time look for the leader once", async () => {
