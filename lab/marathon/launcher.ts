@@ -24,13 +24,13 @@ import { isResident, releaseUnknown, reserveInstance } from "./volumes";
 const MAX_PER_OFFER = 5;
 /** A task that ran for this long before it failed resets the back-off. */
 const RESET_BACK_OFF_MS = 60_000;
-
-const isOverOrLost = (state: TaskStatus["state"]): boolean => isTerminal(state) || state === "TASK_UNREACHABLE" || state === "TASK_UNKNOWN";
 /** Time before Mesos offers refused resources again, seconds. */
 const REFUSE_SEC = { idle: 120, waiting: 2 };
 /** Default of the real `--task_reservation_timeout`. */
 const RESERVATION_MS = 20_000;
 const REVIVE_EVERY_MS = 1000;
+
+const isOverOrLost = (state: TaskStatus["state"]): boolean => isTerminal(state) || state === "TASK_UNREACHABLE" || state === "TASK_UNKNOWN";
 
 export class Launcher implements TaskRunner {
     private readonly byTask = new Map<string, string>();
