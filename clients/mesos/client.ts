@@ -113,7 +113,7 @@ interface ApiTask {
     readonly state: string;
 }
 
-export interface MesosClientOptions extends Pick<MesosTransport, "route" | "tls"> {
+export interface MesosClientOptions extends Pick<MesosTransport, "route" | "tls" | "answerMs"> {
     /** For masters that do not accept the current credential yet. @default - none */
     readonly previousOperator?: Credential | undefined;
 }
