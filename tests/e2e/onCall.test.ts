@@ -245,7 +245,8 @@ test("run: output and result; a failed job is a problem until a run succeeds", a
     await onAgents(`rm ${BROKEN}`);
     expect(await mustVerb("run", "e2e.report")).toMatch(/^Run \w+ of e2e\.report has started\.\n$/);
     await untilProblems((problems) => problems === "");
-    expect(await mustVerb("logs", "e2e.report", "-f")).toMatch(/begun\ndone/);
+    // The executor writes to the same file, at any moment.
+    expect(await mustVerb("logs", "e2e.report", "-f")).toMatch(/begun\n[^]*done/);
 });
 
 test("run: FORBID holds for a run by hand, and Ctrl-C stops the run", async () => {

@@ -17,11 +17,15 @@ export const watched = {
     monitoring: { hosts: [METRONOME_HOST], port: PROMETHEUS_PORT, everySec: 2, alerts: { forSec: 2 } },
 };
 
+/** Exits at once on SIGTERM. It writes each response in one piece, because no balancer can repeat one that has broken off halfway. */
+const SERVER =
+    "import http.server as h, sys; H = h.SimpleHTTPRequestHandler; H.wbufsize = -1; h.test(H, port=int(sys.argv[1]))";
+
 /** Declares the app, and a job beside it. */
 export function writeWeb(instances = 4): void {
     write("apps", "web", {
         id: "/e2e/web",
-        cmd: "echo here >index.html; exec python3 -m http.server $PORT0",
+        cmd: `echo here >index.html; exec python3 -c '${SERVER}' $PORT0`,
         cpus: 0.05,
         mem: 32,
         instances,
