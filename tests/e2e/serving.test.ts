@@ -10,6 +10,7 @@ import { restore } from "./support/site";
 import { exportState, outputs, preview, pulumi, startUp, up } from "./support/stack";
 import { eventually, tell } from "./support/steps";
 import { gate, HTTP_PORT, targets, underLoad, web } from "./support/versions";
+import { SERVE_FILES } from "./support/web";
 import {
     type App,
     appNow,
@@ -248,7 +249,7 @@ describe("updates that Marathon alone would get wrong", () => {
     /** Logs each start, and ends at once when it is told to. */
     const plain = (name: string, version: string, more: object = {}): object => ({
         id: `/e2e/${name}`,
-        cmd: "mkdir -p data; echo $V >>data/log; sleep 0$SLOW; test $V = bad || printf $V | tee ok >index.html; exec python3 -m http.server $PORT0",
+        cmd: `mkdir -p data; echo $V >>data/log; sleep 0$SLOW; test $V = bad || printf $V | tee ok >index.html; ${SERVE_FILES}`,
         env: { V: version },
         cpus: 0.05,
         mem: 32,

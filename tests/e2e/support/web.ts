@@ -17,15 +17,18 @@ export const watched = {
     monitoring: { hosts: [METRONOME_HOST], port: PROMETHEUS_PORT, everySec: 2, alerts: { forSec: 2 } },
 };
 
-/** Exits at once on SIGTERM. It writes each response in one piece, because no balancer can repeat one that has broken off halfway. */
-const SERVER =
-    "import http.server as h, sys; H = h.SimpleHTTPRequestHandler; H.wbufsize = -1; h.test(H, port=int(sys.argv[1]))";
+/**
+ * The command of a task that serves its sandbox and exits at once on SIGTERM. It writes each response in one piece, because no balancer
+ * can repeat one that has broken off halfway.
+ */
+export const SERVE_FILES =
+    "exec python3 -c 'import http.server as h, sys; H = h.SimpleHTTPRequestHandler; H.wbufsize = -1; h.test(H, port=int(sys.argv[1]))' $PORT0";
 
 /** Declares the app, and a job beside it. */
 export function writeWeb(instances = 4): void {
     write("apps", "web", {
         id: "/e2e/web",
-        cmd: `echo here >index.html; exec python3 -c '${SERVER}' $PORT0`,
+        cmd: `echo here >index.html; ${SERVE_FILES}`,
         cpus: 0.05,
         mem: 32,
         instances,
