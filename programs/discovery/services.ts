@@ -43,13 +43,13 @@ const isChecked = (task: JsonObject, checkCount: number, readyBefore: ReadonlySe
  * A Marathon that is starting, pauses or loses its network finds all tasks unhealthy at once. HAProxy runs the same HTTP check, so it
  * can judge the tasks that it already has.
  */
-function listDoubtful({ healthChecks, tasks }: JsonObject, maxFailures: number): JsonObject[] {
+function listDoubtful({ healthChecks, tasks }: JsonObject): JsonObject[] {
     if (!objectsIn(healthChecks).every(({ protocol, port }) => protocol === "HTTP" && port === undefined)) return [];
-    const isRecent = ({ consecutiveFailures }: JsonObject): boolean => asNumber(consecutiveFailures) <= maxFailures;
-    return objectsIn(tasks).filter(
-        (task) => task["state"] === "TASK_RUNNING" && !isAlive(task) && healthResultsOf(task).every(isRecent),
-    );
+    return objectsIn(tasks).filter((task) => task["state"] === "TASK_RUNNING" && !isAlive(task));
 }
+
+const keepsFailing = (task: JsonObject): boolean =>
+    healthResultsOf(task).some(({ consecutiveFailures }) => asNumber(consecutiveFailures) > MAX_DOUBTFUL_FAILURES);
 
 function readTasks(
     app: JsonObject,
@@ -68,10 +68,11 @@ function readTasks(
             .sort((a, b) => (a.id < b.id ? -1 : 1));
     const unchecked = alive.filter((task) => !isChecked(task, checkCount, readyBefore));
     const isKnown = ({ id }: JsonObject): boolean => readyBefore.has(asString(id)) || startingBefore.has(asString(id));
-    // A new task that outlasts its grace period may still replace those that serve.
-    const doubtful = listDoubtful(app, alive.length > 0 ? Infinity : MAX_DOUBTFUL_FAILURES);
+    const doubtful = listDoubtful(app).filter(isKnown);
+    // Tasks are given up together: a new one that outlasts its grace period may still replace those that serve or have only just failed.
+    const isDown = alive.length === 0 && doubtful.every(keepsFailing);
     const launching = objectsIn(app["tasks"]).filter(isLaunching);
-    const starting = parseTasks([...launching, ...unchecked, ...doubtful.filter(isKnown)]);
+    const starting = parseTasks([...launching, ...unchecked, ...(isDown ? [] : doubtful)]);
     return {
         tasks: parseTasks(alive.filter((task) => isChecked(task, checkCount, readyBefore))),
         starting: starting.length === 0 ? undefined : starting,

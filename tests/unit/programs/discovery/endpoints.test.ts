@@ -156,3 +156,21 @@ test("a new task that outlasts its grace period stays a backup server for the ol
     const [service] = parseServices({ apps: [{ ...app, tasks }] }, before);
     expect(service).toMatchObject({ tasks: [{ id: "old" }], starting: [{ id: "new" }] });
 });
+
+test.each([
+    ["stay backup servers while the old one has failed only once", 1, ["new", "old"]],
+    ["are dropped together once the old one keeps failing too", 4, undefined],
+])("an old task and a slow new one that both fail %s", (_, oldFailures, expected) => {
+    const running = { host: "bm4", ports: [31000], state: "TASK_RUNNING" };
+    const answer = (...tasks: object[]) => ({ apps: [{ id: "/web", healthChecks: [{ protocol: "HTTP" }], tasks }] });
+    const failing = (id: string, consecutiveFailures: number) => ({
+        ...running,
+        id,
+        healthCheckResults: [{ alive: false, consecutiveFailures }],
+    });
+    const before = parseServices(
+        answer({ ...running, id: "old", healthCheckResults: [{ alive: true }] }, { ...running, id: "new" }),
+    );
+    const [service] = parseServices(answer(failing("old", oldFailures), failing("new", 20)), before);
+    expect(service?.starting?.map(({ id }) => id)).toEqual(expected);
+});
