@@ -141,7 +141,7 @@ async function down({ all }) {
     await step(`stack ${stack}: removed`, async () => {
       for (const cwd of [siteDir, ...openSite(settings).listPrograms().map(({ folder }) => folder)]) {
         const { code, stderr } = await run(program, ["stack", "rm", stack, "--force", "--yes", "--preserve-config", "--non-interactive"], { cwd, env, allowFailure: true });
-        if (code !== 0 && !/no stack named|not found/.test(stderr)) throw new Failure(stderr.trim());
+        if (code !== 0 && !/no stack named|not found/.test(stderr)) throw new Failure(stderr.trim().replace(/^error: /, ""));
       }
     });
   }

@@ -220,7 +220,7 @@ export class PulumiStack {
     public async findPlugin(name: string): Promise<string> {
         const program = join(this.toolchain, "engine.mjs");
         const { code, stdout, stderr } = await runProcess(process.execPath, [program], { timeoutSec: DEPLOYMENT_SEC });
-        if (code !== 0) throw new UserError(stderr.trim());
+        if (code !== 0) throw new UserError(stderr.trim().replace(/^error: /, ""));
         const { plugins } = JSON.parse(stdout.toString()) as { readonly plugins: Readonly<Record<string, string>> };
         return plugins[name] ?? "";
     }
