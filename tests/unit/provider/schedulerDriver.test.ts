@@ -12,10 +12,11 @@ type Changes = Readonly<Record<string, unknown>>;
 const JAR = "/usr/local/lib/pulumi-mesos/marathon-http-driver.jar";
 const STAMP = "/units/marathon.service";
 const BINDINGS = "\0Java_org_apache_mesos_MesosSchedulerDriver_initialize\0";
-const PROGRAM = `import json, sys, host_base, host_driver, host_units
+const PROGRAM = `import json, os, sys, host_base, host_driver, host_units
 root, driver, contents = json.load(sys.stdin)
 host_units.STATE = root
 host_base.ROOT_FILE.update(host_base.permissions(root), mode="0644")
+host_base.make_directory = os.makedirs
 host_driver.must = lambda *argv: print(*argv)
 host_driver.apply_driver(driver, contents, [])`;
 

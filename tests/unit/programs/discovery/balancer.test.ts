@@ -1,6 +1,6 @@
 /** The balancer with a real HAProxy, on ports of the loopback interface. */
-import { type ChildProcess, spawn } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import type { ChildProcess } from "node:child_process";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { createServer, request, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
@@ -8,8 +8,7 @@ import { join } from "node:path";
 import { Balancer } from "../../../../programs/discovery/balancer";
 import { parseServices } from "../../../../programs/discovery/services";
 import { until } from "../../../support/until";
-
-const program = "/usr/sbin/haproxy";
+import { describeWithHaproxy, program, spawnHaproxy } from "./realHaproxy";
 
 const listen = (text: string, port = 0): Promise<Server> =>
     new Promise((resolve, reject) => {
@@ -45,9 +44,7 @@ const app = (name: string, servicePort: number, server: Server): object => ({
     tasks: [{ id: `${name}.1`, host: "127.0.0.1", state: "TASK_RUNNING", ports: [portOf(server)] }],
 });
 
-const describeWithProgram = existsSync(program) ? describe : describe.skip;
-
-describeWithProgram("a service port that another program has", () => {
+describeWithHaproxy("a service port that another program has", () => {
     const folder = mkdtempSync(join(tmpdir(), "balancer-"));
     const paths = { file: join(folder, "haproxy.cfg"), socket: join(folder, "master.sock"), program };
     const lines: string[] = [];
@@ -76,7 +73,7 @@ describeWithProgram("a service port that another program has", () => {
             (line) => void lines.push(line),
         );
     const startHaproxy = async (): Promise<void> => {
-        haproxy = spawn(program, ["-W", "-f", paths.file, "-S", `${paths.socket},mode,600`], { stdio: "ignore" });
+        haproxy = spawnHaproxy(paths);
         await until(async () => (await get(healthPort)) !== "refused");
     };
     const stopHaproxy = async (): Promise<void> => {

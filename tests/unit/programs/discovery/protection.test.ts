@@ -1,6 +1,6 @@
 /** Restrictions and TLS with a real HAProxy on the loopback interface. Settings and certificates are those that the plan gives a host. */
-import { type ChildProcess, spawn } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import type { ChildProcess } from "node:child_process";
+import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { createServer, type IncomingHttpHeaders, request as requestHttp, type Server } from "node:http";
 import { Agent, request as requestHttps, type RequestOptions } from "node:https";
 import { type AddressInfo, connect } from "node:net";
@@ -17,8 +17,8 @@ import type { ExporterFile } from "../../../../programs/exporter/settings";
 import { fillSecrets, type SitePlan } from "../../../../site";
 import { until } from "../../../support/until";
 import { changed, planOf, textOf } from "../../site/sites";
+import { describeWithHaproxy, program, spawnHaproxy } from "./realHaproxy";
 
-const program = "/usr/sbin/haproxy";
 /** `openssl passwd -6 -salt pepper open-sesame` */
 const LOGIN =
     "Staff only:ada:$6$pepper$lRDu/oG6XWzYEBMfHl6jG.vb1jcPkbLPdiiYDf4oIUmifAkOnDdIlNSEvuEWUS9xvfu9UeeQnWa7PsqbKIYSE.";
@@ -57,7 +57,7 @@ const send = (request: typeof requestHttps, options: RequestOptions): Promise<An
             .end(),
     );
 
-(existsSync(program) ? describe : describe.skip)("a load balancer that faces the network", () => {
+describeWithHaproxy("a load balancer that faces the network", () => {
     const folder = mkdtempSync(join(tmpdir(), "balancer-"));
     const paths = { file: join(folder, "haproxy.cfg"), socket: join(folder, "master.sock"), program };
     const ports = { http: 0, https: 0, health: 0, first: 0, second: 0 };
@@ -152,7 +152,7 @@ const send = (request: typeof requestHttps, options: RequestOptions): Promise<An
         await installFiles("first");
         balancer = createBalancer();
         balancer.writeInitialConfig();
-        haproxy = spawn(program, ["-W", "-f", paths.file, "-S", `${paths.socket},mode,600`], { stdio: "ignore" });
+        haproxy = spawnHaproxy(paths);
         await until(async () => (await get(ports.health)).result !== "ECONNREFUSED");
     });
     afterAll(async () => {
