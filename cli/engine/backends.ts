@@ -4,8 +4,8 @@
  */
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
-import { dirname, join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { dirname, join, resolve } from "node:path";
+import { unescape } from "node:querystring";
 import { findStateFolder, localBackend } from "../../clients/pulumiProject";
 import type { ProgramResult } from "../importModule";
 
@@ -78,13 +78,26 @@ export function writeRecord({ folder, name, backend }: CommandStack, plugins: re
     }
 }
 
+/**
+ * Pulumi reads what follows `file://` as a path, which may be relative or start with `~`.
+ *
+ * @returns the folder in which a `file://` backend keeps stacks and locks, or undefined for other backends
+ */
+export function findBackendFolder(backend: string, cwd: string): string | undefined {
+    const [, path] = /^file:\/\/([^?]*)/.exec(backend) ?? [];
+    if (path === undefined) return undefined;
+    return resolve(
+        cwd,
+        unescape(path).replace(/^~/, () => homedir()),
+        ".pulumi",
+    );
+}
+
 /** @returns the state file of a stack in a `file://` backend, or undefined */
-export function findStateFile(backend: string, { project, name }: CommandStack): string | undefined {
-    if (!backend.startsWith("file://")) return undefined;
-    const folder = backend.startsWith("file://~")
-        ? join(homedir(), backend.slice("file://~".length))
-        : fileURLToPath(backend);
-    const stacks = join(folder, ".pulumi", "stacks");
+export function findStateFile(backend: string, { folder, project, name }: CommandStack): string | undefined {
+    const top = findBackendFolder(backend, folder);
+    if (top === undefined) return undefined;
+    const stacks = join(top, "stacks");
     // The second form is from before Pulumi 3.61, when stacks of all projects shared a folder.
     return [join(stacks, project, name), join(stacks, name)]
         .flatMap((path) => [`${path}.json`, `${path}.json.gz`])

@@ -1,16 +1,17 @@
 /** Runs Pulumi on a stack, with its backend and plugins. Messages go to standard error; there are none when everything is in place. */
 import { spawn } from "node:child_process";
 import { dirname, join } from "node:path";
+import type { PulumiProject } from "../../clients/pulumiProject";
 import { UserError } from "../../common/errors";
 import { importModule, importSteps } from "../importModule";
 import { DEPLOYING_COMMANDS, readArguments } from "./arguments";
 import { checkBackend, type CommandStack, findStateFile, type QueryEngine, writeRecord } from "./backends";
 import { checkpointEnv, previewEnv } from "./checkpoints";
 import { type FindBackend, findCommandProject, findNeededPlugins, findStack, offerPlugins } from "./commandStack";
-import { clearDeadLocks } from "./locks";
+import { clearKilledRuns } from "./killedRuns";
 import { explainSize, explainSyntax } from "./stackFileFaults";
 
-export { checkpointEnv, clearDeadLocks, previewEnv };
+export { checkpointEnv, clearKilledRuns, previewEnv };
 
 export interface PreparedEngine {
     /** The path of the program. */
@@ -45,21 +46,23 @@ const queryOf =
         (await importSteps()).run(pulumi, args, { env, allowFailure: true, timeout });
 
 /** A fault in Pulumi.yaml is printed without a stack trace. */
-async function readProjectBackend(args: readonly string[], cwd: string | undefined): Promise<string | undefined> {
+async function readProject(args: readonly string[], cwd: string | undefined): Promise<PulumiProject | undefined> {
     try {
-        return findCommandProject(args, cwd)?.backend;
+        return findCommandProject(args, cwd);
     } catch (error) {
         throw error instanceof UserError ? new (await importSteps()).Failure(error.message) : error;
     }
 }
 
-/** Finds, downloads or builds the engine, and removes the locks of killed runs. */
+/** Finds, downloads or builds the engine, and clears up after killed runs. */
 export async function preparePulumi({ args = [], cwd, needed }: PrepareOptions = {}): Promise<PreparedEngine> {
-    const { ensureEngine } = await importEngine();
+    const { ensureEngine, findBackend } = await importEngine();
     const { cacheDir } = await importModule<{ cacheDir: () => string }>("toolchain/places.mjs");
-    const engine = await ensureEngine({ needed, projectBackend: await readProjectBackend(args, cwd) });
+    const project = await readProject(args, cwd);
+    const engine = await ensureEngine({ needed, projectBackend: project?.backend });
     const env: NodeJS.ProcessEnv = { NODE_COMPILE_CACHE: join(cacheDir(), "node"), ...process.env, ...engine.env };
-    clearDeadLocks(env["PULUMI_BACKEND_URL"], (await importSteps()).say);
+    const backend = findBackend(env["PULUMI_HOME"], env, project?.backend);
+    clearKilledRuns(backend, project?.folder ?? cwd ?? ".", (await importSteps()).say);
     return { pulumi: engine.pulumi, env };
 }
 
@@ -75,12 +78,13 @@ export async function chooseBackend(
     const { environment, findBackend } = await importEngine();
     const stack = findStack(args, { env, cwd, findBackend });
     if (stack === undefined) return { env, stack };
-    const { Failure } = await importSteps();
+    const { Failure, say } = await importSteps();
     const tooLarge = explainSize(stack.file);
     if (tooLarge !== undefined) throw new Failure(tooLarge);
     const choice = await checkBackend(stack, queryOf({ pulumi, env }));
     if (choice.kind === "current") return { env, stack };
     if (choice.kind === "refused") throw new Failure(choice.message);
+    clearKilledRuns(choice.backend, stack.folder, say);
     const chosen = environment(dirname(pulumi), env["PULUMI_HOME"], { ...env, PULUMI_BACKEND_URL: choice.backend });
     return { env: { ...env, ...chosen, PATH: env["PATH"] }, stack: { ...stack, backend: choice.backend } };
 }

@@ -31,8 +31,8 @@ test("the stack lock of a running command stays, and that of an ended one is rem
     mkdirSync(locks, { recursive: true });
     for (const [name, pid] of Object.entries({ running: process.pid, ended: ENDED_PID }))
         writeFileSync(join(locks, `${name}.json`), JSON.stringify({ pid, hostname: hostname() }));
-    runWithoutProc(`import { clearDeadLocks } from "./bin/engineRunner.js";
-        clearDeadLocks(${JSON.stringify(`file://${dir}`)}, () => {});`);
+    runWithoutProc(`import { clearKilledRuns } from "./bin/engineRunner.js";
+        clearKilledRuns(${JSON.stringify(`file://${dir}`)}, ".", () => {});`);
     assert.deepEqual(readdirSync(locks), ["running.json"]);
 });
 

@@ -1,11 +1,12 @@
 /** A stack file is bound to the backend that keeps its stack. */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { homedir, tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import {
     checkBackend,
     type CommandStack,
+    findBackendFolder,
     type QueryEngine,
     readRecord,
     writeRecord,
@@ -100,4 +101,16 @@ test("the record has no credentials and forgets deleted folders", () => {
     expect(readRecord(stackOn(CLOUD))).toEqual({ backend: "postgres://db.example.org/state", plugins: ["openstack"] });
     expect(readFileSync(file, "utf8")).not.toMatch(/geheim|gone/);
     expect(statSync(file).mode & 0o777).toBe(0o600);
+});
+
+test.each([
+    ["file:///srv/my%20state?no_tmp_dir=true", "/srv/my state/.pulumi"],
+    ["file://.", "/site/.pulumi"],
+    ["file://state", "/site/state/.pulumi"],
+    ["file://../state", "/state/.pulumi"],
+    ["file://~", join(homedir(), ".pulumi")],
+    ["file://~/state", join(homedir(), "state", ".pulumi")],
+    ["s3://state", undefined],
+])("the folder of the backend %s is %s", (backend, expected) => {
+    expect(findBackendFolder(backend, "/site")).toBe(expected);
 });

@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
-import { clearDeadLocks } from "../../../../cli/engine/locks";
+import { clearKilledRuns } from "../../../../cli/engine/killedRuns";
 
 /** Above the highest pid of Linux. */
 const UNUSED_PID = 2 ** 22 + 1;
@@ -15,7 +15,16 @@ test("a dead lock of this machine is removed, and no other", () => {
     writeFileSync(join(locks, "elsewhere.json"), JSON.stringify({ pid: UNUSED_PID, hostname: "another.example.org" }));
     writeFileSync(join(locks, "torn.json"), "{");
     const log = jest.fn();
-    clearDeadLocks(`file://${state}`, log);
+    clearKilledRuns(`file://${state}`, ".", log);
     expect(readdirSync(locks).sort()).toEqual(["elsewhere.json", "torn.json"]);
     expect(log).toHaveBeenCalledTimes(1);
+});
+
+test("of the files beside the states, only empty attributes are removed", () => {
+    const stacks = join(state, ".pulumi", "stacks", "p");
+    mkdirSync(stacks, { recursive: true });
+    const files = { "a.json": "{}", "a.json.attrs": "", "b.json": "", "b.json.attrs": "{}" };
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(stacks, name), text);
+    clearKilledRuns("file://.", state, jest.fn());
+    expect(readdirSync(stacks).sort()).toEqual(["a.json", "b.json", "b.json.attrs"]);
 });

@@ -1,0 +1,62 @@
+/** Removes what a killed run leaves in a file backend that would stop the next run. */
+import { existsSync, readFileSync, rmSync, statSync } from "node:fs";
+import { hostname } from "node:os";
+import { join } from "node:path";
+import { listTree } from "../../common/listTree";
+import { isRunning } from "../../common/process";
+import { findBackendFolder } from "./backends";
+
+/** Without /proc, as on macOS, any process with this pid counts, also one of another user. */
+function isEngineRunning(pid: number): boolean {
+    if (!existsSync("/proc/self/stat")) return isRunning(pid);
+    try {
+        return readFileSync(`/proc/${pid}/cmdline`, "utf8").includes("pulumi");
+    } catch (error) {
+        return (error as NodeJS.ErrnoException).code === "EPERM";
+    }
+}
+
+function listFiles(folder: string, ending: string): string[] {
+    try {
+        return listTree(folder).flatMap((name) => (name.endsWith(ending) ? [join(folder, name)] : []));
+    } catch {
+        // There is none yet, or it cannot be read, which Pulumi reports itself.
+        return [];
+    }
+}
+
+/** Removes the locks of processes that ran on this machine and are gone, and no others. */
+function clearDeadLocks(folder: string, log: (line: string) => void): void {
+    for (const file of listFiles(folder, ".json")) {
+        try {
+            const lock = JSON.parse(readFileSync(file, "utf8")) as { pid: number; hostname: string };
+            if (lock.hostname !== hostname() || isEngineRunning(lock.pid)) continue;
+            rmSync(file);
+            log(`removed the lock of a killed run (process ${lock.pid}): ${file}`);
+        } catch {
+            // It is half written, or was removed meanwhile.
+        }
+    }
+}
+
+/**
+ * The engine replaces a state in one step, but empties and rewrites the file with its content type beside it. It cannot open a stack
+ * while that file is empty, and does well without it. So does an engine that is just writing it.
+ */
+function clearEmptyAttributes(folder: string): void {
+    for (const file of listFiles(folder, ".attrs")) {
+        try {
+            if (statSync(file).size === 0) rmSync(file);
+        } catch {
+            // It was removed meanwhile, or this user may only read the state.
+        }
+    }
+}
+
+/** @param cwd where a relative path in the backend's URL starts */
+export function clearKilledRuns(backend: string, cwd: string, log: (line: string) => void): void {
+    const top = findBackendFolder(backend, cwd);
+    if (top === undefined) return;
+    clearDeadLocks(join(top, "locks"), log);
+    clearEmptyAttributes(join(top, "stacks"));
+}
