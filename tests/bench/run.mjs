@@ -25,7 +25,9 @@ function facts() {
     const git = (...args) => execFileSync("git", args, { cwd: projectDir, encoding: "utf8" }).trim();
     return {
         date: new Date().toISOString().slice(0, 16),
-        commit: git("rev-parse", "--short", "HEAD") + (git("status", "--porcelain", "--", ":!bench") ? "+" : ""),
+        commit:
+            git("rev-parse", "--short", "HEAD") +
+            (git("status", "--porcelain", "--", ":!tests/bench/results.*") ? "+" : ""),
         cpu: `${cpus().length} × ${cpus()[0].model}`,
         memoryGiB: Math.round(totalmem() / 2 ** 30),
         kernel: release(),
