@@ -1,5 +1,5 @@
 /** Hosts that are lost while the site works: a whole zone that comes back, and machines that are installed anew. */
-import { agentIds, agents } from "./support/endpoints";
+import { agentIds, agents, leadingMaster } from "./support/endpoints";
 import { History, Reader } from "./support/history";
 import { AGENTS, HOSTS, lab, on, powerOn, QUORUM } from "./support/hosts";
 import { healthy, restore } from "./support/site";
@@ -44,6 +44,14 @@ const fullCount = (): Promise<true> =>
         { timeoutSec: 120 },
     );
 
+/** A new leader waits at least ten minutes for an agent that was lost together with the old one, and so does every deployment. */
+async function moveLeaderOutOfZone(): Promise<void> {
+    if ((await eventually("a master leads", leadingMaster)) !== M2) return;
+    await on(M2, "systemctl restart mesos-master");
+    await eventually("another master leads", async () => ((await leadingMaster()) ?? M2) !== M2 || undefined);
+    await healthy();
+}
+
 beforeAll(async () => {
     await restore();
     write("apps", "lasting", server(0.1));
@@ -51,6 +59,7 @@ beforeAll(async () => {
     declareImpatient();
     await up();
     await marathonPassword();
+    await moveLeaderOutOfZone();
     await fullCount();
 });
 beforeEach(() => tell(`▸ ${expect.getState().currentTestName ?? ""}`));
