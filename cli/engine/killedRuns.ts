@@ -1,4 +1,4 @@
-/** Removes what a killed run leaves in a file backend that would stop the next run. */
+/** Cleans up a file backend after a killed run, so that the next run can start. */
 import { existsSync, readFileSync, rmSync, statSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
@@ -20,7 +20,7 @@ function listFiles(folder: string, ending: string): string[] {
     try {
         return listTree(folder).flatMap((name) => (name.endsWith(ending) ? [join(folder, name)] : []));
     } catch {
-        // There is none yet, or it cannot be read, which Pulumi reports itself.
+        // The folder does not exist yet, or is unreadable, which Pulumi reports itself.
         return [];
     }
 }
@@ -40,8 +40,8 @@ function clearDeadLocks(folder: string, log: (line: string) => void): void {
 }
 
 /**
- * The engine replaces a state in one step, but empties and rewrites the file with its content type beside it. It cannot open a stack
- * while that file is empty, and does well without it. So does an engine that is just writing it.
+ * The engine replaces a state atomically, but truncates and rewrites the `.attrs` file beside it. It cannot open a stack while that
+ * file is empty. A missing one does no harm, so it is safe to remove even if a running engine is about to fill it.
  */
 function clearEmptyAttributes(folder: string): void {
     for (const file of listFiles(folder, ".attrs")) {

@@ -54,7 +54,7 @@ async function readProject(args: readonly string[], cwd: string | undefined): Pr
     }
 }
 
-/** Finds, downloads or builds the engine, and clears up after killed runs. */
+/** Finds, downloads or builds the engine, and cleans up after killed runs. */
 export async function preparePulumi({ args = [], cwd, needed }: PrepareOptions = {}): Promise<PreparedEngine> {
     const { ensureEngine, findBackend } = await importEngine();
     const { cacheDir } = await importModule<{ cacheDir: () => string }>("toolchain/places.mjs");

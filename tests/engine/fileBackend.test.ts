@@ -1,4 +1,4 @@
-/** A backend in a folder, in the ways that Pulumi lets users name it, after a run was killed while it wrote the state. */
+/** A file backend works after a run was killed while writing the state, however the user has named the backend. */
 import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { hostname, tmpdir } from "node:os";
