@@ -177,7 +177,9 @@ describe("a master that is down", () => {
         stack.done();
         expect(stack.up()).toEqual(succeeded);
         const done = stack.done();
-        expect(done.filter((line) => /^converge (zookeeper|masters)/.test(line))).toEqual([
+        const servers = done.filter((line) => /^converge (zookeeper|masters)/.test(line));
+        // The two that are left restart together, so either may finish first.
+        expect([...servers.slice(0, 2).sort(), ...servers.slice(2)]).toEqual([
             ...["bm1", "bm2", "bm8"].map((host) => `converge zookeeper ${host}`),
             ...["bm8", "bm1", "bm2"].map((host) => `converge masters ${host}`),
         ]);
