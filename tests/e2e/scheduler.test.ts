@@ -26,7 +26,7 @@ import { ERROR_CODE } from "../../clients/zookeeper/errors";
 import { ZooKeeperSession } from "../../clients/zookeeper/session";
 import { leadingMaster, openSession } from "./support/endpoints";
 import { addressOf, on, QUORUM } from "./support/hosts";
-import { onTheLab } from "./support/site";
+import { healthy, onTheLab } from "./support/site";
 import { markChanged, outputs } from "./support/stack";
 import { eventually } from "./support/steps";
 import { shareRoot } from "./support/zookeeperRoot";
@@ -289,7 +289,8 @@ test("another leader: subscribed there within seconds, the task runs on, and is 
     const heard = made.updates.length;
     markChanged();
     await on(old ?? "", "systemctl restart mesos-master");
-    await eventually("another subscription", () => (made.masters.length > 1 ? true : undefined), { timeoutSec: 60 });
+    await healthy();
+    await eventually("another subscription", () => (made.masters.length > 1 ? true : undefined));
     expect(made.masters[1]).not.toBe(made.masters[0]);
     const answer = await eventually("the task's state at the new leader", () =>
         made.updates.slice(heard).find(({ state }) => state === "TASK_RUNNING"),

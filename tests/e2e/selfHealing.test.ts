@@ -50,12 +50,8 @@ test("the leading master is killed: another one leads, and systemd brings it bac
     const ids = await agentIds();
     const life = await invocation(old, "mesos-master");
     await on(old, "systemctl kill --kill-whom=main -s KILL mesos-master");
-    const next = await eventually("another master leads", async () => {
-        const now = await leadingMaster();
-        return now !== undefined && now !== old ? now : undefined;
-    });
-    const now = await healthy();
-    expect(now.leader).toBe(next);
+    await eventually("another master leads", async () => ((await leadingMaster()) ?? old) !== old || undefined);
+    expect((await healthy()).leader).not.toBe(old);
     expect(await invocation(old, "mesos-master")).not.toBe(life);
     expect(await agentIds()).toEqual(ids);
 });

@@ -150,7 +150,7 @@ export class ChangingSite {
     }
 
     public async waitUntilWorking(): Promise<void> {
-        await healthy(this.agents, { quorum: this.servers, timeoutSec: 120 });
+        await healthy(this.agents, { quorum: this.servers });
         let tasks: string[] = [];
         const isComplete = async () =>
             (tasks = await this.listTasks()).length === WEB_INSTANCES + 1 ? true : undefined;

@@ -53,10 +53,13 @@ export async function health(
     return { zookeeper, leader, problems };
 }
 
-/** Waits until the site is healthy. */
+/**
+ * Waits until the site is healthy. The default time limit allows for a new leader that waits in vain for another master's answer: it gives
+ * up after a minute (`masters.registryFetchTimeoutSec`), and the next one takes over.
+ */
 export async function healthy(
     expected: readonly string[] = AGENTS,
-    { timeoutSec = 60, quorum = QUORUM }: { timeoutSec?: number; quorum?: readonly string[] } = {},
+    { timeoutSec = 120, quorum = QUORUM }: { timeoutSec?: number; quorum?: readonly string[] } = {},
 ): Promise<Health> {
     let last: readonly string[] = [];
     return eventually(
