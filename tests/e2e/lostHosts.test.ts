@@ -1,5 +1,5 @@
 /** Hosts that are lost while the site works: a whole zone that comes back, and machines that are installed anew. */
-import { agentIds, agents, leadingMaster } from "./support/endpoints";
+import { agentIds, agents, anotherMasterLeads, leadingMaster } from "./support/endpoints";
 import { History, Reader } from "./support/history";
 import { AGENTS, HOSTS, lab, on, powerOn, QUORUM } from "./support/hosts";
 import { healthy, restore } from "./support/site";
@@ -48,7 +48,7 @@ const fullCount = (): Promise<true> =>
 async function moveLeaderOutOfZone(): Promise<void> {
     if ((await eventually("a master leads", leadingMaster)) !== M2) return;
     await on(M2, "systemctl restart mesos-master");
-    await eventually("another master leads", async () => ((await leadingMaster()) ?? M2) !== M2 || undefined);
+    await anotherMasterLeads(M2);
     await healthy();
 }
 

@@ -281,7 +281,7 @@ test("a framework that comes back under the id that ZooKeeper keeps finds its ta
     await after.reaches("stays", "TASK_KILLED");
 });
 
-test("another leader: subscribed there within seconds, the task runs on, and is asked about", async () => {
+test("after a failover the scheduler subscribes to the new leader and learns that its task still runs", async () => {
     const made = await client();
     await made.once(asLaunch(task("lasting", "sleep 600")));
     await made.reaches("lasting", "TASK_RUNNING");

@@ -1,5 +1,5 @@
 /** What the site survives by itself, without any `pulumi up`. */
-import { agentIds, leaderBy, leadingMaster, zookeeperMode } from "./support/endpoints";
+import { agentIds, anotherMasterLeads, leaderBy, zookeeperMode } from "./support/endpoints";
 import { invocation, lab, on, powerOn, QUORUM } from "./support/hosts";
 import { Reader } from "./support/history";
 import { AGENTS, healthy, onTheLab } from "./support/site";
@@ -50,7 +50,7 @@ test("the leading master is killed: another one leads, and systemd brings it bac
     const ids = await agentIds();
     const life = await invocation(old, "mesos-master");
     await on(old, "systemctl kill --kill-whom=main -s KILL mesos-master");
-    await eventually("another master leads", async () => ((await leadingMaster()) ?? old) !== old || undefined);
+    await anotherMasterLeads(old);
     expect((await healthy()).leader).not.toBe(old);
     expect(await invocation(old, "mesos-master")).not.toBe(life);
     expect(await agentIds()).toEqual(ids);

@@ -1,5 +1,5 @@
 /** Work goes on: tasks outlive changes of masters and agents, and end in order where they have to. */
-import { agentIds, agents, leadingMaster, operatorAuth } from "./support/endpoints";
+import { agentIds, agents, anotherMasterLeads, leadingMaster, operatorAuth } from "./support/endpoints";
 import { DIARY, diary, Framework, longestPause } from "./support/framework";
 import { invocations, on } from "./support/hosts";
 import { healthy, onTheLab } from "./support/site";
@@ -27,14 +27,11 @@ async function expectUninterrupted(task: string, host: string): Promise<void> {
 test("a checkpointed task keeps running through a change of the leading master and a restart of its agent", async () => {
     const ids = await agentIds();
     await framework.launch("lasting", "bm4", DIARY);
-    const old = await leadingMaster();
+    const old = await eventually("a master leads", leadingMaster);
     markChanged();
-    await on(old ?? "", "systemctl stop mesos-master");
-    await eventually("another master leads", async () => {
-        const now = await leadingMaster();
-        return now !== undefined && now !== old ? now : undefined;
-    });
-    await on(old ?? "", "systemctl start mesos-master");
+    await on(old, "systemctl stop mesos-master");
+    await anotherMasterLeads(old);
+    await on(old, "systemctl start mesos-master");
     await healthy();
     await on("bm4", "systemctl restart mesos-agent");
     await healthy();

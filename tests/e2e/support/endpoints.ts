@@ -5,6 +5,7 @@ import { connect } from "node:net";
 import { ZooKeeperSession } from "../../../clients/zookeeper/session";
 import { addressOf, QUORUM } from "./hosts";
 import { outputs } from "./stack";
+import { eventually } from "./steps";
 
 /** `standalone`: the only member of an ensemble. */
 export type Mode = "leader" | "follower" | "standalone";
@@ -130,6 +131,11 @@ export async function leadingMaster(): Promise<string | undefined> {
     const named = [...new Set(views.flatMap(({ leader }) => leader ?? []))];
     const own = await Promise.all(named.map((master) => leaderBy(master)));
     return named.find((master, index) => own[index]?.leader === master);
+}
+
+/** Waits until a master other than `old` leads. */
+export async function anotherMasterLeads(old: string): Promise<void> {
+    await eventually("another master leads", async () => ((await leadingMaster()) ?? old) !== old || undefined);
 }
 
 export async function operatorAuth(): Promise<string> {
