@@ -48,7 +48,7 @@ async function siteOutputs() {
     const { pulumi, env } = await preparePulumi();
     const output = ["stack", "output", "--show-secrets", "--json", "--stack", "lab"];
     const { stdout, code } = await run(pulumi, output, { cwd: projectDir, env, allowFailure: true });
-    if (code !== 0) throw new Failure('the lab is not up: start it with "npm run lab"');
+    if (code !== 0) throw new Failure('the lab is not up: start it with "npm run lab -- --bare"');
     return JSON.parse(stdout);
 }
 
@@ -155,6 +155,7 @@ async function simulated() {
 }
 
 export async function workqueue() {
+    const site = await siteOutputs();
     const sim = await simulated();
     note(`workqueue: ${AGENTS} offers cost ${round(sim.firstCpuMs / 1000)} CPU s, ${sim.launched} workers launched`);
     execFileSync(process.execPath, [join(projectDir, "build.mjs"), "programs"]);
@@ -164,7 +165,6 @@ export async function workqueue() {
     let kills;
     const [mesos, hand, firsts] = [[], [], []];
     try {
-        const site = await siteOutputs();
         framework = startInstance(dir, site, { name: "bench", port: STATUS_PORT, workers: WORKERS });
         const { status } = framework;
         await until("the framework is subscribed", async () => (await status())?.master);
