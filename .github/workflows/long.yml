@@ -1,4 +1,4 @@
-# The tiers that `npm test` leaves out, once a week, in shares. CONTRIBUTING.md describes them.
+# The tiers that `npm test` leaves out, in shares, and the benchmark, once a week. CONTRIBUTING.md describes them.
 name: long
 on:
     schedule:
@@ -35,3 +35,16 @@ jobs:
             - run: npm ci --ignore-scripts
             # A repeated job continues after the suites that have passed. The limit is beyond the job's own, so none is left out.
             - run: npm test -- ${{ matrix.part }} --resume --limit 600
+    # No test runs the benchmark. This job fails when a part of it no longer works, but not for a missed goal.
+    bench:
+        runs-on: [self-hosted, mesos-lab]
+        timeout-minutes: 180
+        steps:
+            - uses: actions/checkout@v7
+              with:
+                  persist-credentials: false
+            - uses: actions/setup-node@v7
+              with:
+                  node-version: 24
+            - run: npm ci
+            - run: npm run bench

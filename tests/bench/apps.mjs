@@ -7,8 +7,8 @@ import { fileURLToPath } from "node:url";
 import { parse, stringify } from "yaml";
 import { addressOf } from "../../lab/settings.mjs";
 import { loadEngineRunner } from "../../toolchain/pulumi.mjs";
-import { down, ssh } from "../../lab/hosts.mjs";
-import { freshHosts, seed, settings, stackText, UP } from "./lab.mjs";
+import { ssh } from "../../lab/hosts.mjs";
+import { onFreshSite, settings, stackText, UP } from "./lab.mjs";
 import { best, engine, measure, note, project, ratio, round, scratch } from "./lib.mjs";
 
 const here = dirname(fileURLToPath(import.meta.url));
@@ -163,19 +163,10 @@ async function measureAll(password) {
 }
 
 export async function apps() {
-    let runs;
-    seed();
-    try {
-        await freshHosts();
-        const site = await project("site", { lab: siteText() });
-        await site.run(UP);
+    const runs = await onFreshSite(siteText(), async () => {
         const secrets = await ssh(host(1), "cat /etc/marathon/marathon-secrets.env", { settings });
-        const password = /^MARATHON_HTTP_CREDENTIALS=marathon:(\w+)$/m.exec(secrets.stdout)[1];
-        runs = await measureAll(password);
-    } finally {
-        await down({ disks: true, all: process.env.BENCH_KEEP === undefined, settings, log: () => undefined });
-        if (process.env.BENCH_KEEP === undefined) rmSync(settings.dir, { recursive: true, force: true });
-    }
+        return measureAll(/^MARATHON_HTTP_CREDENTIALS=marathon:(\w+)$/m.exec(secrets.stdout)[1]);
+    });
     const wall = (what) => Math.min(...runs[what].map((run) => run.wall));
     const goal = (what, value, unit, most) => ({
         what,

@@ -69,7 +69,7 @@ export function seed() {
     }
 }
 
-export async function freshHosts() {
+async function freshHosts() {
     await down({ disks: true, settings, log: () => undefined });
     await up(HOSTS, { settings, log: () => undefined });
     for (let i = 1; i <= HOSTS; i++)
@@ -80,6 +80,11 @@ export async function freshHosts() {
             { settings },
         );
     await sleep(3000);
+}
+
+async function removeLab() {
+    await down({ disks: true, all: process.env.BENCH_KEEP === undefined, settings, log: () => undefined });
+    if (process.env.BENCH_KEEP === undefined) rmSync(settings.dir, { recursive: true, force: true });
 }
 
 async function healthy(site) {
@@ -116,6 +121,19 @@ export const UP = [
     "--suppress-progress",
     "--suppress-outputs",
 ];
+
+/** Deploys a site on new hosts, passes its project to `work`, and removes the hosts again. */
+export async function onFreshSite(text, work) {
+    seed();
+    try {
+        await freshHosts();
+        const site = await project("site", { lab: text });
+        await site.run(UP);
+        return await work(site);
+    } finally {
+        await removeLab();
+    }
+}
 
 /** What the engine, its host and the SDK cost by themselves: below it no Pulumi program comes. */
 async function emptyProgram() {
@@ -224,8 +242,7 @@ export async function lab() {
             }
         }
     } finally {
-        await down({ disks: true, all: process.env.BENCH_KEEP === undefined, settings, log: () => undefined });
-        if (process.env.BENCH_KEEP === undefined) rmSync(settings.dir, { recursive: true, force: true });
+        await removeLab();
     }
     keep("empty", "nothing to do", await emptyProgram());
     const bestOf = (list) => list.reduce((a, b) => (b.cpu < a.cpu ? b : a));

@@ -1,17 +1,17 @@
-// Work Queue through Mesos beside workers started by hand, on the lab that is up (npm run lab); and what an offer costs the
-// framework. The lab's site stays as it is: the framework runs here, under the principal "tester".
+// Work Queue through Mesos beside workers started by hand, and what an offer costs the framework. A lab of its own, as for the
+// part `lab`; the framework runs here, under the principal "tester".
 import { execFileSync, spawn } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { build } from "esbuild";
+import { parse, stringify } from "yaml";
 import { ssh } from "../../lab/hosts.mjs";
-import { addressOf, readSettings } from "../../lab/settings.mjs";
+import { addressOf } from "../../lab/settings.mjs";
 import { projectDir } from "../../toolchain/places.mjs";
-import { loadEngineRunner } from "../../toolchain/pulumi.mjs";
-import { Failure, run } from "../../toolchain/steps.mjs";
-import { measure, note, ratio, round, scratch } from "./lib.mjs";
+import { Failure } from "../../toolchain/steps.mjs";
+import { onFreshSite, settings, stackText } from "./lab.mjs";
+import { engine, measure, note, ratio, round, scratch } from "./lib.mjs";
 import { recovery } from "./recovery.mjs";
 
 const TASKS = Number(process.env.BENCH_TASKS ?? 1000);
@@ -20,10 +20,7 @@ const WORKERS = 9;
 const PAIRS = Number(process.env.BENCH_PAIRS ?? 2);
 const AGENTS = Number(process.env.BENCH_AGENTS ?? 10_000);
 const STATUS_PORT = 9299;
-// Another one each time: the framework of a run that was cut short is gone, and its id with it.
-const ZK_PATH = `/bench-workqueue-${Date.now()}`;
 
-const settings = readSettings();
 const host = (number) => `${settings.prefix}${number}`;
 const [CATALOG, MANAGER, ...WORKING] = [3, 2, 4, 5, 6].map(host);
 const on = (name, command) => ssh(name, command, { settings, timeout: 900_000 }).then(({ stdout }) => stdout);
@@ -38,18 +35,24 @@ async function prepare() {
         );
     await on(
         CATALOG,
-        "systemctl is-active -q workqueue-catalog bench-catalog || systemd-run -q --collect --unit=bench-catalog catalog_server -p 9097 -u 127.0.0.1 -H /run/bench-catalog",
+        "systemd-run -q --collect --unit=bench-catalog catalog_server -p 9097 -u 127.0.0.1 -H /run/bench-catalog",
     );
     await on(MANAGER, "mkdir -p /root/bench");
 }
 
-async function siteOutputs() {
-    const { preparePulumi } = await loadEngineRunner();
-    const { pulumi, env } = await preparePulumi();
-    const output = ["stack", "output", "--show-secrets", "--json", "--stack", "lab"];
-    const { stdout, code } = await run(pulumi, output, { cwd: projectDir, env, allowFailure: true });
-    if (code !== 0) throw new Failure('the lab is not up: start it with "npm run lab -- --bare"');
-    return JSON.parse(stdout);
+/** The lab's site, on which the framework can keep its nodes in ZooKeeper and run its workers as `nobody`. */
+function siteText() {
+    const { config } = parse(stackText(10));
+    const site = config["pulumi-mesos:site"];
+    site.zookeeper.root = "shared";
+    site.frameworks.tester.users.push("nobody");
+    return stringify({ config });
+}
+
+async function readOutputs({ dir, env }) {
+    const { pulumi } = await engine();
+    const args = ["stack", "output", "--show-secrets", "--json", "--stack", "lab"];
+    return JSON.parse(execFileSync(pulumi, args, { cwd: dir, env, encoding: "utf8" }));
 }
 
 /**
@@ -62,7 +65,7 @@ function startInstance(dir, site, { name, port, workers }) {
     const config = {
         name,
         masters: `zk://${servers}/mesos`,
-        zookeeper: `zk://${servers}${ZK_PATH}-${name}`,
+        zookeeper: `zk://${servers}/workqueue-${name}`,
         principal: "tester",
         secretFile: join(dir, "secret"),
         role: "tests",
@@ -120,7 +123,7 @@ async function makeflow(project, tasks, { port, byHand = 0 }) {
     );
     const started = on(
         MANAGER,
-        `cd ${dir}; OMPI_MCA_ess_singleton_isolated=1 makeflow -T wq -N ${project} -C ${catalog} -p ${port} dag >log 2>&1 & echo $! >/root/bench/pid; wait $!; ls out | wc -l`,
+        `cd ${dir}; OMPI_MCA_ess_singleton_isolated=1 makeflow -T wq -N ${project} -C ${catalog} -p ${port} dag >log 2>&1; ls out | wc -l`,
     );
     if (byHand > 0) {
         const command = `work_queue_worker -t 30 --single-shot --cores 1 --memory 64 --disk 100 ${addressOf(settings, MANAGER)} ${port}`;
@@ -154,15 +157,11 @@ async function simulated() {
     return JSON.parse(output.trim().split("\n").at(-1));
 }
 
-export async function workqueue() {
-    const site = await siteOutputs();
-    const sim = await simulated();
-    note(`workqueue: ${AGENTS} offers cost ${round(sim.firstCpuMs / 1000)} CPU s, ${sim.launched} workers launched`);
-    execFileSync(process.execPath, [join(projectDir, "build.mjs"), "programs"]);
+async function measureOnHosts(project) {
+    const site = await readOutputs(project);
     await prepare();
-    const dir = mkdtempSync(join(tmpdir(), "bench-workqueue-"));
+    const dir = scratch("workqueue");
     let framework;
-    let kills;
     const [mesos, hand, firsts] = [[], [], []];
     try {
         framework = startInstance(dir, site, { name: "bench", port: STATUS_PORT, workers: WORKERS });
@@ -183,16 +182,18 @@ export async function workqueue() {
         let port = STATUS_PORT;
         const parts = { on, until, makeflow, manager: MANAGER, agents: WORKING, catalog };
         const start = () => startInstance(dir, site, { name: "kills", port: ++port, workers: WORKERS });
-        kills = await recovery({ ...parts, start, askMaster: (path) => askMaster(site, path) });
+        const kills = await recovery({ ...parts, start, askMaster: (path) => askMaster(site, path) });
+        return { mesos, hand, firsts, kills };
     } finally {
         framework?.kill();
-        rmSync(dir, { recursive: true, force: true });
-        await on(CATALOG, "systemctl stop bench-catalog 2>/dev/null; true");
-        await on(
-            MANAGER,
-            'p=$(cat /root/bench/pid); [ "$(cat /proc/$p/comm 2>/dev/null)" != makeflow ] || kill $p; sleep 1; rm -rf /root/bench',
-        );
     }
+}
+
+export async function workqueue() {
+    const sim = await simulated();
+    note(`workqueue: ${AGENTS} offers cost ${round(sim.firstCpuMs / 1000)} CPU s, ${sim.launched} workers launched`);
+    execFileSync(process.execPath, [join(projectDir, "build.mjs"), "programs"]);
+    const { mesos, hand, firsts, kills } = await onFreshSite(siteText(), measureOnHosts);
     const overhead = ratio(middle(mesos), middle(hand));
     const first = middle(firsts);
     const perSec = Math.floor(AGENTS / (sim.firstCpuMs / 1000));
