@@ -1,4 +1,4 @@
-# The tiers that `npm test` leaves out, in shares, and the benchmark, once a week. CONTRIBUTING.md describes them.
+# Once a week, runs the benchmark and the tiers that `npm test` leaves out. CONTRIBUTING.md describes them.
 name: long
 on:
     schedule:

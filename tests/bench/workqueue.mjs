@@ -1,5 +1,5 @@
-// Work Queue through Mesos beside workers started by hand, and what an offer costs the framework. A lab of its own, as for the
-// part `lab`; the framework runs here, under the principal "tester".
+// Compares Work Queue on Mesos with workers started by hand, and measures what an offer costs the framework. The site runs in the
+// benchmark's own lab; the framework runs on this machine, as the principal "tester".
 import { execFileSync, spawn } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -40,7 +40,7 @@ async function prepare() {
     await on(MANAGER, "mkdir -p /root/bench");
 }
 
-/** The lab's site, on which the framework can keep its nodes in ZooKeeper and run its workers as `nobody`. */
+/** The lab's site, changed so that the framework can keep its nodes in ZooKeeper and run its workers as `nobody`. */
 function siteText() {
     const { config } = parse(stackText(10));
     const site = config["pulumi-mesos:site"];
