@@ -60,8 +60,21 @@ const frameworkSchema = z
             "Let the framework reserve resources and create volumes in its roles, and release its own.",
             true,
         ),
+        viewTasks: booleanField(
+            "Let the framework read its tasks from the masters, as mesos-compose does. Mesos grants this by user, so it also sees other frameworks of its `users`.",
+            false,
+        ),
     })
     .describe("A framework's principal and its rights. Its secret is generated.");
+
+const readerSchema = z
+    .strictObject({
+        agents: booleanField(
+            "Also let it read the agents' containers and metrics. Agents restart in place to learn its secret.",
+            true,
+        ),
+    })
+    .describe("A principal that can only read frameworks, tasks, roles and metrics. Its secret is generated.");
 
 /** The schemas of the fields of `workloads`. Each workload adds its own to this interface. */
 // eslint-disable-next-line @typescript-eslint/no-empty-object-type
@@ -107,6 +120,10 @@ const fieldsBeforeWorkloads = {
     pools: z.record(z.string(), poolSchema).default({}).describe("Agent pools by name."),
     autoscaler: autoscalerSchema.optional(),
     frameworks: z.record(z.string(), frameworkSchema).default({}).describe("Frameworks by principal."),
+    readers: z
+        .record(z.string(), readerSchema)
+        .default({})
+        .describe("Read-only principals by name, for proxies and dashboards."),
     marathon: marathonSchema.optional(),
     metronome: metronomeSchema.optional(),
     loadBalancer: loadBalancerSchema.optional(),

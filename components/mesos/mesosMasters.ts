@@ -36,7 +36,7 @@ export class MesosMasters extends SitePart implements IMesosMasters {
         const draft = draftOf(zookeeper, "zookeeper");
         draft.addSection("masters", this.origin, { ...fields, members: draft.addHosts(hosts) });
         draft.setDefaultCluster(name);
-        this.#frameworks = args.frameworks;
+        this.#frameworks = { ...args.frameworks, ...args.readers };
     }
 
     /** The operator API with its credential, when the masters serve: `new MesosQuota("q", { ...masters.api, role })`. */
@@ -44,7 +44,7 @@ export class MesosMasters extends SitePart implements IMesosMasters {
         return this.outputs.masters();
     }
 
-    /** Secrets of the frameworks, by principal. */
+    /** Secrets of the frameworks and readers, by principal. */
     public get frameworks(): Readonly<Record<string, { readonly secret: pulumi.Output<string> }>> {
         return this.outputs.frameworks(this.#frameworks);
     }

@@ -29,6 +29,7 @@ const settingNames = [
     "distribution",
     "domain",
     "frameworks",
+    "readers",
     "nodejs",
     "secrets",
     "ssh",

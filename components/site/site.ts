@@ -4,6 +4,7 @@ import type { MastersArgs, RouteArgs } from "../../provider/sdk";
 import type { HostSetupPlan, SchedulerPlan, SitePlan } from "../../site";
 import { findLeavingServers } from "../../site/deployed/leaving";
 import { findAbsentHosts, keepMembers, listElasticPools } from "../../site/plan/elastic";
+import { declaredPrincipals, principalSecret } from "../../site/plan/principals";
 import { routeTo, routeToScheduler } from "../../site/plan/routes";
 import { listServices } from "../../site/plan/services";
 import type { WorkPlan } from "../../site/plan/work";
@@ -93,7 +94,7 @@ export class Site<P extends Pool = Pool> {
     public readonly operator: { readonly principal: string; readonly secret: pulumi.Output<string> };
     /** Certificates of the site's own authority, PEM; empty if it has none. */
     public readonly authorities: pulumi.Output<string>;
-    /** Secrets of the frameworks, by principal. */
+    /** Secrets of the frameworks and readers, by principal. */
     public readonly frameworks: Readonly<Record<string, { readonly secret: pulumi.Output<string> }>>;
     public readonly workloads: WorkloadOutputs;
 
@@ -164,7 +165,7 @@ export class Site<P extends Pool = Pool> {
         this.operator = { principal: plan.operator.principal, secret: this.secrets.value(plan.operator.secret) };
         this.authorities = certificates?.trusted ?? pulumi.output("");
         this.frameworks = Object.fromEntries(
-            plan.frameworks.map(({ principal, secret }) => [principal, { secret: this.secrets.value(secret) }]),
+            declaredPrincipals(site.site).map((name) => [name, { secret: this.secrets.value(principalSecret(name)) }]),
         );
     }
 

@@ -1,4 +1,4 @@
-/** `frameworks` and `authentication`: principals, their roles and users. */
+/** `frameworks`, `readers` and `authentication`: principals, their roles and users. */
 import { formatPath } from "../fieldPath";
 import { agentPrincipal, mesosDnsPrincipal, monitorPrincipal, operatorPrincipal } from "../plan/principals";
 import type { SiteConfig } from "../schema";
@@ -6,9 +6,7 @@ import { listNeeds } from "../workloads/workload";
 import { checkName, checkRoleName } from "./names";
 import type { CheckInput, Report } from "./report";
 
-function checkFramework(site: SiteConfig, principal: string, createdUsers: ReadonlySet<string>, report: Report): void {
-    const { roles = [], users = [] } = site.frameworks[principal] ?? {};
-    const path = formatPath(["frameworks", principal]);
+function checkPrincipalName(site: SiteConfig, principal: string, path: string, report: Report): void {
     checkName("PRINCIPAL_NAME", path, principal, report);
     const reserved = [operatorPrincipal, agentPrincipal];
     if (site.monitoring !== undefined) reserved.push(monitorPrincipal);
@@ -18,6 +16,23 @@ function checkFramework(site: SiteConfig, principal: string, createdUsers: Reado
             value: principal,
             allowed: `anything but ${reserved.join(", ")}`,
         });
+}
+
+function checkReader(site: SiteConfig, principal: string, report: Report): void {
+    const path = formatPath(["readers", principal]);
+    checkPrincipalName(site, principal, path, report);
+    if (Object.hasOwn(site.frameworks, principal))
+        report.addError("PRINCIPAL_TAKEN", path, "is also the principal of a framework", {
+            value: principal,
+            allowed: "a name that is not under `frameworks`",
+            fix: "rename the reader; to let a framework read its tasks, set its `viewTasks: true`",
+        });
+}
+
+function checkFramework(site: SiteConfig, principal: string, createdUsers: ReadonlySet<string>, report: Report): void {
+    const { roles = [], users = [] } = site.frameworks[principal] ?? {};
+    const path = formatPath(["frameworks", principal]);
+    checkPrincipalName(site, principal, path, report);
     roles.forEach((role, index) => checkRoleName(`${path}.roles[${index}]`, role, report));
     users.forEach((user, index) => {
         if (!createdUsers.has(user))
@@ -49,10 +64,11 @@ function checkAuthentication({ authentication }: SiteConfig, report: Report): vo
         );
 }
 
-/** Checks `frameworks` and `authentication`. */
+/** Checks `frameworks`, `readers` and `authentication`. */
 export function checkFrameworks({ site }: CheckInput, report: Report): void {
     const poolUsers = Object.values(site.pools).flatMap(({ users }) => users.map(({ name }) => name));
     const createdUsers = new Set(["root", "nobody", ...poolUsers, ...listNeeds(site, "createdUsers")]);
     for (const principal of Object.keys(site.frameworks)) checkFramework(site, principal, createdUsers, report);
+    for (const principal of Object.keys(site.readers)) checkReader(site, principal, report);
     checkAuthentication(site, report);
 }

@@ -23,15 +23,7 @@ import { plainFlags, registryFiles } from "./mesosSecrets";
 import { executorFlags, tlsEnvironment, tlsFiles } from "./mesosTls";
 import { mesosUnitFiles } from "./mesosUnit";
 import { agentPaths as paths } from "./paths";
-import {
-    agentAcls,
-    agentPrincipal,
-    executorKeySecret,
-    hasMonitorPrincipal,
-    mesosCredential,
-    monitorPrincipal,
-    operatorPrincipal,
-} from "./principals";
+import { agentAcls, agentHttpPrincipals, agentPrincipal, executorKeySecret, mesosCredential } from "./principals";
 import { secretMark } from "./secrets";
 import type { AgentService, HostSpec, ManagedFile, Preflight } from "./types";
 import { mesosZkUrl } from "./zookeeper";
@@ -125,13 +117,12 @@ function sharedFiles(
 ): Record<string, ManagedFile> {
     const registries = registryFiles(pool);
     const { authentication } = site;
-    const httpPrincipals = [operatorPrincipal, ...(hasMonitorPrincipal(site) ? [monitorPrincipal] : [])];
     return {
         [paths.master]: managedFile(mesosZkUrl(site, servers), "0600"),
         [paths.acls]: managedFile(agentAcls(site)),
         ...(authentication.agents && { [paths.credential]: jsonFile(mesosCredential(agentPrincipal)) }),
         ...(authentication.http && {
-            [paths.httpCredentials]: jsonFile({ credentials: httpPrincipals.map(mesosCredential) }),
+            [paths.httpCredentials]: jsonFile({ credentials: agentHttpPrincipals(site).map(mesosCredential) }),
         }),
         ...(authentication.executors && { [paths.executorKey]: managedFile(secretMark(executorKeySecret), "0600") }),
         ...registries,

@@ -35,13 +35,27 @@ export const hasMonitorPrincipal = ({ monitoring, authentication }: SiteConfig):
 const hasMesosDnsPrincipal = ({ authentication, discovery }: SiteConfig): boolean =>
     authentication.http !== false && discovery?.mesosDns !== undefined;
 
+/** The principals that the stack file names. */
+export const declaredPrincipals = ({ frameworks, readers }: SiteConfig): string[] =>
+    Object.keys({ ...frameworks, ...readers });
+
+const agentReaders = ({ readers }: SiteConfig): string[] =>
+    Object.keys(readers).filter((principal) => readers[principal]?.agents);
+
+/** Every principal that can log in to an agent. */
+export const agentHttpPrincipals = (site: SiteConfig): string[] => [
+    operatorPrincipal,
+    ...(hasMonitorPrincipal(site) ? [monitorPrincipal] : []),
+    ...agentReaders(site),
+];
+
 /** Every principal with a credential at the masters. */
 export const masterPrincipals = (site: SiteConfig): string[] => [
     operatorPrincipal,
     agentPrincipal,
     ...(hasMonitorPrincipal(site) ? [monitorPrincipal] : []),
     ...(hasMesosDnsPrincipal(site) ? [mesosDnsPrincipal] : []),
-    ...Object.keys(site.frameworks),
+    ...declaredPrincipals(site),
 ];
 
 /** Secrets of Mesos and ZooKeeper. Those of existing servers are given, not generated. */
@@ -61,7 +75,7 @@ export function principalSecrets(site: SiteConfig): SecretPlan[] {
         ...(hasMesosDnsPrincipal(site) ? [planPrincipal(mesosDnsPrincipal)] : []),
         { name: executorKeySecret, length: 64 },
         ...(hasMonitorPrincipal(site) ? [planPrincipal(monitorPrincipal)] : []),
-        ...Object.keys(site.frameworks).map(planPrincipal),
+        ...declaredPrincipals(site).map(planPrincipal),
     ];
 }
 
@@ -145,6 +159,19 @@ function operatorAcls(site: SiteConfig, rights: Rights, isAuthenticated: boolean
     return acls;
 }
 
+/** Readers cannot view executors, flags or sandboxes, which may hold secrets. */
+function addReaderAcls(acls: Acls, readers: readonly string[], views: readonly string[], paths: Entity): void {
+    for (const reader of readers) {
+        const principals = entities(reader);
+        for (const action of views) acls[action]?.push({ principals, users: anybody });
+        acls["view_roles"]?.push({ principals, roles: anybody });
+        acls["get_endpoints"]?.push({ principals, paths });
+    }
+}
+
+/** Mesos shows a task only to those who may view its framework too. */
+const taskViews = ["view_frameworks", "view_tasks"];
+
 /** One ACL a line, so that a diff shows each right that is granted or revoked. */
 export function formatAcls(acls: Acls): string {
     const blocks = Object.entries(acls)
@@ -177,10 +204,12 @@ export function masterAcls(site: SiteConfig): string {
             addAcl(action, { principals, users: anybody });
         addAcl("view_roles", { principals, roles: anybody });
     }
-    for (const [principal, { roles, users, reserve }] of Object.entries(frameworks)) {
+    addReaderAcls(acls, Object.keys(site.readers), taskViews, entities("/metrics/snapshot"));
+    for (const [principal, { roles, users, reserve, viewTasks }] of Object.entries(frameworks)) {
         const principals = entities(principal);
         addAcl("register_frameworks", { principals, roles: entities(...roles) });
         addAcl("run_tasks", { principals, users: entities(...users) });
+        if (viewTasks) for (const action of taskViews) addAcl(action, { principals, users: entities(...users) });
         const reservable = roles.filter((role) => role !== "*");
         if (!reserve || reservable.length === 0) continue;
         for (const action of ["reserve_resources", "create_volumes", "resize_volumes"])
@@ -209,14 +238,14 @@ export function frameworkPrincipals(acls: string): string[] {
 }
 
 /**
- * ACLs of the agents: the operator's rights. Mesos itself lets executors access their own containers.
+ * ACLs of the agents: the rights of the operator and of readers. Mesos itself lets executors access their own containers.
  *
  * An agent also asks whether a task may run, which its master has already checked. It allows all tasks, so that a new
  * framework restarts the masters and not every agent.
  */
 export function agentAcls(site: SiteConfig): string {
-    return formatAcls({
-        ...operatorAcls(site, agentRights, site.authentication.http !== false),
-        run_tasks: [{ principals: anybody, users: anybody }],
-    });
+    const acls = operatorAcls(site, agentRights, site.authentication.http !== false);
+    const paths = entities("/containers", "/metrics/snapshot", "/monitor/statistics");
+    addReaderAcls(acls, agentReaders(site), [...taskViews, "view_containers"], paths);
+    return formatAcls({ ...acls, run_tasks: [{ principals: anybody, users: anybody }] });
 }

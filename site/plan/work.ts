@@ -206,10 +206,11 @@ export function planWork(
 ): { readonly work: WorkPlan } | { readonly issues: readonly Issue[] } {
     const report = new WorkReport();
     const { state } = sources;
+    const generated = plan.secrets.filter(({ given }) => given !== true).map(({ name }) => name);
     const values = {
         config: (name: string) => sources.config(name),
         numberText: (name: string) => sources.numberText?.(name),
-        hasSecret: (name: string) => sources.hasSecret(name),
+        hasSecret: (name: string) => generated.includes(name) || sources.hasSecret(name),
         secretMark,
         deployed: state && {
             definition: (id: string, withSecrets: boolean) => findDeployedDefinition(state, id, withSecrets),

@@ -166,6 +166,18 @@ test("bad definitions are refused before anything is touched", () => {
     write("apps/shop/web.json", { ...web, cmd: "serve --fast" });
 });
 
+test("an app gets a secret that the same run generates", async () => {
+    stack.declare({ ...site, readers: { proxy: {} } });
+    write("apps/shop/api.json", { ...api, env: { PASSWORD: "${secret:principal-proxy}" } });
+    expect(stack.preview()).toMatchObject({ ok: true });
+    const { text } = stack.up();
+    const { PASSWORD } = (await live("/shop/api"))["env"] as { PASSWORD: string };
+    expect(PASSWORD).toHaveLength(32);
+    expect(stack.readFile("bm4", "/etc/mesos/agent-http-credentials.json")).toContain(PASSWORD);
+    expect(stack.pulumi("stack", "output", "-s", "test", "--show-secrets", "frameworks").text).toContain(PASSWORD);
+    expect(text + stack.pulumi("stack", "export", "-s", "test").text).not.toContain(PASSWORD);
+});
+
 test("what leaves the folders leaves Marathon; destroy leaves nothing", async () => {
     rmSync(join(stack.dir, "apps", "shop", "stranger.json"));
     expect(stack.up().text).toContain("1 deleted");

@@ -217,6 +217,20 @@ const others: Row[] = [
         "the site itself uses this principal",
     ],
     [
+        "a reader with the operator's name",
+        { readers: { operator: {} } },
+        "PRINCIPAL_RESERVED",
+        "readers.operator",
+        "the site itself uses this principal",
+    ],
+    [
+        "a reader that is a framework",
+        { readers: { a: {} }, frameworks: { a: {} } },
+        "PRINCIPAL_TAKEN",
+        "readers.a",
+        "is also the principal of a framework",
+    ],
+    [
         "a principal with a dot",
         { frameworks: { "a.b": {} } },
         "PRINCIPAL_NAME",

@@ -44,6 +44,18 @@ test("a site without work has an empty plan", () => {
     expect(good({})).toMatchObject({ items: [], jobs: [], quotas: [], secrets: [] });
 });
 
+test("apps and jobs can name the secrets that the site generates", () => {
+    const env = { PASSWORD: "${secret:principal-proxy}" };
+    write("apps/proxy.json", { id: "/proxy", cmd: "serve", env });
+    write("jobs/count.json", { id: "count", run: { ...run, env } });
+    const site = { marathon, metronome, apps: ["apps"], jobs: ["jobs"] };
+    expect(good({ ...site, readers: { proxy: {} } }).secrets).toEqual(["principal-proxy"]);
+    expect(codes(site)).toEqual([
+        "FILE_VALUE_MISSING apps/proxy.json/env/PASSWORD",
+        "FILE_VALUE_MISSING jobs/count.json/run/env/PASSWORD",
+    ]);
+});
+
 test("reads apps and jobs from folders, sorted and with the stack's values", () => {
     write("apps/shop/web.yaml", 'id: /shop/web\ncmd: serve ${config:version}\nenv: { DB: "u:${secret:db}@h" }\n');
     write("apps/all.json", {
