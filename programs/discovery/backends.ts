@@ -1,5 +1,6 @@
 /** Decides which ports of which apps the load balancer serves, and where. */
 import { type BalancedPort, type LabelFinding, readBalancerLabels } from "../../clients/marathon/balancer/labels";
+import { type CheckOptions, DEFAULT_CHECK } from "../../clients/marathon/balancer/ports";
 import { addressOfPort } from "./endpoints";
 import type { Service, Task } from "./services";
 import type { BalancerSettings } from "./settings";
@@ -20,8 +21,7 @@ export interface Backend extends BalancedPort {
     readonly name: string;
     /** Those of its host names and paths that no other app has. */
     readonly routes: readonly Route[];
-    /** Path of the health check. */
-    readonly check: string | undefined;
+    readonly check: (CheckOptions & { readonly path: string }) | undefined;
     readonly servers: readonly Server[];
     /** They get requests only when no other server is left. */
     readonly spares: readonly Server[];
@@ -78,12 +78,13 @@ export class BackendList {
             const port = this.claimPort(wanted.port, app) ? wanted.port : undefined;
             if (routes.length === 0 && port === undefined) continue;
             const check = mode === "http" ? checks[index] : undefined;
+            const options = service.checkOptions?.[index] ?? DEFAULT_CHECK;
             this.backends.push({
                 ...wanted,
                 name: `${app.slice(1).replaceAll("/", "_")}_${index}`,
                 port,
                 routes,
-                check: check !== undefined && isSafeCheck(check) ? check : undefined,
+                check: check !== undefined && isSafeCheck(check) ? { ...options, path: check } : undefined,
                 servers: listServers(tasks, index),
                 spares: listServers(starting, index),
             });

@@ -5,6 +5,7 @@ import { promisify } from "node:util";
 import { dirname } from "node:path";
 import { listGroups } from "../../clients/marathon/balancer/labels";
 import { firstLine } from "../../common/errors";
+import { maskSecrets } from "../../common/masking";
 import { type HaproxyConfig, listBoundPorts, renderHaproxy } from "./haproxy";
 import { reloadHaproxy } from "./haproxyMaster";
 import { adaptToVersion, readHaproxyVersion } from "./haproxyVersion";
@@ -33,6 +34,14 @@ function writeDraft(path: string, text: string): string {
 const replaceFile = (path: string, text: string): void => renameSync(writeDraft(path, text), path);
 
 const readIfExists = (path: string): string => (existsSync(path) ? readFileSync(path, "utf8") : "");
+
+/** HAProxy prints notices and warnings before its alerts, which may quote the hash of a password. */
+function explainRefusal(stderr: string, config: string): string {
+    const hashes = config.match(/(?<=^ {4}user \S+ password )\S+/gm) ?? [];
+    const lines = maskSecrets(stderr, hashes).trim().split("\n");
+    const alerts = lines.flatMap((line) => /^\[ALERT\].*? : (.*)/.exec(line)?.[1] ?? []);
+    return (alerts.length > 0 ? alerts : lines).slice(0, 3).join("; ");
+}
 
 interface Refusal {
     readonly text: string;
@@ -155,10 +164,10 @@ export class Balancer {
     private async validateConfig(text: string): Promise<void> {
         const file = writeDraft(this.paths.file, text);
         try {
-            await runProgram(this.paths.program, ["-c", "-q", "-f", file]);
+            await runProgram(this.paths.program, ["-c", "-f", file]);
         } catch (error) {
             const { stderr = "" } = error as { stderr?: string };
-            const reason = stderr.trim().split("\n").slice(0, 3).join("; ");
+            const reason = explainRefusal(stderr, text) || firstLine(error);
             throw new Error(`HAProxy refuses its configuration: ${reason}`, { cause: error });
         }
     }

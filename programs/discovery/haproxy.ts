@@ -79,8 +79,21 @@ function renderRestrictions(backend: Backend, { tls }: BalancerSettings): string
 
 const hashText = (text: string): string => createHash("sha256").update(text).digest("hex").slice(0, 12);
 
+/** HAProxy refuses a whole configuration for one timeout of more than 24 days. */
+const MAX_CHECK_SEC = 86_400;
+
+/** By default, HAProxy would send HTTP/1.0 without a host, and wait only for the interval between two checks. */
+function renderCheck({ check }: Backend): string[] {
+    if (check === undefined) return [];
+    return [
+        `    option httpchk GET ${check.path}`,
+        `    http-check send ver HTTP/1.1 hdr Host ${check.isLocal ? "127.0.0.1" : "%[bc_dst]"}:%[bc_dst_port]`,
+        `    timeout check ${Math.min(Math.max(1, Math.ceil(check.timeoutSec)), MAX_CHECK_SEC)}s`,
+    ];
+}
+
 function renderBackend(backend: Backend, settings: BalancerSettings): string[] {
-    const { name, mode, balance, check, servers, spares, isSticky, usesHsts } = backend;
+    const { name, mode, balance, servers, spares, isSticky, usesHsts } = backend;
     // The cookie depends on the task only, so that it holds after a reload and at the other load balancers.
     const renderServer = (server: Server): string =>
         `    server ${server.name} ${server.address}:${server.port} check${isSticky ? ` cookie ${hashText(server.name)}` : ""}`;
@@ -93,7 +106,7 @@ function renderBackend(backend: Backend, settings: BalancerSettings): string[] {
         ...(usesHsts ? [`    http-response set-header Strict-Transport-Security max-age=${HSTS_SEC}`] : []),
         // Apps that share a host name must not share the cookie.
         ...(isSticky ? [`    cookie task_${hashText(name)} insert indirect nocache httponly`] : []),
-        ...(check === undefined ? [] : [`    option httpchk GET ${check}`]),
+        ...renderCheck(backend),
         ...servers.map(renderServer),
         ...(spares.length === 0 ? [] : ["    option allbackups"]),
         // A spare must be up before Marathon has found it healthy and has ended the task that it replaces.

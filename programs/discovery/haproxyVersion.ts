@@ -7,6 +7,14 @@ export function readHaproxyVersion(program: string): string {
     return status === 0 ? stdout : "";
 }
 
-/** Versions before 2.6 may not know the option. Without it, a reload closes the idle connections of clients. */
-export const adaptToVersion = (config: string, version: string): string =>
-    /version 2\.[0-5]\b/.test(version) ? config.replaceAll("    option idle-close-on-response\n", "") : config;
+export function adaptToVersion(config: string, version: string): string {
+    if (!/version 2\.[0-5]\b/.test(version)) return config;
+    // Versions before 2.6 may not know these. Without the option, a reload closes the idle connections of clients.
+    const adapted = config
+        .replaceAll("    option idle-close-on-response\n", "")
+        .replace(/ hdr Host \S+:%\[bc_dst_port\]$/gm, " hdr Host 127.0.0.1");
+    // Before 2.2, the headers of a check follow its version.
+    return /version 2\.[01]\b/.test(version)
+        ? adapted.replaceAll("\n    http-check send ver HTTP/1.1 hdr Host ", String.raw` HTTP/1.1\r\nHost:\ `)
+        : adapted;
+}

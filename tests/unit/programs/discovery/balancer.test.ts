@@ -44,7 +44,7 @@ const app = (name: string, servicePort: number, server: Server): object => ({
     tasks: [{ id: `${name}.1`, host: "127.0.0.1", state: "TASK_RUNNING", ports: [portOf(server)] }],
 });
 
-describeWithHaproxy("a service port that another program has", () => {
+describeWithHaproxy("the balancer", () => {
     const folder = mkdtempSync(join(tmpdir(), "balancer-"));
     const paths = { file: join(folder, "haproxy.cfg"), socket: join(folder, "master.sock"), program };
     const lines: string[] = [];
@@ -57,10 +57,10 @@ describeWithHaproxy("a service port that another program has", () => {
         servers.push(server);
         return server;
     };
-    const createBalancer = (): Balancer =>
+    const createBalancer = (address = "127.0.0.1"): Balancer =>
         new Balancer(
             {
-                address: "127.0.0.1",
+                address,
                 group: "external",
                 httpPort,
                 healthPort,
@@ -98,7 +98,7 @@ describeWithHaproxy("a service port that another program has", () => {
         rmSync(folder, { recursive: true });
     });
 
-    test("is left out and reported; the other apps are served and updated, also after a restart", async () => {
+    test("a port of another program is left out and reported; the other apps are served and updated, also after a restart", async () => {
         const [oldA, newA, b] = [await start("old a"), await start("new a"), await start("b")];
         const other = await start("another program", portB);
         const balancer = createBalancer();
@@ -168,5 +168,54 @@ describeWithHaproxy("a service port that another program has", () => {
         await balancer.updateConfig(services);
         expect(lines.at(-2)).toContain(`/c: port ${port} is already used by another program`);
         expect(await get(httpPort, "c.example.org")).toBe("b");
+    });
+
+    test("serves the tasks that pass their check as Marathon or Mesos sends it", async () => {
+        const passed: string[] = [];
+        const startTask = async (name: string, check: object, host: string, delayMs = 0): Promise<object> => {
+            const server = createServer(({ url, headers, socket }, response) => {
+                if (url === "/") return void response.end(name);
+                const isRight = url === "/health" && headers.host === `${host}:${portOf(server)}`;
+                setTimeout(() => {
+                    if (isRight && !socket.destroyed) passed.push(name);
+                    response.writeHead(isRight ? 200 : 400).end();
+                }, delayMs).unref();
+            });
+            servers.push(server);
+            await new Promise<void>((resolve) => server.listen(0, "127.0.0.2", resolve));
+            const task = {
+                id: name,
+                host: "127.0.0.2",
+                ports: [portOf(server)],
+                healthCheckResults: [{ alive: true }],
+            };
+            const healthChecks = [{ protocol: "HTTP", path: "/health", ...check }];
+            return { ...app(name, 0, server), healthChecks, tasks: [task] };
+        };
+        const apps = [
+            await startTask("slow", { timeoutSeconds: 9_999_999 }, "127.0.0.2", 2500),
+            await startTask("relative", { path: "health" }, "127.0.0.2"),
+            await startTask("local", { protocol: "MESOS_HTTP" }, "127.0.0.1"),
+            await startTask("failing", { path: "/other" }, "127.0.0.2"),
+        ];
+        await stopHaproxy();
+        createBalancer().writeInitialConfig();
+        await startHaproxy();
+        await createBalancer().updateConfig(parseServices({ apps }));
+        for (const name of ["relative", "local", "slow"]) {
+            await until(() => passed.includes(name));
+            expect(await get(httpPort, `${name}.example.org`)).toBe(name);
+        }
+        await until(async () => (await get(httpPort, "failing.example.org")) === "HTTP 503");
+    }, 30_000);
+
+    test("says why HAProxy refuses a configuration, without the hashes of passwords", async () => {
+        const hash = `$6$pepper$${"a".repeat(86)}`;
+        const labels = { HAPROXY_GROUP: "external", HAPROXY_0_MODE: "http", HAPROXY_0_AUTH: `staff:ada:${hash}` };
+        const services = parseServices({ apps: [{ id: "/a", labels, portDefinitions: [{ port: portA }] }] });
+        // HAProxy quotes a word that it does not know.
+        await expect(createBalancer(`127.0.0.1:1 ${hash} `).updateConfig(services)).rejects.toThrow(
+            /^HAProxy refuses its configuration: .*haproxy.cfg.new:\d+.*unknown keyword '\[secret\]'/,
+        );
     });
 });
