@@ -79,6 +79,7 @@ export async function prepareMachine(settings = readSettings(), { log = say, fur
   await ensureBase(settings, { log });
   // The previous release too, because hosts may return to it.
   const mesos = [await ensureMesosPackage("1.11.0", { log }), await ensureMesosPackage("1.10.0", { log })];
+  if (settings.realMesos) mesos.push(settings.realMesos.file);
   const programs = await ensureStandInPackages({ log });
   await ensureRepository(settings, [...mesos, ...programs, ...schedulers, ...further], { log });
   await offerWheels(settings, listEnvironments().filter(({ isLarge }) => !isLarge), { log });

@@ -1,4 +1,5 @@
 // The settings of the lab, from the environment. The shell scripts beside this file receive the same values as LAB_*.
+import { execFileSync } from "node:child_process";
 import { statSync } from "node:fs";
 import { isAbsolute, join } from "node:path";
 import { Failure } from "../toolchain/steps.mjs";
@@ -6,14 +7,14 @@ import { Failure } from "../toolchain/steps.mjs";
 /** Installed on every host from the start: init, sshd, and Python. */
 const basePackages = [
   "systemd-sysv", "dbus", "libpam-systemd", "openssh-server", "openssh-sftp-server", "iproute2", "iputils-ping",
-  "procps", "python3", "python3-apt", "ca-certificates", "curl", "sudo", "less", "netcat-openbsd",
+  "procps", "python3", "python3-apt", "ca-certificates", "sudo", "less", "netcat-openbsd",
 ];
 
 /** Packages that hosts may install later, besides their dependencies. */
 const repositoryPackages = [
   "libzookeeper-java", "openjdk-17-jre-headless", "zookeeper", "haproxy", "prometheus", "prometheus-node-exporter", "chrony", "rsync",
   "libsvn1", "libapr1", "libcurl4", "libsasl2-2", "libsasl2-modules", "zlib1g", "nodejs", "coop-computing-tools", "age", "git", "python3-boto3",
-  "nftables", "python3-venv",
+  "nftables", "python3-venv", "curl",
   // Marathon's own package depends on these.
   "lsb-release", "unzip",
 ];
@@ -34,7 +35,27 @@ export function readSchedulerFiles(env = process.env) {
   });
 }
 
+/**
+ * The package of a real Mesos or clusterd that the user has named.
+ * @returns {{file: string, isClusterd: boolean, needs: string[]} | undefined} `needs` are its dependencies, and Docker
+ */
+function readRealMesos({ PULUMI_MESOS_LAB_MESOS: file }) {
+  if (!file) return undefined;
+  const refuse = (reason) => new Failure(`PULUMI_MESOS_LAB_MESOS is "${file}": ${reason}; unset it for the lab's own Mesos`);
+  if (!isAbsolute(file) || !file.endsWith(".deb")) throw refuse("must be the absolute path of a .deb file");
+  if (!statSync(file, { throwIfNoEntry: false })?.isFile()) throw refuse("there is no such file");
+  let fields;
+  try {
+    fields = execFileSync("dpkg-deb", ["-W", "--showformat", "${Package},${Depends}", file], { encoding: "utf8", stdio: "pipe" });
+  } catch {
+    throw refuse("it is not a Debian package");
+  }
+  const [name, ...dependencies] = fields.split(",").flatMap((entry) => /[\w.+-]+/.exec(entry)?.[0] ?? []);
+  return { file, isClusterd: /aventer|clusterd/.test(name), needs: [...dependencies, "docker.io", "apparmor"] };
+}
+
 export function readSettings(env = process.env) {
+  const realMesos = readRealMesos(env);
   const dir = env.PULUMI_MESOS_LAB || defaults.dir;
   const net = env.PULUMI_MESOS_LAB_NET || defaults.net;
   if (!/^(\d{1,3}\.){2}\d{1,3}$/.test(net))
@@ -52,7 +73,8 @@ export function readSettings(env = process.env) {
     port: Number(env.PULUMI_MESOS_LAB_PORT || defaults.port),
     suite: env.PULUMI_MESOS_LAB_SUITE || "bookworm",
     basePackages: [...basePackages, ...(env.PULUMI_MESOS_LAB_BAKE ?? "").split(" ").filter(Boolean)],
-    repositoryPackages: [...repositoryPackages, ...(env.PULUMI_MESOS_LAB_PACKAGES ?? "").split(" ").filter(Boolean)],
+    repositoryPackages: [...repositoryPackages, ...(realMesos?.needs ?? []), ...(env.PULUMI_MESOS_LAB_PACKAGES ?? "").split(" ").filter(Boolean)],
+    realMesos,
     el8Python: env.PULUMI_MESOS_LAB_EL8_PYTHON,
     hosts: join(dir, "hosts"),
     // Labs can share one base tree and its packages.

@@ -5,6 +5,7 @@ import { stringify } from "yaml";
 import { asObject, asString } from "../common/json";
 import { listTree } from "../common/listTree";
 import { PROJECT_DIR } from "../common/project";
+import { declareDistribution, mesosDistribution, realMesos } from "./distribution";
 import { describeExamples, type Example, examples, FIRST_EXAMPLES, WORK_FOLDER } from "./examples";
 import { declareRealSchedulers, schedulerSource } from "./schedulers";
 import { LabStackFile } from "./stackFile";
@@ -50,7 +51,7 @@ export class LabSite {
         this.file = join(lab.siteDir, "Pulumi.lab.yaml");
         const schema = relative(lab.siteDir, join(PROJECT_DIR, "schema"));
         const text = readFileSync(join(PROJECT_DIR, "lab", "Pulumi.lab.yaml"), "utf8");
-        this.bareText = lab.localize(text).replace("$schema=../schema", `$schema=./${schema}`);
+        this.bareText = declareDistribution(lab.localize(text)).replace("$schema=../schema", `$schema=./${schema}`);
     }
 
     private readStackFile(): LabStackFile {
@@ -92,6 +93,7 @@ export class LabSite {
     /** Creates the stack file, and adds the examples that are asked for. Otherwise an existing one is left alone. */
     public write({ bare = false, example = [] }: SiteOptions): void {
         const { prefix, hasCgroupV1, say } = this.lab;
+        const distribution = mesosDistribution();
         const isNew = !existsSync(this.file);
         const asked = example.flatMap((name) => [...(examples[name]?.after ?? []), name]);
         const names = [...(isNew && !bare ? FIRST_EXAMPLES : []), ...asked];
@@ -100,7 +102,7 @@ export class LabSite {
         let text = before ?? this.bareText;
         if (isNew || parts.length > 0) {
             const stackFile = this.readStackFile();
-            if (isNew && !hasCgroupV1) {
+            if (isNew && !hasCgroupV1 && distribution.flavour !== "clusterd") {
                 stackFile.add(POSIX_ISOLATION);
                 say(
                     "note: Mesos 1.11 needs cgroup v1 to limit tasks, and this machine lacks it. The agents use POSIX isolation",
@@ -109,6 +111,8 @@ export class LabSite {
             if (parts.length > 0) this.addParts(stackFile, parts);
             text = stackFile.text;
         }
+        if (realMesos() !== undefined && !text.includes(distribution.version ?? distribution.package))
+            say(`warning: the stack file declares another Mesos; to run yours, use ${JSON.stringify(distribution)}`);
         const real = declareRealSchedulers(text, prefix);
         for (const note of real.notes) say(`warning: ${note}`);
         for (const name of names) this.copyFiles(name);

@@ -43,6 +43,12 @@ done
 while :; do
   echo "$(date +%T) $name: power on"
   rc=0
+  # A host chooses its cgroups as a machine does. In v2 it gets only the controllers that this machine does not use in v1.
+  case $(cat "$h/root/etc/kernel/cmdline" 2>/dev/null) in
+  *systemd.unified_cgroup_hierarchy=1*) export SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1 ;;
+  *systemd.legacy_systemd_cgroup_controller=1*) export SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=0 ;;
+  *) unset SYSTEMD_NSPAWN_UNIFIED_HIERARCHY ;;
+  esac
   # No tty, no machined. Container engines need the additional system calls.
   systemd-nspawn -q --boot --directory="$h/root" --machine="$LAB_MACHINE" --hostname="$name" \
     --network-bridge="$LAB_BRIDGE" --register=no --keep-unit --link-journal=no --resolv-conf=off --timezone=off \

@@ -6,6 +6,7 @@ import { fileURLToPath } from "node:url";
 import { Failure, run } from "../../toolchain/steps.mjs";
 import { enterpriseFiles, replacePython } from "../enterprise.mjs";
 import { ensureBase } from "../images.mjs";
+import { hasCgroupV1 } from "../machine.mjs";
 import { addressOf, numberOf } from "../settings.mjs";
 import { publicKeyFile } from "../signing.mjs";
 import { findSystem, prepareSystem, systemSettings } from "../systems.mjs";
@@ -33,6 +34,8 @@ export function hostFiles(settings, name, options = {}) {
     ["etc/systemd/system/lab-cgroups.service", readFileSync(join(texts, "lab-cgroups.service"), "utf8"), 0o644],
     ["usr/local/sbin/lab-cgroups", readFileSync(join(texts, "lab-cgroups"), "utf8"), 0o755],
     ["root/.ssh/authorized_keys", readFileSync(`${settings.key}.pub`, "utf8"), 0o600],
+    // clusterd does not start where both versions of cgroups are mounted.
+    ...(settings.realMesos?.isClusterd && hasCgroupV1() ? [["etc/kernel/cmdline", "systemd.legacy_systemd_cgroup_controller=1\n", 0o644]] : []),
     ...(release ? [["etc/os-release", release, 0o644]] : []),
     ...(hasDnf ? enterpriseFiles(url, options.os) : []),
   ];

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
+import { declareDistribution } from "../../../lab/distribution";
 import { checkAnnounced } from "./announced";
 import { PREFIX } from "./hosts";
 import { copyDir, encryptionSalt, LAB, ROOT } from "./places";
@@ -33,7 +34,7 @@ export function baseSite(): Site {
         .replaceAll("/var/lib/pulumi-mesos/lab/", `${LAB}/`)
         .replaceAll("10.213.0.", `${NET}.`)
         .replaceAll(/\bbm(?=[\d[])/g, PREFIX);
-    return (parse(text) as { config: { "pulumi-mesos:site": Site } }).config["pulumi-mesos:site"];
+    return (parse(declareDistribution(text)) as { config: { "pulumi-mesos:site": Site } }).config["pulumi-mesos:site"];
 }
 
 const marker = (): string => join(copyDir(), ".not-converged");
