@@ -15,6 +15,7 @@ from host_base import ROOT_FILE, must, read_bytes, run, write_file
 from host_holds import holds_lifted, package_lock
 from host_packages import artifact_stamp, has_node, is_artifact_installed, package_manager, package_names, package_versions
 from host_python import can_create_environment, create_environment
+from host_replace import MESOS_FILE, find_other_mesos, replace_deb, units_kept_startable
 from host_units import find_rivals
 
 CACHE = "/var/cache/pulumi-mesos"
@@ -24,11 +25,21 @@ APT_LOCK_SEC = 300
 PACKAGED_UNITS = ["mesos-master.service", "mesos-agent.service", "mesos-slave.service"]
 
 
+def lacks_authorities():
+    """A minimal Debian trusts no certificate authority, so it can fetch nothing over HTTPS."""
+    return package_manager() == "apt" and not os.path.exists("/etc/ssl/certs/ca-certificates.crt")
+
+
 @contextlib.contextmanager
 def installing():
     os.environ.update(LC_ALL="C", DEBIAN_FRONTEND="noninteractive", NEEDRESTART_SUSPEND="1")
     os.umask(0o022)
-    with package_lock(), holds_lifted():
+    with package_lock(), holds_lifted(), units_kept_startable():
+        if lacks_authorities():
+            # A host without package sources may not need them.
+            with contextlib.suppress(RuntimeError, FileNotFoundError):
+                refresh_lists()
+                apt_install("ca-certificates")
         yield
 
 
@@ -37,11 +48,17 @@ def apt_get(*arguments):
     deadline = time.monotonic() + APT_LOCK_SEC
     while True:
         try:
-            return must("apt-get", "-q", "-y", *arguments)
+            # Without a terminal of its own, dpkg writes its reasons to the error output.
+            return must("apt-get", "-q", "-y", "-o", "Dpkg::Use-Pty=0", *arguments)
         except RuntimeError as error:
             if "Could not get lock" not in str(error) or time.monotonic() > deadline:
                 raise
             time.sleep(2)
+
+
+def apt_install(*arguments):
+    return apt_get("-o", "Dpkg::Options::=--force-confdef", "-o", "Dpkg::Options::=--force-confold",
+                   "install", "--no-install-recommends", "--allow-downgrades", *arguments)
 
 
 def refresh_lists():
@@ -68,14 +85,23 @@ def package_argument(package):
     return name + ("=" if package_manager() == "apt" else "-") + package["version"]
 
 
-def run_package_manager(arguments):
-    """Installs packages, also older versions, and disables the units of Mesos that this has enabled."""
+def run_package_manager(arguments, mesos=None, dnf_options=()):
+    """Installs packages, also older versions, and disables the units of Mesos that this has enabled.
+
+    `mesos` is the name of the first package, if that is one of Mesos. It replaces any other."""
     before = find_rivals(PACKAGED_UNITS)
-    if package_manager() == "apt":
-        apt_get("-o", "Dpkg::Options::=--force-confdef", "-o", "Dpkg::Options::=--force-confold",
-                "install", "--no-install-recommends", "--allow-downgrades", *arguments)
+    old = mesos and find_other_mesos(mesos)
+    if package_manager() != "apt":
+        dnf = ["dnf", "-q", "-y", "--setopt=install_weak_deps=False"]
+        if old:
+            # It fails if other packages need the old one, which dnf would remove too.
+            must("rpm", "--erase", "--test", old)
+            must(*dnf, "--setopt=clean_requirements_on_remove=False", "swap", *dnf_options, old, arguments[0])
+        must(*dnf, "install", *dnf_options, *arguments)
+    elif old:
+        replace_deb(old, mesos, arguments, apt_install, CACHE)
     else:
-        must("dnf", "-q", "-y", "--setopt=install_weak_deps=False", "install", *arguments)
+        apt_install(*arguments)
     for name in find_rivals(PACKAGED_UNITS):
         if name not in before and not os.path.exists("/etc/systemd/system/" + name):
             must("systemctl", "-q", "disable", "--now", name)
@@ -85,7 +111,8 @@ def install_packages(packages):
     with installing():
         refresh_lists()
         arguments = [package_argument(package) for package in packages]
-        run_package_manager(arguments)
+        is_mesos = packages[0].get("provides", packages[0]["name"]) == "mesos"
+        run_package_manager(arguments, packages[0]["name"] if is_mesos else None)
     return ["installed " + ", ".join(arguments)]
 
 
@@ -114,7 +141,7 @@ def binary_key(data):
 
 
 def fetch_key(key):
-    with open_url(key["url"]) as answer:
+    with installing() if lacks_authorities() else contextlib.ExitStack(), open_url(key["url"]) as answer:
         data = binary_key(answer.read(1 << 20))
     if read_bytes(key["path"]) == data:
         return []
@@ -138,12 +165,13 @@ def install_package_file(path):
     refresh_lists()  # for its dependencies
     if package_manager() == "apt":
         out = must("dpkg-deb", "-W", "--showformat", "${Package}\n${Version}", path)
-        run_package_manager([path])
+        files, options = must("dpkg-deb", "-c", path), []
     else:
         out = must("rpm", "-qp", "--qf", "%{NAME}\n%{VERSION}-%{RELEASE}", path)
         # Its checksum vouches for it. The signatures of its dependencies are still checked.
-        run_package_manager(["--setopt=localpkg_gpgcheck=False", path])
+        files, options = must("rpm", "-qlp", path), ["--setopt=localpkg_gpgcheck=False"]
     name, version = out.split("\n")[:2]
+    run_package_manager([path], name if MESOS_FILE in files else None, options)
     return {"package": name, "version": version}
 
 

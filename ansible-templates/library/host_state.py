@@ -15,7 +15,7 @@ from host_base import file_state, make_directory, must, os_release, permissions,
 from host_driver import apply_driver, is_driver_outdated
 from host_holds import apply_holds, find_hold_drift
 from host_packages import has_node, is_artifact_installed, package_manager, package_versions
-from host_units import apply_units, find_rivals, is_stale, remove_unit, set_aside, settled_state, stop_rival, take_over, unit_states
+from host_units import apply_units, find_rivals, is_stale, read_stamp, remove_unit, set_aside, settled_state, stop_rival, take_over, unit_states
 from host_volume import mount_volume, release_volume, volume_state
 
 
@@ -124,6 +124,15 @@ def apply_files(request, changes):
     return written
 
 
+def before_installation(request):
+    """A unit that has run keeps its files until its packages are installed, so that it can still start if that fails."""
+    used = {path for name, unit in request.get("units", {}).items() if read_stamp(name) for path in unit["restartOn"]}
+    if not used:
+        return request
+    return dict(request, files={path: want for path, want in request["files"].items()
+                                if path not in used and not path.startswith("/etc/systemd/")})
+
+
 def remove_service(request, changes):
     """Removes units and files. Data directories, users and packages stay on the host."""
     for name in request.get("units", {}):
@@ -164,7 +173,7 @@ def converge(request, phase):
     elif phase == "all":
         replace_units(request, apply_files(request, changes), changes)
     elif phase == "files":
-        apply_files(request, changes)
+        apply_files(before_installation(request), changes)
     elif phase == "units":
         # The files once more: rpm replaces those that a package has too.
         replace_units(request, apply_files(request, changes).union(request.get("written", [])), changes)

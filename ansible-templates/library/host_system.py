@@ -23,6 +23,7 @@ def read_cgroups(root: str = "") -> Dict[str, Any]:
     return {
         "v1": [words[0] for words in read_words(root + "/proc/cgroups") if words[-1:] == ["1"]],
         "v2": [name for words in read_words(root + "/sys/fs/cgroup/cgroup.controllers") for name in words],
+        "hasV2Mount": any(words[2:3] == ["cgroup2"] for words in read_words(root + "/proc/mounts")),
         "systemdVersion": int(systemd.group(1)) if systemd else 0,
     }
 
@@ -110,6 +111,7 @@ def inspect_system(request: Dict[str, Any]) -> Dict[str, Any]:
     name, directory = request.get("ownName"), request.get("haproxyDirectory")
     return {
         "cgroups": read_cgroups() if request.get("cgroups") else None,
+        "hasAgent": os.path.exists("/etc/systemd/system/mesos-agent.service"),
         "unmounted": find_unmounted(request.get("mounts", [])),
         "lacksCurl": bool(request.get("curl")) and shutil.which("curl") is None,
         "ownName": resolve_own_name(name) if name else None,

@@ -103,7 +103,7 @@ def take_over(server, changes):
 def config_digest(request, unit, versions):
     """Digest of all that a unit reads when it starts: the files in `restartOn`, packages and artifacts."""
     parts = [[path, sha256(read_bytes(path) or b"")] for path in sorted(unit["restartOn"])]
-    parts += [[p["name"], versions.get(p["name"])] for p in request.get("packages", [])]
+    parts += [[p["name"], versions.get(p["name"])] for p in request.get("packages", []) if not p.get("isTool")]
     parts += [a["sha256"] for a in request.get("artifacts", [])]
     return sha256(json.dumps(parts).encode())
 

@@ -18,6 +18,7 @@ export interface HostProgram extends Omit<RunOptions, "stdin">, Pick<PythonProgr
 
 /** Each after those that it imports. */
 const CORE = ["host_base", "host_packages", "host_holds", "host_units", "host_volume", "host_driver", "host_state"];
+const FOR_INSTALL = ["host_python", "host_repack", "host_replace"];
 
 const texts = new Map<string, string>();
 
@@ -28,7 +29,7 @@ function readModule(name: string): string {
 }
 
 function listTexts(modules: readonly Module[]): string[] {
-    const names = [...CORE, ...modules.flatMap((name) => (name === "host_install" ? ["host_python", name] : name))];
+    const names = [...CORE, ...modules.flatMap((name) => (name === "host_install" ? [...FOR_INSTALL, name] : name))];
     // The modules share the program's namespace, so they import from the program itself.
     const prelude = `import sys\nsys.modules.update(dict.fromkeys(${JSON.stringify(names)}, sys.modules[__name__]))`;
     return [prelude, ...names.map(readModule)];
