@@ -13,7 +13,15 @@ import type { WorkPlan } from "../../site/plan/work";
 import { protectIf } from "../shared/protection";
 import type { IScheduler } from "../shared/schedulerService";
 import { areVolumesGuarded, declaredDeployment } from "../shared/volumeGuard";
-import { createInOrder, fillDefinition, type RoutedServer, type SecretLookup, serverArgs } from "../shared/work";
+import {
+    afterPools,
+    createInOrder,
+    fillDefinition,
+    type PoolWait,
+    type RoutedServer,
+    type SecretLookup,
+    serverArgs,
+} from "../shared/work";
 import { scopedName } from "../shared/scope";
 
 export interface MarathonWorkArgs {
@@ -24,6 +32,8 @@ export interface MarathonWorkArgs {
     /** Reads the secrets that definitions and `server` name. */
     readonly secret: SecretLookup;
     readonly service: IScheduler;
+    /** @default - changes of pools are not awaited */
+    readonly waitForPools?: PoolWait;
     /**
      * Masters whose agents must have room for the apps and pods; a preview warns otherwise.
      * @default - running agents are not checked: the stack file declares them
@@ -102,7 +112,10 @@ export class MarathonWork extends pulumi.ComponentResource {
             createMarathonItem(
                 item,
                 args,
-                { parent: this, dependsOn: [...service.ready, ...groups, ...dependencies] },
+                {
+                    parent: this,
+                    dependsOn: afterPools(item, args.waitForPools, [...service.ready, ...groups, ...dependencies]),
+                },
                 volumeApps,
             ),
         );

@@ -33,11 +33,12 @@ export interface IAgentPool {
     readonly registered: Promise<void> | undefined;
 }
 
+const rollouts = new WeakMap<pulumi.Resource, Promise<void>>();
+
 export function createAgents(parent: pulumi.Resource, { agents, masters, marathon, site }: AgentPoolArgs): IAgentPool {
     const createAgent = (agent: HostSpec): pulumi.Resource =>
         createHostConfig(agent, site, { parent, dependsOn: masters.ready }, { marathon });
     const first = agents.slice(0, MAX_REGISTRATIONS).map(createAgent);
-    if (agents.length <= MAX_REGISTRATIONS) return { registered: undefined };
     // The check of volumes comes before the other agents are registered, and must not take them for removed.
     for (const agent of agents.slice(MAX_REGISTRATIONS)) declaredDeployment(parent).services.push(agent);
     // Shared by all of the following loops: each takes the next agent.
@@ -46,8 +47,13 @@ export function createAgents(parent: pulumi.Resource, { agents, masters, maratho
         await waitForEnd(previous);
         for (const agent of remaining) await waitForEnd(createAgent(agent));
     };
-    return { registered: Promise.all(first.map(createAfter)).then(() => undefined) };
+    const finished = Promise.all(first.map(createAfter)).then(() => undefined);
+    rollouts.set(parent, finished);
+    return { registered: agents.length > MAX_REGISTRATIONS ? finished : undefined };
 }
+
+/** Resolves when the engine has finished with every agent of the pool. */
+export const waitForAgents = (pool: pulumi.Resource): Promise<void> => rollouts.get(pool) ?? Promise.resolve();
 
 /** Also resolves when the registration fails: the engine then ends the run. */
 async function waitForEnd(resource: pulumi.Resource): Promise<void> {

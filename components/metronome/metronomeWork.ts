@@ -2,7 +2,15 @@ import * as pulumi from "@pulumi/pulumi";
 import { MetronomeJob, MetronomeSchedule } from "../../provider/sdk";
 import type { JobItem } from "../../site/plan/workItems";
 import type { IScheduler } from "../shared/schedulerService";
-import { createInOrder, fillDefinition, type RoutedServer, type SecretLookup, serverArgs } from "../shared/work";
+import {
+    afterPools,
+    createInOrder,
+    fillDefinition,
+    type PoolWait,
+    type RoutedServer,
+    type SecretLookup,
+    serverArgs,
+} from "../shared/work";
 import { scopedName } from "../shared/scope";
 
 export interface MetronomeWorkArgs {
@@ -12,6 +20,8 @@ export interface MetronomeWorkArgs {
     /** Reads the secrets that definitions and `server` name. */
     readonly secret: SecretLookup;
     readonly service: IScheduler;
+    /** @default - changes of pools are not awaited */
+    readonly waitForPools?: PoolWait;
 }
 
 /** Registers one job, and its schedule if it has one. */
@@ -36,7 +46,10 @@ export class MetronomeWork extends pulumi.ComponentResource {
         super("pulumi-mesos:metronome:MetronomeWork", name, {}, opts);
         const { jobs, service } = args;
         createInOrder(jobs, (job, dependencies) =>
-            createMetronomeJob(job, args, { parent: this, dependsOn: [...service.ready, ...dependencies] }),
+            createMetronomeJob(job, args, {
+                parent: this,
+                dependsOn: afterPools(job, args.waitForPools, [...service.ready, ...dependencies]),
+            }),
         );
         this.registerOutputs({});
     }

@@ -70,3 +70,19 @@ export function fillDefinition(definition: JsonObject, secret: SecretLookup): Re
     };
     return fillValue(definition) as Record<string, pulumi.Input<unknown>>;
 }
+
+/** Resolves when the pools with these names have been changed. */
+export type PoolWait = (names: readonly string[]) => Promise<unknown>;
+
+/**
+ * For `dependsOn`: also waits for the pools on which an app or job may run. They stay out of its dependencies, which would list every
+ * agent in the state, and keep the engine from deleting an agent alone.
+ */
+export async function afterPools(
+    { pools = [] }: { readonly pools?: readonly string[] },
+    waitForPools: PoolWait | undefined,
+    dependencies: pulumi.Resource[],
+): Promise<pulumi.Resource[]> {
+    await waitForPools?.(pools);
+    return dependencies;
+}

@@ -13,7 +13,7 @@ import { readMembers } from "../autoscale/members";
 import { HostBackups } from "../backup/hostBackups";
 import { Discovery, LoadBalancer } from "../discovery/discovery";
 import { MarathonWork } from "../marathon/marathonWork";
-import type { AgentPoolArgs, IAgentPool } from "../mesos/agents";
+import { type AgentPoolArgs, type IAgentPool, waitForAgents } from "../mesos/agents";
 import type { IMesosMasters, MesosMastersArgs } from "../mesos/masters";
 import { OperatorSettings } from "../mesos/operatorSettings";
 import { MetronomeFirewall } from "../metronome/metronomeFirewall";
@@ -32,7 +32,7 @@ import type { GivenSecrets } from "../shared/stackConfig";
 import { readSite, readWork, requireOwnKeys, requireSecrets, type SiteSource } from "../shared/stackFile";
 import { readRecorded, stateOf } from "../shared/stackState";
 import { guardVolumes, type VolumeCheck } from "../shared/volumeGuard";
-import { endpointArgs } from "../shared/work";
+import { endpointArgs, type PoolWait } from "../shared/work";
 import { workloadComponents, type WorkloadOutputs, type WorkloadSite } from "../workload";
 import type { IZooKeeperEnsemble, ZooKeeperEnsembleArgs } from "../zookeeper/ensemble";
 import { checkIdentity } from "./identity";
@@ -235,16 +235,22 @@ export class Site<P extends Pool = Pool> {
             service: this.createScheduler("metronome"),
         };
         this.createDiscovery(marathon?.service);
+        const waitForPools: PoolWait = (names) =>
+            Promise.all(names.flatMap((name) => this.pools.get(name) ?? []).map(waitForAgents));
         // The site without a name has these components even if they are empty: they are in people's states.
         const isNamed = findScope(this.layout.owner)?.name !== undefined;
         if (marathon !== undefined && (!isNamed || work.items.length + work.groups.length > 0)) {
             // Apps are compared with the agents of the stack, or with those that the masters report.
             const agents = plan.pools.length === 0 ? { agents: this.mastersArgs() } : {};
             const confirmation = { cluster: plan.cluster, confirmed: plan.confirm === plan.cluster };
-            new MarathonWork(scoped("marathon"), { ...work, ...marathon, ...agents, ...confirmation }, options);
+            new MarathonWork(
+                scoped("marathon"),
+                { ...work, ...marathon, ...agents, ...confirmation, waitForPools },
+                options,
+            );
         }
         if (metronome !== undefined && (!isNamed || work.jobs.length > 0))
-            new MetronomeWork(scoped("metronome"), { ...work, ...metronome }, options);
+            new MetronomeWork(scoped("metronome"), { ...work, ...metronome, waitForPools }, options);
         const site: WorkloadSite = {
             plan: plan.workloads,
             core: { zookeeper: this.zookeeper, masters: this.masters, site: this.context },

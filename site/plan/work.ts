@@ -38,6 +38,8 @@ export interface WorkItem {
     readonly definition: JsonObject;
     /** Names of the items that it depends on. */
     readonly after: readonly string[];
+    /** Pools on which it may run. @default - unknown */
+    readonly pools?: readonly string[];
 }
 
 interface GroupPlan {
@@ -162,11 +164,12 @@ const hasOtherAgents = (site: SiteConfig, kind: "marathon" | "metronome"): boole
 
 function planItems(items: readonly CheckedItem[]): WorkItem[] {
     const ids = items.map(({ definition }) => definition.id);
-    return items.map(({ kind, definition, given }) => ({
+    return items.map(({ kind, definition, given, pools }) => ({
         name: resourceName(definition.id),
         kind,
         id: definition.id,
         definition: given,
+        pools,
         // A dependency on a group is one on everything in it.
         after: dependenciesOf(definition, definition.id).flatMap((needed) =>
             ids.filter((id) => id === needed || id.startsWith(`${needed}/`)).map(resourceName),

@@ -12,6 +12,7 @@ import {
     demandOfPod,
     inspectApp,
     inspectPod,
+    listEligiblePools,
     type MarathonFacts,
 } from "../../clients/marathon/definitions";
 import { checkJobs, inspectJob } from "../../clients/metronome/definitions";
@@ -26,6 +27,8 @@ export interface JobItem {
     readonly schedule?: JsonObject;
     /** Names of the jobs that it depends on. */
     readonly after: readonly string[];
+    /** Pools on which it may run. @default - unknown */
+    readonly pools?: readonly string[];
 }
 
 /** Collects findings as issues of the stack file. */
@@ -76,6 +79,7 @@ function findMisfits(code: string, demand: Demand, agents: readonly Capacity[], 
 /** An app or pod in Marathon's normal form. */
 export interface CheckedItem extends DeclaredApp {
     readonly given: JsonObject;
+    readonly pools: readonly string[];
 }
 
 export function checkItems(
@@ -94,13 +98,12 @@ export function checkItems(
             ({ severity, code }) => severity === "refused" && (areFlagsKnown || !dependsOnFlags.test(code)),
         );
         report.addFindings(source, refused);
-        if (refused.length === 0) {
-            const demand = kind === "app" ? demandOfApp(normal) : demandOfPod(normal);
-            const hasRole = flags.isRoleKnown || given["role"] !== undefined || demand.acceptedRoles !== undefined;
-            const demanded = hasRole ? demand : { ...demand, acceptedRoles: rolesOf(agents) };
-            report.addFindings(source, findMisfits(kind.toUpperCase(), demanded, agents, hasOtherAgents));
-        }
-        return [{ kind, definition: normal, source, given }];
+        if (refused.length > 0) return [{ kind, definition: normal, source, given, pools: [] }];
+        const demand = kind === "app" ? demandOfApp(normal) : demandOfPod(normal);
+        const hasRole = flags.isRoleKnown || given["role"] !== undefined || demand.acceptedRoles !== undefined;
+        const demanded = hasRole ? demand : { ...demand, acceptedRoles: rolesOf(agents) };
+        report.addFindings(source, findMisfits(kind.toUpperCase(), demanded, agents, hasOtherAgents));
+        return [{ kind, definition: normal, source, given, pools: listEligiblePools(demanded, agents) }];
     });
     const together = new Findings();
     checkConflicts(items, together, new Set(), agents.length);
@@ -115,6 +118,7 @@ export function checkItems(
 /** A job in Metronome's normal form. */
 export interface CheckedJobItem extends DeclaredJob {
     readonly given: JsonObject;
+    readonly pools: readonly string[];
 }
 
 export function checkJobItems(
@@ -128,8 +132,9 @@ export function checkJobItems(
         const { findings, normal: job } = inspectJob(given);
         report.addFindings(source, findings);
         const demand = { ...demandOfJob(job, "*"), acceptedRoles: rolesOf(agents) };
-        if (!isRefused(findings)) report.addFindings(source, findMisfits("JOB", demand, agents, hasOtherAgents));
-        return [{ definition: job, source, given }];
+        if (isRefused(findings)) return [{ definition: job, source, given, pools: [] }];
+        report.addFindings(source, findMisfits("JOB", demand, agents, hasOtherAgents));
+        return [{ definition: job, source, given, pools: listEligiblePools(demand, agents) }];
     });
     const sources = new Map<string, string>();
     for (const { definition: job, source } of jobs) {
@@ -147,7 +152,8 @@ export function checkJobItems(
 }
 
 export const planJobs = (jobs: readonly CheckedJobItem[]): JobItem[] =>
-    jobs.map(({ definition, given }) => ({
+    jobs.map(({ definition, given, pools }) => ({
+        pools,
         name: definition.id,
         definition: omitKeys(given, "schedules"),
         schedule: objectsIn(given["schedules"])[0],

@@ -257,3 +257,14 @@ export function checkFit(
     if (agents.length > 0 && demand.instances > 0)
         new FitCheck(code, demand, findings, holder).run(groupAgents(agents));
 }
+
+/** The pools with agents that a scheduler may choose. It goes by roles and constraints, not by what an agent can start. */
+export function listEligiblePools(demand: Demand, agents: readonly Capacity[]): string[] {
+    if (demand.instances === 0) return [];
+    const roles = new Set(demand.acceptedRoles ?? ["*", demand.role]);
+    const matching = demand.constraints.reduce(
+        (groups, constraint) => groups.flatMap((group) => restrictToConstraint(group, constraint)),
+        groupAgents(agents).flatMap((group) => restrictToRoles(group, roles)),
+    );
+    return [...new Set(matching.map(({ pool }) => pool))];
+}

@@ -6,7 +6,7 @@ export { checkConflicts, type DeclaredApp } from "./conflicts";
 export { listOfferedFeatures } from "./containerFeatures";
 export { type ContainerDemand, type Demand, demandOfApp, demandOfJob, demandOfPod, type Resources } from "./demand";
 export { takeDisks } from "./disks";
-export { checkFit } from "./fit";
+export { checkFit, listEligiblePools } from "./fit";
 export { flattenGroup, type GroupSettings } from "./group";
 export { type App, normalizeApp } from "./normalizeApp";
 export { maxExtraInstances } from "./extraInstances";
