@@ -202,6 +202,10 @@ export class HttpMesosClient implements MesosClient, OperatorApi {
         return JSON.parse(body);
     }
 
+    public async findLeader(): Promise<MasterAddress> {
+        return (await this.leaders.findLeader()).master;
+    }
+
     public async readVersion(): Promise<string | undefined> {
         return (await this.leaders.findLeader()).version;
     }

@@ -1,6 +1,7 @@
 /** HTTP connections to one master: a long response with the events, and short calls beside it. */
 import * as http from "node:http";
 import * as https from "node:https";
+import type { Duplex } from "node:stream";
 import { authorizationHeader, type Credential } from "../credential";
 import type { MesosTls } from "../tls";
 import type { Call } from "./messages";
@@ -11,6 +12,11 @@ export interface ConnectionOptions {
     readonly credential?: Credential;
     /** @default - plain text */
     readonly tls?: MesosTls;
+    /**
+     * Opens a connection for one request, with TLS if it gets authorities. Calls then keep their order only if each is awaited.
+     * @default - one direct connection for all calls
+     */
+    readonly connect?: (address: string, port: number, ca: string | undefined) => Duplex;
     /** @default 64 MiB */
     readonly maxRecordBytes?: number;
     /** Time for the answer to a call. @default 10000 */
@@ -64,7 +70,14 @@ export class MasterConnection {
         const headers = { "Mesos-Stream-Id": streamId, "Content-Length": Buffer.byteLength(text) };
         return new Promise((resolve) => {
             const request = this.createRequest(headers, this.agents[this.protocol]);
-            request.setTimeout(callTimeoutMs, () => request.destroy(new Error(`no answer within ${callTimeoutMs} ms`)));
+            // From its turn on the connection, which need not be a socket with time limits of its own.
+            request.once("socket", () => {
+                const timer = setTimeout(
+                    () => request.destroy(new Error(`no answer within ${callTimeoutMs} ms`)),
+                    callTimeoutMs,
+                );
+                request.once("close", () => clearTimeout(timer));
+            });
             this.pendingCalls.add(request);
             request.on("close", () => this.pendingCalls.delete(request));
             request.on("error", (error) => resolve({ status: 0, body: error.message }));
@@ -80,14 +93,17 @@ export class MasterConnection {
     }
 
     private createRequest(headers: http.OutgoingHttpHeaders, agent: http.Agent | false): http.ClientRequest {
-        const { credential, tls } = this.options;
+        const { credential, tls, connect } = this.options;
         const colon = this.master.lastIndexOf(":");
+        const host = this.master.slice(0, colon).replace(/^\[|\]$/g, "");
+        const port = Number(this.master.slice(colon + 1));
         const options: https.RequestOptions = {
-            host: this.master.slice(0, colon).replace(/^\[|\]$/g, ""),
-            port: Number(this.master.slice(colon + 1)),
+            host,
+            port,
             method: "POST",
             path: PATH,
-            agent,
+            agent: connect === undefined ? agent : undefined,
+            createConnection: connect && (() => connect(host, port, this.protocol === "tls" ? tls?.ca : undefined)),
             ca: tls?.ca,
             headers: {
                 "Content-Type": "application/json",

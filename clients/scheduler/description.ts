@@ -16,6 +16,8 @@ export interface FrameworkDescription {
     readonly partitionAware?: boolean;
     /** Further capabilities. @default none */
     readonly capabilities?: readonly Capability[];
+    /** Asks only for offers of the agent with this host name. Masters before 1.11 ignore it. @default - of all agents */
+    readonly onlyAgent?: string;
     readonly webuiUrl?: string;
     readonly hostname?: string;
 }
@@ -42,4 +44,14 @@ export function buildFrameworkInfo(
         webui_url: webuiUrl,
         hostname,
     };
+}
+
+export function buildOfferConstraints({ roles, onlyAgent }: FrameworkDescription): object | undefined {
+    if (onlyAgent === undefined) return undefined;
+    const constraint = {
+        selector: { pseudoattribute_type: "HOSTNAME" },
+        predicate: { text_equals: { value: onlyAgent } },
+    };
+    const groups = [{ attribute_constraints: [constraint] }];
+    return { role_constraints: Object.fromEntries(roles.map((role) => [role, { groups }])) };
 }

@@ -1,7 +1,7 @@
 /** Keeps a framework subscribed at the leading master, as the state machine in `protocol.ts` decides. */
 import { type Backoff, backoffMs } from "./backoff";
 import { type ConnectionOptions, MasterConnection } from "./connection";
-import { buildFrameworkInfo, type FrameworkDescription } from "./description";
+import { buildFrameworkInfo, buildOfferConstraints, type FrameworkDescription } from "./description";
 import { CallFailed, type SubscriptionEnded } from "./errors";
 import type { LeaderDetector } from "./masters";
 import type { Call, Event } from "./messages";
@@ -151,6 +151,7 @@ export class Subscription {
             subscribe: {
                 framework_info: buildFrameworkInfo(framework, credential?.principal, frameworkId),
                 suppressed_roles: [...this.suppressedRoles],
+                offer_constraints: buildOfferConstraints(framework),
             },
         };
         this.connection = new MasterConnection(master, this.options);

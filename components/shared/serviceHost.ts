@@ -2,6 +2,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type ConnectionArgs, HostConfig, type HostConfigArgs } from "../../provider/sdk";
 import { findStateSecret } from "../../site/deployed/leaving";
+import { principalSecret } from "../../site/plan/principals";
 import { listServices } from "../../site/plan/services";
 import type { HostSpec, SitePlan } from "../../site/plan/types";
 import { resourcePrefix } from "../../site/serviceKinds";
@@ -55,6 +56,7 @@ export function createHostConfig(
     declaredDeployment(opts.parent).services.push(spec);
     const { protect, ...args } = spec;
     const { cluster, confirm } = site.plan;
+    const { testTasks } = spec.rollout;
     const dependencies = [...hostDependencies([spec], site), ...opts.dependsOn];
     const service = new HostConfig(
         scopedName(opts.parent, `${resourcePrefix(spec)}-${spec.host}`),
@@ -67,6 +69,7 @@ export function createHostConfig(
             files: fileArgs(spec, site),
             ...operatorArgs(spec, site),
             ...kindArgs,
+            testSecret: testTasks && site.secrets.value(principalSecret(testTasks.principal)),
             formerPassword: site.secrets.formerValue(findStateSecret(spec)),
             awaitsSetup: site.setup?.isPending(spec.host),
             confirmed: confirm === cluster,

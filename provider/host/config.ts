@@ -15,6 +15,8 @@ export interface HostConfigInputs extends Omit<HostSpec, "files" | "protect"> {
     readonly mastersTls?: MesosTls;
     /** For a scheduler's own API. */
     readonly login?: Credential;
+    /** For an agent: the secret of the principal in `rollout.testTasks`. */
+    readonly testSecret?: string;
     /** For an agent: the site's Marathon, which starts tasks elsewhere before a drain ends them. */
     readonly marathon?: Endpoint;
     /** For Marathon and Metronome: the owner of their state in ZooKeeper. */
@@ -91,6 +93,7 @@ const CONTROL_ONLY: readonly string[] = [
     "operator",
     "mastersTls",
     "login",
+    "testSecret",
     "marathon",
     "stateOwner",
     "formerPassword",
@@ -131,11 +134,13 @@ export function withInstalledVersions(before: HostConfigInputs, outputs: unknown
     return { ...before, packages };
 }
 
+export const causesRestart = ({ isTool }: ManagedPackage): boolean => isTool !== true;
+
 /** A host also restarts a unit when the lists of its files and packages change: see `config_digest` in host_units.py. */
 function findListChanges(before: HostConfigInputs, after: HostConfigInputs, unit: string): string[] {
     const listInputs = ({ units, packages, artifacts }: HostConfigInputs): string[] => [
         ...[...(units[unit]?.restartOn ?? [])].sort(),
-        ...packages.map(({ name }) => `package ${name}`),
+        ...packages.filter(causesRestart).map(({ name }) => `package ${name}`),
         ...artifacts.map(({ sha256 }) => `package file ${sha256.slice(0, 12)}`),
     ];
     const [old, next] = [listInputs(before), listInputs(after)];
@@ -153,7 +158,7 @@ export function planRestarts(before: HostConfigInputs, after: HostConfigInputs):
     const isInstalled = ({ name, version }: ManagedPackage): boolean =>
         before.packages.some((old) => old.name === name && (version === undefined || old.version === version));
     const newPackages = after.packages
-        .filter((wanted) => !isInstalled(wanted))
+        .filter((wanted) => causesRestart(wanted) && !isInstalled(wanted))
         .map(({ name, version }) => `package ${name} ${version ?? "(newest)"}`);
     const describeArtifact = ({ kind, source, prefix = "" }: Artifact): string =>
         kind === "python" ? `Python environment ${prefix}` : `package file ${source}`;

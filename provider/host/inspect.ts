@@ -4,7 +4,7 @@ import { HostError, HostUnreachableError } from "../../common/errors";
 import { contentDigest } from "../../common/programMark";
 import type { ManagedPackage } from "../../site/plan/types";
 import { canTakeOver, type RunningServer } from "../../site/takeover/runningServer";
-import type { HostConfigInputs } from "./config";
+import { causesRestart, type HostConfigInputs } from "./config";
 import { runOnHost, toPython } from "./library";
 import { needsNode, type PackageManager, type RequestedPackage, withOtherNames } from "./packages";
 import { buildDriverRequest, type DriverRequest } from "./schedulerDriver";
@@ -284,7 +284,7 @@ export function findDrift(config: HostConfigInputs, seen: Observation): string[]
 
 /** Whether bringing the host to its plan stops a unit for a moment. Owners and modes are corrected while it runs. */
 export function requiresRestart(config: HostConfigInputs, seen: Observation): boolean {
-    const isInstalling = missingPackages(config, seen).length + missingArtifacts(config, seen).length > 0;
+    const isInstalling = missingPackages(config, seen).some(causesRestart) || missingArtifacts(config, seen).length > 0;
     const isReplaced = (path: string): boolean => {
         const wanted = config.files[path];
         return wanted !== undefined && seen.files[path]?.sha256 !== contentDigest(wanted.content);

@@ -22,8 +22,12 @@ export interface SystemState {
     readonly cgroups: {
         readonly v1: readonly string[];
         readonly v2: readonly string[];
+        /** v2 is mounted, alone or beside v1. */
+        readonly hasV2Mount?: boolean;
         readonly systemdVersion: number;
     } | null;
+    /** The host has the unit of an agent. */
+    readonly hasAgent?: boolean;
     readonly unmounted: readonly string[];
     readonly lacksCurl: boolean;
     readonly ownName: {
@@ -46,8 +50,7 @@ function readContainerizerFlags({ files }: HostConfigInputs): Readonly<Record<st
     return flags["containerizers"]?.includes("mesos") === true ? flags : {};
 }
 
-export function listNeededControllers(config: HostConfigInputs): string[] {
-    const { cgroup } = config.preflight;
+export function listNeededControllers(config: HostConfigInputs, cgroup = config.preflight.cgroup): string[] {
     const { launcher, isolation = "" } = readContainerizerFlags(config);
     return cgroup === "any" || launcher !== "linux" ? [] : listControllers(cgroup, isolation.split(","));
 }
@@ -56,10 +59,10 @@ export function buildSystemRequest(config: HostConfigInputs): SystemRequest {
     const { service, connection, preflight, volume } = config;
     const disks = service.kind === "mesosAgent" ? (service.resources.disks ?? []) : [];
     return {
-        cgroups: preflight.cgroup !== "any",
+        cgroups: preflight.cgroup !== "any" || preflight.flavour === "clusterd",
         // The data volume is mounted after the preflight.
         mounts: disks.filter(({ type, path }) => type === "mount" && path !== volume?.mount).map(({ path }) => path),
-        curl: readContainerizerFlags(config)["image_providers"]?.includes("docker") === true,
+        curl: service.kind === "mesosAgent",
         ownName: isDnsName(connection.address) ? connection.address : undefined,
         haproxyDirectory: service.kind === "loadBalancer" ? HAPROXY_DIR : undefined,
         firewall: (preflight.ports ?? []).length > 0,

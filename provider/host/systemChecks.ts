@@ -2,7 +2,7 @@
 import { containsRanges, mergeRanges, type NumberRange } from "../../common/ranges";
 import { HAPROXY_DIR } from "../../site/plan/paths";
 import type { HostConfigInputs } from "./config";
-import type { Observation } from "./inspect";
+import { missingArtifacts, missingPackages, type Observation } from "./inspect";
 import { listNeededControllers } from "./system";
 
 /** From systemd's NEWS: the first version that boots with cgroup v1 only if it is forced to, and the first that cannot. */
@@ -11,15 +11,43 @@ const [FORCES_V1, LACKS_V1] = [256, 258];
 const WITHOUT_V1 =
     "use clusterd (docs/systems.md), or give up limits for tasks with `launcher: posix` and `isolation: [posix/cpu, posix/mem]`";
 
-function checkCgroups(config: HostConfigInputs, { cgroup: mounted, system }: Observation): string[] {
-    const { cgroup: needed } = config.preflight;
+/** clusterd's agent exits while it reads its flags if v2 is mounted anywhere but on /sys/fs/cgroup (`cgroups2::mounted`). */
+function hasMixedCgroups(config: HostConfigInputs, seen: Observation): boolean {
+    if (config.preflight.flavour !== "clusterd" || seen.cgroup === "v2" || seen.system?.cgroups?.hasV2Mount !== true)
+        return false;
+    // A master's new package is also that of an agent beside it.
+    const isInstalling = missingPackages(config, seen).length + missingArtifacts(config, seen).length > 0;
+    return config.service.kind === "mesosAgent" || (isInstalling && seen.system.hasAgent === true);
+}
+
+/** clusterd falls back to v1 where nothing else is mounted. */
+const fallsBackToV1 = ({ preflight }: HostConfigInputs, { system }: Observation): boolean =>
+    preflight.cgroup === "v2" && system?.cgroups?.hasV2Mount === false;
+
+function checkDockerOnV1(config: HostConfigInputs, seen: Observation): string[] {
+    if (!fallsBackToV1(config, seen) || config.preflight.docker === undefined) return [];
+    return [
+        "the host has only cgroup v1, on which clusterd up to 1.11.0-0.9.0 cannot measure or resize Docker containers",
+    ];
+}
+
+export function checkCgroups(config: HostConfigInputs, seen: Observation): string[] {
+    const { cgroup: mounted, system } = seen;
+    if (hasMixedCgroups(config, seen))
+        return [
+            "the host has both cgroup v1 and v2 mounted, with which clusterd's agent does not start; add systemd.unified_cgroup_hierarchy=1 to the kernel command line and reboot into cgroup v2",
+        ];
+    const needed = fallsBackToV1(config, seen) ? "v1" : config.preflight.cgroup;
     if (needed === "any") return [];
     const { systemdVersion = 0, [needed]: present } = system?.cgroups ?? {};
     // The controllers of v2 are listed only while it is mounted.
     const isKnown = present !== undefined && (needed === "v1" || mounted === "v2");
-    const missing = isKnown ? listNeededControllers(config).filter((name) => !present.includes(name)) : [];
+    const missing = isKnown ? listNeededControllers(config, needed).filter((name) => !present.includes(name)) : [];
     if (missing.length > 0) {
-        const fix = needed === "v1" ? WITHOUT_V1 : "remove the isolators that need it from the pool's `isolation`";
+        const fix =
+            config.preflight.cgroup === "v1"
+                ? WITHOUT_V1
+                : "remove the isolators that need it from the pool's `isolation`";
         return [`the host's kernel has no cgroup ${needed} controller for ${missing.join(", ")}; ${fix}`];
     }
     if (needed === mounted) return [];
@@ -97,7 +125,9 @@ function checkFirewalld({ preflight: { ports = [] } }: HostConfigInputs, { syste
 
 function checkCurl({ packages }: HostConfigInputs, { system }: Observation): string[] {
     if (system?.lacksCurl !== true || packages.some(({ name }) => name === "curl")) return [];
-    return ["the host has no curl, with which Mesos pulls images; add it to the pool's `packages`"];
+    return [
+        "the host has no curl, with which Mesos runs HTTP checks and pulls images; add it to the pool's `packages`",
+    ];
 }
 
 /** Only warnings: a host can allow the same in other ways, such as a policy module or direct rules. */
@@ -106,4 +136,5 @@ export const findSystemWarnings = (config: HostConfigInputs, seen: Observation):
     ...checkSeLinux(seen),
     ...checkFirewalld(config, seen),
     ...checkCurl(config, seen),
+    ...checkDockerOnV1(config, seen),
 ];

@@ -3,6 +3,7 @@ import { type Issue, makeIssue } from "../../common/issue";
 import { UNKNOWN } from "../../common/json";
 import { classifyAgentChange } from "../../site/change/agentChange";
 import { checkAuthenticationStep } from "../../site/change/authenticationChange";
+import { describeFlavourChange } from "../../site/change/flavourChange";
 import { checkMasterChange } from "../../site/change/masterChange";
 import { checkSchedulerChange } from "../../site/change/schedulerChange";
 import { checkSecretsTogether } from "../../site/change/secretChange";
@@ -60,9 +61,8 @@ const STEP_CODES: readonly string[] = ["SECRETS_TOGETHER", "TLS_STEP", "VERSION_
 
 export function checkChange(before: HostConfigInputs, after: HostConfigInputs): Issue[] {
     const applies = ({ code }: Issue): boolean => before.isBehind !== true || !STEP_CODES.includes(code);
-    const issues = [
-        ...checkZone(before, after),
-        ...checkVersionChange(before, after, isLossConfirmed(after), UNKNOWN),
-    ].filter(applies);
+    // The other flavour has its programs elsewhere, so its unit cannot change in a run of its own.
+    const mayMix = isLossConfirmed(after) || describeFlavourChange(before, after) !== undefined;
+    const issues = [...checkZone(before, after), ...checkVersionChange(before, after, mayMix, UNKNOWN)].filter(applies);
     return issues.length > 0 ? issues : checkServiceChange(before, after).filter(applies);
 }

@@ -3,6 +3,7 @@ import type { Ssh } from "../../clients/ssh/ssh";
 import { firstLine, HostError, HostUnreachableError } from "../../common/errors";
 import { formatIssues } from "../../common/issue";
 import { type Json, UNKNOWN } from "../../common/json";
+import { describeFlavourChange } from "../../site/change/flavourChange";
 import { findAgentCause } from "../../site/change/volumes/risks";
 import type { TurnFact } from "../facts";
 import {
@@ -13,9 +14,10 @@ import {
     withInstalledVersions,
     withPreviousAccess,
 } from "../host/config";
-import { findDrift, inspectHost, type Observation } from "../host/inspect";
+import { findDrift, inspectHost, type Observation, surveyHost } from "../host/inspect";
 import { readObservedInputs } from "../host/observedInputs";
 import { checkDocker, findPreflightFaults } from "../host/preflight";
+import { checkCgroups } from "../host/systemChecks";
 import type { Request } from "../rollout/batch";
 import { describeRestarts, joinPreview, type ObservedService, type Strategy } from "../rollout/strategy";
 import type { Tier } from "../rollout/tier";
@@ -120,6 +122,31 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
         return seen === undefined ? [] : checkDocker(config, seen);
     }
 
+    /**
+     * Asks every host before the first one changes: the masters would otherwise move, only for the agents to be refused.
+     * @throws {HostError} when the other flavour could not start there
+     */
+    async function previewFlavour(config: HostConfigInputs, before: HostConfigInputs): Promise<string[]> {
+        const change = describeFlavourChange(before, config);
+        if (change === undefined) return [];
+        // A preview may not know the contents of files yet, and the check of cgroups needs only the flags.
+        const known = { ...before, preflight: config.preflight, packages: config.packages };
+        const seen = await surveyHost(dependencies.ssh, known).catch((error: unknown) => firstLine(error));
+        const runbook = "docs/runbooks/clusterd.md";
+        if (typeof seen === "string")
+            return [
+                `${change}; agents may need a drain and a reboot into another cgroup version (${runbook}). Not checked: ${seen}`,
+            ];
+        const [fault] = checkCgroups(config, seen);
+        if (fault === undefined) return [];
+        throw new HostError(
+            config.host,
+            "preflight",
+            `${change}, but ${fault}`,
+            `drain the agent before the reboot; ${runbook} has the steps`,
+        );
+    }
+
     async function refuseVolumeLoss(previous: Properties, inputs: Properties): Promise<VolumeLossError | undefined> {
         const [before, config] = [parseHostConfig(previous), parseHostConfig(inputs)];
         if (before.service.kind !== "mesosAgent" || config.service.kind !== "mesosAgent" || isLossConfirmed(config))
@@ -154,7 +181,8 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
             context.log("warning", describePending(config, before, reason), { kind: "pending" });
             return;
         }
-        for (const line of await previewDocker(config, before)) context.log("warning", `${config.host}: ${line}`);
+        const warnings = [...(await previewDocker(config, before)), ...(await previewFlavour(config, before))];
+        for (const line of warnings) context.log("warning", `${config.host}: ${line}`);
         const turn = await dependencies.previewOrder(config, before);
         const effect = strategy.previewChange?.(config, before) ?? joinPreview(describeRestarts(config, before));
         const outage = strategy.describeOutage?.(config, before);

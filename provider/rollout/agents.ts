@@ -4,29 +4,19 @@ import { type Clock, realClock } from "../../common/clock";
 import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { firstLine, HostError } from "../../common/errors";
 import { type Issue, makeIssue } from "../../common/issue";
-import { classifyAgentChange, cutsTcpOnly } from "../../site/change/agentChange";
-import { startsRequiringTokens } from "../../site/change/authenticationChange";
-import { isRefusedByMasters, refusesExecutors } from "../../site/change/secretChange";
+import { isRefusedByMasters } from "../../site/change/secretChange";
 import { isOlderVersion } from "../../site/checks/versions";
-import type { AgentService } from "../../site/plan/types";
 import type { HostConfigInputs } from "../host/config";
-import { agentIdentityPaths, type Observation } from "../host/inspect";
+import { agentIdentityPaths } from "../host/inspect";
 import { isLossConfirmed } from "../resources/resource";
 import type { VolumeLossError } from "../volumes/consent";
+import { findStrandedExecutors, newIdReason, previewAgentChange, serviceOf } from "./agentEffects";
+import type { AgentTester } from "./agentTest";
 import { findUnfitReservations, refuseAgentLoss } from "./agentVolumes";
 import { drainError, removalError } from "./drainErrors";
 import type { ServiceMover } from "./moving";
 import { planPoolWaves, type Role } from "./order";
-import {
-    describeRestarts,
-    healthError,
-    joinPreview,
-    type ObservedService,
-    type PreparedHost,
-    type Strategy,
-    waitFor,
-    waitForHost,
-} from "./strategy";
+import { healthError, type ObservedService, type PreparedHost, type Strategy, waitFor, waitForHost } from "./strategy";
 
 /** How long one answer of the master serves all hosts of a refresh, milliseconds. */
 const CACHE_MS = 5000;
@@ -34,8 +24,6 @@ const CACHE_MS = 5000;
 const DRAIN_MARGIN_SEC = 60;
 /** How often a drain is checked for being stuck. */
 const STUCK_DRAIN_MS = 10_000;
-
-const serviceOf = (config: HostConfigInputs): AgentService => config.service as AgentService;
 
 const maxUnavailableOf = ([first]: readonly PreparedHost[]): number => first?.config.rollout.maxUnavailable ?? 1;
 
@@ -47,25 +35,6 @@ const cannotDrain = (version: string | undefined): boolean =>
 
 /** Whether the agent was told to take no more tasks. */
 const isDeactivated = ({ deactivated, drain }: Agent): boolean => deactivated || drain !== undefined;
-
-/** Why an agent gets a new id; undefined when it keeps its id. */
-function newIdReason(before: HostConfigInputs, config: HostConfigInputs): string | undefined {
-    const { kind, reasons } = classifyAgentChange(serviceOf(before), serviceOf(config));
-    return kind === "newAgentId" || kind === "replaceHost" ? reasons.join("; ") : undefined;
-}
-
-/** Why running executors could not reconnect to the agent; undefined when they can. */
-function findStrandedExecutors(
-    before: HostConfigInputs,
-    config: HostConfigInputs,
-    seen?: Pick<Observation, "tcpExecutors">,
-): string | undefined {
-    if (refusesExecutors(before.files, config.files)) return "running executors know only the previous key";
-    if (startsRequiringTokens(before.files, config.files)) return "running executors have no token";
-    if (seen?.tcpExecutors === false && cutsTcpOnly(serviceOf(before), serviceOf(config))) return undefined;
-    const { kind, reasons } = classifyAgentChange(serviceOf(before), serviceOf(config));
-    return kind === "drains" ? reasons.join("; ") : undefined;
-}
 
 /** Until it has restarted, the masters know an agent by its previous name. */
 function underOldName(host: PreparedHost): PreparedHost {
@@ -93,6 +62,7 @@ export class AgentStrategy implements Strategy {
         private readonly connect: (config: HostConfigInputs) => MesosClient,
         private readonly serviceMover: ServiceMover,
         private readonly clock: Clock = realClock,
+        private readonly tester?: Pick<AgentTester, "testAgent">,
     ) {}
 
     /** The agent that is registered with the host's name; the active one if there are several. */
@@ -294,7 +264,8 @@ export class AgentStrategy implements Strategy {
         );
         this.oldRegistrations.delete(host.host);
         host.info(`registered as ${agent.id}`);
-        if (shouldBeDrained) await this.drainAgent(host);
+        // Also when nothing has restarted: an earlier run may have stopped at this very test.
+        await (shouldBeDrained ? this.drainAgent(host) : this.tester?.testAgent(host, agent));
     }
 
     private listAgentsCached(config: HostConfigInputs): Promise<readonly Agent[]> {
@@ -374,21 +345,5 @@ export class AgentStrategy implements Strategy {
         host.info(`agent ${agent.id} is marked gone`);
     }
 
-    public previewChange(config: HostConfigInputs, before: HostConfigInputs): string {
-        const reason = newIdReason(before, config);
-        if (reason !== undefined) return `drains, then restarts as a new agent: ${reason}`;
-        const stranded = findStrandedExecutors(before, config);
-        if (stranded !== undefined) return `drains, then restarts: ${stranded}`;
-        const { drained = false, drainGraceSec } = serviceOf(config);
-        const wasDrained = serviceOf(before).drained ?? false;
-        const together =
-            isRefusedByMasters(before.files, config.files) && !before.isBehind ? ", with all of its pool at once" : "";
-        const lines = describeRestarts(config, before, ` in place${together}, tasks keep running`);
-        if (drained && !wasDrained) {
-            const tasks = config.marathon === undefined ? "its" : "services start elsewhere first, other";
-            lines.push(`drains: ${tasks} tasks have up to ${drainGraceSec} s to end, and no new ones come`);
-        }
-        if (wasDrained && !drained) lines.push("takes tasks again (it is drained)");
-        return joinPreview(lines);
-    }
+    public readonly previewChange = previewAgentChange;
 }

@@ -8,6 +8,7 @@ import { zookeeperClient } from "../../clients/zookeeper/client";
 import { createHostChanger } from "../host/change";
 import { type HostConfigInputs, resolveMastersTls } from "../host/config";
 import { type Connections, getOrCreate } from "../resources/connections";
+import { AgentTester } from "./agentTest";
 import { listMasterAddresses } from "./masters";
 import { MarathonServiceMover } from "./moving";
 import { findReachFault } from "./reach";
@@ -39,5 +40,6 @@ export const createLiveClients = (ssh: Ssh, connections: Connections): Clients =
     schedulers: schedulerClient,
     access: probeClient,
     serviceMover: new MarathonServiceMover((marathon) => connections.connectMarathon(marathon)),
+    agentTester: new AgentTester(ssh, connectMesos),
     mesos: connectMesos,
 });

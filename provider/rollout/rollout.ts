@@ -15,6 +15,7 @@ import {
     requiresRestart,
     surveyHost,
 } from "../host/inspect";
+import { lastLogLines } from "../host/journal";
 import { isStateLost, lostStateError } from "../host/lostState";
 import { findPreflightFaults, findPreflightWarnings } from "../host/preflight";
 import { refuseCollisions } from "../host/takeOver";
@@ -246,7 +247,7 @@ export class Rollout {
     private async addLog(config: HostConfigInputs, error: unknown): Promise<unknown> {
         if (!(error instanceof HostError) || error.step !== "health") return error;
         const units = Object.keys(config.units);
-        const command = `sh -c 'systemctl is-active ${units.join(" ")}; journalctl -n 8 -o cat --no-pager ${units.map((unit) => `-u ${unit}`).join(" ")}'`;
+        const command = `sh -c 'systemctl is-active ${units.join(" ")}; ${lastLogLines(units, 8)}'`;
         const log = await this.tools.ssh
             .runCommand(config.host, config.connection, command, { step: "read the log", stdin: "", timeoutSec: 20 })
             .catch((problem: unknown) => problem as HostError);

@@ -3,6 +3,7 @@ import type { MesosClient } from "../../clients/mesos/client";
 import type { ProbeClient } from "../../clients/probe";
 import type { SchedulerClient } from "../../clients/schedulerHealth";
 import type { ZooKeeperClient } from "../../clients/zookeeper/client";
+import { realClock } from "../../common/clock";
 import type { ServiceKind } from "../../site/serviceKind";
 import { type ServiceKindName, serviceKinds } from "../../site/serviceKinds";
 import type { HostConfigInputs } from "../host/config";
@@ -10,6 +11,7 @@ import { getOrCreate } from "../resources/connections";
 import type { HostConfigDependencies } from "../resources/hostConfig";
 import { accessStrategy, timerStrategy } from "./access";
 import { AgentStrategy } from "./agents";
+import type { AgentTester } from "./agentTest";
 import type { Tools } from "./batch";
 import { MasterQuorum } from "./masters";
 import type { ServiceMover } from "./moving";
@@ -27,6 +29,8 @@ export interface Clients extends Tools {
     readonly schedulers: SchedulerClient;
     readonly access: ProbeClient;
     readonly serviceMover: ServiceMover;
+    /** @default - an agent is healthy when it has registered */
+    readonly agentTester?: Pick<AgentTester, "testAgent">;
     /** The masters that a host's service belongs to. */
     mesos(config: HostConfigInputs): MesosClient;
 }
@@ -46,7 +50,7 @@ export function hostDependencies(clients: Clients, quietMs?: QuietMs): HostConfi
                 kind === "zookeeper" ? new ZooKeeperEnsemble(zookeeper) : new MasterQuorum(connectMesos, zookeeper),
             ),
         leader: () => new SchedulerStrategy(clients.schedulers, connectMesos, zookeeper),
-        agent: () => new AgentStrategy(connectMesos, clients.serviceMover),
+        agent: () => new AgentStrategy(connectMesos, clients.serviceMover, realClock, clients.agentTester),
         independent: () => accessStrategy(clients.access),
         timer: timerStrategy,
     };

@@ -53,6 +53,12 @@ export interface HostConfigArgs extends Omit<HostSpec, "files" | "protect" | "mo
     readonly mastersTls?: MesosTlsArgs;
     /** For a scheduler's own API. @default - none */
     readonly login?: CredentialArgs;
+    /**
+     * For an agent: the secret of the principal in `rollout.testTasks`.
+     * @default - none
+     * @secret
+     */
+    readonly testSecret?: pulumi.Input<string>;
     /** For an agent: the Marathon that starts its tasks elsewhere before they are ended here. @default - none */
     readonly marathon?: ServerInput;
     /** For a scheduler: the owner of its state in ZooKeeper. @default - it has none */

@@ -63,6 +63,14 @@ const refused: Readonly<Record<string, string>> = {
     weights: "set `weights`: Mesos ignores the flag once weights have been set by its API",
 };
 
+/** The plan sets these flags of agents only if the pool does not. */
+const overridable = [
+    "executor_reregistration_timeout",
+    "image_gc_config",
+    "network_cni_config_dir",
+    "network_cni_plugins_dir",
+];
+
 const anyHost: Host = {
     name: "",
     hostname: "",
@@ -93,8 +101,7 @@ function listAgentFlags(site: SiteConfig, pool: PoolConfig): string[] {
     } as const;
     const install = mesosInstall(site.distribution);
     const flags = agentFlags(site, { ...pool, flags: {}, registries: {} }, anyHost, service, install);
-    // A pool may override this flag.
-    return Object.keys(flags).filter((name) => name !== "executor_reregistration_timeout");
+    return Object.keys(flags).filter((name) => !overridable.includes(name));
 }
 
 /** Checks `masters.flags` and every pool's `flags`. */

@@ -2,10 +2,14 @@
 import { type Issue, makeIssue } from "../../common/issue";
 import { asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import { formatPath } from "../fieldPath";
+import { taskOutputOf } from "../plan/agentCleaner";
+import { pullsImages, usesDocker } from "../plan/agentContainers";
 import { overridesByHost } from "../plan/agents";
 import { hasUnknownBinDir, prefixOf } from "../plan/distribution";
 import type { Host } from "../plan/hosts";
+import { agentPaths } from "../plan/paths";
 import type { Distribution, PoolConfig, SiteConfig } from "../schema";
+import { DEFAULT_IMAGE_HEADROOM } from "../schema/pools";
 import { workloads } from "../workloads/workload";
 import type { ReadResources } from "./state";
 
@@ -20,12 +24,15 @@ interface DeployedServer {
     /** Where its unit starts the program. */
     readonly binDir?: string;
     /** It was declared as Apache Mesos. */
-    readonly needsCgroupV1: boolean;
+    readonly isApache: boolean;
     readonly hasSystemdSupport: boolean;
     readonly hasDefaultPorts: boolean;
+    readonly keepsAllOutput: boolean;
+    /** It has images, and removes none. */
+    readonly keepsAllImages: boolean;
 }
 
-function readServer({ host, service, packages, files, preflight }: JsonObject): DeployedServer[] {
+function readServer({ host, service, packages, files, preflight, units }: JsonObject): DeployedServer[] {
     const { kind, pool, resources } = asObject(service);
     if (kind !== "mesosMaster" && kind !== "mesosAgent") return [];
     const texts = Object.values(asObject(files))
@@ -37,9 +44,16 @@ function readServer({ host, service, packages, files, preflight }: JsonObject): 
             pool: asString(pool),
             packages: objectsIn(packages).map(({ name }) => asString(name)),
             binDir: /^ExecStart=\S+ (\S+)\/mesos-(?:master|agent)$/m.exec(texts)?.[1],
-            needsCgroupV1: asObject(preflight)["cgroup"] === "v1",
+            isApache: asObject(preflight)["flavour"] === "apache" || asObject(preflight)["cgroup"] === "v1",
             hasSystemdSupport: /^MESOS_SYSTEMD_ENABLE_SUPPORT=true$/m.test(texts),
             hasDefaultPorts: JSON.stringify(asObject(resources)["ports"]) === "[[31000,32000]]",
+            // A refresh drops a file that is missing on the host, but not its name among those of the unit.
+            keepsAllOutput:
+                !JSON.stringify(units ?? {}).includes(agentPaths.cleanerUnit) || /--max-mib 0\b/.test(texts),
+            keepsAllImages:
+                asObject(preflight)["docker"] !== undefined || /^MESOS_CONTAINERIZERS=.*docker/m.test(texts)
+                    ? !/--headroom (?!0$)/m.test(texts)
+                    : /^MESOS_IMAGE_PROVIDERS=.*docker/m.test(texts) && !/^MESOS_IMAGE_GC_CONFIG=/m.test(texts),
         },
     ];
 }
@@ -76,7 +90,7 @@ class DefaultKeeper {
 
     /** The defaults of clusterd are wanted then. */
     private get isLeavingApache(): boolean {
-        return this.serversOfDistribution.some(({ needsCgroupV1 }) => needsCgroupV1);
+        return this.serversOfDistribution.some(({ isApache }) => isApache);
     }
 
     private warn(path: readonly string[], kept: string, other: string): void {
@@ -125,6 +139,25 @@ class DefaultKeeper {
         return { ...pool, systemdSupport: true };
     }
 
+    /** Output and images that a pool has always kept are not deleted until its administrator says so. */
+    public keepData(name: string, pool: PoolConfig): PoolConfig {
+        const isDeployedWith = (setting: "keepsAllOutput" | "keepsAllImages"): boolean => {
+            const agents = this.servers.filter((server) => server.pool === name);
+            return agents.length > 0 && agents.every((agent) => agent[setting]);
+        };
+        const kept = { ...pool };
+        if (pool.taskOutput === undefined && taskOutputOf(pool) !== false && isDeployedWith("keepsAllOutput")) {
+            kept.taskOutput = false;
+            this.warn(["pools", name, "taskOutput"], "false", "{maxMiB: 2}");
+        }
+        const hasImages = pullsImages(pool) || usesDocker(pool);
+        if (pool.imageDiskHeadroom === undefined && hasImages && isDeployedWith("keepsAllImages")) {
+            kept.imageDiskHeadroom = 0;
+            this.warn(["pools", name, "imageDiskHeadroom"], "0", String(DEFAULT_IMAGE_HEADROOM));
+        }
+        return kept;
+    }
+
     /** An override of other resources once reset the ports. With different ones, the agent would lose its tasks and volumes. */
     public keepPorts(name: string, pool: PoolConfig): PoolConfig {
         const inherited = new Map<string, readonly string[]>();
@@ -168,7 +201,8 @@ export function keepDeployedDefaults(
     const keeper = new DefaultKeeper(site, hosts, readResources);
     const distribution = keeper.keepDistribution();
     const pools = Object.entries(site.pools).map(
-        ([name, pool]) => [name, keeper.keepPorts(name, keeper.keepSystemdSupport(name, pool))] as const,
+        ([name, pool]) =>
+            [name, keeper.keepPorts(name, keeper.keepSystemdSupport(name, keeper.keepData(name, pool)))] as const,
     );
     const { warnings } = keeper;
     let kept: SiteConfig = { ...site, distribution, pools: Object.fromEntries(pools) };

@@ -30,3 +30,14 @@ export function disksDropIn({ disks = [] }: AgentResources): Record<string, Mana
     const paths = disks.map(({ path }) => quoteForUnit(path)).join(" ");
     return { [`${agentPaths.unit}.d/disks.conf`]: managedFile(`${comment}\n[Unit]\nRequiresMountsFor=${paths}\n`) };
 }
+
+/** The agent's environment file, and with it the pool's `flags`, takes precedence over this. */
+export const reconnectDropIn: Readonly<Record<string, ManagedFile>> = {
+    [`${agentPaths.unit}.d/reconnect.conf`]: managedFile(
+        [
+            "# Written by pulumi-mesos: a restarted agent kills executors that reconnect late, and 2 s are too few under load.",
+            "[Service]",
+            "Environment=MESOS_EXECUTOR_REREGISTRATION_TIMEOUT=10secs\n",
+        ].join("\n"),
+    ),
+};

@@ -3,7 +3,9 @@ import { parseRange } from "../../common/ranges";
 import { expandRange } from "../hostRanges";
 import type { Distribution, PoolConfig, ResourcesConfig, SiteConfig } from "../schema";
 import { isDnsName } from "./addresses";
-import { disksDropIn, rootCgroupDropIn } from "./agentDropIns";
+import { cleanerUnit, imageGcFlags } from "./agentCleaner";
+import { cniDirectories, dockerAccess, listPackages, planTestTasks, pullsImages, usesDocker } from "./agentContainers";
+import { disksDropIn, reconnectDropIn, rootCgroupDropIn } from "./agentDropIns";
 import { formatResources } from "./agentResources";
 import type { PlanContext } from "./context";
 import { distributionOf, mesosInstall, type MesosInstall } from "./distribution";
@@ -15,12 +17,13 @@ import {
     managedDirectory,
     managedFile,
     mesosDuration,
+    programFile,
 } from "./files";
 import { expandNames, faultDomain, type Host, resolveHosts } from "./hosts";
 import { makeHostSpec } from "./makeHostSpec";
 import { formatFaultDomain } from "./masters";
 import { plainFlags, registryFiles } from "./mesosSecrets";
-import { executorFlags, tlsEnvironment, tlsFiles } from "./mesosTls";
+import { executorFlags, socketUnit, tlsEnvironment, tlsFiles } from "./mesosTls";
 import { mesosUnitFiles } from "./mesosUnit";
 import { agentPaths as paths } from "./paths";
 import { agentAcls, agentHttpPrincipals, agentPrincipal, executorKeySecret, mesosCredential } from "./principals";
@@ -28,24 +31,11 @@ import { secretMark } from "./secrets";
 import type { AgentService, HostSpec, ManagedFile, Preflight } from "./types";
 import { mesosZkUrl } from "./zookeeper";
 
-const pullsImages = ({ containerizers, imageProviders }: PoolConfig): boolean =>
-    containerizers.includes("mesos") && imageProviders.includes("docker");
-
 /** The pool's isolators, and the one without which Mesos does not start with Docker images (provisioner/store.cpp). */
 export const isolationOf = (pool: PoolConfig): readonly string[] =>
     pullsImages(pool) && !pool.isolation.includes("docker/runtime")
         ? [...pool.isolation, "docker/runtime"]
         : pool.isolation;
-
-/**
- * Mesos pulls images with curl. A pool that lists `docker/runtime` and no registry may be deployed already, and a new package would
- * restart its agents; the preflight warns if its hosts have no curl.
- */
-function listPackages(pool: PoolConfig): string[] {
-    const isNewlyPulling = !pool.isolation.includes("docker/runtime") || Object.keys(pool.registries).length > 0;
-    const needsCurl = pullsImages(pool) && isNewlyPulling && !pool.packages.includes("curl");
-    return needsCurl ? [...pool.packages, "curl"] : pool.packages;
-}
 
 /** The flag `attributes`; undefined for none. */
 function formatAttributes(attributes: Readonly<Record<string, string>>): string | undefined {
@@ -64,6 +54,8 @@ export function agentFlags(
     const { authentication, masters } = site;
     return {
         ...plainFlags(pool.flags),
+        ...cniDirectories(pool, install.flavour),
+        ...imageGcFlags(pool),
         ...(Object.keys(pool.registries).length > 0 && { docker_config: `file://${paths.registries}` }),
         ip: host.address,
         port: pool.port,
@@ -132,6 +124,7 @@ function sharedFiles(
             flags: pool.flags,
             hasDnsName,
             loggedFiles: Object.values(registries),
+            companions: { ...socketUnit(site, pool), ...cleanerUnit(pool, workDirOf(pool)) },
         }),
     };
 }
@@ -191,14 +184,15 @@ function planShared(context: PlanContext, name: string, pool: PoolConfig, distri
             maxUnavailable: pool.maxUnavailable,
             maxUnreachable: pool.maxUnreachable ?? Math.ceil(expandNames(pool.hosts, "").length / 10),
             healthTimeoutSec: pool.healthTimeoutSec,
+            testTasks: planTestTasks(context.site, pool),
         },
         preflight: {
             ...install.preflight,
             freeMiB: { [workDir]: 1024 },
             cgroup: requiredCgroup(install, pool),
-            docker: pool.containerizers.includes("docker") ? String(pool.flags["docker"] ?? "docker") : undefined,
+            docker: usesDocker(pool) ? dockerAccess(pool.flags).program : undefined,
         },
-        packages: [...install.packages, ...listPackages(pool).map((packageName) => ({ name: packageName }))],
+        packages: [...install.packages, ...listPackages(pool, distribution)],
         artifacts: install.artifacts,
         repositoryKey: install.repositoryKey,
         users: pool.users,
@@ -207,14 +201,25 @@ function planShared(context: PlanContext, name: string, pool: PoolConfig, distri
             "/usr/local/lib/pulumi-mesos": managedDirectory(),
             [pool.dataDir]: managedDirectory(),
             [workDir]: managedDirectory(),
+            ...Object.fromEntries(
+                Object.values(cniDirectories(pool, install.flavour)).map((path) => [path, managedDirectory()]),
+            ),
         },
     };
+    const withAddress = sharedFiles(context, pool, distribution, false);
     return {
         install,
         common,
-        withAddress: sharedFiles(context, pool, distribution, false),
+        withAddress,
         withName: sharedFiles(context, pool, distribution, true),
-        rootCgroup: rootCgroupDropIn(pool, distribution),
+        // A change of these restarts no agent.
+        forNextStart: {
+            ...rootCgroupDropIn(pool, distribution),
+            ...reconnectDropIn,
+            ...(paths.cleanerUnit in withAddress && {
+                [paths.cleaner]: programFile("programs/cleaner/mesos_cleaner.py"),
+            }),
+        },
     };
 }
 
@@ -228,7 +233,7 @@ export function planAgents(context: PlanContext, name: string, pool: PoolConfig)
         const distribution = distributionOf(site, host);
         const plan = plans.get(distribution) ?? planShared(context, name, pool, distribution);
         plans.set(distribution, plan);
-        const { install, common, withAddress, withName, rootCgroup } = plan;
+        const { install, common, withAddress, withName, forNextStart } = plan;
         const { resources, attributes, state } = applyOverrides(pool, overrides.get(host.name));
         const { cpus, memMiB, diskMiB, gpus, ports } = resources;
         const disks = resources.disks?.length === 0 ? undefined : resources.disks;
@@ -255,7 +260,7 @@ export function planAgents(context: PlanContext, name: string, pool: PoolConfig)
         };
         return makeHostSpec(host, {
             ...common,
-            files: { ...files, ...install.files, ...rootCgroup, ...disksDropIn(service.resources) },
+            files: { ...files, ...install.files, ...forNextStart, ...disksDropIn(service.resources) },
             units: { "mesos-agent.service": enabledUnit(Object.keys(files)) },
             service,
         });

@@ -8,7 +8,7 @@ export interface MesosInstall extends Pick<HostSpec, "packages" | "artifacts" | 
     readonly flavour: Distribution["flavour"];
     readonly binDir: string;
     readonly launcherDir: string;
-    readonly preflight: Pick<Preflight, "unsupported">;
+    readonly preflight: Pick<Preflight, "unsupported" | "flavour">;
 }
 
 type Repository = Extract<Distribution, { kind: "apt" | "dnf" }>;
@@ -113,7 +113,7 @@ export function mesosInstall(distribution: Distribution): MesosInstall {
         packages: isClusterd && distribution.kind !== "installed" ? [{ name: "libsasl2-modules" }] : [],
         artifacts: [],
         files: {},
-        preflight: { unsupported: findUnsupported(distribution) },
+        preflight: { unsupported: findUnsupported(distribution), flavour },
         binDir: distribution.binDir ?? `${prefix}/${isClusterd ? "bin" : "sbin"}`,
         launcherDir: distribution.launcherDir ?? `${prefix}/libexec/mesos`,
     };

@@ -56,6 +56,8 @@ export interface ManagedPackage {
     readonly version?: string;
     /** The usual name of a package that has another one here, e.g. `mesos`. Policies know it by both. @default - its name */
     readonly provides?: string;
+    /** The service only runs its commands, so installing or upgrading it restarts nothing. @default false */
+    readonly isTool?: boolean;
 }
 
 /** A package file, a tarball, or the lock file of a Python environment. */
@@ -99,6 +101,8 @@ export interface Preflight {
     readonly ports?: readonly string[];
     /** Required free space by directory, MiB. If a directory does not exist, its nearest parent is measured. */
     readonly freeMiB: Readonly<Record<string, number>>;
+    /** Of a master or an agent. @default - unknown */
+    readonly flavour?: "apache" | "clusterd";
     /** Apache Mesos up to 1.11 supports only v1. */
     readonly cgroup: "v1" | "v2" | "any";
 }
@@ -254,6 +258,14 @@ export type Service =
     | BackupService
     | FirewallService;
 
+/** The rights with which a rollout runs short tasks on a changed agent. */
+export interface TestTasks {
+    /** Of one of the site's frameworks. */
+    readonly principal: string;
+    readonly roles: readonly string[];
+    readonly user: string;
+}
+
 /** How the hosts of a tier are changed. */
 export interface Rollout {
     /** The hosts that are changed together, e.g. "zookeeper", "masters", "marathon" or `pool/NAME`. */
@@ -264,6 +276,8 @@ export interface Rollout {
     readonly maxUnreachable?: number;
     /** Time for a changed host to become healthy, seconds. */
     readonly healthTimeoutSec: number;
+    /** @default - an agent is healthy when it has registered */
+    readonly testTasks?: TestTasks;
 }
 
 /** Everything that one service needs on one host: the input of one HostConfig resource. */

@@ -17,13 +17,13 @@ export interface ServiceSpec extends Pick<HostSpec, "packages" | "files" | "unit
 }
 
 export function makeHostSpec(host: Host, service: ServiceSpec): HostSpec {
-    const { tier, maxUnavailable = 1, maxUnreachable, healthTimeoutSec } = service.rollout;
+    const { tier, maxUnavailable = 1, maxUnreachable, healthTimeoutSec, testTasks } = service.rollout;
     const { freeMiB = {}, cgroup = "any" } = service.preflight ?? {};
     const spec: HostSpec = {
         host: host.name,
         connection: host.connection,
         offline: host.offline,
-        rollout: { tier, maxUnavailable, maxUnreachable, healthTimeoutSec },
+        rollout: { tier, maxUnavailable, maxUnreachable, healthTimeoutSec, testTasks },
         preflight: { ...service.preflight, ports: host.ports?.[service.service.kind], freeMiB, cgroup },
         packages: service.packages,
         artifacts: service.artifacts ?? [],

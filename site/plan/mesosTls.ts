@@ -1,9 +1,10 @@
 /** TLS of Mesos (docs/ssl.md): settings of its library, which masters, agents and the schedulers in Java use. */
 import type { MesosTls } from "../../clients/tls";
+import { renderTemplate } from "../render/templates";
 import type { PoolConfig, SiteConfig } from "../schema";
 import { authoritiesValue, certificateName, certificateValue, privateKeySecret } from "./certificates";
 import { type Flags, managedFile } from "./files";
-import type { TlsPaths } from "./paths";
+import { agentPaths, type TlsPaths } from "./paths";
 import { secretMark, valueMark } from "./secrets";
 import type { ManagedFile } from "./types";
 
@@ -23,13 +24,21 @@ export function mesosClientTls({ masters: { tls } }: SiteConfig): MesosTls | und
 /** Executors connect to their agent by this socket. TLS would need certificates, which tasks could then read. */
 export const executorSocket = ({ runtimeDir }: Pick<PoolConfig, "runtimeDir">): string => `${runtimeDir}/agent.sock`;
 
+/** An agent that requires TLS makes an exception only for a socket that systemd passes to it (src/slave/main.cpp). */
+export function socketUnit({ masters }: SiteConfig, pool: PoolConfig): Record<string, ManagedFile> {
+    if (masters.tls?.mode !== "required") return {};
+    return {
+        [agentPaths.socketUnit]: managedFile(renderTemplate("mesos-agent.socket", { path: executorSocket(pool) })),
+    };
+}
+
 /** The agent's flags for that socket. */
 export function executorFlags({ masters }: SiteConfig, pool: PoolConfig): Flags {
     if (masters.tls === undefined) return {};
     return {
         http_command_executor: true,
         http_executor_domain_sockets: true,
-        domain_socket_location: executorSocket(pool),
+        domain_socket_location: masters.tls.mode === "required" ? "systemd:mesos-agent.socket" : executorSocket(pool),
         // These executors pause for a random part of this time before they reconnect, and a restarted agent kills those that
         // are late (src/executor/executor.cpp, `backoff`). With the default of 2 s, a short delay costs a task.
         executor_reregistration_timeout: pool.flags["executor_reregistration_timeout"] ?? "10secs",

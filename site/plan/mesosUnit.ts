@@ -1,4 +1,5 @@
 /** The unit of a master or an agent, and the scripts through which it starts Mesos. */
+import { basename } from "node:path";
 import type { Escape } from "../../common/formats/escapes";
 import { renderTemplate } from "../render/templates";
 import type { Distribution, SiteConfig } from "../schema";
@@ -19,6 +20,8 @@ export interface MesosUnit {
     readonly hasDnsName: boolean;
     /** Files that flags refer to, and whose content Mesos logs. @default - none */
     readonly loggedFiles?: readonly ManagedFile[];
+    /** Units that start and stop with an agent, by path. @default - none */
+    readonly companions?: Readonly<Record<string, ManagedFile>>;
 }
 
 /** A line for each form in which the secrets of these texts can reach the log. Mesos writes JSON anew. */
@@ -33,7 +36,7 @@ function listMasks(texts: readonly string[]): string {
 
 /** Scripts and files that only some sites need are left out for the others, whose servers a new one would restart. */
 export function mesosUnitFiles(site: SiteConfig, unit: MesosUnit): Record<string, ManagedFile> {
-    const { kind, distribution, hasDnsName, loggedFiles = [] } = unit;
+    const { kind, distribution, hasDnsName, loggedFiles = [], companions = {} } = unit;
     const name = `mesos-${kind}`;
     const paths = kind === "agent" ? agentPaths : masterPaths;
     const flags = secretFlags(unit.flags);
@@ -51,12 +54,15 @@ export function mesosUnitFiles(site: SiteConfig, unit: MesosUnit): Record<string
         files[paths.masks] = managedFile(masks);
     }
     if (hasDnsName) Object.assign(launchers, addressLauncher(name, ["MESOS_IP"]));
+    const companionName = (path: string): string => (path in companions ? basename(path) : "");
     const text = renderTemplate("mesos.service", {
         description: `Mesos ${kind}`,
         environmentFiles,
         launch: Object.keys(launchers).join(" "),
         ...mesosProgram(site, distribution, name),
         agent: kind === "agent",
+        socket: companionName(agentPaths.socketUnit),
+        cleaner: companionName(agentPaths.cleanerUnit),
     });
-    return { ...files, ...launchers, [paths.unit]: managedFile(text) };
+    return { ...files, ...launchers, ...companions, [paths.unit]: managedFile(text) };
 }

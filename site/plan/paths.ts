@@ -47,6 +47,11 @@ export const agentPaths = {
     executorKey: "/etc/mesos/executor-key",
     tls: tlsPaths("/etc/mesos/agent-"),
     unit: "/etc/systemd/system/mesos-agent.service",
+    socketUnit: "/etc/systemd/system/mesos-agent.socket",
+    cleanerUnit: "/etc/systemd/system/pulumi-mesos-cleaner.service",
+    cleaner: "/usr/local/lib/pulumi-mesos/mesos_cleaner.py",
+    cniConfig: "/etc/mesos/cni",
+    cniPlugins: "/usr/local/lib/pulumi-mesos/cni",
 } as const;
 
 /** Holds the configuration that the load balancer writes for HAProxy. */

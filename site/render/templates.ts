@@ -4,6 +4,7 @@ import addressLaunch from "../../ansible-templates/templates/address-launch.j2";
 import autoscalerUnit from "../../ansible-templates/templates/autoscaler.service.j2";
 import backupService from "../../ansible-templates/templates/backup.service.j2";
 import backupTimer from "../../ansible-templates/templates/backup.timer.j2";
+import cleanerUnit from "../../ansible-templates/templates/cleaner.service.j2";
 import firewallRules from "../../ansible-templates/templates/firewall.nft.j2";
 import firewallUnit from "../../ansible-templates/templates/firewall.service.j2";
 import environmentFile from "../../ansible-templates/templates/flags.env.j2";
@@ -12,6 +13,7 @@ import log4j from "../../ansible-templates/templates/log4j.properties.j2";
 import logback from "../../ansible-templates/templates/logback.xml.j2";
 import keystore from "../../ansible-templates/templates/make-keystore.j2";
 import maskedLaunch from "../../ansible-templates/templates/masked-launch.j2";
+import agentSocket from "../../ansible-templates/templates/mesos-agent.socket.j2";
 import launch from "../../ansible-templates/templates/mesos-launch.j2";
 import mesosUnit from "../../ansible-templates/templates/mesos.service.j2";
 import nodeExporterLaunch from "../../ansible-templates/templates/node-exporter-launch.j2";
@@ -41,6 +43,7 @@ const templates = {
     "autoscaler.service": autoscalerUnit,
     "backup.service": backupService,
     "backup.timer": backupTimer,
+    "cleaner.service": cleanerUnit,
     "firewall.nft": firewallRules,
     "firewall.service": firewallUnit,
     "flags.env": environmentFile,
@@ -49,6 +52,7 @@ const templates = {
     "logback.xml": logback,
     "make-keystore": keystore,
     "masked-launch": maskedLaunch,
+    "mesos-agent.socket": agentSocket,
     "mesos-launch": launch,
     "mesos.service": mesosUnit,
     "node-exporter-launch": nodeExporterLaunch,

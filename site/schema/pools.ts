@@ -86,6 +86,19 @@ const overrideSchema = z.strictObject({
     state: stateSchema.optional(),
 });
 
+export const DEFAULT_TASK_OUTPUT = { maxMiB: 2, files: 4 };
+export const DEFAULT_IMAGE_HEADROOM = 0.2;
+
+const rotationSchema = z.strictObject({
+    maxMiB: sizeMiB("Size of each file").default(DEFAULT_TASK_OUTPUT.maxMiB),
+    files: z
+        .int()
+        .min(2)
+        .max(100)
+        .default(DEFAULT_TASK_OUTPUT.files)
+        .describe("Files for each stream, including the current one."),
+});
+
 export const poolSchema = z
     .strictObject({
         hosts: hostList("Hosts of the pool"),
@@ -185,6 +198,24 @@ export const poolSchema = z
             .describe(
                 "Share of the disk that should stay free, from 0 to 1. The fuller the disk, the earlier sandboxes are deleted.",
             ),
+        taskOutput: z
+            .union([z.literal(false), rotationSchema])
+            .optional()
+            .describe(
+                "Rotation of each task's stdout and stderr, which count against its `disk`. `false` keeps all output. Default: `{maxMiB: 2, files: 4}`, unless `flags` has a `container_logger`; see also [changed defaults](upgrading.md#changed-defaults).",
+            ),
+        imageDiskHeadroom: z
+            .number()
+            .min(0)
+            .max(1)
+            .optional()
+            .describe(
+                "Share of the disk that should stay free, from 0 to 1. With less, pulled images that no container uses are removed; 0 keeps them all. Default: 0.2; see also [changed defaults](upgrading.md#changed-defaults).",
+            ),
+        testTasks: booleanField(
+            "After changing an agent, run a short task with each containerizer, and stop the rollout if it fails.",
+            true,
+        ),
         fetcherCacheMiB: sizeMiB("Size of the fetcher's cache").default(2048),
         flags: mesosFlags,
         setup: setupSteps("every host of the pool, after the host's own steps"),

@@ -1,0 +1,137 @@
+/** An agent is healthy when it can run a task: one that has registered may still lose every executor that it starts. */
+import type { Agent, HttpMesosClient } from "../../clients/mesos/client";
+import { MastersList } from "../../clients/scheduler/masters";
+import { LEAST_RESOURCES, runTestTask, type TestConnection, type TestResult } from "../../clients/scheduler/testTask";
+import { routeOf } from "../../clients/ssh/connection";
+import { dialPort, startTls } from "../../clients/ssh/dial";
+import type { Ssh } from "../../clients/ssh/ssh";
+import { ConcurrencyLimit } from "../../common/concurrencyLimit";
+import { firstLine, HostError } from "../../common/errors";
+import { quoteForShell } from "../../common/formats/shell";
+import { asObject, objectsIn } from "../../common/json";
+import { maskPasswords } from "../../common/masking";
+import { readFlags } from "../../site/change/plannedFlags";
+import { dockerAccess } from "../../site/plan/agentContainers";
+import type { AgentService, TestTasks } from "../../site/plan/hostSpec";
+import { agentPaths } from "../../site/plan/paths";
+import { type HostConfigInputs, resolveMastersTls } from "../host/config";
+import type { PreparedHost } from "./strategy";
+
+type Masters = Pick<HttpMesosClient, "findLeader" | "readPath">;
+type TestedAgent = Pick<Agent, "id" | "hostname">;
+
+/** Masters make offers every second, and most frameworks answer theirs at once. */
+const OFFER_TIMEOUT_SEC = 15;
+/** Behind a bastion, each test keeps an `ssh` running. */
+const MAX_TESTS_AT_ONCE = 32;
+const IMAGE = "pulumi-mesos-test:1";
+
+/** Makes the image from the host's own shell, so that the test needs no registry. */
+function imageScript({ files }: HostConfigInputs): string {
+    const { program, socket } = dockerAccess(readFlags(files, agentPaths.env));
+    const docker = `${quoteForShell(program)} -H ${quoteForShell(`unix://${socket}`)}`;
+    return `${docker} inspect ${IMAGE} >/dev/null 2>&1 && exit
+set -e
+archive=$(mktemp)
+trap 'rm "$archive"' EXIT
+tar -chf "$archive" -C / $( (echo /bin/sh; ldd /bin/sh) | grep -o '/[^ ]*' | cut -c 2- | sort -u)
+${docker} import "$archive" ${IMAGE}
+`;
+}
+
+/** Saves the wait for an offer on each agent of a busy pool. */
+async function isFull(masters: Masters, agentId: string): Promise<boolean> {
+    const [agent] = objectsIn(
+        asObject(await masters.readPath(`/slaves?slave_id=${encodeURIComponent(agentId)}`))["slaves"],
+    );
+    const [all, used] = [asObject(agent?.["resources"]), asObject(agent?.["used_resources"])];
+    return Object.entries(LEAST_RESOURCES).some(([name, least]) => Number(all[name]) - Number(used[name]) < least);
+}
+
+export class AgentTester {
+    private readonly limit = new ConcurrencyLimit(MAX_TESTS_AT_ONCE);
+
+    public constructor(
+        private readonly ssh: Ssh,
+        private readonly connectMasters: (config: HostConfigInputs) => Masters,
+    ) {}
+
+    /**
+     * Runs a task with each containerizer, or says why it cannot.
+     * @throws {HostError} when a task fails
+     */
+    public async testAgent(
+        { config, info, warn }: Pick<PreparedHost, "config" | "info" | "warn">,
+        agent: TestedAgent,
+    ): Promise<void> {
+        const { testTasks } = config.rollout;
+        if (testTasks === undefined) {
+            info("ran no test task: `testTasks` is off, or none of `frameworks` has a role and a user for this pool");
+            return;
+        }
+        const { containerizers = "mesos" } = readFlags(config.files, agentPaths.env);
+        for (const containerizer of containerizers.split(",")) {
+            const result = await this.limit
+                .run(() => this.runTask(config, testTasks, agent, containerizer))
+                .catch((error: unknown): TestResult => ({ kind: "untested", reason: firstLine(error) }));
+            const subject = `test task with the containerizer ${containerizer}`;
+            if (result.kind === "passed") info(`ran a ${subject}`);
+            else if (result.kind === "untested") warn(`ran no ${subject}: ${result.reason}`);
+            else
+                throw new HostError(
+                    config.host,
+                    "test task",
+                    `the agent has registered, but a ${subject} ${result.reason}${await this.readErrors(config, agent, result)}`,
+                    `correct or undo the change, and run again; the agent's log: pulumi-mesos ssh ${config.host} journalctl -u mesos-agent. The pool's \`testTasks: false\` skips this test`,
+                );
+        }
+    }
+
+    private async runTask(
+        config: HostConfigInputs,
+        { principal, roles, user }: TestTasks,
+        agent: TestedAgent,
+        containerizer: string,
+    ): Promise<TestResult> {
+        const masters = this.connectMasters(config);
+        if (await isFull(masters, agent.id)) return { kind: "untested", reason: "the agent has no free resources" };
+        const image = containerizer === "docker" ? IMAGE : undefined;
+        if (image !== undefined) await this.runScript(config, "create its image", imageScript(config));
+        const leader = await masters.findLeader();
+        const connection: TestConnection = {
+            masters: new MastersList([`${leader.address}:${leader.port}`]),
+            credential: { principal, secret: config.testSecret ?? "" },
+            tls: resolveMastersTls(config),
+            connect(address, port, ca) {
+                const stream = dialPort(address, port, routeOf(config.connection));
+                return ca === undefined ? stream : startTls(stream, address, { ca });
+            },
+        };
+        const taskTimeoutSec = config.rollout.healthTimeoutSec;
+        return runTestTask(connection, {
+            agent,
+            roles,
+            user,
+            image,
+            offerTimeoutSec: OFFER_TIMEOUT_SEC,
+            taskTimeoutSec,
+        });
+    }
+
+    /** Mesos reports little more than "Executor terminated". The executor's own reason is in the sandbox. */
+    private async readErrors(
+        config: HostConfigInputs,
+        agent: TestedAgent,
+        { frameworkId, taskId }: Extract<TestResult, { kind: "failed" }>,
+    ): Promise<string> {
+        const { workDir } = config.service as AgentService;
+        const file = `${workDir}/slaves/${agent.id}/frameworks/${frameworkId}/executors/${taskId}/runs/latest/stderr`;
+        const script = `grep -v '^ *@ ' ${quoteForShell(file)} | tail -n 8`;
+        const text = (await this.runScript(config, "read the task's errors", script).catch(() => "")).trim();
+        return text === "" ? "" : `\n  the end of its stderr:\n    ${maskPasswords(text).replaceAll("\n", "\n    ")}`;
+    }
+
+    private runScript({ host, connection }: HostConfigInputs, step: string, script: string): Promise<string> {
+        return this.ssh.runCommand(host, connection, "sh", { step, stdin: script, timeoutSec: 60 });
+    }
+}

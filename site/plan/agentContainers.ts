@@ -1,0 +1,57 @@
+/** What the containerizers of a pool need on its hosts, and how a rollout tests them. */
+import type { Distribution, PoolConfig, SiteConfig } from "../schema";
+import type { TestTasks } from "./hostSpec";
+import { agentPaths } from "./paths";
+import type { ManagedPackage } from "./types";
+
+/** Whether the Mesos containerizer pulls Docker images. */
+export const pullsImages = ({ containerizers, imageProviders }: PoolConfig): boolean =>
+    containerizers.includes("mesos") && imageProviders.includes("docker");
+
+export const usesDocker = ({ containerizers }: PoolConfig): boolean => containerizers.includes("docker");
+
+/** Docker's client and socket, from an agent's flags. */
+export function dockerAccess(flags: PoolConfig["flags"]): { readonly program: string; readonly socket: string } {
+    const { docker = "docker", docker_socket: socket = "/var/run/docker.sock" } = flags;
+    return { program: String(docker), socket: String(socket) };
+}
+
+/**
+ * The pool's packages, and the programs that Mesos runs but does not depend on: curl for HTTP checks and images, tar and gzip for
+ * their layers. Hosts that get Mesos without a package manager may have none; the preflight warns there.
+ */
+export function listPackages(pool: PoolConfig, { kind }: Distribution): ManagedPackage[] {
+    // Deployed pools of this kind have curl as an ordinary package, and their agents would restart without it.
+    const listsCurl =
+        pullsImages(pool) && (!pool.isolation.includes("docker/runtime") || Object.keys(pool.registries).length > 0);
+    const names = listsCurl && !pool.packages.includes("curl") ? [...pool.packages, "curl"] : pool.packages;
+    const needed = pullsImages(pool) || usesDocker(pool) ? ["curl", "tar", "gzip"] : ["curl"];
+    const tools = kind === "installed" || kind === "tarball" ? [] : needed.filter((name) => !names.includes(name));
+    return [...names.map((name) => ({ name })), ...tools.map((name) => ({ name, isTool: true }))];
+}
+
+/**
+ * clusterd's Docker executor crashes unless both directories of CNI are set (src/launcher/docker_executor.cpp). Empty ones suffice.
+ * @returns those that the pool's `flags` lack, by flag
+ */
+export function cniDirectories(pool: PoolConfig, flavour: Distribution["flavour"]): Record<string, string> {
+    if (flavour !== "clusterd" || !usesDocker(pool)) return {};
+    const defaults = { network_cni_config_dir: agentPaths.cniConfig, network_cni_plugins_dir: agentPaths.cniPlugins };
+    return Object.fromEntries(Object.entries(defaults).filter(([flag]) => pool.flags[flag] === undefined));
+}
+
+/**
+ * Test tasks run with the rights of one of the site's frameworks, so nobody needs more rights for them.
+ * @returns undefined if they are turned off, or if no framework can use the pool with a user who is known to exist there
+ */
+export function planTestTasks({ frameworks }: SiteConfig, pool: PoolConfig): TestTasks | undefined {
+    if (!pool.testTasks) return undefined;
+    const { defaultRole } = pool;
+    const knownUsers = ["nobody", ...pool.users.map(({ name }) => name), "root"];
+    for (const [principal, framework] of Object.entries(frameworks).sort(([a], [b]) => (a < b ? -1 : 1))) {
+        const roles = framework.roles.filter((role) => defaultRole === "*" || `${role}/`.startsWith(`${defaultRole}/`));
+        const user = knownUsers.find((name) => framework.users.includes(name));
+        if (roles.length > 0 && user !== undefined) return { principal, roles: [...new Set(roles)], user };
+    }
+    return undefined;
+}
