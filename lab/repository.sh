@@ -22,7 +22,7 @@ fetch() {
   apt-get "${options[@]}" update
   # One at a time, each against the bare base: the set need not be installable together.
   for package in $LAB_REPOSITORY_PACKAGES; do
-    apt-get "${options[@]}" --download-only install "$package" </dev/null
+    apt-get "${options[@]}" --download-only --reinstall install "$package" </dev/null
   done
   rm -rf "$to.part/partial" "$to.part/lock"
   mv "$to.part" "$to"

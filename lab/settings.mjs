@@ -51,7 +51,7 @@ function readRealMesos({ PULUMI_MESOS_LAB_MESOS: file }) {
     throw refuse("it is not a Debian package");
   }
   const [name, ...dependencies] = fields.split(",").flatMap((entry) => /[\w.+-]+/.exec(entry)?.[0] ?? []);
-  return { file, isClusterd: /aventer|clusterd/.test(name), needs: [...dependencies, "docker.io", "apparmor"] };
+  return { file, isClusterd: /aventer|clusterd/.test(name), needs: [...dependencies, "docker.io", "apparmor", "ca-certificates", "procps"] };
 }
 
 export function readSettings(env = process.env) {
