@@ -104,7 +104,7 @@ config:
         drainGraceSec: 7200
         dataDir: /build/mesos
         containerizers: [docker, mesos]
-        setup: [{name: agent, scriptFile: prod/setup/agent.sh}]
+        setup: [{name: agent, scriptFile: prod/setup/agent.sh}] # installs Docker and CVMFS
       relval:
         hosts: ["alirelval[01-04]"]
         attributes: {type: relval}
@@ -154,8 +154,18 @@ config:
       analysis: {limits: {cpus: 120}}
     weights: {relval: 4, analysis: 2} # a release that waits for its validation comes first
     # ---- Services and scheduled jobs
-    marathon: {members: ["alimesos[01-03]"], heapMiB: 1024}
-    metronome: {members: ["alimesos[01-02]"], heapMiB: 512}
+    marathon:
+      members: ["alimesos[01-03]"]
+      heapMiB: 1024
+      image: # remove each sha256 of zeros, and pulumi-mesos pin adds the real one
+        source: mesosphere/marathon:v1.11.24
+        sha256: "0000000000000000000000000000000000000000000000000000000000000000"
+    metronome:
+      members: ["alimesos[01-02]"]
+      heapMiB: 512
+      tarball:
+        source: https://s3.amazonaws.com/downloads.mesosphere.io/metronome/builds/0.6.33-b28106a/metronome-0.6.33-b28106a.tgz
+        sha256: "0000000000000000000000000000000000000000000000000000000000000000"
     apps: [prod/apps]
     jobs: [prod/jobs]
     loadBalancer:

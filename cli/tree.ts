@@ -10,6 +10,7 @@ import { initVerb } from "./init/verb";
 import { labVerb } from "./lab/verb";
 import { logsVerb } from "./logs/verb";
 import { packagesVerb } from "./packages";
+import { pinVerb } from "./pin/verb";
 import { rebootVerb } from "./reboot/verb";
 import { commentVerb, reportVerb } from "./report/verb";
 import { adoptVerb, backupVerb, rescueVerb, restoreVerb } from "./rescue/verb";
@@ -49,7 +50,7 @@ export function createTree(): Verb {
     });
     const printVersion = (): Promise<void> => createTree().run(["--version"]);
     const groups: Record<string, CommandUnknownOpts[]> = {
-        "Write and check a site": [initVerb(), checkVerb(), planVerb(), pictureVerb(), reportVerb()],
+        "Write and check a site": [initVerb(), pinVerb(), checkVerb(), planVerb(), pictureVerb(), reportVerb()],
         "Run a site": [
             statusVerb(),
             whyVerb(),

@@ -34,6 +34,7 @@ module.exports = [
     "unit/cli/report/workflows",
     "unit/programs/backup/hostBackup",
     "unit/programs/backup/hostRescue",
+    "unit/provider/hostImage",
     "unit/provider/hostLibrary",
     "unit/provider/schedulerDriver",
     "unit/cli/rescue/pieces",

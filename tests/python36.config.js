@@ -9,6 +9,7 @@ const suites = [
     "unit/programs/backup/*",
     "unit/workloads/builds/releases",
     "unit/workloads/builds/retry",
+    "unit/provider/hostImage",
     "unit/provider/hostLibrary",
     "unit/provider/schedulerDriver",
 ];

@@ -1,4 +1,4 @@
-"""Installs packages, package files, tarballs and Python environments with the host's own apt-get, dnf, tar and pip."""
+"""Installs packages, package files, tarballs, images and Python environments with the host's own apt-get, dnf, tar and pip."""
 import base64
 import contextlib
 import glob
@@ -13,6 +13,7 @@ import time
 
 from host_base import ROOT_FILE, must, read_bytes, run, write_file
 from host_holds import holds_lifted, package_lock
+from host_image import save_image
 from host_packages import artifact_stamp, has_node, is_artifact_installed, package_manager, package_names, package_versions
 from host_python import can_create_environment, create_environment
 from host_replace import MESOS_FILE, find_other_mesos, replace_deb, units_kept_startable
@@ -221,7 +222,7 @@ def install_environment(artifact, lock_file):
 
 
 def install_artifact(artifact, upload=None):
-    """Installs a package file, a tarball or a Python environment, and records what it has installed."""
+    """Installs a package file, a tarball, an image or a Python environment, and records what it has installed."""
     with installing():
         # Another service of the host may have installed it meanwhile.
         if is_artifact_installed(artifact["sha256"]):
@@ -230,11 +231,15 @@ def install_artifact(artifact, upload=None):
         with tempfile.TemporaryDirectory(dir=CACHE) as folder:
             suffix, install = {
                 "tarball": (".tar", lambda path: unpack_tarball(artifact, path)),
+                "image": (".tar", lambda path: unpack_tarball(artifact, path)),
                 "python": (".txt", lambda path: install_environment(artifact, path)),
                 "package": (".deb" if package_manager() == "apt" else ".rpm", install_package_file),
             }[artifact["kind"]]
             path = os.path.join(folder, artifact["sha256"] + suffix)
-            save_checked(artifact, upload, path)
+            if artifact["kind"] == "image":
+                save_image(artifact, path)
+            else:
+                save_checked(artifact, upload, path)
             installed = install(path)
         write_file(artifact_stamp(artifact["sha256"]), json.dumps(installed).encode(), ROOT_FILE)
     name = artifact["prefix"] if artifact["kind"] == "python" else artifact["source"].partition("?")[0]

@@ -1,6 +1,8 @@
 /** The files of a new site's repository. */
 import { basename } from "node:path";
 import { stringify } from "yaml";
+import { publishedSources } from "../../site/plan/schedulerInstall";
+import { dockerPackages } from "../../site/plan/systems";
 import { readPlainScalar } from "../../site/stackFile/engineScalars";
 import type { SiteAnswers } from "./answers";
 import { renderDistribution } from "./distribution";
@@ -55,6 +57,9 @@ function renderPool(masters: readonly NamedHost[], workers: readonly NamedHost[]
     return `    pools:
       work:
         hosts: [${hosts.join(", ")}]
+        # For apps in Docker containers; these are the packages of Debian 12 and Ubuntu:
+        # containerizers: [docker, mesos]
+        # packages: [${dockerPackages.join(", ")}]
         resources: {cpus: 4, memMiB: 8192, diskMiB: 20480} # of one agent
 `;
 }
@@ -91,11 +96,17 @@ export function renderStack({
     taskUsers: separate # the tasks of each framework run as a user of their own
 ${renderDistribution(system)}    hosts:
 ${hosts.join("")}    frameworks: {marathon: {roles: [services]}, metronome: {roles: [jobs]}} # their logins and roles in Mesos
-    # Marathon runs the apps in the folder apps/. The hosts install its package; \`tarball\` names a release archive instead:
-    # marathon: {members: [mesos1]}
+    # Marathon runs the apps in the folder apps/, and a load balancer serves them. The two sources below are those of the
+    # makers, and were not tried (docs/systems.md). After you remove the #, \`pulumi-mesos pin\` adds their checksums.
+    # marathon:
+    #   members: [mesos1]
+    #   ${publishedSources.marathon}
     # apps: [apps]
-    # Metronome runs the jobs in jobs/, and is installed in the same way. It has no password; \`access\` limits who may connect:
-    # metronome: {members: [mesos1]}
+    # loadBalancer: {hosts: [mesos1]}
+    # Metronome runs the jobs in jobs/. It has no password; \`access\` limits who may connect:
+    # metronome:
+    #   members: [mesos1]
+    #   ${publishedSources.metronome}
     # jobs: [jobs]
     zookeeper: {members: {${members}}}
     masters:

@@ -161,7 +161,7 @@ export function planRestarts(before: HostConfigInputs, after: HostConfigInputs):
         .filter((wanted) => causesRestart(wanted) && !isInstalled(wanted))
         .map(({ name, version }) => `package ${name} ${version ?? "(newest)"}`);
     const describeArtifact = ({ kind, source, prefix = "" }: Artifact): string =>
-        kind === "python" ? `Python environment ${prefix}` : `package file ${source}`;
+        kind === "python" ? `Python environment ${prefix}` : `${kind === "image" ? "image" : "package file"} ${source}`;
     const newArtifacts = after.artifacts
         .filter(({ sha256 }) => !before.artifacts.some((old) => old.sha256 === sha256))
         .map(describeArtifact);

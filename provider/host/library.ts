@@ -18,7 +18,7 @@ export interface HostProgram extends Omit<RunOptions, "stdin">, Pick<PythonProgr
 
 /** Each after those that it imports. */
 const CORE = ["host_base", "host_packages", "host_holds", "host_units", "host_volume", "host_driver", "host_state"];
-const FOR_INSTALL = ["host_python", "host_repack", "host_replace"];
+const FOR_INSTALL = ["host_image", "host_python", "host_repack", "host_replace"];
 
 const texts = new Map<string, string>();
 

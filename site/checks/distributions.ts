@@ -5,6 +5,7 @@ import { resolveHosts } from "../plan/hosts";
 import type { Distribution, SiteConfig } from "../schema";
 import { checkAptRepository } from "./aptRepository";
 import type { CheckInput, Report } from "./report";
+import { checkSources } from "./sources";
 
 /** Every distribution in the stack file, with its path. */
 export function listDistributions(site: SiteConfig): [path: string, distribution: Distribution][] {
@@ -64,6 +65,7 @@ export function checkDistributions(input: CheckInput, report: Report): void {
             checkAptRepository(`${path}.repository`, distribution.repository ?? "", report);
         if (distribution.kind === "apt" || distribution.kind === "dnf") checkKey(path, distribution, report);
     }
+    checkSources(input, report);
     checkJavaBindings("marathon", input, report);
     checkJavaBindings("metronome", input, report);
 }

@@ -39,7 +39,7 @@ const everywhere: readonly PlaceholderKind[] = [
     {
         pattern: /\b(([\da-f]{1,8}?)\2{7,63}|(0123456789abcdef){4}|(1234567890abcdef){4})(?<=\b[\da-f]{64})\b/,
         message: "is a placeholder: no file has this checksum",
-        fix: "write what sha256sum prints for the file",
+        fix: "remove it and run pulumi-mesos pin, or write what sha256sum prints for the file",
     },
     {
         pattern: /\b([\dx])\1{7}(-\1{4}){3}-[\da-fx]{12}\b|\b12345678-1234-[\da-f-]{22}\b/i,

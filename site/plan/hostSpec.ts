@@ -60,14 +60,27 @@ export interface ManagedPackage {
     readonly isTool?: boolean;
 }
 
-/** A package file, a tarball, or the lock file of a Python environment. */
+/** The part of an image that is installed. */
+export interface ImageFolder {
+    /** Of the manifest or index, `sha256:…`. */
+    readonly digest: string;
+    readonly folder: string;
+    /** A file that the folder must have, e.g. `bin/marathon`. @default - any */
+    readonly program?: string;
+    /** A file on the host with `USER:PASSWORD`. @default - no login */
+    readonly loginFile?: string;
+}
+
+/** A package file, a tarball, a folder of an image, or the lock file of a Python environment. */
 export interface Artifact {
-    /** `http(s)://…` for the host to fetch, or an absolute path on the machine that runs Pulumi. */
+    /** `http(s)://…` for the host to fetch, or an absolute path on the machine that runs Pulumi. For an image, `https://REGISTRY/v2/REPOSITORY:TAG`. */
     readonly source: string;
     /** Hex digest. A file with another digest is not installed. */
     readonly sha256: string;
-    readonly kind: "package" | "tarball" | "python";
-    /** Directory that a tarball is unpacked in, or that becomes the environment. */
+    readonly kind: "package" | "tarball" | "image" | "python";
+    /** @default - it is of another kind */
+    readonly image?: ImageFolder;
+    /** Directory that a tarball or an image is unpacked in, or that becomes the environment. */
     readonly prefix?: string;
     /** Everything in the tarball is in one folder, whose content is unpacked. @default false */
     readonly hasTopFolder?: boolean;

@@ -1,4 +1,4 @@
-/** Secrets of the stack that masters and agents are given: `${secret:NAME}` in `flags`, and the logins of `registries`. */
+/** Secrets of the stack that masters and agents are given: `${secret:NAME}` in `flags`, and the logins of registries. */
 import { findReferences, replaceReferences } from "../../clients/definitions/references";
 import type { PoolConfig, SiteConfig } from "../schema";
 import { type Flags, jsonFile } from "./files";
@@ -37,11 +37,13 @@ export function registryFiles({ registries }: PoolConfig): Record<string, Manage
     return auths.length === 0 ? {} : { [agentPaths.registries]: jsonFile({ auths: Object.fromEntries(auths) }) };
 }
 
-export function mesosGivenSecrets({ masters, pools }: SiteConfig): SecretPlan[] {
+export function mesosGivenSecrets({ masters, pools, marathon, metronome }: SiteConfig): SecretPlan[] {
     const ofFlags = [masters, ...Object.values(pools)].flatMap(({ flags }) =>
         secretsIn(Object.values(secretFlags(flags)).join("\n")),
     );
     const logins = Object.values(pools).flatMap(({ registries }) => Object.values(registries));
+    for (const loginSecret of [marathon?.image?.loginSecret, metronome?.image?.loginSecret])
+        if (loginSecret !== undefined) logins.push({ loginSecret });
     return [
         ...ofFlags.map((name): SecretPlan => ({ name, length: 0, given: true, format: "line" })),
         ...logins.map(({ loginSecret: name }): SecretPlan => ({ name, length: 0, given: true, format: "login" })),

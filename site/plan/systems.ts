@@ -4,6 +4,9 @@ import type { Artifact } from "./types";
 /** The plugin installs the host's equivalent where there is no package of this name. */
 export const javaPackage = "openjdk-17-jre-headless";
 
+/** Docker on Debian 12 and Ubuntu. Its package only recommends the other two, which containers and downloads need. */
+export const dockerPackages: readonly string[] = ["docker.io", "apparmor", "ca-certificates"];
+
 /** Where a program's release archive is unpacked. */
 export const releaseDir = (program: string): string => `/opt/pulumi-mesos/${program}`;
 

@@ -1,5 +1,7 @@
-/** `distribution`: how Mesos is installed. Also archives of other programs. */
+/** `distribution`: how Mesos is installed. Also archives and images of other programs. */
 import * as z from "zod";
+import { isImageName } from "../../common/imageName";
+import { secretName } from "./certificates";
 import { absolutePath, nonEmptyText } from "./values";
 
 const installFields = {
@@ -24,11 +26,35 @@ const fileFields = {
     sha256: z
         .string()
         .regex(/^[0-9a-f]{64}$/, { error: "must be 64 lower-case hexadecimal digits" })
-        .describe("SHA-256 checksum of the file. A file with another checksum is not installed."),
+        .describe("SHA-256 checksum of the file. A file with another checksum is not installed. `pulumi-mesos pin` adds it."),
 };
 
 /** A release archive with one folder at its top, as most projects publish it. */
 export const releaseArchive = (description: string) => z.strictObject(fileFields).optional().describe(description);
+
+/** A .deb or .rpm file. */
+export const packageFile = releaseArchive;
+
+/** @param folder where the makers put the release */
+export const releaseImage = (folder: string, description: string) =>
+    z
+        .strictObject({
+            source: z
+                .string()
+                .refine(isImageName, { error: "must be [REGISTRY/]REPOSITORY[:TAG]; a digest belongs in `sha256`" })
+                .describe(
+                    "Name of the image, `[REGISTRY/]REPOSITORY[:TAG]`; Docker Hub if it names no registry. The hosts must reach the registry over HTTPS, and trust its certificate.",
+                ),
+            sha256: fileFields.sha256.describe(
+                "Digest of the image's manifest or index, without `sha256:`. It decides what is installed, whatever the tag refers to. `pulumi-mesos pin` adds it.",
+            ),
+            folder: absolutePath("Folder of the image that has the release's `bin` and `lib`.").default(folder),
+            loginSecret: secretName
+                .optional()
+                .describe("Name of the stack's secret that holds `USER:PASSWORD` for the registry. Default: no login."),
+        })
+        .optional()
+        .describe(description);
 
 const repositoryFields = {
     key: z

@@ -2,7 +2,7 @@
 import * as z from "zod";
 import { parseCidr } from "../plan/addresses";
 import { authorityCertificates, secretName, tlsSchema } from "./certificates";
-import { releaseArchive } from "./distribution";
+import { packageFile, releaseArchive, releaseImage } from "./distribution";
 import {
     absolutePath,
     booleanField,
@@ -62,6 +62,11 @@ const schedulerFields = (
     tarball: releaseArchive(
         `${title}'s release archive, instead of \`package\`. It is unpacked in \`/opt/pulumi-mesos/${defaults.name}\`; Java and Mesos' library are installed with it. Default: none.`,
     ),
+    image: releaseImage(
+        `/${defaults.name}`,
+        `An image with ${title}, instead of \`package\`. One folder of it is installed like \`tarball\`, without Docker. Default: none.`,
+    ),
+    packageFile: packageFile(`A .deb or .rpm file with ${title}, instead of \`package\`. Default: none.`),
     mesosDriver: z
         .enum(["auto", "http", "native"])
         .default("auto")
@@ -107,7 +112,7 @@ export const marathonSchema = z
         existing: existingServers("Marathon", 8080).optional(),
         ...schedulerFields("Marathon", { name: "marathon", port: 8080, libprocessPort: 15101 }),
         program: absolutePath(
-            "Path of the program. Default: that of `tarball`, or that of Marathon's own package, `/usr/share/marathon/bin/marathon`, or `/usr/bin/marathon` if the package has none there. Mesos is then installed as well, for its library.",
+            "Path of the program. Default: that of `tarball` or `image`, or that of Marathon's own package, `/usr/share/marathon/bin/marathon`, or `/usr/bin/marathon` if the package has none there. Mesos is then installed as well, for its library.",
         ).optional(),
         failoverTimeoutSec: durationSec(
             "Maximum downtime of Marathon before Mesos kills its tasks and removes the framework",
@@ -174,7 +179,7 @@ export const metronomeSchema = z
         existing: existingServers("Metronome", 9000).optional(),
         ...schedulerFields("Metronome", { name: "metronome", port: 9000, libprocessPort: 15201 }),
         access: metronomeAccessSchema,
-        program: absolutePath("Path of the program. Default: that of `tarball`, or `/usr/bin/metronome`.").optional(),
+        program: absolutePath("Path of the program. Default: that of `tarball` or `image`, or `/usr/bin/metronome`.").optional(),
         role: nonEmptyText(
             "Role of the framework. Only with `members`. Default: the principal's first role.",
         ).optional(),

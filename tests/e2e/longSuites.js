@@ -28,6 +28,7 @@ module.exports = {
     mesosTls: "TLS is turned on step by step, once",
     mixedSystems: "makes hosts of other systems, each with a tree and packages of its own",
     monitoring: "waits for alerts to come and go",
+    newSite: "a second site from nothing, with a registry and Docker",
     onCall: "breaks work and hosts, and waits for the status to follow",
     program: "a second site from nothing; the engine tier runs such programs on fake hosts",
     pullChecks: "builds real software",

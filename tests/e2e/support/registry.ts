@@ -1,20 +1,17 @@
-/** Debian's docker-registry on a host of the lab, with TLS and a login, and an image that is built here. */
-import { createHash } from "node:crypto";
+/** Debian's docker-registry on a host of the lab, with TLS and a login, and images that are built here. */
 import {
     copyFileSync,
     mkdirSync,
     mkdtempSync,
-    readdirSync,
     readFileSync,
     rmSync,
     symlinkSync,
     writeFileSync,
 } from "node:fs";
-import { request } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { gzipSync } from "node:zlib";
 import { Authority } from "../../fakes/authority";
+import { ImagePusher, unpackPackages } from "../../support/registry";
 import { addressOf, on, tryOn } from "./hosts";
 import { LAB } from "./places";
 import { must } from "./processes";
@@ -23,15 +20,15 @@ import { eventually } from "./steps";
 const PORT = 5000;
 const HOME = "/opt/e2e-registry";
 const TRUSTED = "/usr/local/share/ca-certificates/e2e-registry.crt";
-const MEDIA = "application/vnd.docker";
-
-const digestOf = (data: Buffer): string => `sha256:${createHash("sha256").update(data).digest("hex")}`;
+/** On a host without ca-certificates, its installation does this. */
+const UPDATE_TRUST = "if command -v update-ca-certificates; then update-ca-certificates; fi";
 
 export class Registry {
     /** As it stands in the names of images. */
     public readonly name: string;
     private readonly dir = mkdtempSync(join(tmpdir(), "registry-"));
     private readonly authority = new Authority("Registry CA");
+    private readonly pusher: ImagePusher;
 
     /**
      * @param login `USER:PASSWORD`
@@ -43,13 +40,17 @@ export class Registry {
         private readonly clients: readonly string[],
     ) {
         this.name = `${addressOf(host)}:${PORT}`;
+        this.pusher = new ImagePusher(this.name, this.ca, `Basic ${Buffer.from(login).toString("base64")}`);
+    }
+
+    /** The certificate of its authority. */
+    public get ca(): string {
+        return this.authority.ca;
     }
 
     public async start(): Promise<void> {
         await this.stop();
-        await must("apt-get", ["-q", "download", "docker-registry", "busybox-static"], { cwd: this.dir });
-        for (const file of readdirSync(this.dir))
-            await must("dpkg-deb", ["--extract", file, "tree"], { cwd: this.dir });
+        unpackPackages(this.dir, "docker-registry", "busybox-static");
         const { certificate, key } = this.authority.sign([`IP:${addressOf(this.host)}`]);
         const config = {
             version: "0.1",
@@ -72,9 +73,9 @@ export class Registry {
             `systemd-run -q --collect --unit e2e-registry ${HOME}/docker-registry serve ${HOME}/config.yml`,
         );
         await Promise.all(
-            this.clients.map((host) => on(host, `cat >${TRUSTED} && update-ca-certificates`, this.authority.ca)),
+            this.clients.map((host) => on(host, `install -D -m 644 /dev/stdin ${TRUSTED} && ${UPDATE_TRUST}`, this.ca)),
         );
-        await eventually("the registry answers", () => this.send("GET", "/v2/").catch(() => undefined));
+        await eventually("the registry answers", async () => (await this.pusher.isUp()) || undefined);
     }
 
     /** Builds and pushes an image whose own command serves the value of its variable `GREETING` on `$PORT0`. */
@@ -86,67 +87,41 @@ export class Registry {
         const page = `#!/bin/sh\nprintf 'Content-Type: text/plain\\r\\n\\r\\n%s, uid %s' "$GREETING" "$(id -u)"\n`;
         writeFileSync(join(root, "www/cgi-bin/index.cgi"), page, { mode: 0o755 });
         await must("tar", ["--create", "--mode=a+rX", "--file", `${root}.tar`, "-C", root, "."]);
-        const layer = readFileSync(`${root}.tar`);
-        const config = {
-            architecture: "amd64",
-            os: "linux",
-            config: {
-                Env: ["PATH=/bin", `GREETING=${greeting}`],
-                WorkingDir: "/www",
-                Cmd: ["/bin/sh", "-c", 'exec httpd -f -p "$PORT0"'],
-            },
-            rootfs: { type: "layers", diff_ids: [digestOf(layer)] },
-        };
-        const mediaType = `${MEDIA}.distribution.manifest.v2+json`;
-        const manifest = {
-            schemaVersion: 2,
-            mediaType,
-            config: await this.pushBlob(
-                repository,
-                `${MEDIA}.container.image.v1+json`,
-                Buffer.from(JSON.stringify(config)),
-            ),
-            layers: [await this.pushBlob(repository, `${MEDIA}.image.rootfs.diff.tar.gzip`, gzipSync(layer))],
-        };
-        await this.send("PUT", `/v2/${repository}/manifests/1`, Buffer.from(JSON.stringify(manifest)), mediaType);
+        await this.pusher.pushImage(repository, [readFileSync(`${root}.tar`)], {
+            Env: ["PATH=/bin", `GREETING=${greeting}`],
+            WorkingDir: "/www",
+            Cmd: ["/bin/sh", "-c", 'exec httpd -f -p "$PORT0"'],
+        });
         return `${this.name}/${repository}:1`;
+    }
+
+    /**
+     * Publishes a release archive as Marathon's makers do: with its tree in `/KIND`, and a link in a second layer.
+     * @returns the field `image` of a stack file, without the login
+     */
+    public async pushRelease(kind: string, archive: string): Promise<{ source: string; sha256: string }> {
+        const root = mkdtempSync(join(this.dir, "image-"));
+        const pack = async (path: string): Promise<Buffer> => {
+            await must("tar", ["--create", "--owner=nobody", "--file", `${root}.tar`, "-C", root, path]);
+            return readFileSync(`${root}.tar`);
+        };
+        mkdirSync(join(root, kind));
+        await must("tar", ["--extract", "--strip-components=1", "--file", archive, "-C", join(root, kind)]);
+        const tree = await pack(kind);
+        symlinkSync(`/${kind}/bin/${kind}`, join(root, kind, "bin/start"));
+        const { digest } = await this.pusher.pushImage(`site/${kind}`, [tree, await pack(`${kind}/bin/start`)]);
+        return { source: `${this.name}/site/${kind}:1`, sha256: digest.replace("sha256:", "") };
     }
 
     public async remove(): Promise<void> {
         await this.stop();
-        await Promise.all(this.clients.map((host) => on(host, `rm -f ${TRUSTED} && update-ca-certificates`)));
+        await Promise.all(this.clients.map((host) => on(host, `rm -f ${TRUSTED} && ${UPDATE_TRUST}`)));
         this.authority.remove();
         rmSync(this.dir, { recursive: true });
     }
 
-    private async stop(): Promise<void> {
+    public async stop(): Promise<void> {
         await tryOn(this.host, `systemctl stop e2e-registry; rm -rf ${HOME}`);
     }
 
-    private async pushBlob(repository: string, mediaType: string, data: Buffer): Promise<object> {
-        const digest = digestOf(data);
-        await this.send("PUT", `${await this.send("POST", `/v2/${repository}/blobs/uploads/`)}&digest=${digest}`, data);
-        return { mediaType, size: data.length, digest };
-    }
-
-    /** @returns the header Location */
-    private send(method: string, path: string, body?: Buffer, type = "application/octet-stream"): Promise<string> {
-        const options = {
-            method,
-            auth: this.login,
-            ca: this.authority.ca,
-            headers: { "Content-Type": type },
-            timeout: 30_000,
-        };
-        return new Promise((resolve, reject) => {
-            const call = request(new URL(path, `https://${this.name}`), options, (answer) => {
-                const { statusCode = 0, headers } = answer.resume();
-                if (statusCode < 300) resolve(headers.location ?? "");
-                else reject(new Error(`${method} ${path}: HTTP ${statusCode}`));
-            });
-            call.on("error", reject)
-                .on("timeout", () => call.destroy(new Error("no answer")))
-                .end(body);
-        });
-    }
 }

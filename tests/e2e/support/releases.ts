@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { realPackage } from "../../../lab/schedulers";
 import { addressOf, on, QUORUM } from "./hosts";
 import { LAB, ROOT } from "./places";
 import { must } from "./processes";
@@ -51,6 +52,13 @@ export const publishScheduler = (kind: "marathon" | "metronome"): Promise<Releas
         copyFileSync(join(ROOT, "bin", "lab", `${kind}-stand-in.js`), join(dir, "main.js"));
         writeFileSync(join(dir, kind), '#!/bin/sh\nexec "${0%/*}/node" "${0%/*}/main.js"\n', { mode: 0o755 });
     });
+
+/** The archive of the real server, if the lab's user has named one, or else one of the stand-in. */
+export async function schedulerArchive(kind: "marathon" | "metronome"): Promise<string> {
+    const real = realPackage(kind);
+    if (real !== undefined && !real.endsWith(".deb")) return real;
+    return (await publishScheduler(kind)).source.replace(PACKAGES_URL, join(LAB, "repository"));
+}
 
 /** The jars of Debian's package, from a host that has it. */
 export const publishZooKeeper = (): Promise<Release> =>

@@ -1,9 +1,11 @@
-/** Whatever `init` writes as a comment works once the `#` is removed. */
+/** Whatever `init` writes as a comment works once the `#` is removed, and `pin` has run. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { exampleAnswers } from "../../../cli/init/answers";
 import { renderStack } from "../../../cli/init/files";
+import { addPins, findUnpinned } from "../../../cli/pin/sources";
+import { sha256 } from "../../../cli/rescue/manifest";
 import { planSite, planSiteWork } from "../../../site";
 import { parseStack } from "../../../site/load";
 
@@ -20,7 +22,9 @@ beforeAll(() => {
 const listBlocks = (text: string): string[] => text.match(/(^ +# +[a-z][\w-]*:( .*)?\n)+/gm) ?? [];
 
 function uncomment(text: string, blocks: readonly string[]): string {
-    return blocks.reduce((result, block) => result.replace(block, block.replace(/^( +)# /gm, "$1")), text);
+    const active = blocks.reduce((result, block) => result.replace(block, block.replace(/^( +)# /gm, "$1")), text);
+    const pins = findUnpinned(active).map((found) => ({ ...found, sha256: sha256(found.source) }));
+    return addPins(active, pins);
 }
 
 /** @returns the ids of the apps and jobs, if there is neither an error nor a warning */

@@ -1,0 +1,66 @@
+import { once } from "node:events";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { pinSources } from "../../../cli/pin/command";
+import { sha256 } from "../../../cli/rescue/manifest";
+
+const cwd = mkdtempSync(join(tmpdir(), "pin-"));
+const file = join(cwd, "Pulumi.x.yaml");
+const server = createServer(({ url }, response) => {
+    if (url === "/a.tgz") response.end("release");
+    else if (url === "/page") response.writeHead(200, { "Content-Type": "text/html" }).end();
+    else response.writeHead(url === "/gone" ? 404 : 302, { Location: url === "/moved" ? "/a.tgz" : url }).end();
+});
+const urlOf = (path: string): string => `http://me:hidden@127.0.0.1:${(server.address() as AddressInfo).port}/${path}`;
+
+beforeAll(async () => {
+    writeFileSync(join(cwd, "Pulumi.yaml"), "name: site\nruntime: nodejs\n");
+    writeFileSync(join(cwd, "a.deb"), "release");
+    await once(server.listen(0, "127.0.0.1"), "listening");
+});
+afterEach(() => jest.restoreAllMocks());
+afterAll(() => {
+    server.close();
+    rmSync(cwd, { recursive: true });
+});
+
+async function pin(text: string): Promise<{ status: number; text: string; output: string }> {
+    writeFileSync(file, text);
+    const spies = [process.stdout, process.stderr].map((stream) => jest.spyOn(stream, "write").mockReturnValue(true));
+    const status = await pinSources({ cwd, stack: "x" });
+    return { status, text: readFileSync(file, "utf8"), output: spies.map(({ mock }) => mock.calls.join("")).join("") };
+}
+
+test.each(["\n", "\r\n"])("only the missing checksums are added, with lines that end in %j", async (newline) => {
+    const pinned = `config:
+  pulumi-mesos:site:
+    distribution:
+      kind: package
+      source: ${cwd}/a.deb # ours
+      sha256: "${sha256("release")}"
+    nodejs: {source: /gone.tgz, sha256: kept}
+    workloads: {builds: {recipes: {source: alidist}}}
+    marathon: { tarball: { source: "${urlOf("moved")}", sha256: "${sha256("release")}" } }
+    metronome:
+      packageFile:
+        source: >-
+          ${cwd}/a.deb
+        sha256: "${sha256("release")}"`.replaceAll("\n", newline);
+    expect(await pin(pinned.replace(/,?\s+sha256: "\w+"/g, ""))).toMatchObject({ status: 0, text: pinned });
+});
+
+test.each([
+    ["gone", "HTTP 404"],
+    ["page", "it is a web page"],
+    ["loop", "more than 10 redirects"],
+])("a bad source is named without its password, and the others are pinned: %s", async (path, reason) => {
+    const { status, text, output } = await pin(
+        `config:\n  site:\n    nodejs: {source: "${urlOf(path)}"}\n    distribution: {source: ${cwd}/a.deb}\n`,
+    );
+    expect([status, text.match(/sha256/g)?.length]).toEqual([1, 1]);
+    expect(output).toMatch(new RegExp(`Pulumi.x.yaml:3: nodejs: .*: ${reason}`));
+    expect(output).not.toContain("hidden");
+});
