@@ -164,7 +164,7 @@ config:
       members: ["alimesos[01-02]"]
       heapMiB: 512
       tarball:
-        source: https://s3.amazonaws.com/downloads.mesosphere.io/metronome/builds/0.6.33-b28106a/metronome-0.6.33-b28106a.tgz
+        source: https://downloads.example.org/metronome-0.6.33.tgz
         sha256: "0000000000000000000000000000000000000000000000000000000000000000"
     apps: [prod/apps]
     jobs: [prod/jobs]

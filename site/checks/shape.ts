@@ -80,7 +80,8 @@ function explainError(error: z.core.$ZodIssue, value: unknown): Explanation {
     const { path } = error;
     if (value === undefined || value === null) {
         const name = String(path.at(-1) ?? "pulumi-mesos:site");
-        const fix = name === "sha256" && value === undefined ? "pulumi-mesos pin reads the source and adds it" : undefined;
+        const fix =
+            name === "sha256" && value === undefined ? "pulumi-mesos pin reads the source and adds it" : undefined;
         return { code: "MISSING", message: `"${name}" is missing`, allowed: describeTypes(path), fix };
     }
     switch (error.code) {

@@ -26,7 +26,9 @@ const fileFields = {
     sha256: z
         .string()
         .regex(/^[0-9a-f]{64}$/, { error: "must be 64 lower-case hexadecimal digits" })
-        .describe("SHA-256 checksum of the file. A file with another checksum is not installed. `pulumi-mesos pin` adds it."),
+        .describe(
+            "SHA-256 checksum of the file. A file with another checksum is not installed. `pulumi-mesos pin` adds it.",
+        ),
 };
 
 /** A release archive with one folder at its top, as most projects publish it. */

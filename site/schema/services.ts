@@ -179,7 +179,9 @@ export const metronomeSchema = z
         existing: existingServers("Metronome", 9000).optional(),
         ...schedulerFields("Metronome", { name: "metronome", port: 9000, libprocessPort: 15201 }),
         access: metronomeAccessSchema,
-        program: absolutePath("Path of the program. Default: that of `tarball` or `image`, or `/usr/bin/metronome`.").optional(),
+        program: absolutePath(
+            "Path of the program. Default: that of `tarball` or `image`, or `/usr/bin/metronome`.",
+        ).optional(),
         role: nonEmptyText(
             "Role of the framework. Only with `members`. Default: the principal's first role.",
         ).optional(),

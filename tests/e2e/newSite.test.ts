@@ -35,7 +35,8 @@ beforeAll(async () => {
     declare();
     await destroy();
     await lose(...MEMBERS);
-    for (const host of MEMBERS) await on(host, `DEBIAN_FRONTEND=noninteractive SUDO_FORCE_REMOVE=yes apt-get -qy purge ${EXTRAS}`);
+    for (const host of MEMBERS)
+        await on(host, `DEBIAN_FRONTEND=noninteractive SUDO_FORCE_REMOVE=yes apt-get -qy purge ${EXTRAS}`);
     await registry.start();
 });
 beforeEach(tellName);

@@ -1,13 +1,5 @@
 /** Debian's docker-registry on a host of the lab, with TLS and a login, and images that are built here. */
-import {
-    copyFileSync,
-    mkdirSync,
-    mkdtempSync,
-    readFileSync,
-    rmSync,
-    symlinkSync,
-    writeFileSync,
-} from "node:fs";
+import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Authority } from "../../fakes/authority";
@@ -123,5 +115,4 @@ export class Registry {
     public async stop(): Promise<void> {
         await tryOn(this.host, `systemctl stop e2e-registry; rm -rf ${HOME}`);
     }
-
 }

@@ -1,5 +1,14 @@
 /** Marathon from an image in a real registry: from `pin` through the plan to the files on a host. */
-import { existsSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+    existsSync,
+    mkdtempSync,
+    readdirSync,
+    readFileSync,
+    readlinkSync,
+    rmSync,
+    statSync,
+    writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Header, type HeaderData } from "tar";
@@ -81,7 +90,13 @@ test("layers hide what is below them, but nothing of their own", async () => {
         { "marathon/bin/": { type: "Directory" } },
     );
     expect(await install(image)).toEqual(installed);
-    expect(readdirSync(pathTo(), { recursive: true }).sort()).toEqual(["bin", "bin/marathon", "conf", "lib", "lib/new"]);
+    expect(readdirSync(pathTo(), { recursive: true }).sort()).toEqual([
+        "bin",
+        "bin/marathon",
+        "conf",
+        "lib",
+        "lib/new",
+    ]);
 });
 
 test("links work in the new place, and modes are safe", async () => {

@@ -3,7 +3,11 @@ import { changed, planOf } from "./sites";
 
 const sha256 = "a".repeat(64);
 const image = { source: "mesosphere/marathon:v1.11.24", sha256 };
-const distribution = { kind: "apt", flavour: "clusterd", repository: "deb http://rpm.aventer.biz/Ubuntu/noble noble main" };
+const distribution = {
+    kind: "apt",
+    flavour: "clusterd",
+    repository: "deb http://rpm.aventer.biz/Ubuntu/noble noble main",
+};
 const siteWith = (fields: object, more = {}) =>
     changed({ distribution, frameworks: { marathon: {} }, marathon: { members: ["bm1"], ...fields }, ...more });
 const serverOf = (fields: object) => planOf(siteWith(fields)).schedulers[0]?.members[0];
@@ -25,11 +29,15 @@ test.each([
 });
 
 test.each(["https://a.org/b", "a/B", `a@sha256:${sha256}`, "a:99999/b", "a/../b", ""])("%j is no image", (source) => {
-    expect(planSite(siteWith({ image: { source, sha256 } }))).toMatchObject({ issues: [{ path: "marathon.image.source" }] });
+    expect(planSite(siteWith({ image: { source, sha256 } }))).toMatchObject({
+        issues: [{ path: "marathon.image.source" }],
+    });
 });
 
 test("an image must be pinned, and be the only source", () => {
-    expect(planSite(siteWith({ image: { source: "a" } }))).toMatchObject({ issues: [{ fix: containing("pulumi-mesos pin") }] });
+    expect(planSite(siteWith({ image: { source: "a" } }))).toMatchObject({
+        issues: [{ fix: containing("pulumi-mesos pin") }],
+    });
     for (const other of [{ tarball: image }, { packageFile: image }, { package: { version: "1" } }])
         expect(planSite(siteWith({ image, ...other }))).toMatchObject({ issues: [{ code: "SCHEDULER_SOURCE" }] });
 });
