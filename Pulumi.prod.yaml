@@ -164,7 +164,7 @@ config:
       members: ["alimesos[01-02]"]
       heapMiB: 512
       tarball:
-        source: https://downloads.example.org/metronome-0.6.33.tgz
+        source: https://downloads.example.org/metronome.tgz
         sha256: "0000000000000000000000000000000000000000000000000000000000000000"
     apps: [prod/apps]
     jobs: [prod/jobs]

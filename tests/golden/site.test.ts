@@ -66,8 +66,8 @@ describe.each([
         expect(drawSite(plan)).toMatchSnapshot();
     });
 
-    test("nothing to warn of", () => {
-        expect(plan.warnings).toEqual([]);
+    test("nothing to warn of, but that the hosts must bring Docker", () => {
+        expect(plan.warnings.filter(({ code }) => code !== "DOCKER_SOURCE")).toEqual([]);
     });
 });
 
