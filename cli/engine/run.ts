@@ -4,10 +4,11 @@ import { dirname, join } from "node:path";
 import type { PulumiProject } from "../../clients/pulumiProject";
 import { UserError } from "../../common/errors";
 import { importModule, importSteps } from "../importModule";
-import { DEPLOYING_COMMANDS, readArguments } from "./arguments";
+import { DEPLOYING_COMMANDS, readArguments, WRITING_COMMANDS } from "./arguments";
 import { checkBackend, type CommandStack, findStateFile, type QueryEngine, writeRecord } from "./backends";
 import { checkpointEnv, previewEnv } from "./checkpoints";
 import { type FindBackend, findCommandProject, findNeededPlugins, findStack, offerPlugins } from "./commandStack";
+import { pruneHistory } from "./history";
 import { clearKilledRuns } from "./killedRuns";
 import { explainSize, explainSyntax } from "./stackFileFaults";
 
@@ -127,5 +128,7 @@ export async function runPulumi(
     const code = await runInForeground({ ...engine, env: commandEnv }, args, cwd);
     if (code !== 0 && stack !== undefined) process.stderr.write(explainSyntax(stack.file));
     if (isDeployment && (code === 0 || findStateFile(stack.backend, stack) !== undefined)) writeRecord(stack, plugins);
+    // After a failure, somebody may need any of the earlier states.
+    if (isDeployment && code === 0 && WRITING_COMMANDS.includes(readArguments(args).command)) pruneHistory(stack, say);
     return code;
 }
