@@ -70,10 +70,13 @@ export class TaskLogs {
             known.task = task;
             return;
         }
-        const { streams, onLine } = this.options;
+        const { streams, onLine, onFailure } = this.options;
+        const onGap = (): void => onFailure(task, "some lines were rotated away before they were read");
         const agent = task.agent && this.servers.connectAgent(task.agent);
         const outputs = streams.flatMap((stream) =>
-            agent === undefined ? [] : [new TaskOutput(agent, stream, lines, (line) => onLine(task, stream, line))],
+            agent === undefined
+                ? []
+                : [new TaskOutput(agent, stream, lines, (line) => onLine(task, stream, line), onGap)],
         );
         this.followed.set(task.id, { task, outputs, isDone: false });
     }

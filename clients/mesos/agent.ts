@@ -1,4 +1,5 @@
 /** A client for the operator API of one agent: its tasks, what they use, and their output. */
+import { posix } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { UnreachableError, UserError } from "../../common/errors";
 import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
@@ -15,6 +16,10 @@ export interface AgentAddress {
 }
 
 export type OutputStream = "stdout" | "stderr";
+export type OutputFile = OutputStream | `${OutputStream}.${number}`;
+
+/** @param age how often the file was rotated */
+export const outputFile = (stream: OutputStream, age: number): OutputFile => (age === 0 ? stream : `${stream}.${age}`);
 
 export interface FilePart {
     /** Of the whole file, bytes. */
@@ -35,14 +40,6 @@ const MIB = 2 ** 20;
 /** A task's container in the results of {@link AgentClient.measureUse}. */
 export const containerKeyOf = (task: Pick<MesosTask, "frameworkId" | "executorId" | "nestedContainerId">): string =>
     task.nestedContainerId ?? `${task.frameworkId} ${task.executorId}`;
-
-/** The virtual path of `getExecutorVirtualPath` in src/slave/paths.cpp of Mesos. It works until the sandbox is deleted. */
-function outputPath({ frameworkId, executorId, nestedContainerId }: MesosTask, stream: OutputStream): string {
-    const sandbox = `/frameworks/${frameworkId}/executors/${executorId}/runs/latest`;
-    return nestedContainerId === undefined
-        ? `${sandbox}/${stream}`
-        : `${sandbox}/containers/${nestedContainerId}/${stream}`;
-}
 
 const positive = (value: unknown): number | undefined => (asNumber(value) > 0 ? asNumber(value) : undefined);
 const toMiB = (bytes: unknown): number | undefined => positive(bytes) && Math.round(asNumber(bytes) / MIB);
@@ -70,6 +67,8 @@ function compareStatistics(before: JsonObject, now: JsonObject): ContainerUse {
 }
 
 export class AgentClient {
+    private workDir: string | undefined;
+
     public constructor(
         public readonly agent: AgentAddress,
         private readonly operator: Credential | undefined,
@@ -122,18 +121,42 @@ export class AgentClient {
         return new Map(Array.from(now, ([key, one]) => [key, compareStatistics(before.get(key) ?? {}, one)]));
     }
 
+    private async readWorkDir(): Promise<string> {
+        const flags = objectsIn(asObject((await this.call("GET_FLAGS"))?.["get_flags"])["flags"]);
+        return asString(flags.find(({ name }) => name === "work_dir")?.["value"]);
+    }
+
+    /** The paths are those of src/slave/paths.cpp in Mesos. Each start of a pod has the same executor, and only its latest a virtual path. */
+    private async findSandbox(task: MesosTask): Promise<string> {
+        const { id, agentId, frameworkId, executorId, containerId, nestedContainerId } = task;
+        const runs = `/frameworks/${frameworkId}/executors/${executorId}/runs`;
+        const nested = nestedContainerId === undefined ? "" : `/containers/${nestedContainerId}`;
+        if (executorId === id || containerId === undefined) return `${runs}/latest${nested}`;
+        this.workDir ??= await this.readWorkDir();
+        return posix.join(this.workDir, "slaves", agentId, runs, containerId, nested);
+    }
+
+    /** The size of both streams of a task, with their rotated files. */
+    public async measureOutputMiB(task: MesosTask): Promise<number> {
+        const answer = await this.call("LIST_FILES", { list_files: { path: await this.findSandbox(task) } });
+        return objectsIn(asObject(answer?.["list_files"])["file_infos"])
+            .filter(({ path }) => /\/std(out|err)(\.\d+)?$/.test(asString(path)))
+            .reduce((sum, { size }) => sum + Number(size ?? 0) / MIB, 0);
+    }
+
     /**
      * @param length bytes; 0 reads only the size
      * @returns undefined when the agent has no such file
      */
     public async readOutput(
         task: MesosTask,
-        stream: OutputStream,
+        file: OutputFile,
         offset: number,
         length = MAX_READ_BYTES,
     ): Promise<FilePart | undefined> {
+        const path = `${await this.findSandbox(task)}/${file}`;
         // Unlike /files/read, this call encodes the bytes, so a part may end within a character.
-        const answer = await this.call("READ_FILE", { read_file: { path: outputPath(task, stream), offset, length } });
+        const answer = await this.call("READ_FILE", { read_file: { path, offset, length } });
         if (answer === undefined) return undefined;
         const { size, data } = asObject(answer["read_file"]);
         return { size: Number(size ?? 0), data: Buffer.from(asString(data), "base64") };

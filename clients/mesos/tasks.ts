@@ -14,6 +14,10 @@ export interface MesosTask {
     readonly agentId: string;
     /** A command task is its own executor. */
     readonly executorId: string;
+    /** The container of its executor; undefined before its first update. */
+    readonly containerId: string | undefined;
+    /** Whether the Docker containerizer runs it. */
+    readonly isDocker: boolean;
     /** Its container, if that is nested in the executor's, as in a pod. */
     readonly nestedContainerId: string | undefined;
     /** The address of its container, which is that of its host unless it has a network of its own. */
@@ -23,6 +27,7 @@ export interface MesosTask {
     readonly hasEnded: boolean;
     /** The result of the health check that Mesos runs; undefined without one. */
     readonly isHealthy: boolean | undefined;
+    readonly hasEndedUnhealthy: boolean;
     /** Milliseconds since 1970; undefined while it is staging. */
     readonly startedMs: number | undefined;
     readonly endedMs: number | undefined;
@@ -62,7 +67,8 @@ function parseTask(task: JsonObject): MesosTask {
     const toMs = (status?: JsonObject): number | undefined =>
         status && Math.round(asNumber(status["timestamp"]) * 1000);
     const containers = statuses.map((status) => asObject(status["container_status"]));
-    const nested = containers.map((one) => asObject(one["container_id"])).find((one) => "parent" in one);
+    const ids = containers.map((one) => asObject(one["container_id"]));
+    const nested = ids.find((one) => "parent" in one);
     const networks = containers.flatMap((container) => objectsIn(container["network_infos"]));
     const [address] = networks.flatMap((network) => objectsIn(network["ip_addresses"]));
     const healthy = last?.["healthy"];
@@ -72,11 +78,14 @@ function parseTask(task: JsonObject): MesosTask {
         frameworkId: idOf(task["framework_id"]),
         agentId: idOf(task["agent_id"]),
         executorId: idOf(task["executor_id"]) || id,
+        containerId: idOf(nested?.["parent"] ?? ids.find((one) => "value" in one)) || undefined,
+        isDocker: asObject(task["container"])["type"] === "DOCKER",
         nestedContainerId: nested && idOf(nested),
         address: address && asString(address["ip_address"]),
         state,
         hasEnded,
         isHealthy: state === "TASK_RUNNING" && typeof healthy === "boolean" ? healthy : undefined,
+        hasEndedUnhealthy: hasEnded && healthy === false,
         startedMs: toMs(statuses[0]),
         endedMs: hasEnded ? toMs(last) : undefined,
         message: asString(last?.["message"]),

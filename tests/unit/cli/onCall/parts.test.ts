@@ -28,7 +28,8 @@ describe("a task's output", () => {
     function open(text: string, count: number) {
         const file = { bytes: Buffer.from(text), reads: 0 };
         const lines: string[] = [];
-        const readOutput = (_task: unknown, _stream: unknown, offset: number, length = MAX_READ_BYTES) => {
+        const readOutput = (_task: unknown, name: string, offset: number, length = MAX_READ_BYTES) => {
+            if (name !== "stdout") return Promise.resolve(undefined);
             file.reads++;
             return Promise.resolve({ size: file.bytes.length, data: file.bytes.subarray(offset, offset + length) });
         };
