@@ -6,6 +6,7 @@ import type { AutoscalerStatus } from "../autoscale/status";
 import type { BackupStatus } from "../report/backups";
 import type { WorkIds } from "../why/declaredWork";
 import type { WorkItem } from "../work/item";
+import type { Restarts } from "./restarts";
 
 export type State = "leader" | "follower" | "serving" | "active" | "drained" | "inactive" | "down" | "unknown";
 
@@ -78,7 +79,10 @@ export interface UndeclaredWork extends WorkIds {
     readonly unchecked: readonly string[];
 }
 
-export type WorkStatus = Omit<WorkItem, "causes">;
+export interface WorkStatus extends Omit<WorkItem, "causes"> {
+    /** Of an app or pod. @default - none is known */
+    readonly restarts?: Restarts;
+}
 
 export interface SiteStatus {
     readonly version: 1;

@@ -5,6 +5,7 @@ import { serviceKinds } from "../../site/serviceKinds";
 import { describePool } from "../autoscale/status";
 import { formatCount, formatNames, toGiB } from "../text";
 import { servicesOnHosts, type SiteStatus, type Usage } from "./model";
+import { RESTART_HOURS } from "./restarts";
 
 export interface Fact {
     readonly name: string;
@@ -116,6 +117,19 @@ function workFacts({ work = [] }: SiteStatus): Fact[] {
     ];
 }
 
+const MAX_RESTARTED = 3;
+
+function restartFacts({ work = [] }: SiteStatus): Fact[] {
+    const texts = work
+        .flatMap(({ name, restarts }) => (restarts === undefined ? [] : [{ name, ...restarts }]))
+        .sort((a, b) => b.count - a.count)
+        .map(({ name, count, lastAt }) => `${count} of ${name} (last at ${lastAt.slice(11, 16)} UTC)`);
+    if (texts.length === 0) return [];
+    const more = texts.length > MAX_RESTARTED ? `, and those of ${texts.length - MAX_RESTARTED} more` : "";
+    const text = texts.slice(0, MAX_RESTARTED).join(", ") + more;
+    return [{ name: `restarts in ${RESTART_HOURS} h`, text, state: "notice" }];
+}
+
 const elasticFacts = ({ autoscaler }: SiteStatus): Fact[] =>
     (autoscaler?.pools ?? []).flatMap(describePool).map((fact) => ({ ...fact, state: "well" }));
 
@@ -178,6 +192,7 @@ export function factsOf(status: SiteStatus): Fact[] {
         ...loadFacts(status),
         ...taskFacts(status),
         ...workFacts(status),
+        ...restartFacts(status),
         ...elasticFacts(status),
         ...backupFacts(status),
         ...expiryFacts(status),

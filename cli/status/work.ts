@@ -4,6 +4,7 @@ import { readDefinitionStates } from "../work/definitions";
 import type { WorkItem } from "../work/item";
 import { readOtherWork } from "../work/otherWork";
 import type { WorkStatus } from "./model";
+import { readRestarts } from "./restarts";
 
 /** Causes are left to `why`: they quote the output of tasks, which not every reader of the status may see. */
 const toStatus = ({ kind, name, state, text, progress }: WorkItem): WorkStatus => ({
@@ -16,9 +17,13 @@ const toStatus = ({ kind, name, state, text, progress }: WorkItem): WorkStatus =
 
 /** @param recordedIds of the work that a program declares beside the site */
 export async function readWork(servers: SiteServers, recordedIds?: readonly string[]): Promise<WorkStatus[]> {
-    const items = await Promise.all([readDefinitionStates(servers, recordedIds), readOtherWork(servers)]);
+    const [restarts, ...items] = await Promise.all([
+        readRestarts(servers),
+        readDefinitionStates(servers, recordedIds),
+        readOtherWork(servers),
+    ]);
     return items
         .flat()
         .filter(({ kind, state }) => kind !== "alert" || state !== "ok")
-        .map(toStatus);
+        .map((item) => ({ ...toStatus(item), restarts: restarts?.get(item.name) }));
 }

@@ -1,5 +1,6 @@
 /** Reads what a question needs, and has the reasons found. */
 import { HttpGroup } from "../../clients/http/group";
+import { hasMesosCheck } from "../../clients/marathon/definitions/upgrade";
 import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import { routeToMembers } from "../../site/plan/routes";
 import { schedulerRole } from "../../site/plan/schedulers";
@@ -17,11 +18,12 @@ import { listMissingTasks } from "./missingTasks";
 import { readApp } from "./reasons/app";
 import { explainFramework } from "./reasons/framework";
 import { explainForeignAgent, explainHost, isInOrder, type ServiceFacts } from "./reasons/host";
-import { explainJob } from "./reasons/job";
+import { explainJob, findFailedTask } from "./reasons/job";
 import { readPod } from "./reasons/pod";
 import { explainService } from "./reasons/service";
 import type { TaskEnd } from "./reasons/taskEnd";
 import { explainWorkload } from "./reasons/workload";
+import { addCheckFailures, addOutputSize } from "./sandboxes";
 import type { SiteServers } from "./servers";
 import { readUnits } from "./unitState";
 
@@ -115,7 +117,9 @@ export async function explainWork(
         kind === "app"
             ? readApp(found, context)
             : readPod(found, await marathon.findCurrentReferences(id, found), context);
-    return explainWorkload(workload, mesos, nowMs);
+    const lastEnd = workload.lastEnd && (await addOutputSize(servers, id, workload.lastEnd));
+    const answer = explainWorkload({ ...workload, lastEnd }, mesos, nowMs);
+    return hasMesosCheck(definition) ? addCheckFailures(servers, answer, nowMs) : answer;
 }
 
 /** How tasks ended, by their ids. */
@@ -153,11 +157,14 @@ export async function explainScheduledJob(
     if (job === undefined) return explainMissing("job", id);
     const declared = access.work && listJobs(access.work).find(({ name }) => name === id);
     const config = access.site.metronome;
+    const ends = parseEnds(tasks, mesos);
+    const failed = findFailedTask({ job, ends });
+    if (failed?.taskId !== undefined) ends.set(failed.taskId, await addOutputSize(servers, id, failed));
     return explainJob(
         {
             job,
             role: config === undefined ? "*" : schedulerRole(access.site, config),
-            ends: parseEnds(tasks, mesos),
+            ends,
             differences: findJobDifferences(declared, job),
         },
         mesos,

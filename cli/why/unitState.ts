@@ -2,6 +2,7 @@
 import type { Ssh } from "../../clients/ssh/ssh";
 import { firstLine } from "../../common/errors";
 import { maskPasswords } from "../../common/masking";
+import { lastLogLines } from "../../provider/host/journal";
 import type { HostSpec } from "../../site/plan/types";
 
 export interface UnitState {
@@ -63,9 +64,7 @@ export function parseUnits(text: string): Extract<UnitReport, { units: unknown }
 export async function readUnits({ host, connection, units }: HostSpec, ssh: Ssh): Promise<UnitReport> {
     const names = Object.keys(units).join(" ");
     const show = `TZ=UTC systemctl show -p ${properties.join(",")} ${names}`;
-    const log = `journalctl -n ${logLines} -o cat --no-pager ${Object.keys(units)
-        .map((name) => `-u ${name}`)
-        .join(" ")}`;
+    const log = lastLogLines(Object.keys(units), logLines);
     const command = `sh -c '${show}; echo "${logMark}"; ${log}'`;
     try {
         return parseUnits(await ssh.runCommand(host, connection, command, { step: "units", stdin: "", timeoutSec }));

@@ -1,6 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { factsFromFlags, normalizeApp, normalizePod } from "../../clients/marathon/definitions";
 import { isResident } from "../../clients/marathon/definitions/defaults";
+import { hasMesosCheck } from "../../clients/marathon/definitions/upgrade";
 import { omitKeys } from "../../common/json";
 import {
     MarathonApp,
@@ -39,13 +40,18 @@ export interface MarathonWorkArgs {
      * @default - running agents are not checked: the stack file declares them
      */
     readonly agents?: MastersArgs;
+    /** Masters whose agents are asked why health checks fail. @default - those of `agents` */
+    readonly mesos?: MastersArgs;
     /** Name of the cluster, which a confirmation repeats. */
     readonly cluster?: string;
     /** Persistent volumes may be destroyed with their data. @default false */
     readonly confirmed?: boolean;
 }
 
-export type MarathonItemArgs = Pick<MarathonWorkArgs, "server" | "secret" | "agents" | "cluster" | "confirmed">;
+export type MarathonItemArgs = Pick<
+    MarathonWorkArgs,
+    "server" | "secret" | "agents" | "mesos" | "cluster" | "confirmed"
+>;
 
 type DeploymentArgs = Pick<MarathonDefinitionArgs, "server" | "timeoutSec" | "onFailure">;
 
@@ -85,10 +91,11 @@ export function createMarathonItem(
         // After `up --replace`, the engine would otherwise try the refused deletion again in every run.
         deleteBeforeReplace: true,
     };
+    const mesos = hasMesosCheck(item.definition) ? args.mesos : undefined;
     declareItem(item, args, opts.parent);
     return new Item(
         scopedName(opts.parent, item.name),
-        { ...deploymentArgs(args), definition, agents: args.agents, confirmed, ...volumeArgs },
+        { ...deploymentArgs(args), definition, agents: args.agents, mesos, confirmed, ...volumeArgs },
         hasVolumes ? { ...opts, ...volumeOpts } : opts,
     );
 }

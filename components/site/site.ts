@@ -241,7 +241,7 @@ export class Site<P extends Pool = Pool> {
         const isNamed = findScope(this.layout.owner)?.name !== undefined;
         if (marathon !== undefined && (!isNamed || work.items.length + work.groups.length > 0)) {
             // Apps are compared with the agents of the stack, or with those that the masters report.
-            const agents = plan.pools.length === 0 ? { agents: this.mastersArgs() } : {};
+            const agents = plan.pools.length === 0 ? { agents: this.mastersArgs() } : { mesos: this.mastersArgs() };
             const confirmation = { cluster: plan.cluster, confirmed: plan.confirm === plan.cluster };
             new MarathonWork(
                 scoped("marathon"),

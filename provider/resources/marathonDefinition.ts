@@ -217,6 +217,7 @@ class DefinitionStep {
             kind: this.kind,
             id,
             timeoutSec: this.inputs.timeoutSec,
+            mesos: mastersOf(asObject(this.properties["mesos"])) ?? this.inputs.agents,
             own: readOwnDeployments(this.context.outputs),
             log: this.logFor(id),
             normalize: (definition) => this.normalizeDefinition(definition, facts),

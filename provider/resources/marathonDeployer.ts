@@ -22,7 +22,9 @@ import type { AppStatus } from "../../clients/marathon/status";
 import { UserError } from "../../common/errors";
 import { asObject, asString, type JsonObject, omitKeys } from "../../common/json";
 import type { Properties } from "../wire";
+import { explainChecks } from "./marathonChecks";
 import type { MarathonConnection } from "./marathonServer";
+import type { MastersInputs } from "./mesosOperator";
 
 /** Output with the ids of unfinished deployments. The engine does not show properties that begin like this. */
 const DEPLOYMENTS = "__deployments";
@@ -51,6 +53,8 @@ export interface DeployerOptions {
     readonly log: (line: string) => void;
     /** The normal form of a definition that the server has returned. */
     readonly normalize: (definition: JsonObject) => App;
+    /** Where failed health checks are looked up. @default - nowhere */
+    readonly mesos?: MastersInputs;
 }
 
 /** Makes a definition differ from all declared ones, so that Marathon replaces the instances of every other version. */
@@ -105,10 +109,10 @@ export class MarathonDeployer {
     }
 
     /** Waits until the definition runs. @param accepted the change that started it; empty if another one did */
-    public waitUntilDeployed(definition: App, accepted: Accepted = {}): Promise<Outcome> {
-        const { kind, id, timeoutSec, log, normalize } = this.options;
+    public async waitUntilDeployed(definition: App, accepted: Accepted = {}): Promise<Outcome> {
+        const { kind, id, timeoutSec, log, normalize, mesos } = this.options;
         if (accepted.deploymentId !== undefined) this.own.add(accepted.deploymentId);
-        return this.connection.watch.waitForOutcome({
+        const outcome = await this.connection.watch.waitForOutcome({
             kind,
             id,
             accepted,
@@ -119,6 +123,8 @@ export class MarathonDeployer {
                 return classifyChange(live, keepAssignedPorts(definition, live)).causes;
             },
         });
+        if (outcome.kind !== "late" || mesos === undefined || !hasMesosCheck(definition)) return outcome;
+        return { ...outcome, reason: outcome.reason + (await explainChecks(mesos, id, timeoutSec)) };
     }
 
     public create(definition: App): Promise<Accepted> {

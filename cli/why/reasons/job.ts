@@ -31,18 +31,25 @@ function findFailedRun(job: JsonObject): JsonObject | undefined {
     return asString(failed?.["finishedAt"]) > asString(history["lastSuccessAt"]) ? failed : undefined;
 }
 
+const taskIdsOf = ({ tasks }: JsonObject = {}): string[] => (Array.isArray(tasks) ? tasks.map(String) : []);
+
+/** The last task of the last run, if that has failed. */
+export const findFailedTask = ({ job, ends }: Pick<JobFacts, "job" | "ends">): TaskEnd | undefined =>
+    taskIdsOf(findFailedRun(job))
+        .flatMap((task) => ends.get(task) ?? [])
+        .at(-1);
+
 function explainFailedRun({ job, ends }: JobFacts): Reason[] {
     const run = findFailedRun(job);
     if (run === undefined) return [];
-    const tasks = Array.isArray(run["tasks"]) ? run["tasks"].map(String) : [];
-    const end = tasks.flatMap((task) => ends.get(task) ?? []).at(-1);
+    const end = findFailedTask({ job, ends });
     if (end !== undefined)
         return [explainEnd("The last run", end, asNumber(asObject(job["run"])["mem"]), asString(job["id"]))];
     return [
         {
             code: "failure",
             text: `The last run failed at ${formatMoment(asString(run["finishedAt"]))}.`,
-            evidence: tasks.map((task) => `task ${task}; the masters no longer know how it ended`),
+            evidence: taskIdsOf(run).map((task) => `task ${task}; the masters no longer know how it ended`),
             fix: `\`pulumi-mesos logs ${asString(job["id"])} --stderr\` shows its output, if its agent still has it`,
         },
     ];

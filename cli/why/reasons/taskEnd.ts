@@ -14,6 +14,8 @@ export interface TaskEnd {
     readonly taskId?: string;
     /** As the server writes it, or milliseconds since 1970. */
     readonly time: string | number;
+    /** Size of its standard output and error. @default - it was not measured */
+    readonly outputMiB?: number;
 }
 
 interface Cause {
@@ -74,8 +76,22 @@ function exitStatusOf(message: string): number | undefined {
 /** Exit status 137 is 128 + SIGKILL, which the kernel sends when a container's memory is used up. */
 const isKilled = (message: string): boolean => /status 137\b|signal Killed/.test(message);
 
+/** @returns undefined unless the task was ended for its use of the disk */
+export function diskUseMiB({ message }: TaskEnd): number | undefined {
+    const [, amount, unit = ""] = /Disk usage \(([\d.]+)([KMGT]?B)\) exceeds quota/.exec(message) ?? [];
+    return amount === undefined
+        ? undefined
+        : Number(amount) * 1024 ** (["B", "KB", "MB", "GB", "TB"].indexOf(unit) - 2);
+}
+
 /** @param memMiB the memory that the task asked for */
-export function findCause({ message, reason = "", state }: TaskEnd, memMiB: number): Cause | undefined {
+export function findCause(end: TaskEnd, memMiB: number): Cause | undefined {
+    const { message, reason = "", state, outputMiB = 0 } = end;
+    if (outputMiB > (diskUseMiB(end) ?? Infinity) / 2)
+        return {
+            text: `its own output (${formatMiB(Math.ceil(outputMiB))} of stdout and stderr) used up its disk`,
+            fix: "set the pool's `taskOutput` so that 2 × `maxMiB` × `files` fits into `disk`, or raise `disk`",
+        };
     if (reason.endsWith("LIMITATION_MEMORY") || /Memory limit exceeded|out of memory|OOM/.test(message))
         return outOfMemory(memMiB);
     if (isKilled(message)) {

@@ -95,6 +95,12 @@ function explainFailures({ id, demand, queue, lastEnd }: Workload): Reason[] {
     return [{ ...reason, text: `${reason.text} Marathon tries again in ${formatDuration(delaySec)}.` }];
 }
 
+/** A disk that has filled up will do so again. */
+function describeEarlierEnd({ id, demand }: Workload, end: TaskEnd): string[] {
+    const { text, fix } = explainEnd("Earlier, a task", end, demand.memMiB, id);
+    return end.outputMiB === undefined || fix === undefined ? [text] : [text, `To prevent that, ${fix}.`];
+}
+
 /** @param nowMs milliseconds since 1970 */
 export function explainWorkload(workload: Workload, mesos: MesosState | undefined, nowMs: number): Answer {
     const { kind, id, demand, instances, differences, lastEnd } = workload;
@@ -134,6 +140,6 @@ export function explainWorkload(workload: Workload, mesos: MesosState | undefine
         name: id,
         summary: isWell && demand.instances > 0 ? summary.replace(/\.$/, ", as declared.") : summary,
         reasons: [...all, ...unexplained],
-        notes: isWell && lastEnd !== undefined ? [explainEnd("Earlier, a task", lastEnd, demand.memMiB, id).text] : [],
+        notes: isWell && lastEnd !== undefined ? describeEarlierEnd(workload, lastEnd) : [],
     });
 }

@@ -2,6 +2,7 @@
 import type { Issue } from "../../../common/issue";
 import { workloads } from "../../workloads/workload";
 import { checkBalancerLabels } from "./balancerLabels";
+import { checkPodChecks } from "./podChecks";
 import { checkQuotaFit } from "./quotas";
 import { checkReach } from "./reach";
 import { checkRequiredPorts } from "./requiredPorts";
@@ -17,6 +18,7 @@ export function checkDefinitions(
     for (const workload of workloads.list()) workload.checkDefinitions?.(work, report);
     checkQuotaFit(work, report);
     checkBalancerLabels(work, report);
+    checkPodChecks(work, report);
     checkReach(work, report);
     checkRequiredPorts(work, report);
 }

@@ -197,3 +197,13 @@ test("agents that wait longer for a task than Marathon and Metronome do are repo
     ]);
     expect(fixes({ task_launch_timeout: 1800000 })).toHaveLength(1);
 });
+
+test("a pod's exec check gets a warning only where an agent runs clusterd", () => {
+    const distribution = { kind: "installed", flavour: "clusterd" };
+    const checked = pod({ healthCheck: { exec: { command: { shell: "test -e up" } } } });
+    const warning = "warned: POD_EXEC_CHECK apps/a.json/containers(0)/healthCheck/exec";
+    expect(said({ "apps/a.json": checked }, { distribution }).join()).toContain(warning);
+    expect(said({ "apps/a.json": checked }, pool({ distribution })).join()).toContain(warning);
+    expect(said({ "apps/a.json": checked })).toEqual([]);
+    expect(said({ "apps/a.json": pod({}) }, { distribution })).toEqual([]);
+});

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import type { WorkStatus } from "../../../../cli/status/model";
 import { renderPage } from "../../../../cli/status/page";
 import { problemsOf } from "../../../../cli/status/problems";
+import { countRestarts } from "../../../../cli/status/restarts";
 import { formatTable } from "../../../../cli/status/table";
 import { describeInstances, describeJob } from "../../../../cli/work/definitions";
 import { describeAlerts } from "../../../../cli/work/otherWork";
@@ -168,4 +169,36 @@ describe("in the status", () => {
         expect(lines.length).toBeLessThan(35);
         expect(lines.at(-1)).toMatch(/^problem: cannot check/);
     });
+});
+
+test("restarts are counted once for each instance, without updates, and are no problem", () => {
+    const nowMs = Date.parse("2026-11-25T12:00:00Z");
+    const task = (owner: string, rest: string, state: string, hours = 1): JsonObject => ({
+        id: `${owner}.instance-6f42aa48-e87a-11f1-8a14-92eacf6ffdfd.${rest}`,
+        state: `TASK_${state}`,
+        statuses: [{ timestamp: nowMs / 1000 - hours * 3600 }],
+    });
+    const framework = {
+        tasks: [task("web", "_app.4", "RUNNING"), task("duo", "a.2", "RUNNING")],
+        completed_tasks: [
+            task("web", "_app.1", "FAILED", 25),
+            task("web", "_app.2", "FINISHED", 3),
+            task("web", "_app.3", "KILLED", 2),
+            task("duo", "a.1", "FAILED"),
+            task("duo", "b.1", "KILLED"),
+            task("updated", "_app.1", "KILLED"),
+        ],
+    };
+    const work = Array.from(countRestarts(framework, nowMs), ([name, restarts]): WorkStatus => ({
+        kind: "app",
+        name,
+        state: "ok",
+        text: "",
+        restarts,
+    }));
+    const status = { ...bigSite(), work };
+    const text = "2 of /web (last at 10:00 UTC), 1 of /duo (last at 11:00 UTC)";
+    expect(formatTable(status)).toContain(`restarts in 24 h: ${text}\n`);
+    expect(renderPage(status)).toContain(text);
+    expect(problemsOf(status)).toEqual(problemsOf({ ...status, work: [] }));
 });

@@ -3,6 +3,7 @@ import type { ServiceStatus } from "../../../../cli/status/model";
 import { explainFramework, type FrameworkFacts } from "../../../../cli/why/reasons/framework";
 import { explainForeignAgent, explainHost, type ServiceFacts } from "../../../../cli/why/reasons/host";
 import { parseUnits, readUnits } from "../../../../cli/why/unitState";
+import { lastLogLines } from "../../../../provider/host/journal";
 import type { HostSpec, Service } from "../../../../site";
 import { serviceKinds } from "../../../../site/serviceKinds";
 import { cluster, framework, now, role, slave, window } from "./answers";
@@ -82,7 +83,7 @@ test("the units of a service are read with one command", async () => {
     };
     expect(await readUnits(spec("bm4", {}), ssh)).toMatchObject({ units: [{ name: "mesos-agent", active: "active" }] });
     expect(commands).toEqual([
-        `sh -c 'TZ=UTC systemctl show -p Id,ActiveState,StateChangeTimestamp,ExecMainStatus,NRestarts mesos-agent.service; echo "-- log --"; journalctl -n 6 -o cat --no-pager -u mesos-agent.service'`,
+        `sh -c 'TZ=UTC systemctl show -p Id,ActiveState,StateChangeTimestamp,ExecMainStatus,NRestarts mesos-agent.service; echo "-- log --"; ${lastLogLines(["mesos-agent.service"], 6)}'`,
     ]);
 });
 

@@ -1,0 +1,50 @@
+/** Causes that only the sandboxes of tasks show. An answer does without them if they cannot be read. */
+import { findCheckFix, readCheckFailures } from "../../clients/mesos/checkFailures";
+import { type SiteTask, TaskReader } from "../tasks/siteTasks";
+import type { Answer, Reason } from "./answer";
+import { diskUseMiB, type TaskEnd } from "./reasons/taskEnd";
+import type { SiteServers } from "./servers";
+
+const RECENT_MS = 600_000;
+
+/** @param name of an app, pod or job */
+async function listTasks(servers: SiteServers, name: string): Promise<SiteTask[]> {
+    const found = await new TaskReader(servers).readTasks().catch(() => undefined);
+    return found?.tasks.filter(({ owner }) => owner.name === name) ?? [];
+}
+
+/** Measures the output of a task that has used too much disk. The containers of a pod share theirs. */
+export async function addOutputSize(servers: SiteServers, name: string, end: TaskEnd): Promise<TaskEnd> {
+    if (diskUseMiB(end) === undefined) return end;
+    const tasks = await listTasks(servers, name);
+    const task = tasks.findLast(({ id, message }) => (end.taskId ? id === end.taskId : message === end.message));
+    if (task?.agent === undefined) return end;
+    const agent = servers.connectAgent(task.agent);
+    const group = tasks.filter((one) => one.executorId === task.executorId && one.containerId === task.containerId);
+    const sizes = await Promise.all(group.map((one) => agent.measureOutputMiB(one).catch(() => 0)));
+    return { ...end, outputMiB: sizes.reduce((sum, size) => sum + size, 0) };
+}
+
+/** Adds the executors' reports to the answer about an app or pod whose health checks Mesos runs. */
+export async function addCheckFailures(servers: SiteServers, answer: Answer, nowMs: number): Promise<Answer> {
+    if (answer.state !== "wrong") return answer;
+    const failures = await readCheckFailures(
+        await listTasks(servers, answer.name),
+        ({ agent }) => agent && servers.connectAgent(agent),
+        nowMs - RECENT_MS,
+    );
+    if (failures.length === 0) return answer;
+    const known = answer.reasons.find(({ code }) => code === "health" || code === "healthPending");
+    const advice = "compare the health check with what the program answers";
+    const reason: Reason = {
+        code: "health",
+        text: "A recent task has failed its health check.",
+        ...known,
+        evidence: [...failures, ...(known?.evidence ?? [])],
+        fix:
+            findCheckFix(failures) ??
+            (known?.code === "healthPending" ? `unless the program is still starting, ${advice}` : advice),
+    };
+    const reasons = known ? answer.reasons.map((one) => (one === known ? reason : one)) : [...answer.reasons, reason];
+    return { ...answer, reasons };
+}
