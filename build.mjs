@@ -82,6 +82,7 @@ export const bundles = {
     "bin/verbs/comment.js": { entry: "cli/report/comment.ts", ...lean },
     "bin/verbs/demo.js": { entry: "cli/demo/cli.ts", ...lean },
     "bin/verbs/engine.js": { entry: "cli/engine/cli.ts", ...lean },
+    "bin/verbs/exec.js": { entry: "cli/exec/command.ts", ...lean },
     "bin/verbs/export.js": { entry: "cli/export/cli.ts", ...lean },
     "bin/verbs/init.js": { entry: "cli/init/cli.ts", ...lean },
     "bin/verbs/logs.js": { entry: "cli/logs/command.ts", ...lean },

@@ -5,6 +5,7 @@ import { buildVerb } from "./build/verb";
 import { completionVerb } from "./completion";
 import { demoVerb } from "./demo/verb";
 import { otherPulumiVerbs, pulumiVerbs } from "./engine/verb";
+import { execVerb } from "./exec/verb";
 import { exportVerb } from "./export/verb";
 import { initVerb } from "./init/verb";
 import { labVerb } from "./lab/verb";
@@ -58,6 +59,7 @@ export function createTree(): Verb {
             logsVerb(),
             restartVerb(),
             runVerb(),
+            execVerb(),
             sshVerb(),
             autoscaleVerb(),
             rebootVerb(),

@@ -1,50 +1,11 @@
 /** `pulumi-mesos ssh`: a shell or a command on a host. */
-import { spawn } from "node:child_process";
-import { constants } from "node:os";
 import { loginUser } from "../../clients/ssh/arguments";
 import { findBastion } from "../../clients/ssh/route";
-import { checkLogin, loginArguments } from "../../clients/ssh/ssh";
+import { loginArguments } from "../../clients/ssh/ssh";
 import { UsageError } from "../commandLine";
 import { findHost, openSite, type SiteHost } from "../connect";
+import { runSession } from "./session";
 import type { SshOptions } from "./verb";
-
-const STEP = "login";
-const SSH_FAILURE = 255;
-
-interface Outcome {
-    readonly exitStatus: number;
-    readonly stdout: string;
-    readonly stderr: string;
-}
-
-/** ssh stays in this process group, so that it can use the terminal and gets its signals. */
-function runInForeground(args: readonly string[], collectsOutput: boolean): Promise<Outcome> {
-    const output = collectsOutput ? "pipe" : "inherit";
-    const child = spawn("ssh", args, { stdio: ["inherit", output, output], env: process.env });
-    // This process has to outlive ssh: it removes the file with the host's keys.
-    let interruptedStatus: number | undefined;
-    const forward = (signal: NodeJS.Signals): void => {
-        interruptedStatus = 128 + constants.signals[signal];
-        child.kill(signal);
-    };
-    process.on("SIGINT", forward).on("SIGTERM", forward);
-    let stdout = "";
-    let stderr = "";
-    child.stdout?.setEncoding("utf8").on("data", (text: string) => (stdout += text));
-    child.stderr?.setEncoding("utf8").on("data", (text: string) => (stderr += text));
-    return new Promise((resolve) => {
-        // The check of the login reports that ssh is missing.
-        child.on("error", () => undefined);
-        child.on("close", (code) => {
-            process.off("SIGINT", forward).off("SIGTERM", forward);
-            resolve({
-                exitStatus: interruptedStatus ?? (code === null || code < 0 ? SSH_FAILURE : code),
-                stdout,
-                stderr,
-            });
-        });
-    });
-}
 
 async function describeLogin({ host, connection }: SiteHost): Promise<object> {
     const { address, port = 22 } = connection;
@@ -67,12 +28,10 @@ export async function logIn(
         printJson(await describeLogin(target));
         return 0;
     }
-    const login = await loginArguments(host, connection, STEP);
+    const login = await loginArguments(host, connection, "login");
     // Without `--`, ssh would read a command that starts with a dash as its own options.
     const args = [...(tty ? ["-tt"] : []), ...login, ...(command.length === 0 ? [] : ["--", ...command])];
-    const outcome = await runInForeground(args, json === true);
-    // The command itself may have ended with this status.
-    if (outcome.exitStatus === SSH_FAILURE) await checkLogin(host, connection, STEP);
+    const outcome = await runSession(target, args, json === true);
     if (json) printJson({ version: 1, host, ...outcome });
     return outcome.exitStatus;
 }

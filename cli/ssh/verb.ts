@@ -1,8 +1,8 @@
 import type { ParseOptionsResult } from "@commander-js/extra-typings";
 import { clusterOption, cwdOption, type OptionsOf, stackOption, Verb } from "../verb";
 
-/** As with OpenSSH, options may also stand between the host and the command. */
-class SshVerb extends Verb {
+/** As with OpenSSH, options may also stand between the host or task and the command. */
+export class CommandVerb extends Verb {
     public override parseOptions(args: string[]): ParseOptionsResult {
         const hostIndex = this.findOperand(args);
         const rest = args.slice(hostIndex + 1);
@@ -19,7 +19,7 @@ class SshVerb extends Verb {
 }
 
 const declareSsh = () =>
-    new SshVerb("ssh", {
+    new CommandVerb("ssh", {
         summary: "log in to a host, or run a command there",
         description:
             "Logs in to a host with the user, key, host keys and bastion that `up` uses. It ends with the exit status of the command.",

@@ -84,7 +84,7 @@ export class Cluster {
         });
     }
 
-    public startAgent(master: string): Promise<Server> {
+    public startAgent(master: string, env: NodeJS.ProcessEnv = {}): Promise<Server> {
         return this.startMesos("agent", /Registered with master/, {
             MESOS_MASTER: master,
             MESOS_LAUNCHER: "posix",
@@ -95,6 +95,7 @@ export class Cluster {
             MESOS_REGISTRATION_BACKOFF_FACTOR: "100ms",
             MESOS_RESOURCES: "cpus:8;mem:4096;disk:1024",
             MESOS_EXECUTOR_ENVIRONMENT_VARIABLES: JSON.stringify({ PATH: process.env["PATH"] }),
+            ...env,
         });
     }
 
@@ -106,7 +107,14 @@ export class Cluster {
     private async startMesos(kind: "master" | "agent", ready: RegExp, env: NodeJS.ProcessEnv): Promise<Server> {
         const port = await findFreePort();
         const args = ["--ip=127.0.0.1", "--hostname=127.0.0.1", `--port=${port}`, `--work_dir=${this.dir}/${port}`];
-        const child = spawn(join(MESOS_DIR, `usr/sbin/mesos-${kind}`), args, { env: { ...process.env, ...env } });
+        const program = join(MESOS_DIR, `usr/sbin/mesos-${kind}`);
+        const options = { env: { ...process.env, ...env }, cwd: this.dir };
+        // The mounts of containers end with their agent. Users of tasks may not be able to read the checkout, so they get `dist`.
+        const isolate = 'mkdir dist && mount --bind "$0" dist && mount --make-rshared / && exec "$@"';
+        const child =
+            env["MESOS_LAUNCHER"] === "linux"
+                ? spawn("unshare", ["--mount", "sh", "-c", isolate, MESOS_DIR, program, ...args], options)
+                : spawn(program, args, options);
         // On this signal an agent ends its tasks first.
         return this.watch(child, port, ready, kind === "agent" ? "SIGUSR1" : "SIGKILL");
     }

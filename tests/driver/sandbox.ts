@@ -71,7 +71,7 @@ const awaitAnswer = (url: string, pattern: string): string => `for ((i = 0; ; i+
     sleep 0.1
 done`;
 
-function removeCgroup(folder: string): void {
+export function removeCgroup(folder: string): void {
     if (!existsSync(folder)) return;
     for (const entry of readdirSync(folder, { withFileTypes: true }))
         if (entry.isDirectory()) removeCgroup(join(folder, entry.name));

@@ -187,6 +187,20 @@ test("logs: of an app, of a pod's containers, and of a service", async () => {
     expect(await tryVerb("logs", "list")).toMatchObject({ code: 0 });
 });
 
+test("exec: in an app and in a pod's container, with the exit status and a terminal", async () => {
+    const script = 'id -un; ls up; echo "$MARATHON_APP_ID $0"; exit 7';
+    expect(await tryVerb("exec", "talker", "--", "sh", "-c", script, "it's $one")).toMatchObject({
+        code: 7,
+        stdout: "nobody\nup\n/e2e/talker it's $one\n",
+    });
+    expect(await tryVerb("exec", "talker", "-t", "--", "test", "-t", "0")).toMatchObject({ code: 0 });
+    expect(await tryVerb("exec", "pair", "--", "true")).toMatchObject({
+        code: 2,
+        text: expect.stringContaining("left, right") as string,
+    });
+    expect(await mustVerb("exec", "pair", "--container", "right", "--", "cat", "stdout")).toContain("I am right");
+});
+
 test("restart: no request fails, logs -f goes on with the new task, and a pod restarts too", async () => {
     await balancersServe();
     const before = (await Promise.all(["web", "talker", "pair"].map(listRunning))).flat().map(({ id }) => id);
@@ -231,6 +245,11 @@ test("a restart that fails keeps the old instance, and an app without an instanc
     expect((await followFix(answer.slice(answer.indexOf("The last task")))).stdout).toContain("no database");
     await on(PINNED, `rm ${BROKEN}`);
     await untilProblems((problems) => problems === "");
+});
+
+test("status counts the restarts of the app that has failed", async () => {
+    const { work = [] } = await readStatus();
+    expect(work.find(({ name }) => name === "/e2e/talker")?.restarts?.count).toBeGreaterThan(0);
 });
 
 test("run: output and result; a failed job is a problem until a run succeeds", async () => {

@@ -78,6 +78,7 @@ const NOW = ["--yes", "--skip-preview", "--suppress-outputs"];
         const [task] = readTasks();
         expect(task?.used.memMiB).toBeGreaterThan(0);
         expect(mesos("logs", "/web")).toContain("serving");
+        expect(mesos("exec", "/web", "--", "cat", "stdout")).toContain("serving");
         expect(mesos("logs", QUORUM[0], "master", "-n", "1")).toContain("mesos-master: ");
         expect(mesos("run", "tick", "--wait")).toMatch(/^\d$[^]*has succeeded/m);
         expect(mesos("ssh", QUORUM[0], "uname -n")).toBe(`${QUORUM[0]}\n`);

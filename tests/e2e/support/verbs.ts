@@ -31,6 +31,7 @@ export async function expectEverydayVerbs(app: string, job: string): Promise<voi
     expect(before[0]?.used.memMiB).toBeGreaterThan(0);
     expect(await mustVerb("logs", app)).not.toBe("");
     expect(await mustVerb("logs", QUORUM[0], "master", "-n", "1")).toContain("mesos-master: ");
+    expect(await mustVerb("exec", app, "--", "echo", "inside")).toBe("inside\n");
     expect(await mustVerb("restart", app)).toContain("is restarted");
     const after = await listRunning(app);
     expect(after.filter(({ id }) => before.every((old) => old.id !== id))).toHaveLength(before.length);

@@ -1,7 +1,9 @@
 /** Whole commands. Only the engine, which reads the stack's secrets, is left out. */
 import type { TaskList } from "../../../../cli/tasks/taskList";
+import type { JsonObject } from "../../../../common/json";
 import type { SitePlan } from "../../../../site";
 import { pulumiMesos } from "../runCommandLine";
+import { app } from "../why/answers";
 import { DELETED_WEB, FakeSite, NIGHTLY, OLD_WEB, WEB, withoutSecrets } from "./fakeSite";
 
 const mockSecrets = withoutSecrets;
@@ -135,4 +137,45 @@ test.each<[string, string]>([
 ])("%s is wrong usage", async (line, message) => {
     const [verb = "", ...args] = line.split(" ");
     expect(await run(verb, ...args)).toMatchObject({ status: 2, stderr: expect.stringContaining(message) as string });
+});
+
+test.each<[string[], number, string]>([
+    [["nightly", "--", "ls"], 255, "the job db.nightly does not run"],
+    [["6f42aa48.1", "ls", "-l"], 255, `the task ${OLD_WEB} does not run`],
+    [["nothing", "--", "ls"], 2, '"nothing"'],
+    [["web", "--container", "a", "--", "ls"], 2, "the app /shop/web is not a pod"],
+    [["web", "-t", "--json", "--", "ls"], 2, "--tty excludes --json"],
+    [["web", "--", ""], 2, "the command is empty"],
+])("exec %p is refused", async (args, status, text) => {
+    expect(await run("exec", ...args)).toMatchObject({ status, stderr: expect.stringContaining(text) as string });
+});
+
+describe("why reads the sandbox", () => {
+    const serve = (more: JsonObject): void => {
+        site.marathon.answers = {
+            ...site.marathon.answers,
+            "/v2/apps/shop/web": { app: app({ instances: 1, ...more }) },
+        };
+    };
+    const tasks = [{ id: WEB, host: "w1", state: "TASK_RUNNING" }];
+
+    test("for a check that cannot run, and does without an agent that is down", async () => {
+        serve({ tasks, healthChecks: [{ protocol: "MESOS_HTTP" }] });
+        const cause = "Failed to os::execvpe on path 'curl': No such file or directory";
+        const warning = `W1229 10:00:00.000001    12 health_checker.cpp:273] HTTP health check for task '${WEB}' failed: ${cause}\n`;
+        site.agent.files.set(`${WEB}/stderr.1`, warning + "noise\n".repeat(20_000));
+        expect((await run("why", "web")).stdout).toMatch(
+            new RegExp(`HTTP health check failed: ${cause}[^]*fix: add curl`),
+        );
+        site.agent.isDown = true;
+        expect((await run("why", "web")).stdout).toContain("fix: wait");
+    });
+
+    test("for output that has filled the disk", async () => {
+        const message = "Disk usage (3080KB) exceeds quota (2MB)";
+        serve({ tasks, lastTaskFailure: { state: "TASK_FAILED", message, taskId: OLD_WEB, version: "9999" } });
+        expect((await run("why", "web")).stdout).toContain("it used more disk than it asked for");
+        site.agent.files.set(`${OLD_WEB}/stdout`, "x".repeat(3_000_000));
+        expect((await run("why", "web")).stdout).toMatch(/its own output \(3 MiB [^]*`taskOutput`/);
+    });
 });

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { text as readText } from "node:stream/consumers";
 import { stringify } from "yaml";
 import type { StackSecrets } from "../../../../cli/stackSecrets";
@@ -55,8 +55,10 @@ export class FakeAgent extends HttpFake {
     private answer({
         type,
         read_file: file,
+        list_files: folder,
     }: {
         type: string;
+        list_files?: { path: string };
         read_file?: { path: string; offset: number; length: number };
     }): object | undefined {
         // Only the agent remembers the job's task.
@@ -82,6 +84,10 @@ export class FakeAgent extends HttpFake {
                 resource_statistics: statistics,
             };
             return { get_containers: { containers: [container] } };
+        }
+        if (folder !== undefined) {
+            const own = [...this.files].filter(([path]) => folder.path.includes(dirname(path)));
+            return { list_files: { file_infos: own.map(([path, { length }]) => ({ path, size: length })) } };
         }
         const content = this.files.get(
             file?.path.replace(/^\/frameworks\/id-\w+\/executors\/(.*)\/runs\/latest/, "$1") ?? "",
