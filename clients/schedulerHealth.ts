@@ -1,4 +1,5 @@
 /** Health of a server of Marathon, Metronome or one of the site's own frameworks, and the leader that it knows. */
+import type { IncomingMessage } from "node:http";
 import { isObject } from "../common/json";
 import { authorizationHeader, type Credential } from "./credential";
 import { readText, sendRequest, timeoutFor } from "./http/request";
@@ -41,6 +42,16 @@ export function parseLeader(text: string): string | undefined {
     }
 }
 
+/**
+ * No release of Metronome has `/leader`. But only a leader answers that a route is unknown: a standby forwards the request, and adds
+ * the leader's address to the answer (LeaderProxyFilter.scala).
+ */
+function inferMetronomeLeader(url: string, { statusCode, headers }: IncomingMessage, text: string): string | undefined {
+    if (statusCode !== 404 || !text.includes('"requestPath"')) return undefined;
+    // `URL` would drop the ports 80 and 443.
+    return headers["x-leader"]?.toString() ?? url.split("/")[2];
+}
+
 export const schedulerClient: SchedulerClient = {
     async getHealth({ kind, url, ca, route }, credential) {
         const headers = { Accept: "application/json", ...authorizationHeader(credential) };
@@ -53,7 +64,8 @@ export const schedulerClient: SchedulerClient = {
                 signal,
             });
             const text = await readText(response);
-            return { leader: response.statusCode === 200 ? parseLeader(text) : undefined };
+            if (response.statusCode === 200) return { leader: parseLeader(text) };
+            return { leader: kind === "metronome" ? inferMetronomeLeader(url, response, text) : undefined };
         } catch {
             return undefined;
         }

@@ -4,6 +4,7 @@ import { type Endpoint, HttpError, HttpGroup, type HttpResponse, type HttpTimeou
 import { formatReasons, refusalError } from "../http/refusal";
 import { normalizeJob } from "./definitions";
 import { type DependentJobs, findDependentJobs } from "./dependents";
+import { jobToSend } from "./versions";
 
 /**
  * A server whose leader has died reports an internal error of its own, in JSON (ErrorHandler.scala of Metronome 0.6). The leader does
@@ -28,7 +29,7 @@ export class MetronomeClient {
     private async send(method: string, path: string, body?: unknown): Promise<HttpResponse> {
         const answer = await this.http.requestJson(method, path, body);
         if (answer.status !== 500 || (method !== "PUT" && method !== "DELETE")) return answer;
-        await this.http.requestJson("GET", "/leader");
+        await this.http.requestJson("GET", "/info");
         return this.http.requestJson(method, path, body);
     }
 
@@ -65,6 +66,11 @@ export class MetronomeClient {
         return objectsIn(await this.http.tryGet("/v1/jobs", timeoutMs));
     }
 
+    /** Asks each server once. @returns an empty object if none answers */
+    public async tryGetInfo(timeoutMs: number): Promise<JsonObject> {
+        return asObject(await this.http.tryGet("/info", timeoutMs));
+    }
+
     public async listJobsWithRuns(): Promise<JsonObject[]> {
         return objectsIn(await this.request("reading the jobs", "GET", "/v1/jobs?embed=activeRuns"));
     }
@@ -77,11 +83,12 @@ export class MetronomeClient {
     }
 
     public async createJob(job: JsonObject): Promise<void> {
-        await this.request(`creating job ${formatValue(job["id"])}`, "POST", "/v1/jobs", job);
+        await this.request(`creating job ${formatValue(job["id"])}`, "POST", "/v1/jobs", jobToSend(job));
     }
 
     private async putJob(job: JsonObject): Promise<void> {
-        await this.request(`updating job ${formatValue(job["id"])}`, "PUT", `/v1/jobs/${formatValue(job["id"])}`, job);
+        const id = formatValue(job["id"]);
+        await this.request(`updating job ${id}`, "PUT", `/v1/jobs/${id}`, jobToSend(job));
     }
 
     /** Runs one update after the other, and repairs its effect on other jobs after the last one. */

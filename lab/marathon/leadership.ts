@@ -26,6 +26,8 @@ export interface Membership {
     readonly redirected: ReadonlySet<string>;
     /** Prefix of the headers with the leader and the forwarding server, e.g. "X-Marathon". */
     readonly header: string;
+    /** As in Metronome, only forwarded answers name the leader, and without a scheme. @default false */
+    readonly standbyNamesLeader?: boolean;
     /** A follower's answer when there is no leader (undefined), or when the leader does not answer. @default - Marathon's */
     readonly answerWithoutLeader?: (path: string, leader: string | undefined) => ApiResponse;
 }
@@ -40,7 +42,7 @@ const READ_TIMEOUT_MS = 10_000;
 
 function forwardRequest(
     leader: string,
-    { address, header, keystore, answerWithoutLeader }: Membership,
+    { address, header, keystore, answerWithoutLeader, standbyNamesLeader }: Membership,
     incoming: IncomingMessage,
     text: string,
     response: ServerResponse,
@@ -70,6 +72,7 @@ function forwardRequest(
             resolve();
         });
         call.on("response", (answer) => {
+            if (standbyNamesLeader) response.setHeader(`${header}-Leader`, leader);
             response.writeHead(answer.statusCode ?? 500, { ...answer.headers, [`${header}-Via`]: `1.1 ${address}` });
             answer.pipe(response);
             answer.on("close", resolve);
@@ -88,7 +91,7 @@ export async function joinElection(membership: Membership): Promise<Server> {
     let isAscending = false;
     const server = createApiServer(async (request, incoming, response) => {
         if (handler !== undefined) {
-            response.setHeader(`${header}-Leader`, `${scheme}://${address}`);
+            if (!membership.standbyNamesLeader) response.setHeader(`${header}-Leader`, `${scheme}://${address}`);
             return handler(request, incoming, response);
         }
         if (request.path === "/ping") {

@@ -1,10 +1,11 @@
 /** Metronome's REST API. */
 import type { Json, JsonObject } from "../../common/json";
-import { isObject, formatValue } from "../../common/json";
+import { asObject, isObject, formatValue, omitKeys } from "../../common/json";
 import { checkJobs, checkSchedule, inspectJob, type Job, normalizeSchedule, predictRefusal, type Schedule } from "../../clients/metronome/definitions";
 import { type ApiResponse, isTrue, type ApiRequest, refuse } from "../marathon/http";
 import { formatTime } from "./cronTimes";
 import type { JobRecord, Metronome, Run } from "./metronome";
+import { LAST_SOURCE, omitLaterFields, refuseLaterFields } from "./releases";
 
 const EMBEDS = ["activeRuns", "schedules", "history", "historySummary"];
 
@@ -13,6 +14,10 @@ export class MetronomeApi {
         private readonly metronome: Metronome,
         private readonly about: { readonly leader: () => string; readonly version: string },
     ) {}
+
+    private get isRelease(): boolean {
+        return !this.about.version.startsWith(LAST_SOURCE);
+    }
 
     public handleRequest = async (request: ApiRequest): Promise<ApiResponse> => {
         const answer = await this.routeRequest(request);
@@ -29,17 +34,13 @@ export class MetronomeApi {
                 case "/ping":
                     return { status: 200, body: "pong", type: "text/plain" };
                 case "/info":
-                case "/v1/info":
-                    return { status: 200, body: { version: this.about.version, libVersion: "stand-in", config: {} } };
+                    return { status: 200, body: { version: this.about.version, libVersion: "stand-in", ...(!this.isRelease && { config: {} }) } };
                 case "/leader":
-                case "/v1/leader":
-                    return { status: 200, body: { leader: this.about.leader() } };
+                    return this.isRelease ? unknown : { status: 200, body: { leader: this.about.leader() } };
                 case "/v1/queue":
                     return { status: 200, body: this.listQueue() };
                 case "/v1/metrics":
                     return { status: 200, body: {} };
-                case "/v1/runs":
-                    return { status: 200, body: [...this.metronome.runs.values()].map(runBody) };
                 default:
             }
         }
@@ -88,8 +89,11 @@ export class MetronomeApi {
         return { ...schedule, ...(next !== undefined && { nextRunAt: formatTime(next) }) };
     }
 
-    private jobBody({ job, schedules }: JobRecord): JsonObject {
-        return { ...job, schedules: schedules.map((schedule) => this.scheduleBody(schedule)) };
+    private jobBody({ job, schedules }: JobRecord, withSchedules = false): JsonObject {
+        return {
+            ...(this.isRelease ? omitLaterFields(job) : job),
+            ...((withSchedules || !this.isRelease) && { schedules: schedules.map((schedule) => this.scheduleBody(schedule)) }),
+        };
     }
 
     private detailedBody(record: JobRecord, { query, path }: ApiRequest): JsonObject {
@@ -100,7 +104,7 @@ export class MetronomeApi {
         }
         const { successCount, failureCount, lastSuccessAt, lastFailureAt } = record.history;
         return {
-            ...this.jobBody(record),
+            ...this.jobBody(record, embeds.includes("schedules")),
             ...(embeds.includes("activeRuns") && { activeRuns: this.metronome.runsOf(record.job.id).map(runBody) }),
             ...(embeds.includes("history") && { history: { ...record.history } as unknown as JsonObject }),
             ...(embeds.includes("historySummary") && {
@@ -115,7 +119,8 @@ export class MetronomeApi {
     }
 
     /** Checks and normalizes a job like the real Metronome. @throws {Refused} */
-    private validateJob(given: Json): { job: Job; schedules: Schedule[] } {
+    private validateJob(given: Json, { path }: ApiRequest): { job: Job; schedules: Schedule[] } {
+        if (this.isRelease) refuseLaterFields(path.startsWith("/v0/") ? omitKeys(asObject(given), "schedules") : given);
         const { findings, normal: job } = inspectJob(given);
         const refusal = predictRefusal(findings);
         const [fault] = refusal?.body.details ?? [];
@@ -139,7 +144,7 @@ export class MetronomeApi {
     }
 
     private createJob(request: ApiRequest): ApiResponse {
-        const { job, schedules } = this.withPath(request, () => this.validateJob(this.parseBody(request)));
+        const { job, schedules } = this.withPath(request, () => this.validateJob(this.parseBody(request), request));
         if (this.metronome.jobs.has(job.id)) {
             return { status: 409, body: { message: "Job with this id already exists" } };
         }
@@ -162,7 +167,7 @@ export class MetronomeApi {
 
     private updateJob(id: string, request: ApiRequest, withSchedules: boolean): ApiResponse {
         const given = this.parseBody(request);
-        const { job, schedules } = this.withPath(request, () => this.validateJob(given));
+        const { job, schedules } = this.withPath(request, () => this.validateJob(given, request));
         const known = this.getJob(id);
         const renamed = { ...job, id };
         this.checkDependencies(renamed);

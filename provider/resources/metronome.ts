@@ -13,6 +13,7 @@ import {
     runsAsDeclared,
 } from "../../clients/metronome/definitions";
 import { type DependentJobs, describeMissedRuns } from "../../clients/metronome/dependents";
+import { checkJobVersion, fitsEveryVersion } from "../../clients/metronome/versions";
 import { realClock } from "../../common/clock";
 import { UserError } from "../../common/errors";
 import { formatIssues } from "../../common/issue";
@@ -40,6 +41,7 @@ export interface MetronomeDependencies {
 }
 
 const PAUSE_MS = 2000;
+const INFO_TIMEOUT_MS = 5000;
 
 const definitionOf = (properties: Properties): JsonObject => asObject(properties["definition"]);
 
@@ -73,6 +75,18 @@ async function refuseCycles(client: MetronomeClient, job: JsonObject): Promise<v
     );
     if (findings.length > 0)
         throw new UserError(`refused; nothing was sent\n${formatIssues(findings, "error", `job ${wanted.id}`)}`);
+}
+
+/** In a preview, the server may not exist or be known yet. */
+async function refuseMissingFeatures(dependencies: MetronomeDependencies, properties: Properties): Promise<void> {
+    const job = definitionOf(properties);
+    if (fitsEveryVersion(job)) return;
+    const readInfo = async (): Promise<JsonObject> => openClient(dependencies, properties).tryGetInfo(INFO_TIMEOUT_MS);
+    const findings = checkJobVersion(job, await readInfo().catch(() => ({})));
+    if (findings.length > 0)
+        throw new UserError(
+            `refused; nothing was sent\n${formatIssues(findings, "error", `job ${formatValue(job["id"])}`)}`,
+        );
 }
 
 /** The status of the tasks matters: a run whose host is out of reach (TASK_UNREACHABLE) may never end. */
@@ -113,6 +127,7 @@ export function metronomeJobType(dependencies: MetronomeDependencies): ResourceT
             const job = definitionOf(properties);
             const id = formatValue(job["id"]);
             const state = { id, outputs: { jobId: id } };
+            await refuseMissingFeatures(dependencies, properties);
             if (preview) {
                 await openPreview(dependencies, properties).createJob(job, context);
                 return state;
@@ -132,6 +147,7 @@ export function metronomeJobType(dependencies: MetronomeDependencies): ResourceT
 
         async update(id, before, properties, preview, context) {
             const job = definitionOf(properties);
+            await refuseMissingFeatures(dependencies, properties);
             if (preview) {
                 const fields = changedFields(definitionOf(before), job);
                 context.log(

@@ -1,4 +1,5 @@
 /** The lab's stand-in for Metronome answers what the real one was recorded to answer, question by question. */
+import { LAST_SOURCE } from "../../lab/metronome/releases";
 import { FakeMetronome } from "../fakes/metronome";
 import { comparable, exchanges, replay } from "./recordings";
 
@@ -40,7 +41,7 @@ const ELSEWHERE: Readonly<Record<string, string>> = {
 const recorded = exchanges("metronome-0.6");
 
 describe("Metronome 0.6, as recorded", () => {
-    const fake = new FakeMetronome(() => Date.parse("2026-11-25T03:20:00Z"));
+    const fake = new FakeMetronome(LAST_SOURCE, () => Date.parse("2026-11-25T03:20:00Z"));
     const { metronome, server } = fake;
     const here = new Map<string, string>();
 

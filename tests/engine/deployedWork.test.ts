@@ -1,6 +1,7 @@
 /** Previews that depend on what the stack has deployed. */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { LAST_SOURCE } from "../../lab/metronome/releases";
 import { type Services, startServices } from "./services";
 import { siteOf, Stack } from "./stack";
 
@@ -21,7 +22,7 @@ function write(name: string, ...definitions: object[]): void {
 }
 
 beforeAll(async () => {
-    services = await startServices();
+    services = await startServices("", LAST_SOURCE);
     stack = new Stack({
         ...siteOf("lab/Pulumi.lab.yaml"),
         marathon: { existing: { urls: [services.marathon] } },

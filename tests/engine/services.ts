@@ -1,6 +1,7 @@
 /** Fake Marathon, Metronome and master beside a stack of the real engine, which blocks the test's own process while it runs. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { join } from "node:path";
+import { OLDEST_RELEASE } from "../../lab/metronome/releases";
 import { shared } from "./shared";
 
 export interface Services {
@@ -12,8 +13,8 @@ export interface Services {
 }
 
 /** @param role Marathon's, with a principal, as persistent volumes need. @default - none */
-export async function startServices(role = ""): Promise<Services> {
-    const child: ChildProcess = spawn(process.execPath, [join(shared().dir, "services.js"), role], {
+export async function startServices(role = "", metronomeVersion = OLDEST_RELEASE): Promise<Services> {
+    const child: ChildProcess = spawn(process.execPath, [join(shared().dir, "services.js"), role, metronomeVersion], {
         stdio: ["pipe", "pipe", "inherit"],
     });
     const line = await new Promise<string>((resolve, reject) => {

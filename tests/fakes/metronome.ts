@@ -4,6 +4,7 @@ import { createApiServer } from "../../lab/marathon/http";
 import { MemoryStore } from "../../lab/marathon/store";
 import { MetronomeApi } from "../../lab/metronome/api";
 import { Metronome } from "../../lab/metronome/metronome";
+import { OLDEST_RELEASE } from "../../lab/metronome/releases";
 import { startServer, stopServer } from "./httpFake";
 
 export class FakeMetronome {
@@ -13,9 +14,9 @@ export class FakeMetronome {
     public readonly changes: string[] = [];
 
     /** @param now the clock, ms since 1970 */
-    public constructor(now = Date.now) {
+    public constructor(version = OLDEST_RELEASE, now = Date.now) {
         this.metronome = new Metronome(new MemoryStore(), now);
-        const api = new MetronomeApi(this.metronome, { leader: () => "127.0.0.1:9000", version: "0.6.48" });
+        const api = new MetronomeApi(this.metronome, { leader: () => "127.0.0.1:9000", version });
         this.server = createApiServer((question, { url = "" }) => {
             if (question.method !== "GET") this.changes.push(`${question.method} ${url}`);
             return api.handleRequest(question);

@@ -8,7 +8,7 @@ async function main(): Promise<void> {
     const options = role ? { facts: { role, features: [], hasPrincipal: true } } : {};
     const [marathon, metronome, master] = [
         new FakeMarathon(options),
-        new FakeMetronome(),
+        new FakeMetronome(process.argv[3]),
         new QuotaMaster("tests:secret"),
     ];
     const addresses = {

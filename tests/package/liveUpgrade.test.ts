@@ -40,7 +40,13 @@ const listProcesses = (): Promise<string[]> =>
         const declaration = {
             ...baseSite(),
             marathon: { members: [QUORUM[0], QUORUM[1]], ...schedulerSource("marathon") },
-            metronome: { members: [QUORUM[2]], ...schedulerSource("metronome"), principal: "marathon" },
+            // That release needs /leader.
+            metronome: {
+                members: [QUORUM[2]],
+                javaOptions: ["-DlastSource"],
+                ...schedulerSource("metronome"),
+                principal: "marathon",
+            },
             loadBalancer: { hosts: [QUORUM[2]] },
             apps: ["work"],
             quotas: { services: { limits: { cpus: 2 } } },

@@ -3,6 +3,7 @@ import { metronomeJobType, metronomeScheduleType } from "../../../provider/resou
 import type { CheckResult, Context, ResourceType, State } from "../../../provider/resources/resource";
 import type { Properties } from "../../../provider/wire";
 import { normalizeJob, normalizeSchedule } from "../../../clients/metronome/definitions";
+import { LAST_SOURCE } from "../../../lab/metronome/releases";
 import { FakeMetronome } from "../../fakes/metronome";
 
 let fake: FakeMetronome;
@@ -17,7 +18,7 @@ const context: Context = {
 };
 
 beforeEach(async () => {
-    fake = new FakeMetronome();
+    fake = new FakeMetronome(LAST_SOURCE);
     server = { urls: [await fake.start()] };
     const connections = new Connections({ http: { answerMs: 2000, failoverMs: 500, retryMs: 20 }, runTimeoutMs: 50 });
     [job, schedule] = [metronomeJobType(connections), metronomeScheduleType(connections)];
