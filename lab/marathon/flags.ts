@@ -1,4 +1,5 @@
 /** Flags with the names of the real program: `--name value`, or MARATHON_NAME in the environment. The value of a boolean flag is "". */
+import { isIgnoredFlag, isSwitch, marathonFlags } from "../../clients/marathon/flags";
 
 export type Flags = ReadonlyMap<string, string>;
 
@@ -15,7 +16,7 @@ export function readFlags(prefix: string, argv: readonly string[], env: NodeJS.P
         if (!word.startsWith("--")) {
             throw new Error(`"${word}" is not a flag: flags have the form --name value`);
         }
-        const name = word.slice(2).replace(/^disable_/, "");
+        const name = word.slice(2);
         if (flags.has(name)) {
             throw new Error(`--${name} is given twice: use either the flag or ${prefix}${name.toUpperCase()}`);
         }
@@ -25,6 +26,17 @@ export function readFlags(prefix: string, argv: readonly string[], env: NodeJS.P
         at += takes ? 1 : 0;
     }
     return flags;
+}
+
+/** @throws {Error} for a flag on which the real Marathon exits */
+export function checkMarathonFlags(flags: Flags): void {
+    for (const [name, value] of flags) {
+        if (isIgnoredFlag(name)) continue;
+        const type = marathonFlags.get(name);
+        if (type === undefined) throw new Error(`--${name} is not a flag of Marathon`);
+        if (isSwitch(name) && value !== "") throw new Error(`--${name} takes no value`);
+        if (!type.accepts(value)) throw new Error(`--${name} takes ${type.allowed}`);
+    }
 }
 
 export const numberFlag = (flags: Flags, name: string, otherwise: number): number => {

@@ -6,7 +6,7 @@ import { Scheduler, SubscriptionEnded } from "../../clients/scheduler";
 import type { MarathonFacts } from "../../clients/marathon/definitions";
 import { MarathonApi } from "./api";
 import { Events } from "./events";
-import { type Flags, numberFlag, readFlags } from "./flags";
+import { checkMarathonFlags, type Flags, numberFlag, readFlags } from "./flags";
 import { HealthChecker } from "./health";
 import type { RequestHandler } from "./http";
 import { Launcher } from "./launcher";
@@ -32,6 +32,7 @@ function factsOf(flags: Flags): MarathonFacts {
 
 async function runMarathon(flags: Flags): Promise<void> {
     const printLine = (line: string): void => void process.stdout.write(`${line}\n`);
+    checkMarathonFlags(flags);
     const facts = factsOf(flags);
     const { port, scheme, keystore } = readListenOptions(flags, marathonListenFlags);
     const address = `${flags.get("hostname") ?? "localhost"}:${port}`;

@@ -2,6 +2,7 @@
  * metronome-stand-in: gives the recorded answers of Metronome 0.6 and runs jobs on Mesos. For the lab only, where the real Metronome is not
  * available. It contains no code of Metronome.
  */
+import { metronomeVariables } from "../../clients/metronome/settings";
 import { Scheduler, SubscriptionEnded } from "../../clients/scheduler";
 import { readFlags } from "../marathon/flags";
 import type { ApiResponse, RequestHandler } from "../marathon/http";
@@ -14,6 +15,7 @@ import { MetronomeApi } from "./api";
 import { JobLauncher } from "./launcher";
 import { metronomeLayout } from "./layout";
 import { Metronome } from "./metronome";
+import { LAST_SOURCE, OLDEST_RELEASE } from "./releases";
 
 /** As LeaderProxyFilter.scala and ErrorHandler.scala of the real Metronome: an error of the proxy is one of the server, in JSON. */
 export const answerWithoutLeader = (path: string, leader: string | undefined): ApiResponse =>
@@ -21,12 +23,15 @@ export const answerWithoutLeader = (path: string, leader: string | undefined): A
         ? { status: 503, body: "No consistent leadership", type: "text/plain" }
         : { status: 500, body: { requestPath: path.split("?")[0] ?? path } };
 
-const VERSION = "0.6.48-stand-in";
-
 /** @param env has the settings with their real names: METRONOME_ZK_URL, METRONOME_MESOS_MASTER_URL, … */
 async function runMetronome(env: NodeJS.ProcessEnv): Promise<void> {
     const printLine = (line: string): void => void process.stdout.write(`${line}\n`);
     const flags = readFlags("METRONOME_", [], env);
+    for (const [name, value] of flags) {
+        const type = metronomeVariables.get(name);
+        if (type?.accepts(value) === false) throw new Error(`${name} takes ${type.allowed}`);
+    }
+    const version = `${env["JAVA_OPTS"]?.includes("-DlastSource") ? LAST_SOURCE : OLDEST_RELEASE}-stand-in`;
     const { port, scheme, keystore } = readListenOptions(flags, metronomeListenFlags);
     const hostname = flags.get("hostname") ?? flags.get("leader_election_hostname") ?? "localhost";
     const address = `${hostname}:${port}`;
@@ -64,7 +69,7 @@ async function runMetronome(env: NodeJS.ProcessEnv): Promise<void> {
             exitWithError(106, error instanceof SubscriptionEnded ? error.message : `Mesos: ${String(error)}`);
         scheduler.start().then(() => metronome.start(launcher), exitOnError);
         scheduler.ended.catch(exitOnError);
-        return new MetronomeApi(metronome, { leader: () => address, version: VERSION }).handleRequest;
+        return new MetronomeApi(metronome, { leader: () => address, version }).handleRequest;
     };
     const credentials = flags.get("http_credentials");
     await joinElection({
@@ -76,10 +81,11 @@ async function runMetronome(env: NodeJS.ProcessEnv): Promise<void> {
         ...(keystore && { keystore }),
         onElected: startLeading,
         redirected: new Set(),
-        header: "X-Metronome",
+        header: "X",
+        standbyNamesLeader: true,
         answerWithoutLeader,
     });
-    printLine(`metronome-stand-in ${VERSION} at ${address}`);
+    printLine(`metronome-stand-in ${version} at ${address}`);
 }
 
 if (require.main === module) {

@@ -9,6 +9,7 @@ import { checkAuthorities, checkServerCertificate } from "./certificates";
 import { checkEitherOr } from "./names";
 import { checkPrincipal } from "./principals";
 import type { CheckInput, Report } from "./report";
+import { checkSchedulerSettings } from "./schedulerSettings";
 import { checkSettings } from "./settings";
 
 type Kind = "marathon" | "metronome";
@@ -45,6 +46,11 @@ const refused: Readonly<Record<string, string>> = {
     mesos_authentication_enabled: generated,
     mesos_authentication_principal: generated,
     mesos_authentication_secret_file: generated,
+};
+const refusedOfMarathon = {
+    ...refused,
+    disable_mesos_authentication: generated,
+    mesos_authentication_secret: generated,
 };
 
 /** Names of all settings that the plan can set, with and without HTTPS. */
@@ -146,7 +152,7 @@ const LAUNCH_SEC = 300;
 /** The scheduler kills a task that its agent would still give time to download its image. */
 function checkLaunchTimeouts({ pools, marathon, metronome }: SiteConfig, report: Report): void {
     const launchMs = Number(marathon?.settings["task_launch_timeout"] ?? LAUNCH_SEC * 1000);
-    const isDefault = metronome?.settings["scheduler_task_launch_timeout"] === undefined;
+    const jobLaunchMs = Number(metronome?.settings["scheduler_task_launch_timeout"] ?? LAUNCH_SEC * 1000);
     for (const [pool, { executorRegistrationTimeoutSec: timeoutSec }] of Object.entries(pools)) {
         const path = formatPath(["pools", pool, "executorRegistrationTimeoutSec"]);
         const warn = (title: string, limitSec: number, fix: string): void =>
@@ -156,8 +162,12 @@ function checkLaunchTimeouts({ pools, marathon, metronome }: SiteConfig, report:
             });
         if (marathon?.members !== undefined && timeoutSec * 1000 > launchMs)
             warn("Marathon", launchMs / 1000, `marathon.settings.task_launch_timeout: ${timeoutSec * 1000}`);
-        if (metronome?.members !== undefined && isDefault && timeoutSec > LAUNCH_SEC)
-            warn("Metronome", LAUNCH_SEC, `metronome.settings.scheduler_task_launch_timeout: ${timeoutSec}s`);
+        if (metronome?.members !== undefined && timeoutSec * 1000 > jobLaunchMs)
+            warn(
+                "Metronome",
+                jobLaunchMs / 1000,
+                `metronome.settings.scheduler_task_launch_timeout: ${timeoutSec * 1000}`,
+            );
     }
 }
 
@@ -177,12 +187,13 @@ export function checkSchedulers(input: CheckInput, report: Report): void {
                 path: [kind, "settings"],
                 values: config.settings,
                 planned: listSettings(kind, site),
-                refused,
+                refused: kind === "marathon" ? refusedOfMarathon : refused,
                 fields,
                 knownFields: Object.keys(kind === "marathon" ? marathonSchema.shape : metronomeSchema.shape),
             },
             report,
         );
+        checkSchedulerSettings(kind, config, report);
     }
     checkZooKeeperPaths(site, report);
     checkDistinct(site, report);

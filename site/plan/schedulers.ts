@@ -1,4 +1,5 @@
 /** Plans the hosts of Marathon and Metronome. */
+import { renderSwitches } from "../../clients/marathon/flags";
 import { quoteUnitArgument } from "../../common/formats/systemd";
 import { renderTemplate } from "../render/templates";
 import type { SiteConfig } from "../schema";
@@ -122,7 +123,7 @@ function metronomePorts({ tls, port }: MetronomeConfig): Flags {
 export function marathonSettings(config: MarathonConfig, { site, address, servers }: InstanceContext): Flags {
     const { authentication, features = [] } = config;
     return {
-        ...config.settings,
+        ...renderSwitches(config.settings),
         master: zookeeperUrl(servers, site.masters.zkPath),
         zk: stateUrl("marathon", config, servers),
         hostname: address,

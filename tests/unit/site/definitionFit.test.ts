@@ -193,7 +193,7 @@ test("agents that wait longer for a task than Marathon and Metronome do are repo
             .map(({ fix }) => fix);
     expect(fixes({})).toEqual([
         "marathon.settings.task_launch_timeout: 1800000",
-        "metronome.settings.scheduler_task_launch_timeout: 1800s",
+        "metronome.settings.scheduler_task_launch_timeout: 1800000",
     ]);
     expect(fixes({ task_launch_timeout: 1800000 })).toHaveLength(1);
 });
