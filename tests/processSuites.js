@@ -32,6 +32,7 @@ module.exports = [
     "unit/clients/sshRoute",
     "unit/cli/onCall/page",
     "unit/cli/report/workflows",
+    "unit/programs/cleaner",
     "unit/programs/backup/hostBackup",
     "unit/programs/backup/hostRescue",
     "unit/provider/hostImage",

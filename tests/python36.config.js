@@ -7,6 +7,7 @@ const suites = [
     "unit/cli/rescue/pieces",
     "unit/clients/pythonSession",
     "unit/programs/backup/*",
+    "unit/programs/cleaner",
     "unit/workloads/builds/releases",
     "unit/workloads/builds/retry",
     "unit/provider/hostImage",

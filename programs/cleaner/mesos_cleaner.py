@@ -27,7 +27,7 @@ FALLOC_FL_COLLAPSE_RANGE = 0x08
 def find_outputs(work_dir: str) -> Set[str]:
     """The files in sandboxes that processes write their output to. Ended tasks far outnumber these."""
     sandboxes = os.path.join(os.path.realpath(work_dir), "slaves", "")
-    paths = set()
+    paths: Set[str] = set()
     for pid in filter(str.isdigit, os.listdir("/proc")):
         with contextlib.suppress(OSError):
             paths.update(os.readlink(f"/proc/{pid}/fd/{number}") for number in (1, 2))

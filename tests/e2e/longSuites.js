@@ -5,10 +5,12 @@
 module.exports = {
     access: "a site moves to users of their own once",
     adopt: "happens once in a site's life",
+    agentFaults: "agents that register but run no task, or fill their disks",
     analysis: "installs JupyterLab, Dask and coffea on every agent",
     badDays: "sixty random changes and faults",
     brokenUp: "a disaster: the engine is killed in the middle of a change",
     builds: "builds real software",
+    clusterd: "a site leaves Apache Mesos once",
     dds: "a framework of its own, with its sessions",
     deadMaster: "a disaster: servers are lost for good",
     delivery: "builds real software, and follows it to its users",

@@ -33,20 +33,29 @@ const isCopy = (path: string): boolean =>
     /^(artifacts\[|packages\[|files\["\/usr\/(bin\/mesos-|lib\/mesos-|local\/lib\/pulumi-mesos\/mesos-)|units\[.*\.restartOn\[)/.test(
         path,
     );
-const summarize = (paths: readonly string[]): readonly string[] =>
-    paths.length > 0 && paths.every(isCopy) ? ["(copy)"] : paths;
+
+/** Agents get curl, and a setting for their next start. None restarts for that. */
+const RECONNECT = 'files["/etc/systemd/system/mesos-agent.service.d/reconnect.conf"]';
+const agentUpdates = (...hosts: string[]): string[] => hosts.map((host) => `update agent-${host} (next start)`);
+
+function summarize(all: readonly string[]): readonly string[] {
+    const paths = all.filter((path) => path !== RECONNECT);
+    if (all.includes(RECONNECT) && /^packages\[\d]$/.test(paths.join())) return ["(next start)"];
+    return paths.length > 0 && paths.every(isCopy) ? ["(copy)"] : paths;
+}
 
 /** `changes` are all that an update to today's version makes, besides new versions of our own programs. */
 const releases = [
-    { commit: "09ab702", project: "pulumi-mesos", zookeeperNodes: 13, changes: ["create zookeeper"] },
-    { commit: "52f782f", project: "site", zookeeperNodes: 50, changes: [...firewallUpdates, ...copies].sort() },
+    { commit: "09ab702", project: "pulumi-mesos", zookeeperNodes: 13, changes: ["create zookeeper", ...agentUpdates("bm4", "bm5", "bm6")] },
+    { commit: "52f782f", project: "site", zookeeperNodes: 50, changes: [...firewallUpdates, ...copies, ...agentUpdates("bm4", "bm5")].sort() },
+{ commit: "a66aec9", project: "pulumi-mesos", zookeeperNodes: 46, backups: "lab-work/backups", changes: agentUpdates("bm4", "bm5", "bm6") },
 ];
 
 const isProgramUpdate = (paths: readonly string[]): boolean =>
     paths.length > 0 &&
     paths.every((path) => /^files\["\/usr\/local\/lib\/pulumi-mesos\/.+\.(js|py)"\]\.content$/.test(path));
 
-describe.each(releases)("the lab of $commit", ({ commit, project, zookeeperNodes, changes }) => {
+describe.each(releases)("the lab of $commit", ({ commit, project, zookeeperNodes, backups = "backups", changes }) => {
     const files = join(RELEASED, commit, "lab");
     let stack: Stack;
 
@@ -62,6 +71,7 @@ describe.each(releases)("the lab of $commit", ({ commit, project, zookeeperNodes
         const { ok, text } = stack.pulumi("preview", "--stack", "lab", "--json");
         expect({ ok, text }).toMatchObject({ ok: true });
         expect(text).toContain("warning USER_NOBODY");
+        expect(text).not.toMatch(/bm[45]: (restarts mesos-agent|drains)/);
         const { steps } = JSON.parse(text.slice(0, text.lastIndexOf("}") + 1)) as Preview;
         return steps
             .filter(
@@ -97,8 +107,8 @@ describe.each(releases)("the lab of $commit", ({ commit, project, zookeeperNodes
     });
 
     test("a restore reads as many nodes from its backup as ZooKeeper did", async () => {
-        const [name = ""] = readdirSync(join(files, "backups"));
-        const part = readFileSync(join(files, "backups", name, "zookeeper.age"));
+        const [name = ""] = readdirSync(join(files, backups));
+        const part = readFileSync(join(files, backups, name, "zookeeper.age"));
         const nodes = await readNodes(await decryptWith(join(files, "age.key"), part, name));
         // ZooKeeper counts its root twice.
         expect(nodes.size + 1).toBe(zookeeperNodes);

@@ -2,6 +2,7 @@
 import { extractSecrets } from "../../../cli/rescue/hostSecrets";
 import { fillSecrets } from "../../../site";
 import { classifyAgentChange } from "../../../site/change/agentChange";
+import { causesRestart } from "../../../provider/host/config";
 import { readFlags } from "../../../site/change/plannedFlags";
 import { canKeepReservations } from "../../../site/change/volumes/reservations";
 import { checkGivenSecrets } from "../../../site/checks/givenSecrets";
@@ -102,7 +103,7 @@ test.each<[object, string, Readonly<Record<string, unknown>>?]>([
 test("the Docker containerizer ignores the isolators, so they stay as they are", () => {
     const agent = agentOf({ containerizers: ["docker"], imageProviders: ["docker"], isolation: ["namespaces/pid"] });
     expect(readFlags(agent.files, agentPaths.env)["isolation"]).toBe("namespaces/pid");
-    expect(agent.packages).toEqual(agentOf({}).packages);
+    expect(agent.packages.filter(causesRestart)).toEqual([{ name: "mesos" }]);
 });
 
 test("Docker images bring their isolator and curl; a pool that lists the isolator stays as it was", () => {
@@ -111,7 +112,7 @@ test("Docker images bring their isolator and curl; a pool that lists the isolato
     expect(agent.packages).toContainEqual({ name: "curl" });
     const listing = agentOf({ imageProviders: ["docker"], isolation: ["docker/runtime", "filesystem/linux"] });
     expect(readFlags(listing.files, agentPaths.env)["isolation"]).toBe("docker/runtime,filesystem/linux");
-    expect(listing.packages).toEqual(agentOf({}).packages);
+    expect(listing.packages.filter(causesRestart)).toEqual([{ name: "mesos" }]);
 });
 
 test("agents may reserve their resources for the pool's default role, without which they cannot register", () => {
@@ -122,9 +123,10 @@ test("agents may reserve their resources for the pool's default role, without wh
 test("clusterd's root cgroup is prepared before each start, and no agent restarts for that", () => {
     const agent = agentOf({ cgroupsRoot: "site/mesos" }, clusterd);
     const path = `${agentPaths.unit}.d/root-cgroup.conf`;
-    const enable = `ExecStartPre=/bin/sh -c 'echo +cpu +memory >"$$0/cgroup.subtree_control"' /sys/fs/cgroup`;
+    const onV2 = "ExecStartPre=/bin/sh -c '[ ! -e /sys/fs/cgroup/cgroup.controllers ] ||";
+    const enable = `${onV2} echo +cpu +memory >"$$0/cgroup.subtree_control"' /sys/fs/cgroup`;
     expect(textOf([agent], path).trim().split("\n").slice(2)).toEqual([
-        "ExecStartPre=/bin/mkdir -p /sys/fs/cgroup/site/mesos",
+        `${onV2} mkdir -p "$$0"' /sys/fs/cgroup/site/mesos`,
         ...["", "/site", "/site/mesos"].map((below) => enable + below),
     ]);
     expect(restartsOf(agent)).toEqual(restartsOf(agentOf({})));

@@ -39,7 +39,7 @@ test("masters and agents verify each other's addresses, and each host has its ow
     expect(linesOf(agent?.files["/etc/mesos/agent.env"]?.content)).toEqual(
         expect.arrayContaining([
             "LIBPROCESS_SSL_KEY_FILE=/etc/mesos/agent-tls-key.pem",
-            "MESOS_DOMAIN_SOCKET_LOCATION=/run/mesos/agent.sock",
+            "MESOS_DOMAIN_SOCKET_LOCATION=systemd:mesos-agent.socket",
             "MESOS_EXECUTOR_REREGISTRATION_TIMEOUT=10secs",
             "MESOS_HTTP_COMMAND_EXECUTOR=true",
             "MESOS_HTTP_EXECUTOR_DOMAIN_SOCKETS=true",

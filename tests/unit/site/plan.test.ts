@@ -98,7 +98,8 @@ test("every service is supervised and restarts for each of its files, and only f
             expect(text).toContain("Restart=always\n");
             expect(text).toContain("StartLimitIntervalSec=0\n");
             expect([enabled, active]).toEqual([true, true]);
-            expect(restartOn).toEqual(Object.keys(files).sort());
+            const isForNextStart = (path: string): boolean => /(reconnect\.conf|mesos_cleaner\.py)$/.test(path);
+ expect(restartOn).toEqual(Object.keys(files).filter((path) => !isForNextStart(path)).sort());
         }
 });
 
@@ -153,7 +154,7 @@ test("access rules allow each framework only its own roles and users", () => {
 test("a new framework changes the masters' files, but not the agents'", () => {
     const before = planOf(smallSite());
     const after = planOf(changed({ frameworks: { marathon: { roles: ["services"], users: ["root"] } } }));
-    expect(after.pools).toEqual(before.pools);
+    expect(after.pools[0]?.agents.map(({ files }) => files)).toEqual(before.pools[0]?.agents.map(({ files }) => files));
     expect(after.masters).not.toEqual(before.masters);
     const acls = JSON.parse(textOf(after.pools[0]?.agents ?? [], "/etc/mesos/agent-acls.json")) as Record<
         string,
