@@ -7,14 +7,16 @@ import { Failure } from "../toolchain/steps.mjs";
 /** Installed on every host from the start: init, sshd, and Python. */
 const basePackages = [
   "systemd-sysv", "dbus", "libpam-systemd", "openssh-server", "openssh-sftp-server", "iproute2", "iputils-ping",
-  "procps", "python3", "python3-apt", "ca-certificates", "sudo", "less", "netcat-openbsd",
+  "procps", "python3", "python3-apt", "ca-certificates", "curl", "sudo", "less", "netcat-openbsd",
 ];
 
 /** Packages that hosts may install later, besides their dependencies. */
 const repositoryPackages = [
   "libzookeeper-java", "openjdk-17-jre-headless", "zookeeper", "haproxy", "prometheus", "prometheus-node-exporter", "chrony", "rsync",
   "libsvn1", "libapr1", "libcurl4", "libsasl2-2", "libsasl2-modules", "zlib1g", "nodejs", "coop-computing-tools", "age", "git", "python3-boto3",
-  "nftables", "python3-venv", "curl",
+  "nftables", "python3-venv",
+  // For hosts from which a test has removed them.
+  "curl", "ca-certificates",
   // Marathon's own package depends on these.
   "lsb-release", "unzip",
 ];
@@ -51,7 +53,7 @@ function readRealMesos({ PULUMI_MESOS_LAB_MESOS: file }) {
     throw refuse("it is not a Debian package");
   }
   const [name, ...dependencies] = fields.split(",").flatMap((entry) => /[\w.+-]+/.exec(entry)?.[0] ?? []);
-  return { file, isClusterd: /aventer|clusterd/.test(name), needs: [...dependencies, "docker.io", "apparmor", "ca-certificates", "procps"] };
+  return { file, isClusterd: /aventer|clusterd/.test(name), needs: [...dependencies, "docker.io", "apparmor", "procps"] };
 }
 
 export function readSettings(env = process.env) {

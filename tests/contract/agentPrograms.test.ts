@@ -19,7 +19,10 @@ const choices: Record<string, unknown[]> = {
     "pools work containerizers": [["mesos"], ["docker"], ["mesos", "docker"]],
 };
 const agents = Object.entries(choices)
-    .reduce<Tree[]>((sites, [path, values]) => sites.flatMap((site) => values.map((value) => ({ ...site, [path]: value }))), [{ "pools work flags": { executor_environment_variables: "{}" } }])
+    .reduce<Tree[]>(
+        (sites, [path, values]) => sites.flatMap((site) => values.map((value) => ({ ...site, [path]: value }))),
+        [{ "pools work flags": { executor_environment_variables: "{}" } }],
+    )
     .map(planAgent)
     .map((agent) => ({ ...agent, flags: readFlags(agent.files, agentPaths.env) }));
 
@@ -31,7 +34,9 @@ test("an agent that refuses plain text gets its executors' socket from systemd",
         const [kind, unit = ""] = flags["domain_socket_location"]?.split(":") ?? [];
         expect(kind).toBe("systemd");
         expect(files[agentPaths.unit]?.content).toContain(`Requires=${unit}\n`);
-        expect(files[`/etc/systemd/system/${unit}`]?.content).toContain("ListenStream=/run/mesos/agent.sock\nSocketMode=0666");
+        expect(files[`/etc/systemd/system/${unit}`]?.content).toContain(
+            "ListenStream=/run/mesos/agent.sock\nSocketMode=0666",
+        );
     }
 });
 
@@ -40,13 +45,19 @@ test("clusterd's Docker executor gets both directories of CNI, and no other agen
     for (const { flags, directories, preflight } of agents) {
         const paths = [flags["network_cni_config_dir"], flags["network_cni_plugins_dir"]];
         const isNeeded = preflight.flavour === "clusterd" && flags["containerizers"]?.includes("docker") === true;
-        expect(paths.map((path) => path && path in directories)).toEqual(isNeeded ? [true, true] : [undefined, undefined]);
+        expect(paths.map((path) => path && path in directories)).toEqual(
+            isNeeded ? [true, true] : [undefined, undefined],
+        );
     }
 });
 
 test("a pool's own directories of CNI stay", () => {
     const flags = { network_cni_config_dir: "/etc/cni", network_cni_plugins_dir: "/opt/cni" };
-    const { files } = planAgent({ "distribution flavour": "clusterd", "pools work containerizers": ["docker"], "pools work flags": flags });
+    const { files } = planAgent({
+        "distribution flavour": "clusterd",
+        "pools work containerizers": ["docker"],
+        "pools work flags": flags,
+    });
     expect(readFlags(files, agentPaths.env)).toMatchObject(flags);
 });
 
@@ -61,7 +72,13 @@ test("every agent gets curl for HTTP checks, and none restarts for it", () => {
 
 test.each(["apt", "package"])("the move between Apache Mesos and clusterd takes one run, with a drain: %s", (kind) => {
     const withFlavour = (flavour: string, digit: string) =>
-        planAgent({ distribution: { kind, flavour, ...(kind === "package" && { source: "https://a.test/m.deb", sha256: digit.repeat(64) }) } });
+        planAgent({
+            distribution: {
+                kind,
+                flavour,
+                ...(kind === "package" && { source: "https://a.test/m.deb", sha256: digit.repeat(64) }),
+            },
+        });
     const [apache, clusterd] = [withFlavour("apache", "1"), withFlavour("clusterd", "2")];
     const released = { ...apache, preflight: { ...apache.preflight, flavour: undefined } };
     for (const before of [apache, released]) {
@@ -73,7 +90,11 @@ test.each(["apt", "package"])("the move between Apache Mesos and clusterd takes 
 });
 
 test("test tasks borrow a principal whose role may use the pool, and whose user exists there", () => {
-    const frameworks = { a: { roles: ["web"] }, b: { roles: ["batch"], users: ["ldap"] }, c: { roles: ["web", "batch/small"], users: ["root"] } };
+    const frameworks = {
+        a: { roles: ["web"] },
+        b: { roles: ["batch"], users: ["ldap"] },
+        c: { roles: ["web", "batch/small"], users: ["root"] },
+    };
     const site = { frameworks, "pools work defaultRole": "batch" };
     expect(planAgent(site).rollout.testTasks).toEqual({ principal: "c", roles: ["batch/small"], user: "root" });
     expect(planAgent({ ...site, "pools work testTasks": false }).rollout.testTasks).toBeUndefined();

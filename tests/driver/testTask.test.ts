@@ -34,8 +34,13 @@ async function testAgent(server: Server, changes: Partial<TestTask> = {}, creden
 }
 
 test("each agent gets its own result", async () => {
-    const broken = await cluster.startAgent(master.address, { MESOS_EXECUTOR_ENVIRONMENT_VARIABLES: '{"PYTHONHOME": "/nowhere"}' });
-    expect(await testAgent(broken)).toMatchObject({ kind: "failed", reason: "ended with TASK_FAILED: Executor terminated" });
+    const broken = await cluster.startAgent(master.address, {
+        MESOS_EXECUTOR_ENVIRONMENT_VARIABLES: '{"PYTHONHOME": "/nowhere"}',
+    });
+    expect(await testAgent(broken)).toMatchObject({
+        kind: "failed",
+        reason: "ended with TASK_FAILED: Executor terminated",
+    });
     expect(await testAgent(healthy)).toEqual({ kind: "passed" });
 });
 

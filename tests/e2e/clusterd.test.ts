@@ -13,14 +13,18 @@ const clusterd = mesosDistribution();
 const apache = { kind: "apt" };
 const [FIRST, , LAST] = AGENTS;
 const bootWith = (argument: string): string => `echo ${argument} >/etc/kernel/cmdline`;
-const [ONLY_V1, ONLY_V2] = [bootWith("systemd.legacy_systemd_cgroup_controller=1"), bootWith("systemd.unified_cgroup_hierarchy=1")];
+const [ONLY_V1, ONLY_V2] = [
+    bootWith("systemd.legacy_systemd_cgroup_controller=1"),
+    bootWith("systemd.unified_cgroup_hierarchy=1"),
+];
 
 function declareSite(distribution: object, relval: object = {}): void {
     writeWeb(2);
     declareServices({}, (site) => {
         Object.assign(site, balanced, { distribution });
         // This machine's controllers are taken by v1.
-        for (const pool of Object.values(site.pools)) pool["isolation"] = ["filesystem/linux", "namespaces/pid", "disk/du"];
+        for (const pool of Object.values(site.pools))
+            pool["isolation"] = ["filesystem/linux", "namespaces/pid", "disk/du"];
         Object.assign(site.pools["relval"] ?? {}, relval);
     });
 }
@@ -65,12 +69,16 @@ async function emptyLab(): Promise<void> {
 
     test("a failed installation gives dpkg's reason, and leaves masters that can start", async () => {
         const control = "Package: obstacle\nVersion: 1\nArchitecture: all\nMaintainer: a\nDescription: a\n";
-        const install = "cd $(mktemp -d); mkdir -p p/DEBIAN p/usr/bin; cat >p/DEBIAN/control; touch p/usr/bin/mesos-agent; dpkg -b p; dpkg -i p.deb";
+        const install =
+            "cd $(mktemp -d); mkdir -p p/DEBIAN p/usr/bin; cat >p/DEBIAN/control; touch p/usr/bin/mesos-agent; dpkg -b p; dpkg -i p.deb";
         for (const host of QUORUM) await on(host, install, control);
         declareSite(clusterd, { distribution: apache });
         const text = await failingUp();
         expect(text).toMatch(/which is also in package obstacle.*mesos was put back/s);
-        await on(/(\w+): install packages:/.exec(text)?.[1] ?? "", "systemctl daemon-reload; systemctl restart mesos-master");
+        await on(
+            /(\w+): install packages:/.exec(text)?.[1] ?? "",
+            "systemctl daemon-reload; systemctl restart mesos-master",
+        );
         await healthy();
         for (const host of QUORUM) await on(host, "dpkg --purge obstacle");
     });
@@ -89,7 +97,8 @@ async function emptyLab(): Promise<void> {
         expect(await up()).toContain(`${LAST}: ran a test task`);
         await healthy();
         expect(await agentIds()).toEqual(ids);
-        for (const host of HOSTS) expect(await on(host, "dpkg -S /usr/libexec/mesos/mesos-executor")).toContain(`${clusterd.package}:`);
+        for (const host of HOSTS)
+            expect(await on(host, "dpkg -S /usr/libexec/mesos/mesos-executor")).toContain(`${clusterd.package}:`);
         await up("--refresh", "--expect-no-changes");
     });
 });

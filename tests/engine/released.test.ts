@@ -46,9 +46,25 @@ function summarize(all: readonly string[]): readonly string[] {
 
 /** `changes` are all that an update to today's version makes, besides new versions of our own programs. */
 const releases = [
-    { commit: "09ab702", project: "pulumi-mesos", zookeeperNodes: 13, changes: ["create zookeeper", ...agentUpdates("bm4", "bm5", "bm6")] },
-    { commit: "52f782f", project: "site", zookeeperNodes: 50, changes: [...firewallUpdates, ...copies, ...agentUpdates("bm4", "bm5")].sort() },
-{ commit: "a66aec9", project: "pulumi-mesos", zookeeperNodes: 46, backups: "lab-work/backups", changes: agentUpdates("bm4", "bm5", "bm6") },
+    {
+        commit: "09ab702",
+        project: "pulumi-mesos",
+        zookeeperNodes: 13,
+        changes: ["create zookeeper", ...agentUpdates("bm4", "bm5", "bm6")],
+    },
+    {
+        commit: "52f782f",
+        project: "site",
+        zookeeperNodes: 50,
+        changes: [...firewallUpdates, ...copies, ...agentUpdates("bm4", "bm5")].sort(),
+    },
+    {
+        commit: "a66aec9",
+        project: "pulumi-mesos",
+        zookeeperNodes: 46,
+        backups: "lab-work/backups",
+        changes: agentUpdates("bm4", "bm5", "bm6"),
+    },
 ];
 
 const isProgramUpdate = (paths: readonly string[]): boolean =>

@@ -1,5 +1,16 @@
 import { execFileSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync, statfsSync, symlinkSync, linkSync, writeFileSync } from "node:fs";
+import {
+    mkdirSync,
+    mkdtempSync,
+    readdirSync,
+    readFileSync,
+    realpathSync,
+    rmSync,
+    statfsSync,
+    symlinkSync,
+    linkSync,
+    writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PROJECT_DIR } from "../../../common/project";
@@ -61,7 +72,8 @@ pythonTest("links in a sandbox do not lead to other files", () => {
     writeFileSync(join(sandbox, "stdout"), "y".repeat(2 * MIB));
     for (const name of ["stdout.1", "soft"]) symlinkSync(other, join(sandbox, name));
     symlinkSync(dir, join(sandbox, "folder"));
-    const rotate = (name: string): string => runPython(`with contextlib.suppress(OSError): rotate(os.path.abspath("${name}"), MIB, 2)`);
+    const rotate = (name: string): string =>
+        runPython(`with contextlib.suppress(OSError): rotate(os.path.abspath("${name}"), MIB, 2)`);
     ["stdout", "soft", "folder/stdout"].forEach(rotate);
     linkSync(other, join(sandbox, "hard"));
     rotate("hard");

@@ -77,16 +77,19 @@ test.each(["bin", "sbin"])("a new site starts a build of clusterd from %s", (dir
     }
 });
 
-describe.each<Tree>([{ "pools work containerizers": ["docker"] }, { "pools work imageProviders": ["docker"] }])("output and images of %j", (pool) => {
-    const [output, images] = [{ "pools work taskOutput": false }, { "pools work imageDiskHeadroom": 0 }];
+describe.each<Tree>([{ "pools work containerizers": ["docker"] }, { "pools work imageProviders": ["docker"] }])(
+    "output and images of %j",
+    (pool) => {
+        const [output, images] = [{ "pools work taskOutput": false }, { "pools work imageDiskHeadroom": 0 }];
 
-    test.each<[Tree, string[]]>([
-        [{}, []],
-        [output, ["taskOutput: false"]],
-        [images, ["imageDiskHeadroom: 0"]],
-        [{ ...output, ...images }, ["taskOutput: false", "imageDiskHeadroom: 0"]],
-    ])("stay as deployed: %j", (running, kept) => {
-        const { services } = plan({ ...pool, ...running });
-        expect(plan(pool, services)).toEqual({ services, kept });
-    });
-});
+        test.each<[Tree, string[]]>([
+            [{}, []],
+            [output, ["taskOutput: false"]],
+            [images, ["imageDiskHeadroom: 0"]],
+            [{ ...output, ...images }, ["taskOutput: false", "imageDiskHeadroom: 0"]],
+        ])("stay as deployed: %j", (running, kept) => {
+            const { services } = plan({ ...pool, ...running });
+            expect(plan(pool, services)).toEqual({ services, kept });
+        });
+    },
+);

@@ -50,7 +50,11 @@ test("an unsigned repository gets a warning, and a key that would not be used is
 test("the flavour clusterd sets all that its package needs, and runs Marathon", () => {
     const clusterd = { "distribution flavour": "clusterd" };
     const agents = agentsOf(clusterd);
-    expect(agents[0]?.packages).toEqual([{ name: "aventer-mesos", provides: "mesos" }, { name: "libsasl2-modules" }]);
+    expect(agents[0]?.packages).toEqual([
+        { name: "aventer-mesos", provides: "mesos" },
+        { name: "libsasl2-modules" },
+        { name: "curl", isTool: true },
+    ]);
     expect(textOf(agents, "/etc/mesos/agent.env")).toContain("MESOS_SYSTEMD_ENABLE_SUPPORT=false");
     expect(textOf(agents, "/etc/systemd/system/mesos-agent.service")).toContain(" /usr/bin/mesos-agent");
     expect(warningsOf(changed({ ...clusterd, ...marathon })).map(({ code }) => code)).not.toContain("JAVA_BINDINGS");

@@ -99,7 +99,11 @@ test("every service is supervised and restarts for each of its files, and only f
             expect(text).toContain("StartLimitIntervalSec=0\n");
             expect([enabled, active]).toEqual([true, true]);
             const isForNextStart = (path: string): boolean => /(reconnect\.conf|mesos_cleaner\.py)$/.test(path);
- expect(restartOn).toEqual(Object.keys(files).filter((path) => !isForNextStart(path)).sort());
+            expect(restartOn).toEqual(
+                Object.keys(files)
+                    .filter((path) => !isForNextStart(path))
+                    .sort(),
+            );
         }
 });
 
