@@ -57,3 +57,12 @@ export const jobToSend = (job: JsonObject): JsonObject => ({
     ...omitEmptyList(omitEmptyList(job, "dependencies"), "schedules"),
     run: omitEmptyList(asObject(job["run"]), "networks"),
 });
+
+/**
+ * Before 0.6.48, a new leader blocks a thread for each active run, and serves no runs if that leaves none free. Threads start on demand.
+ * @param source the URL, file name or package version of the server
+ */
+export const threadOptions = (source: string): string[] =>
+    /(?<![\d.])0\.6\.(3[3-9]|4[0-7])(?!\d)/.test(source)
+        ? ["min", "max"].map((bound) => `-Dakka.actor.default-dispatcher.fork-join-executor.parallelism-${bound}=256`)
+        : [];

@@ -1,5 +1,6 @@
 /** Plans the hosts of Marathon and Metronome. */
 import { renderSwitches } from "../../clients/marathon/flags";
+import { threadOptions } from "../../clients/metronome/versions";
 import { quoteUnitArgument } from "../../common/formats/systemd";
 import { renderTemplate } from "../render/templates";
 import type { SiteConfig } from "../schema";
@@ -200,7 +201,10 @@ function keystoreFiles(kind: Kind, { tls, systemUser }: SchedulerConfig, host: s
 }
 
 /** Both are started by scripts that read JAVA_OPTS (sbt-native-packager). */
-function javaOptions({ heapMiB, javaOptions: options }: SchedulerConfig): string | undefined {
+function javaOptions(kind: Kind, config: SchedulerConfig): string | undefined {
+    const { heapMiB, tarball, image, packageFile } = config;
+    const source = (tarball ?? image ?? packageFile)?.source ?? config.package.version ?? "";
+    const options = [...(kind === "metronome" ? threadOptions(source) : []), ...config.javaOptions];
     const all = heapMiB === undefined ? options : [`-Xmx${heapMiB}m`, ...options];
     return all.length === 0 ? undefined : all.join(" ");
 }
@@ -223,7 +227,7 @@ function environmentFiles(
         LIBPROCESS_IP: address,
         LIBPROCESS_ADVERTISE_IP: address,
         LIBPROCESS_PORT: config.libprocessPort,
-        JAVA_OPTS: javaOptions(config),
+        JAVA_OPTS: javaOptions(kind, config),
         ...javaVariables(kind, config, site, host),
         ...tlsEnvironment(site, paths.mesosTls),
     };

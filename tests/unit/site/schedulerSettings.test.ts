@@ -72,3 +72,22 @@ test.each([
     expect(faultsOf(tree)).toEqual([]);
     expect(warningsOf(tree).find(({ path }) => path.includes("settings"))?.message).toContain(message);
 });
+
+test("an unknown flag is refused for an image, unless it has a program of its own", () => {
+    const image = { source: "mesosphere/marathon:v1.11.24", sha256: "9b1c4e7a".repeat(8) };
+    const fields = { image, settings: { colour: "red" } };
+    expect(faultsOf(site("marathon", fields))).toMatchObject([{ code: "FLAG_UNKNOWN" }]);
+    expect(faultsOf(site("marathon", { ...fields, program: "/opt/pulumi-mesos/marathon/bin/fork" }))).toEqual([]);
+});
+
+test.each([
+    ["/srv/metronome-0.6.33-b28106a.tgz", true],
+    ["/srv/metronome-0.6.44.tgz", true],
+    ["/srv/metronome-0.6.70.tgz", false],
+    ["https://10.0.6.33/metronome.tgz", false],
+])("%s gets threads for the runs that a new leader takes over: %s", (source, hasThreads) => {
+    const [scheduler] = planOf(site("metronome", { tarball: { source, sha256: "9b1c4e7a".repeat(8) } })).schedulers;
+    expect(textOf(scheduler?.members ?? [], "/etc/metronome/metronome.env").includes("parallelism-min=256")).toBe(
+        hasThreads,
+    );
+});
