@@ -23,7 +23,7 @@ import { readPod } from "./reasons/pod";
 import { explainService } from "./reasons/service";
 import type { TaskEnd } from "./reasons/taskEnd";
 import { explainWorkload } from "./reasons/workload";
-import { addCheckFailures, addOutputSize } from "./sandboxes";
+import { addCheckFailures, addOutputSize, findPodEnd } from "./sandboxes";
 import type { SiteServers } from "./servers";
 import { readUnits } from "./unitState";
 
@@ -117,7 +117,9 @@ export async function explainWork(
         kind === "app"
             ? readApp(found, context)
             : readPod(found, await marathon.findCurrentReferences(id, found), context);
-    const lastEnd = workload.lastEnd && (await addOutputSize(servers, id, workload.lastEnd));
+    let { lastEnd } = workload;
+    if (kind === "pod") lastEnd ??= await findPodEnd(servers, id, asString(definition["version"]));
+    lastEnd &&= await addOutputSize(servers, id, lastEnd);
     const answer = explainWorkload({ ...workload, lastEnd }, mesos, nowMs);
     return hasMesosCheck(definition) ? addCheckFailures(servers, answer, nowMs) : answer;
 }

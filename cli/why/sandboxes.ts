@@ -1,4 +1,4 @@
-/** Causes that only the sandboxes of tasks show. An answer does without them if they cannot be read. */
+/** Causes that only Mesos and the sandboxes of tasks show. An answer does without them if they cannot be read. */
 import { findCheckFix, readCheckFailures } from "../../clients/mesos/checkFailures";
 import { type SiteTask, TaskReader } from "../tasks/siteTasks";
 import type { Answer, Reason } from "./answer";
@@ -11,6 +11,14 @@ const RECENT_MS = 600_000;
 async function listTasks(servers: SiteServers, name: string): Promise<SiteTask[]> {
     const found = await new TaskReader(servers).readTasks().catch(() => undefined);
     return found?.tasks.filter(({ owner }) => owner.name === name) ?? [];
+}
+
+/** Marathon forgets the failure of a pod when it starts again. @param version of the pod; earlier tasks do not count */
+export async function findPodEnd(servers: SiteServers, name: string, version: string): Promise<TaskEnd | undefined> {
+    const task = (await listTasks(servers, name)).findLast(
+        ({ state, startedMs = 0 }) => state === "TASK_FAILED" && startedMs >= Date.parse(version),
+    );
+    return task && { ...task, taskId: task.id, time: task.endedMs ?? "" };
 }
 
 /** Measures the output of a task that has used too much disk. The containers of a pod share theirs. */

@@ -252,6 +252,24 @@ test("status counts the restarts of the app that has failed", async () => {
     expect(work.find(({ name }) => name === "/e2e/talker")?.restarts?.count).toBeGreaterThan(0);
 });
 
+test("why and logs find the failure of a pod that has started again", async () => {
+    const left = (await listRunning("pair")).find(({ id }) => id.includes(".left."))?.id ?? "";
+    await tryVerb(
+        "exec",
+        left,
+        "--",
+        "sh",
+        "-c",
+        "for p in /proc/[0-9]*; do [ $p/cwd -ef . ] && grep -qx sleep $p/comm && kill -9 ${p#/proc/}; done",
+    );
+    await eventually(
+        "why has the failure",
+        async () => /Earlier, a task failed/.exec((await tryVerb("why", "pair")).text)?.[0],
+        { timeoutSec: 120 },
+    );
+    expect(await mustVerb("logs", left)).toContain("I am left");
+});
+
 test("run: output and result; a failed job is a problem until a run succeeds", async () => {
     await onAgents(`touch ${BROKEN}`);
     const failed = await tryVerb("run", "e2e.report", "--wait");
