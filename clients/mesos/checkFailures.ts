@@ -16,13 +16,17 @@ const WARNING =
 /** @returns the last failure of a task's health check in an executor's log */
 export function parseCheckFailure(log: string, taskId: string): string | undefined {
     const subject = `health check for task '${taskId}'`;
-    return Array.from(log.matchAll(WARNING), ([, text = ""]) => text)
-        .findLast((text) => text.includes(subject) && !/times consecutively$|\) while removing /.test(text))
-        ?.replace(subject, "health check")
-        .replace(/ABORT: \(.*?\): /, "")
-        .replace(/\p{Cc}+/gu, " ")
-        .slice(0, MAX_CHARS)
-        .trim();
+    return (
+        Array.from(log.matchAll(WARNING), ([, text = ""]) => text)
+            .findLast((text) => text.includes(subject) && !/times consecutively$|\) while removing /.test(text))
+            ?.replace(subject, "health check")
+            .replace(/failed: .*execvpe on path '(.+)': (2$|No such file.*)/, "failed: $1 is not installed")
+            // Mesos decodes the exit status twice, and so takes it for the number of a signal.
+            .replace(/Command (terminated with|stopped on) signal .*/, "its exit status is not 0")
+            .replace(/\p{Cc}+/gu, " ")
+            .slice(0, MAX_CHARS)
+            .trim()
+    );
 }
 
 async function readCheckFailure(agent: OutputReader, task: MesosTask): Promise<string | undefined> {
@@ -66,7 +70,7 @@ export async function readCheckFailures<Task extends MesosTask>(
 /** @returns undefined unless the check itself cannot run */
 export function findCheckFix(failures: readonly string[]): string | undefined {
     const text = failures.join("\n");
-    if (/'curl'.*No such file|No such file.*'curl'/.test(text))
+    if (/curl is not installed|No such file.*'curl'/.test(text))
         return "add curl to the `packages` of the agent's pool: Mesos runs it for HTTP checks";
     if (/container_exec|cgroup.* while launching/i.test(text))
         return "use an `http` or `tcp` check: this agent cannot run a check's command in a pod";

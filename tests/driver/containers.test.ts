@@ -22,7 +22,8 @@ import { CGROUP, listMountedControllers, removeCgroup } from "./sandbox";
 import { TaskRunner, writeImage } from "./taskRunner";
 
 const hasContainers =
-    spawnSync("unshare", ["--mount", "true"]).status === 0 && listMountedControllers().includes("freezer");
+    spawnSync("unshare", ["--mount", "true"]).status === 0 &&
+    ["freezer", "cpu", "cpuacct"].every((name) => listMountedControllers().includes(name));
 const login = (principal: string) => ({ principal, secret: "generated" });
 const INSTANCE = "instance-6f42aa48-e87a-11f1-8a14-92eacf6ffdfd";
 const container = { type: "MESOS", mesos: { image: { type: "DOCKER", docker: { name: "tiny" } } } };
@@ -84,7 +85,7 @@ const container = { type: "MESOS", mesos: { image: { type: "DOCKER", docker: { n
             MESOS_LAUNCHER: "linux",
             MESOS_LAUNCHER_DIR: join(folder, "dist/usr/libexec/mesos"),
             MESOS_CGROUPS_ROOT: CGROUP,
-            MESOS_ISOLATION: "filesystem/linux,namespaces/pid,docker/runtime,disk/du",
+            MESOS_ISOLATION: "cgroups/cpu,filesystem/linux,namespaces/pid,docker/runtime,disk/du",
             MESOS_SWITCH_USER: "true",
             MESOS_RUNTIME_DIR: runtimeDir,
             MESOS_IMAGE_PROVIDERS: "docker",

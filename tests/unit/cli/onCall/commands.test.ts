@@ -165,7 +165,7 @@ describe("why reads the sandbox", () => {
         const warning = `W1229 10:00:00.000001    12 health_checker.cpp:273] HTTP health check for task '${WEB}' failed: ${cause}\n`;
         site.agent.files.set(`${WEB}/stderr.1`, warning + "noise\n".repeat(20_000));
         expect((await run("why", "web")).stdout).toMatch(
-            new RegExp(`HTTP health check failed: ${cause}[^]*fix: add curl`),
+            new RegExp(`HTTP health check failed: curl is not installed[^]*fix: add curl`),
         );
         site.agent.isDown = true;
         expect((await run("why", "web")).stdout).toContain("fix: wait");

@@ -1,4 +1,5 @@
 import { listBoundPorts, renderHaproxy } from "../../../../programs/discovery/haproxy";
+import { adaptToVersion } from "../../../../programs/discovery/haproxyVersion";
 import { parseServices, type Service } from "../../../../programs/discovery/services";
 import type { BalancerSettings } from "../../../../programs/discovery/settings";
 
@@ -178,4 +179,11 @@ test("a port of another program is left out; the app is still served by its host
 test("an answer without apps is an error", () => {
     expect(() => parseServices({ message: "no leader" })).toThrow("has no apps");
     expect(() => parseServices("<html>")).toThrow("has no apps");
+});
+
+test.each([
+    ["2.0.33", "GET /health HTTP/1.1\\r\\nHost:\\ 127.0.0.1"],
+    ["2.4.24", "GET /health\n    http-check send ver HTTP/1.1 hdr Host 127.0.0.1"],
+])("HAProxy %s gets the check in its own syntax", (version, check) => {
+    expect(adaptToVersion(render(app()), `HAProxy version ${version}`)).toContain(`${check}\n    timeout check 20s\n`);
 });
