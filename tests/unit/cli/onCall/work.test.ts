@@ -196,7 +196,7 @@ test("restarts are counted once for each instance, without updates, and are no p
         text: "",
         restarts,
     }));
-    const status = { ...bigSite(), work };
+    const status = { ...bigSite(3, true), work };
     const text = "2 of /web (last at 10:00 UTC), 1 of /duo (last at 11:00 UTC)";
     expect(formatTable(status)).toContain(`restarts in 24 h: ${text}\n`);
     expect(renderPage(status)).toContain(text);
