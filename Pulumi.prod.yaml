@@ -180,6 +180,7 @@ config:
       recipients: [age1qqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqq] # from age-keygen
       s3: {endpoint: "https://s3.example.org"}
       to: s3://alice-backups/mesos
+      programs: true # also Mesos, Marathon and Metronome, whose downloads may disappear
       timer: {to: "s3://alice-backups/mesos"}
     workloads:
       # ---- Builds: every night, for a tag, and for each pull request; good ones go to CVMFS and into RPMs

@@ -39,6 +39,7 @@ module.exports = [
     "unit/provider/hostLibrary",
     "unit/provider/schedulerDriver",
     "unit/cli/rescue/pieces",
+    "unit/cli/rescue/programs",
     "unit/cli/rescue/pulumiStack",
     "unit/cli/rescue/siteStore",
     "unit/cli/site",

@@ -5,6 +5,7 @@ const suites = [
     "engine/s3",
     "unit/cli/rescue/owners",
     "unit/cli/rescue/pieces",
+    "unit/cli/rescue/programs",
     "unit/clients/pythonSession",
     "unit/programs/backup/*",
     "unit/programs/cleaner",

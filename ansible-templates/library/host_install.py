@@ -17,6 +17,7 @@ from host_image import save_image
 from host_packages import artifact_stamp, has_node, is_artifact_installed, package_manager, package_names, package_versions
 from host_python import can_create_environment, create_environment
 from host_replace import MESOS_FILE, find_other_mesos, replace_deb, units_kept_startable
+from host_restored import SOURCE_ERRORS, dnf_command, find_restored_artifact, find_restored_package, lost_repository_ignored
 from host_units import find_rivals
 
 CACHE = "/var/cache/pulumi-mesos"
@@ -62,17 +63,18 @@ def apt_install(*arguments):
                    "install", "--no-install-recommends", "--allow-downgrades", *arguments)
 
 
+@lost_repository_ignored()
 def refresh_lists():
     if package_manager() == "apt":
         apt_get("update")
     else:
-        must("dnf", "-q", "-y", "--refresh", "makecache")
+        must(*dnf_command(), "--refresh", "makecache")
 
 
 def is_available(name):
     if package_manager() == "apt":
         return bool(re.search(r"Candidate: \d", run("apt-cache", "policy", name)[1]))
-    return bool(run("dnf", "-q", "-y", "repoquery", name)[1].strip())
+    return bool(run(*dnf_command(), "repoquery", name)[1].strip())
 
 
 def package_argument(package):
@@ -93,7 +95,7 @@ def run_package_manager(arguments, mesos=None, dnf_options=()):
     before = find_rivals(PACKAGED_UNITS)
     old = mesos and find_other_mesos(mesos)
     if package_manager() != "apt":
-        dnf = ["dnf", "-q", "-y", "--setopt=install_weak_deps=False"]
+        dnf = [*dnf_command(), "--setopt=install_weak_deps=False"]
         if old:
             # It fails if other packages need the old one, which dnf would remove too.
             must("rpm", "--erase", "--test", old)
@@ -111,9 +113,11 @@ def run_package_manager(arguments, mesos=None, dnf_options=()):
 def install_packages(packages):
     with installing():
         refresh_lists()
-        arguments = [package_argument(package) for package in packages]
+        restored = [find_restored_package(package) for package in packages]
+        arguments = [path or package_argument(package) for path, package in zip(restored, packages)]
         is_mesos = packages[0].get("provides", packages[0]["name"]) == "mesos"
-        run_package_manager(arguments, packages[0]["name"] if is_mesos else None)
+        run_package_manager(arguments, packages[0]["name"] if is_mesos else None,
+                            ["--setopt=localpkg_gpgcheck=False"] * any(restored))
     return ["installed " + ", ".join(arguments)]
 
 
@@ -142,9 +146,10 @@ def binary_key(data):
 
 
 def fetch_key(key):
-    with installing() if lacks_authorities() else contextlib.ExitStack(), open_url(key["url"]) as answer:
+    data = None
+    with installing() if lacks_authorities() else contextlib.ExitStack(), lost_repository_ignored(), open_url(key["url"]) as answer:
         data = binary_key(answer.read(1 << 20))
-    if read_bytes(key["path"]) == data:
+    if data is None or read_bytes(key["path"]) == data:
         return []
     write_file(key["path"], data, ROOT_FILE)
     return ["file " + key["path"]]
@@ -227,6 +232,10 @@ def install_artifact(artifact, upload=None):
         # Another service of the host may have installed it meanwhile.
         if is_artifact_installed(artifact["sha256"]):
             return []
+        restored = find_restored_artifact(artifact)
+        if restored:
+            # A backup has the files as they were installed.
+            artifact = dict(artifact, hasTopFolder=False)
         os.makedirs(CACHE, exist_ok=True)
         with tempfile.TemporaryDirectory(dir=CACHE) as folder:
             suffix, install = {
@@ -236,7 +245,9 @@ def install_artifact(artifact, upload=None):
                 "package": (".deb" if package_manager() == "apt" else ".rpm", install_package_file),
             }[artifact["kind"]]
             path = os.path.join(folder, artifact["sha256"] + suffix)
-            if artifact["kind"] == "image":
+            if restored:
+                save_checked(restored, open(restored["path"], "rb"), path)
+            elif artifact["kind"] == "image":
                 save_image(artifact, path)
             else:
                 save_checked(artifact, upload, path)
@@ -265,4 +276,4 @@ def report_changes(function, **arguments):
     try:
         print(json.dumps({"changes": function(**arguments)}))
     except (OSError, KeyError, RuntimeError, tarfile.TarError) as error:
-        print(json.dumps({"error": str(error)}))
+        print(json.dumps({"error": "\n".join([str(error), *SOURCE_ERRORS])}))

@@ -15,6 +15,7 @@ from host_base import file_state, make_directory, must, os_release, permissions,
 from host_driver import apply_driver, is_driver_outdated
 from host_holds import apply_holds, find_hold_drift
 from host_packages import has_node, is_artifact_installed, package_manager, package_versions
+from host_restored import list_restored
 from host_units import apply_units, find_rivals, is_stale, read_stamp, remove_unit, set_aside, settled_state, stop_rival, take_over, unit_states
 from host_volume import mount_volume, release_volume, volume_state
 
@@ -65,6 +66,7 @@ def inspect(request):
         "directories": {path: permissions(path) for path in request.get("directories", {}) if os.path.isdir(path)},
         "users": {name: uid for name, uid in ids.items() if uid is not None}, "units": units,
         "artifacts": [a["sha256"] for a in request.get("artifacts", []) if is_artifact_installed(a["sha256"])],
+        "restored": [record["artifact"] for record in list_restored() if "artifact" in record],
         "present": [p for p in request.get("probe", []) if os.path.exists(p)],
         "holdDrift": find_hold_drift(request),
         "rivals": find_rivals(request.get("rivals", [])),

@@ -23,6 +23,7 @@ import {
     type PulumiPart,
     sha256,
 } from "./manifest";
+import { keepPrograms, removeUnusedPrograms } from "./programs/keep";
 import { listIds, type StateResource } from "./pulumiStack";
 import { type Member, requireBackup, type RescueContext, type RescueSite } from "./site";
 
@@ -125,12 +126,14 @@ async function recordBackup({ site, progress }: RescueContext, folder: string, m
 /** Reports what {@link createBackup} would do. Fails if the store, the state, the recipients or a leader would make it fail. */
 export async function checkBackup(context: RescueContext, store: BackupStore): Promise<void> {
     const { site, progress } = context;
-    const { recipients, keep } = requireBackup(site);
+    const { recipients, keep, programs } = requireBackup(site);
     const { cluster } = site.plan;
     await checkStore(context, store, true);
     progress.log(`pulumi: would export ${describePart(await backUpState(context, recipients))}`);
     for (const part of listHostParts(site))
         progress.log(`${part}: would copy from ${(await findLeader(part, site.members[part])).host}`);
+    const problems = programs ? (await keepPrograms(context, store, true)).problems : [];
+    if (problems.length > 0) throw new UserError(`the backup would lack programs:\n  ${problems.join("\n  ")}`);
     const folder = backupName(cluster, new Date());
     progress.log(`would store ${store.location}/${folder}`);
     for (const expired of findExpired([...(await store.listFolders()), folder], cluster, keep))
@@ -141,7 +144,7 @@ export async function checkBackup(context: RescueContext, store: BackupStore): P
 /** @returns the name of the new backup */
 export async function createBackup(context: RescueContext, store: BackupStore): Promise<string> {
     const { site, progress } = context;
-    const { recipients, keep } = requireBackup(site);
+    const { recipients, keep, programs } = requireBackup(site);
     const { cluster } = site.plan;
     await checkStore(context, store, false);
     const time = new Date();
@@ -156,6 +159,7 @@ export async function createBackup(context: RescueContext, store: BackupStore): 
             ),
         ),
     );
+    const kept = programs ? await keepPrograms(context, store) : undefined;
     const parts = [...copies, state];
     const manifest: Manifest = {
         format: 1,
@@ -168,6 +172,7 @@ export async function createBackup(context: RescueContext, store: BackupStore): 
                 { sha256: sha256(file), bytes: file.length, host, facts },
             ]),
         ),
+        programs: kept?.programs,
     };
     const folder = backupName(cluster, time);
     await progress.runStep(
@@ -180,5 +185,8 @@ export async function createBackup(context: RescueContext, store: BackupStore): 
         await store.removeFolder(expired);
         progress.log(`removed ${expired}: backup.keep is ${keep}`);
     }
+    await removeUnusedPrograms(context, store);
+    if (kept !== undefined && kept.problems.length > 0)
+        throw new UserError(`${folder} is stored with all data, but lacks programs:\n  ${kept.problems.join("\n  ")}`);
     return folder;
 }

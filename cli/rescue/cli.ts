@@ -11,6 +11,7 @@ import { adoptSite, checkAdoption } from "./adopt";
 import { checkBackup, createBackup } from "./backup";
 import { describeFacts, findFaults, findLatest, formatAge, hostParts, parseBackupName, type Part } from "./manifest";
 import { findSources, openBackups, type OpenedBackup, readEncrypted } from "./openBackup";
+import { describeProgram, readEncryptedProgram, readProgram } from "./programs/store";
 import { Progress } from "./progress";
 import { PulumiStack } from "./pulumiStack";
 import { restoreSite } from "./restore";
@@ -90,6 +91,11 @@ async function inspectBackups(call: Call): Promise<boolean> {
             const facts = manifest.parts[part]?.facts;
             if (facts !== undefined) printLine(`  ${part.padEnd(9)}  ${describeFacts(facts)}`);
         }
+        for (const kept of manifest.programs ?? []) {
+            if (options.identity === undefined) await readEncryptedProgram(store, kept.folder);
+            else await readProgram(store, kept, resolve(options.identity));
+            printLine(`  program    ${describeProgram(kept)}`);
+        }
         faults.push(...findFaults(manifest, wanted, requirements).map((fault) => `${name}: ${fault}`));
     }
     if (options.identity !== undefined) printLine("decrypted with the key; the contents match the manifest");
@@ -104,7 +110,13 @@ async function runRestore(call: Call): Promise<boolean> {
         throw new UsageError(`--replace must repeat the name of the cluster, which is ${cluster}`);
     // A backup that is checked before machines are created is used again afterwards: it is transferred once.
     const opened = new Map<string, Promise<OpenedBackup>>();
+    const programs = {
+        openStore: () => openDeclaredStore(call),
+        identityFile: options.identity && resolve(options.identity),
+        backup: options.backup,
+    };
     const isHealthy = await restoreSite(call, {
+        programs: site.site.backup?.programs === true ? programs : undefined,
         survivor: options.survivor,
         replace: options.replace === cluster,
         check: options.check === true,

@@ -28,7 +28,7 @@ export class HostDownError extends UserError {}
 const MAX_CONNECTIONS = 8;
 const QUICK_SEC = 30;
 /** For a copy that is made and verified, or installed. */
-const COPY_SEC = 1800;
+export const COPY_SEC = 1800;
 
 type Verb =
     | "inspect"
@@ -46,16 +46,31 @@ type Verb =
     | "release"
     | "start";
 
+interface CallOptions {
+    readonly input?: Buffer;
+    readonly timeoutSec?: number;
+}
+
 /** @returns what the program writes to standard output */
-export async function runOnHost(
-    { host, connection }: Pick<Member, "host" | "connection">,
+export function runOnHost(
+    target: Pick<Member, "host" | "connection">,
     verb: Verb,
     settings: object,
-    { input, timeoutSec = QUICK_SEC }: { readonly input?: Buffer; readonly timeoutSec?: number } = {},
+    options: CallOptions = {},
+): Promise<Buffer> {
+    const argument = Buffer.from(JSON.stringify(settings)).toString("base64");
+    return runPython(target, verb, `-c '${starter}' ${packedModules} ${verb} ${argument}`, options);
+}
+
+/** Runs Python as root. @param verb names the action in messages */
+export async function runPython(
+    { host, connection }: Pick<Member, "host" | "connection">,
+    verb: string,
+    pythonArguments: string,
+    { input, timeoutSec = QUICK_SEC }: CallOptions,
 ): Promise<Buffer> {
     const sudo = loginUser(connection) === "root" ? "" : "sudo -n ";
-    const argument = Buffer.from(JSON.stringify(settings)).toString("base64");
-    const command = `${sudo}${pythonCommand} -c '${starter}' ${packedModules} ${verb} ${argument}`;
+    const command = `${sudo}${pythonCommand} ${pythonArguments}`;
     const args = [...(await loginArguments(host, connection, verb)), command];
     const result = await runProcess("ssh", args, { title: `${host}: ${verb}`, timeoutSec, input });
     if (result.code === 0) return result.stdout;

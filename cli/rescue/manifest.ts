@@ -63,6 +63,26 @@ export interface PulumiPart {
     readonly stackFile: string;
 }
 
+export const programNames = ["mesos", "marathon", "metronome"] as const;
+
+/** A package file, or a tarball of installed files, in a folder of its own beside the backups. */
+const keptProgramSchema = z.object({
+    name: z.enum(programNames),
+    /** The checksum by which the plan knows it. @default - it is from a repository */
+    artifact: z.string().optional(),
+    /** With `version`, as the package manager reports them. @default - it is a tarball */
+    package: z.string().optional(),
+    version: z.string().optional(),
+    /** What it fits, e.g. "debian 12 x86_64". */
+    system: z.string(),
+    hosts: z.array(z.string()),
+    /** Of the file before its encryption. */
+    sha256: z.string(),
+    folder: z.string().regex(/^[^/]+$/),
+});
+
+export type KeptProgram = z.output<typeof keptProgramSchema>;
+
 const manifestSchema = z.strictObject({
     format: z.literal(1),
     cluster: z.string(),
@@ -80,6 +100,8 @@ const manifestSchema = z.strictObject({
             facts: factsSchema,
         }),
     ),
+    /** Only with `backup.programs`. */
+    programs: z.array(keptProgramSchema).optional(),
 });
 
 export type Manifest = z.output<typeof manifestSchema>;

@@ -10,6 +10,7 @@ import { type MissingMachines, recoverMachines } from "./cloud/recoverMachines";
 import { controlService, finishRestore, installCopy } from "./hosts";
 import { findChangedSecrets, readHostSecrets } from "./hostSecrets";
 import { describeFacts, hostParts } from "./manifest";
+import { supplyPrograms } from "./programs/supply";
 import type { Progress } from "./progress";
 import type { StackState } from "./pulumiStack";
 import { hasCopies, needsHolds, planRestore, type RestoreOptions, type RestorePlan } from "./restorePlan";
@@ -29,6 +30,9 @@ export async function restoreSite(declared: RescueContext, options: RestoreOptio
     const plan = await planRestore(context, options);
     logPlan(plan, progress);
     const comparison = needsHolds(plan) ? await comparePlan(context, options, plan) : undefined;
+    const { programs } = options;
+    if (programs !== undefined)
+        await progress.runStep("programs", () => supplyPrograms(context, programs, options.check));
     if (options.check) {
         progress.log("nothing was changed: --check");
         return true;

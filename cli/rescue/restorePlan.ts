@@ -7,12 +7,15 @@ import { decideRestore, type Decision } from "./decide";
 import { inspectMembers, packPart } from "./hosts";
 import { describeFacts, type HostPart, hostParts, type Part, partTitles, sha256 } from "./manifest";
 import type { Copy, OpenParts } from "./openBackup";
+import type { ProgramSource } from "./programs/supply";
 import type { Progress } from "./progress";
 import { parseState, type StackState } from "./pulumiStack";
 import type { Member, RescueContext } from "./site";
 
 export interface RestoreOptions {
     readonly openParts: OpenParts;
+    /** @default - hosts install all programs from their sources */
+    readonly programs?: ProgramSource;
     /** Host whose data is used for parts without a quorum, instead of a backup. */
     readonly survivor?: string;
     /** Moves existing data aside where it is in the way. */

@@ -99,8 +99,13 @@ const changesSources = ({ config, seen }: HostJob): boolean =>
         ([path, { content }]) => path.startsWith("/etc/apt/") && seen.files[path]?.sha256 !== contentDigest(content),
     );
 
-function artifactStep(title: string, call: HostStep["call"], artifact: Artifact | undefined): HostStep {
-    const upload = artifact?.source.includes("://") === false ? artifact.source : undefined;
+function artifactStep(
+    title: string,
+    call: HostStep["call"],
+    artifact: Artifact | undefined,
+    isOnHost = false,
+): HostStep {
+    const upload = !isOnHost && artifact?.source.includes("://") === false ? artifact.source : undefined;
     return { title, call, args: { artifact: artifact ?? null }, upload };
 }
 
@@ -113,6 +118,7 @@ function planInstallation({ config, seen }: HostJob): HostStep[] {
                 : "install package files and tarballs",
             "install_artifact",
             artifact,
+            seen.restored?.includes(artifact.sha256),
         ),
     );
     if (packages.length > 0) steps.unshift({ title: "install packages", call: "install_packages", args: { packages } });

@@ -59,6 +59,8 @@ export interface Observation {
     readonly users: Readonly<Record<string, number>>;
     readonly units: Readonly<Record<string, UnitState>>;
     readonly artifacts: readonly string[];
+    /** Digests of the artifacts that `restore` has brought from a backup. @default - none */
+    readonly restored?: readonly string[];
     /** Those of the {@link dataPaths} that exist. */
     readonly present: readonly string[];
     /** Whether a running Mesos executor uses TCP instead of the agent's own socket. Only for agents that require TLS. */
@@ -222,7 +224,10 @@ print(json.dumps({**seen, **survey(${toPython(units)}, ${toPython(config.preflig
 }
 
 /** dnf accepts a version without its epoch and its release, and rpm reports it without the epoch. */
-export function isInstalled({ name, version }: ManagedPackage, seen: Observation): boolean {
+export function isInstalled(
+    { name, version }: ManagedPackage,
+    seen: Pick<Observation, "packages" | "packageManager">,
+): boolean {
     const installed = seen.packages[name];
     if (installed === undefined || version === undefined) return installed !== undefined;
     if (seen.packageManager !== "dnf") return installed === version;

@@ -7,7 +7,7 @@ import type { PythonProgram, RunOptions, Ssh } from "../../clients/ssh/ssh";
 import { HostError } from "../../common/errors";
 import { TEMPLATES_DIR } from "../../common/project";
 
-type Module = "host_install" | "host_reboot" | "host_repair" | "host_survey" | "host_system";
+type Module = "host_install" | "host_programs" | "host_reboot" | "host_repair" | "host_survey" | "host_system";
 
 export interface HostProgram extends Omit<RunOptions, "stdin">, Pick<PythonProgram, "isBrief"> {
     /** Besides host_state.py and what it imports. @default - none */
@@ -17,7 +17,16 @@ export interface HostProgram extends Omit<RunOptions, "stdin">, Pick<PythonProgr
 }
 
 /** Each after those that it imports. */
-const CORE = ["host_base", "host_packages", "host_holds", "host_units", "host_volume", "host_driver", "host_state"];
+const CORE = [
+    "host_base",
+    "host_packages",
+    "host_restored",
+    "host_holds",
+    "host_units",
+    "host_volume",
+    "host_driver",
+    "host_state",
+];
 const FOR_INSTALL = ["host_image", "host_python", "host_repack", "host_replace"];
 
 const texts = new Map<string, string>();

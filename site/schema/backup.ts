@@ -1,6 +1,6 @@
 /** `backup`: what a site needs to recover from a disaster, and where it is stored. */
 import * as z from "zod";
-import { integerField, rolloutFields } from "./values";
+import { booleanField, integerField, rolloutFields } from "./values";
 
 /** `type key`, as in known_hosts without the host. */
 const hostKey = /^(ssh-ed25519|ssh-rsa|ecdsa-sha2-nistp\d+) [A-Za-z0-9+/]+=*$/;
@@ -81,6 +81,10 @@ export const backupSchema = z
         keep: integerField(
             "Number of backups to keep. After each good backup, older ones of this cluster are deleted.",
             14,
+        ),
+        programs: booleanField(
+            "`pulumi-mesos backup` also keeps the Mesos, Marathon and Metronome that the hosts run, each release once. `restore` then does not need their sources.",
+            false,
         ),
         timer: timerSchema.optional(),
         maxAgeHours: z

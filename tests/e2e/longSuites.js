@@ -27,6 +27,7 @@ module.exports = {
     https: "certificates of Marathon's servers through their life",
     images: "downloads a registry, and restarts every agent",
     lostHosts: "disasters",
+    lostSources: "a disaster, after the downloads of all programs have disappeared",
     mesosTls: "TLS is turned on step by step, once",
     mixedSystems: "makes hosts of other systems, each with a tree and packages of its own",
     monitoring: "waits for alerts to come and go",

@@ -106,6 +106,7 @@ test("one up serves the app through the load balancer", async () => {
     });
     expect(Object.keys(answers)).toEqual([expect.stringContaining("from the image")]);
     if (hasDocker) expect(await on(WORKER, "docker ps --format '{{.Image}}'")).toContain("/site/web:1");
+    if (hasDocker) expect(await mustVerb("exec", "/web", "--", "echo", "in")).toBe("in\n");
     expect(await on(SERVER, "command -v docker; readlink /opt/pulumi-mesos/marathon/bin/start")).toBe("marathon\n");
 });
 

@@ -75,7 +75,7 @@ export class Registry {
         const root = mkdtempSync(join(this.dir, "image-"));
         for (const folder of ["bin", "www/cgi-bin"]) mkdirSync(join(root, folder), { recursive: true });
         copyFileSync(join(this.dir, "tree/bin/busybox"), join(root, "bin/busybox"));
-        for (const name of ["sh", "httpd", "id"]) symlinkSync("busybox", join(root, "bin", name));
+        for (const name of ["sh", "httpd", "id", "echo"]) symlinkSync("busybox", join(root, "bin", name));
         const page = `#!/bin/sh\nprintf 'Content-Type: text/plain\\r\\n\\r\\n%s, uid %s' "$GREETING" "$(id -u)"\n`;
         writeFileSync(join(root, "www/cgi-bin/index.cgi"), page, { mode: 0o755 });
         await must("tar", ["--create", "--mode=a+rX", "--file", `${root}.tar`, "-C", root, "."]);
