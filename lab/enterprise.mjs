@@ -13,7 +13,7 @@ export const enterprisePackages = [
 ];
 
 /** Packages without files, for what the tree has already. It has no Node.js, which stands for one that is too old. */
-const placeholders = ["java-17-openjdk-headless", "cyrus-sasl-md5", "openssl", "nodejs", "nftables"];
+const placeholders = ["java-17-openjdk-headless", "cyrus-sasl-md5", "openssl", "nodejs", "nftables", "curl-minimal", "tar", "gzip"];
 /** Debian's packages that are converted, with their names in EL. */
 const converted = { haproxy: "haproxy", age: "age", prometheus: "golang-github-prometheus", "prometheus-node-exporter": "node-exporter" };
 

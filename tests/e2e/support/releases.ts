@@ -38,7 +38,7 @@ export const serveKey = (host: string): Promise<string> =>
         host,
         `set -e; cd /srv; /usr/lib/apt/apt-helper download-file ${PACKAGES_URL}/key.asc key.asc
         openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=localhost -addext subjectAltName=DNS:localhost -keyout tls.key -out tls.crt
-        cat tls.crt >>/etc/ssl/certs/ca-certificates.crt
+        cp tls.crt /usr/local/share/ca-certificates/; update-ca-certificates
         systemd-run --same-dir openssl s_server -WWW -accept 127.0.0.1:8443 -cert tls.crt -key tls.key`,
     );
 
