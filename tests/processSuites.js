@@ -15,6 +15,7 @@ module.exports = [
     "unit/workloads/builds/sources",
     "unit/workloads/campaigns/run",
     "unit/workloads/dds/framework",
+    "unit/workloads/dds/plugin",
     "unit/workloads/dds/standIn",
     "unit/programs/discovery/balancer",
     "unit/programs/discovery/protection",

@@ -15,5 +15,5 @@ id dds >/dev/null 2>&1 || useradd --system dds
 run_tool() { runuser -l physicist -c ". /opt/dds/DDS_env.sh; $*"; }
 
 session=$(run_tool dds-session start | sed -n 's/.*DDS session ID: //p')
-package=$(run_tool dds-prep-worker -a "$session" -b lab -t 2 -g mesos)
+package=$(run_tool dds-prep-worker -a "$session" -b lab -t 2 -g mesos | sed -n '$s/^DDS worker package: //p')
 install -o dds -m 0600 "$package" /srv/dds/DDSWorker.sh

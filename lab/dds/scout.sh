@@ -18,6 +18,8 @@ queues=/dev/shm/DDSAI-$$-$(head -c 8 dds.sid)
 for n in 0 1 2 3; do
     head -c 1000 /dev/zero >"${queues}_$n"
 done
+output=/dev/shm/DDSAO-$RANDOM$RANDOM$RANDOM$RANDOM
+: >"$output"
 agent=
 told=
 trap 'told=yes; [ -z "$agent" ] || kill -TERM "$agent"' TERM INT
@@ -29,5 +31,5 @@ if [ -n "$told" ]; then
     wait "$agent"
 fi
 echo "exit code: $status"
-rm -rf "${queues}"_* DDSWorker.lock DDSWorker.pid
+rm -rf "${queues}"_* "$output" DDSWorker.lock DDSWorker.pid
 exit 0

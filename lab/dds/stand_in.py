@@ -7,6 +7,7 @@ dds-info, dds-prep-worker, dds-submit or dds-agent. Messages that the real proto
 """
 import argparse
 import asyncio
+import configparser
 import io
 import json
 import os
@@ -76,7 +77,10 @@ def encode_handshake(session, kind):
 # ---------------------------------------------------------------- sessions' files and packages
 
 def session_dir(session):
-    return os.path.join(os.environ["HOME"], ".DDS", "sessions", session)
+    config = configparser.ConfigParser()
+    paths = map(os.path.expandvars, ("$DDS_CONFIG", "$HOME/.DDS/DDS.cfg", "$DDS_LOCATION/etc/DDS.cfg"))
+    config.read(next(filter(os.path.exists, paths), []))
+    return os.path.join(os.path.expandvars(config.get("server", "work_dir", fallback="$HOME/.DDS")), "sessions", session)
 
 
 def write_file(path, content, mode=0o666):
@@ -236,7 +240,7 @@ class Commander:
             answer = {"id": submission["id"], "submit": submission["submit"]}
             writer.write(encode_custom(json.dumps({"dds": {"plug-in": answer}}), RMS))
         elif "message" in said:
-            submission["tool"].write(encode_custom(json.dumps(said["message"]), PRIVATE))
+            submission["tool"].write(encode_custom(json.dumps({**said["message"], "msg": "Plug-in: " + said["message"]["msg"]}), PRIVATE))
             if said["message"]["msgSeverity"] == "error":
                 submission["failed"] = True
 
@@ -371,8 +375,8 @@ def submit_agents(args):
     def show(said):
         nonlocal status
         if said["msg"]:
-            kind = "Server reports: Plug-in" if said["msgSeverity"] == "info" else "Error"
-            print(f"dds-submit: {kind}: {said['msg']}", flush=True)
+            prefix, stream = ("", sys.stdout) if said["msgSeverity"] == "info" else ("error: ", sys.stderr)
+            print(f"dds-submit: {prefix}Server reports: {said['msg']}", file=stream, flush=True)
         status = max(status, int(said.get("failed", False)))
         return said.get("end", False)
 
@@ -419,7 +423,7 @@ def main():
         return
     if name == "dds-agent":
         parser.add_argument("start")
-        parser.add_argument("--slots", type=int, default=1)
+        parser.add_argument("--slots", type=int, default=0)
         parser.add_argument("--group-name", default="")
         args = parser.parse_args(argv)
         asyncio.run(run_agent(args.slots, args.group_name))
@@ -429,7 +433,7 @@ def main():
         parser.add_argument("session", nargs="?", default=own)
         manage_session(parser.parse_args(argv))
     elif name == "dds-info":
-        parser.add_argument("-l", "--list", action="store_true")
+        parser.add_argument("-l", "--agent-list", dest="list", action="store_true")
         parser.add_argument("-n", action="store_true")
         parser.add_argument("--session", default=own)
         show_agents(parser.parse_args(argv))
@@ -439,13 +443,13 @@ def main():
         parser.add_argument("-t", type=int, default=1)
         parser.add_argument("-g", default="")
         args = parser.parse_args(argv)
-        print(write_worker_package(args.a, args.b, args.t, args.g))
+        print("DDS worker package:", write_worker_package(args.a, args.b, args.t, args.g))
     elif name == "dds-submit":
         parser.add_argument("-r", "--rms", required=True)
         parser.add_argument("--path", default="")
         parser.add_argument("-n", "--number", type=int, default=1)
-        parser.add_argument("--slots", type=int, default=1)
-        parser.add_argument("-g", "--group", default="common")
+        parser.add_argument("--slots", type=int, default=0)
+        parser.add_argument("-g", "--group-name", dest="group", default="common")
         parser.add_argument("-c", "--config")
         parser.add_argument("--env-config")
         parser.add_argument("--session", default=own)

@@ -167,9 +167,9 @@ test("what the plug-in of 2016 submits with runs: its file of seven lines, its c
     await joined(2, "r-2");
     // The limit of all submissions together is 3.
     const refused = await tool(
-        `DDS_SESSION_ID=${id} dds-submit -r mesos --path /usr/lib/mesos-dds/plugins -n 2 -c /tmp/submit.cfg || true`,
+        `DDS_SESSION_ID=${id} dds-submit -r mesos --path /usr/lib/mesos-dds/plugins -n 2 -c /tmp/submit.cfg 2>&1 || true`,
     );
-    expect(refused).toMatch(/Error: .*2 agents are too many/);
+    expect(refused).toMatch(/error: .*2 agents are too many/);
     await on(COMMANDER, `curl -sS -X DELETE 'http://${rest}/dds-submit?id=1'`);
     await eventually("it is gone", async () => ((await session(submitted)) === undefined ? true : undefined));
     await eventually("its agents too", async () => ((await tasks()).length === 2 ? true : undefined));

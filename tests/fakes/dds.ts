@@ -41,9 +41,18 @@ export class Dds {
 
     /** @returns the path of a worker package */
     public async prepare(session: string, slots = 2, group = "g"): Promise<string> {
-        return (
-            await this.tool("dds-prep-worker", "-a", session, "-b", "unit", "-t", String(slots), "-g", group)
-        ).trim();
+        const output = await this.tool(
+            "dds-prep-worker",
+            "-a",
+            session,
+            "-b",
+            "unit",
+            "-t",
+            String(slots),
+            "-g",
+            group,
+        );
+        return /package: (.*DDSWorker\.sh)/.exec(output)?.[1] ?? "";
     }
 
     /** Starts an agent of a package in a directory of its own. */

@@ -51,7 +51,7 @@ const FRAMEWORK_USER = "dds";
  */
 export async function startSession(owner = FRAMEWORK_USER): Promise<string> {
     const id = /DDS session ID: (\S+)/.exec(await tool("dds-session start"))?.[1] ?? "";
-    const made = (await tool(`dds-prep-worker -a ${id} -b e2e -t 2 -g mesos`)).trim();
+    const made = /\S+DDSWorker\.sh/.exec(await tool(`dds-prep-worker -a ${id} -b e2e -t 2 -g mesos`))?.[0] ?? "";
     const data = await on(COMMANDER, `base64 -w0 ${made}`);
     for (const host of INSTANCES) {
         await on(

@@ -82,8 +82,8 @@ export class DdsFramework extends TaskFramework<Agent, MissingAgents, AgentTrack
 
     protected describeTask(id: string, { session, spec }: MissingAgents): TaskDescription {
         const { config, address } = this.parts;
-        const { packages, packageKey } = this.sources;
-        const source = { digest: packages.get(session)?.digest ?? "", address, key: packageKey };
+        const { sources } = this;
+        const source = { digest: sources.packages.get(session)?.digest ?? "", address, key: sources.packageKeyOf(id) };
         return describeAgentTask(id, session, spec, config.user, source);
     }
 

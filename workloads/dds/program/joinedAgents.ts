@@ -2,7 +2,7 @@
  * Lists the agents that have joined a session, with DDS' own `dds-info`. Mesos cannot tell: an agent that hangs is a running task, and one
  * that was killed has finished successfully.
  */
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { runCommand } from "../../../programs/service/command";
 import type { Session } from "./workerPackage";
@@ -34,6 +34,10 @@ export function createHome(dir: string, { id, agentPort, uiPort }: Session, host
     const info = formatServer("server", agentPort) + formatServer("ui", uiPort);
     writeFileSync(join(sessionDir, "server_info.cfg"), info, { mode: 0o600 });
     writeFileSync(join(sessionDir, "dds.sid"), `${id}\n`, { mode: 0o600 });
+    // Hides the installation's DDS.cfg, which may name other directories.
+    writeFileSync(join(dir, ".DDS", "DDS.cfg"), "");
+    // Each run of dds-info logs 4 kB, and DDS never removes them.
+    rmSync(join(dir, ".DDS", "log"), { recursive: true, force: true });
     return dir;
 }
 

@@ -1,9 +1,9 @@
 /** Submits sessions to the framework: as the plug-in that `dds-submit -r mesos` starts, or from the command line. */
 import { randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { messageOf } from "../../../programs/service/process";
 import { createRequest, parseSubmitFile, type SubmitFile } from "./submissions";
+import { findServerInfo } from "./userDefaults";
 import { COMMAND, CommanderConnection, decodeCustomCommand, encodeCustomCommand } from "./wire";
 import { parseIni } from "./workerPackage";
 
@@ -50,7 +50,8 @@ async function submitForCommander(command: SubmitCommand, id: string): Promise<s
     const file = parseSubmitFile(readFileSync(cfgFilePath, "utf8"));
     // `dds-submit -n` overrides the file. Without it, nInstances is at most 1.
     const agents = Number(nInstances) > 1 ? Number(nInstances) : file.agents;
-    const request = createRequest({ ...file, agents }, id, readFileSync(wrkPackagePath), Number(slots) || undefined);
+    // Without `--slots`, the package starts agents that have none.
+    const request = createRequest({ ...file, agents }, id, readFileSync(wrkPackagePath), Number(slots) || 1);
     return `submission ${await postSubmission(file, request)}: ${agents} agents on Mesos by ${file.rest}`;
 }
 
@@ -76,7 +77,7 @@ export async function runPlugIn(args: readonly string[], home: string): Promise<
     const readOption = (name: string): string => args[args.indexOf(name) + 1] ?? "";
     const session = readOption("--session");
     const id = readOption("--id");
-    const info = parseIni(readFileSync(join(home, ".DDS", "sessions", session, "server_info.cfg"), "utf8"));
+    const info = parseIni(readFileSync(findServerInfo(session, { ...process.env, HOME: home }), "utf8"));
     const port = Number(info.get("ui.port"));
     const connection = await CommanderConnection.open(info.get("ui.host") ?? "", port, session, TIMEOUT_MS);
     const sendMessage = (message: object): void =>

@@ -98,7 +98,7 @@ export function describeSession(
     const { name, spec, record, lastEnd } = session;
     const running = [...tracker.tasks.values()].filter((agent) => agent.session === name && agent.state === "running");
     const joinedCount = running.filter((agent) => tracker.hasJoined(agent)).length;
-    const listed = session.joined?.agents ?? [];
+    const listed = tracker.isOver(session, nowMs) ? [] : (session.joined?.agents ?? []);
     const isForeign = ({ workDir }: (typeof listed)[number]): boolean =>
         !workDir.split("/").some((part) => tracker.tasks.has(part));
     const { state, isTrouble } = describeState(tracker, session, nowMs, context, joinedCount);

@@ -65,8 +65,12 @@ async function answerSubmission(request: HttpRequest, framework: DdsFramework, i
     }
 }
 
-function answerPackage({ sources }: DdsFramework, id: string): Answer {
-    const workerPackage = sources.findPackage(id);
+function answerPackage({ headers }: HttpRequest, { sources }: DdsFramework, session: string): Answer {
+    const key = headers["x-package-key"];
+    if (typeof key !== "string" || !sources.isPackageKey(key, session)) {
+        return jsonAnswer(403, { Error: "only a starting agent of this session may download its package" });
+    }
+    const workerPackage = sources.packages.get(session);
     return workerPackage === undefined
         ? jsonAnswer(404, { Error: "there is no such package" })
         : [200, "application/octet-stream", workerPackage.data];
@@ -84,17 +88,16 @@ async function answerCall(request: HttpRequest, options: ServerOptions, submitte
             Error: `this instance stands by; the leader is ${options.status().leader ?? "unknown"}`,
         });
     }
-    const key = request.headers["x-package-key"];
-    const hasKey = typeof key === "string" && framework.sources.isPackageKey(key);
-    if (!isAllowed(submitters, request.clientAddress) && !(hasKey && path === "/dds-work-package")) {
+    const id = request.query.get("id") ?? "";
+    if (path === "/dds-work-package") {
+        return answerPackage(request, framework, id);
+    }
+    if (!isAllowed(submitters, request.clientAddress)) {
         return jsonAnswer(403, { Error: "your address is not listed in workloads.dds.submissions.from" });
     }
-    const id = request.query.get("id") ?? "";
     switch (path) {
         case "/dds-submit":
             return answerSubmission(request, framework, id);
-        case "/dds-work-package":
-            return answerPackage(framework, id);
         case "/status":
             return jsonAnswer(200, { Status: { NumSubmissions: framework.sources.submissionCount } });
     }

@@ -1,5 +1,5 @@
 /** Provides the tracker with declared and submitted sessions, keeps their packages, and stores what must survive a restart. */
-import { randomBytes } from "node:crypto";
+import { createHmac, randomBytes } from "node:crypto";
 import { mkdirSync, rmSync } from "node:fs";
 import { userInfo } from "node:os";
 import { join } from "node:path";
@@ -14,7 +14,7 @@ import { parseSubmission } from "./submissions";
 /** How long a submission is kept after the end of its session. */
 const KEEP_OVER_MS = 600_000;
 
-/** `state` holds the key for packages and the next submission's number. */
+/** `state` holds the signing key and the next submission's number. */
 export type Stores = Readonly<Record<"state" | "sessions" | "submissions" | "packages", KeyValueStore>>;
 
 /** Stored in ZooKeeper; released versions read these fields. */
@@ -34,8 +34,8 @@ export class SessionSources {
     public readonly packages = new Map<string, PreparedPackage>();
     /** Why sessions' packages cannot be used. */
     public readonly packageErrors = new Map<string, string>();
-    /** Agents need it to download packages. */
-    public packageKey = "";
+    /** The agents' keys are derived from it. It is not the `package-key` of released versions, which their executors' arguments show. */
+    private signingKey = "";
     private readonly reader = new PackageReader();
     private readonly submitted = new Map<string, StoredSubmission>();
     private readonly homesDir: string;
@@ -70,10 +70,10 @@ export class SessionSources {
         rmSync(this.homesDir, { recursive: true, force: true });
         mkdirSync(this.homesDir, { recursive: true, mode: 0o700 });
         const { state, submissions } = this.stores;
-        const key = await state.readValue("package-key");
-        this.packageKey = key?.toString() ?? randomBytes(24).toString("hex");
+        const key = await state.readValue("signing-key");
+        this.signingKey = key?.toString() ?? randomBytes(24).toString("hex");
         if (key === undefined) {
-            await state.writeValue("package-key", this.packageKey);
+            await state.writeValue("signing-key", this.signingKey);
         }
         for (const name of await submissions.listKeys()) {
             await this.restoreSubmission(name);
@@ -213,12 +213,16 @@ export class SessionSources {
         await sessions.removeValue(name);
     }
 
-    public isPackageKey(key: string | undefined): boolean {
-        return this.packageKey !== "" && key === this.packageKey;
+    /** The key with which this agent downloads its package. */
+    public packageKeyOf(agentId: string): string {
+        return `${agentId}:${createHmac("sha256", this.signingKey).update(agentId).digest("hex")}`;
     }
 
-    /** @param id name of a session, or number of a submission */
-    public findPackage(id: string): PreparedPackage | undefined {
-        return this.packages.get(id) ?? this.packages.get(submissionName(id));
+    /** Mesos cannot keep a key secret for long, so it is valid for one session, and only until its agent has joined or ended. */
+    public isPackageKey(key: string, session: string): boolean {
+        const agent = this.tracker.tasks.get(key.split(":", 1)[0] ?? "");
+        if (agent?.session !== session || this.tracker.hasJoined(agent)) return false;
+        // The time for comparing digests reveals nothing about the key.
+        return sha256Of(key) === sha256Of(this.packageKeyOf(agent.id));
     }
 }

@@ -16,10 +16,11 @@ const STATUS = { noSharedMemory: 72, noPackage: 73 } as const;
  * the framework recognizes the agents that the commander lists.
  *
  * bash downloads the package, so that the hosts need no HTTP client. The key is neither an argument nor part of the address, which other
- * users could read.
+ * users could read. Nor is its variable of the type SECRET: Mesos passes those in the arguments of the executor.
  *
  * Finally, the scout replaces the shell, so that it receives the signal to end and removes its message queues. The queues of scouts that
- * were killed are removed here. They are recognized by the process id in their name, which is ambiguous in a process namespace.
+ * were killed are removed here. Input queues are recognized by the process id in their name, which is ambiguous in a process namespace.
+ * Output queues are named after slots, so they are removed only while the user has no other agent on the host.
  */
 const SCRIPT = `umask 077
 id=$1 digest=$2 host=$3 port=$4; shift 4
@@ -27,10 +28,13 @@ cd "\${MESOS_SANDBOX:-.}" && mkdir -p "dds/$DDS_WORKER_ID" && cd "dds/$DDS_WORKE
 [ -w /dev/shm ] || { echo "/dev/shm is not writable: DDS needs it for its message queues" >&2; exit ${STATUS.noSharedMemory}; }
 read -r first </proc/1/comm || first=
 case $first in systemd | init)
-  for queue in /dev/shm/DDSA[IO]-*; do
-    pid=\${queue#/dev/shm/DDSA?-}; pid=\${pid%%-*}
-    [ -O "$queue" ] && [ ! -d "/proc/$pid" ] && rm -f "$queue"
-  done ;;
+  stale=(/dev/shm/DDSAO-*)
+  for queue in /dev/shm/DDSAI-*; do
+    [ -O "$queue" ] || continue
+    pid=\${queue#/dev/shm/DDSAI-}; pid=\${pid%%-*}
+    if [ -d "/proc/$pid" ]; then stale=(); else rm -f "$queue"; fi
+  done
+  for queue in "\${stale[@]}"; do [ -O "$queue" ] && rm -f "$queue"; done ;;
 esac
 fetch() {
   printf 'GET /dds-work-package?id=%s HTTP/1.0\\r\\nX-Package-Key: %s\\r\\n\\r\\n' "$id" "$${KEY}" >&3 || return 1
@@ -67,11 +71,10 @@ export function describeAgentTask(
 ): TaskDescription {
     const { slots, container, volumes } = spec;
     const [host = "", port = ""] = source.address.split(":");
-    const data = Buffer.from(source.key).toString("base64");
     const variables = [
         { name: "PATH", value: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin" },
         { name: "DDS_WORKER_ID", value: id },
-        { name: KEY, type: "SECRET", secret: { type: "VALUE", value: { data } } },
+        { name: KEY, value: source.key },
     ];
     return {
         name: `DDS agent of ${session}`,
@@ -83,7 +86,7 @@ export function describeAgentTask(
                 ...(slots === undefined ? [] : ["1", String(slots)]),
             ],
             user,
-            environment: { variables: variables as { name: string; value: string }[] },
+            environment: { variables },
         },
         kill_policy: killPolicy(GRACE_SEC),
         labels: { labels: [{ key: "dds-session", value: session }] },

@@ -141,14 +141,8 @@ const sendUpdate = (task: TaskInfo, state: TaskState): void =>
 function runTask(task: TaskInfo): ChildProcess {
     const sandbox = join(dir, `sandbox-${task.task_id.value}`);
     mkdirSync(sandbox);
-    type Variable = { name: string; value?: string; secret?: { value: { data: string } } };
-    const variables = (task.command?.environment?.variables ?? []) as Variable[];
-    const env = Object.fromEntries(
-        variables.map(({ name, value, secret }) => [
-            name,
-            value ?? Buffer.from(secret?.value.data ?? "", "base64").toString(),
-        ]),
-    );
+    const variables = task.command?.environment?.variables ?? [];
+    const env = Object.fromEntries(variables.map(({ name, value }) => [name, value]));
     const [, ...args] = task.command?.arguments ?? [];
     const child = spawn(task.command?.value ?? "", args, {
         cwd: sandbox,
@@ -162,12 +156,17 @@ function runTask(task: TaskInfo): ChildProcess {
 }
 
 /** Offers a host until this number of agents has been launched, and runs the last one. */
-async function launchAgent(count: number, host: string): Promise<TaskInfo> {
+async function launchAgent(
+    count: number,
+    host: string,
+    beforeRun?: (task: TaskInfo) => Promise<void>,
+): Promise<TaskInfo> {
     await until(() => {
         if (launchedTasks().length < count) master.send({ type: "OFFERS", offers: { offers: [offer(host)] } });
         return new Promise((resolve) => setTimeout(() => resolve(launchedTasks().length >= count), 200));
     }, 30_000);
     const task = launchedTasks()[count - 1] as TaskInfo;
+    await beforeRun?.(task);
     runTask(task);
     return task;
 }
@@ -180,8 +179,8 @@ test("launches an agent, which downloads its package and joins the session", asy
     expect(readdirSync(agentDir)).toEqual(expect.arrayContaining(["DDSWorker.sh", "dds-agent.client.id"]));
 });
 
-test("does not reveal the session's id or the package key to Mesos or in logs", () => {
-    const key = stores.state.values.get("package-key")?.toString() ?? "";
+test("does not reveal the session's id or the signing key to Mesos or in logs", () => {
+    const key = stores.state.values.get("signing-key")?.toString() ?? "";
     expect(key).toHaveLength(48);
     const visible = JSON.stringify([master.calls, master.subscriptions, log, framework.status()]);
     expect(visible).not.toContain(id);
@@ -218,10 +217,22 @@ test("runs submitted sessions within the limit, once for repeated requests, unti
     expect(await (await fetch(`${url}/status`)).json()).toEqual({ Status: { NumSubmissions: 1 } });
     const [status, refusal] = await submit("two", 2);
     expect([status, refusal.Error]).toEqual([400, expect.stringMatching(/2 agents are too many/)]);
-    const workerPackage = Buffer.from(await (await fetch(`${url}/dds-work-package?id=1`)).arrayBuffer());
-    expect(workerPackage.includes("PAYLOAD:")).toBe(true);
-    const task = await launchAgent(3, "h3");
+    const download = async (session: string, key?: string): Promise<number> => {
+        const headers: Record<string, string> = key === undefined ? {} : { "X-Package-Key": key };
+        const answer = await fetch(`${url}/dds-work-package?id=${session}`, { headers });
+        await answer.arrayBuffer();
+        return answer.status;
+    };
+    let key = "";
+    const task = await launchAgent(3, "h3", async ({ task_id: taskId }) => {
+        key = framework.sources.packageKeyOf(taskId.value);
+        expect(await download("r-1", key)).toBe(200);
+        // Neither a submitter's address nor the key for another session is enough.
+        const refused = [download("1"), download("r-1"), download("s"), download("s", key), download("r-1", `${key}0`)];
+        expect(await Promise.all(refused)).toEqual([403, 403, 403, 403, 403]);
+    });
     await until(() => sessionStatus("r-1")?.agents.joined === 1, 20_000);
+    expect(await download("r-1", key)).toBe(403);
     expect((await fetch(`${url}/dds-submit?id=1`, { method: "DELETE" })).status).toBe(200);
     const killCalls = () =>
         master.calls
@@ -240,5 +251,6 @@ test("starts no agents after the end of their session, and reports why", async (
     master.send({ type: "OFFERS", offers: { offers: [offer("h9")] } });
     await new Promise((resolve) => setTimeout(resolve, 1000));
     expect(launchedTasks()).toHaveLength(3);
+    expect(sessionStatus()).toMatchObject({ agents: { others: 0 }, slots: { total: 0 } });
     expect(readdirSync("/dev/shm").filter((name) => name.includes(id.slice(0, 8)))).toEqual([]);
 });

@@ -207,7 +207,7 @@ test("all faults of a configuration are reported", () => {
     expect(laterFaults).toMatch(/sessions\.r-1: this form of name[^]*sessions\.r-1\.environment\.A_TOKEN/);
 });
 
-test("a task's shell is replaced by the scout, and contains no secrets", () => {
+test("a task's shell is replaced by the scout, and its key is in no argument", () => {
     const spec = specOf({ agents: 1, slots: 8, container: { image: "i" }, volumes: [{ host: "/cvmfs" }] });
     const task = describeAgentTask("s.a.1", "s", spec, "dds", {
         digest: "d",
@@ -217,8 +217,8 @@ test("a task's shell is replaced by the scout, and contains no secrets", () => {
     expect(task.command?.arguments?.slice(3)).toEqual(["dds-agent", "s", "d", "10.0.0.1", "9098", "1", "8"]);
     expect(task.command?.arguments?.[2]).toMatch(/\nexec \.\/DDSWorker\.sh "\$@"$/);
     expect(task.command?.user).toBe("dds");
-    const variables = (task.command?.environment?.variables ?? []) as { name: string; type?: string; value?: string }[];
-    expect(variables.find(({ name }) => name === "DDS_PACKAGE_KEY")).toMatchObject({ type: "SECRET" });
-    expect(JSON.stringify(task)).not.toContain("k3y");
+    // With the type SECRET, it would be an argument of the executor.
+    expect(task.command?.environment?.variables).toContainEqual({ name: "DDS_PACKAGE_KEY", value: "k3y" });
+    expect(task.command?.arguments?.join()).not.toContain("k3y");
     expect(task.container).toMatchObject({ type: "MESOS", volumes: [{ host_path: "/cvmfs", mode: "RO" }] });
 });

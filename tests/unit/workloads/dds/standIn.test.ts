@@ -1,5 +1,14 @@
 /** How the framework reads a session of the lab's stand-in for DDS, over real sockets and processes. */
-import { readdirSync, readFileSync, statSync, writeFileSync, mkdtempSync, existsSync, rmSync } from "node:fs";
+import {
+    mkdirSync,
+    readdirSync,
+    readFileSync,
+    statSync,
+    writeFileSync,
+    mkdtempSync,
+    existsSync,
+    rmSync,
+} from "node:fs";
 import { join } from "node:path";
 import { tmpdir } from "node:os";
 import { createHome, listAgents } from "../../../../workloads/dds/program/joinedAgents";
@@ -51,6 +60,18 @@ test("dds-info lists the agents, with a home directory that only its owner can r
     await until(async () => (await list()).length === 0);
     await until(() => scout.exitCode === 0);
     expect(messageQueues()).toEqual([]);
+});
+
+test("dds-info ignores the installation's directories, and its logs do not pile up", async () => {
+    const session = sessionOf(readFileSync(file));
+    const [setup, logs] = [join(dds.home, "DDS_env.sh"), join(home, ".DDS", "log")];
+    writeFileSync(setup, `export DDS_LOCATION=${dds.home}\n`);
+    mkdirSync(join(dds.home, "etc"));
+    writeFileSync(join(dds.home, "etc", "DDS.cfg"), "[server]\nwork_dir=/nowhere\n");
+    mkdirSync(logs, { recursive: true });
+    createHome(home, session, "127.0.0.1");
+    expect(existsSync(logs)).toBe(false);
+    expect(await listAgents(session, home, { timeoutSec: 10, setup })).toEqual([]);
 });
 
 test("a package can contain another address for a commander whose name does not resolve", async () => {
