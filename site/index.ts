@@ -3,6 +3,7 @@ import type { Issue } from "../common/issue";
 import { mergeRepeated } from "./checks/report";
 import { readFolders } from "./definitionFolders";
 import { keepDeployedDefaults } from "./deployed/defaults";
+import { chooseMesosDnsDefaults } from "./deployed/mesosDns";
 import type { ReadResources, StackState } from "./deployed/state";
 import { expandNames } from "./plan/hosts";
 import { type HostSetupPlan, planSetup } from "./plan/setup";
@@ -35,7 +36,9 @@ export function planSite(config: unknown, readResources: ReadResources = () => [
     const faults = [...issues, ...(read?.issues ?? [])];
     if (faults.length > 0) return { issues: faults };
     const kept = keepDeployedDefaults(site, hosts, readResources);
-    return { plan: makePlan(kept.site, hosts, [...warnings, ...kept.warnings], read?.files), site: kept.site };
+    const allWarnings = [...warnings, ...kept.warnings];
+    const chosen = chooseMesosDnsDefaults(kept.site, readResources, allWarnings);
+    return { plan: makePlan(chosen, hosts, allWarnings, read?.files), site: chosen };
 }
 
 /**

@@ -71,7 +71,7 @@ async function serveNames(file: string): Promise<void> {
 async function followLeader(masters: string, onLeader: (address: string | undefined) => void): Promise<void> {
     const { servers, path } = parseZooKeeperAddress(masters);
     const session = await openSession(servers);
-    new ZooKeeperMasters(session, path).onChange((master) => onLeader(master?.replace(/:\d+$/, "")));
+    new ZooKeeperMasters(session, path).onChange(onLeader);
     // A restart would lose the names of the apps, which Marathon cannot report while ZooKeeper is down.
     session.onExpired(() => void followLeader(masters, onLeader).catch(exitWithError));
 }

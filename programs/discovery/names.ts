@@ -27,7 +27,15 @@ export interface Names {
     readonly parents: ReadonlySet<string>;
 }
 
-/** @param leader address of the leading master, if there is one */
+const PROTOCOLS = ["tcp", "udp"];
+
+/** What precedes a service's name in the SRV records of a port. `_port1` always means the index. */
+function listPortPrefixes(index: number, name = ""): string[] {
+    const prefixes = ["", `_port${index}.`];
+    return name === "" || /^port\d+$/.test(name) ? prefixes : [...prefixes, `_${name}.`];
+}
+
+/** @param leader `address:port` of the leading master, if there is one */
 export function buildNames(
     services: readonly Service[],
     leader: string | undefined,
@@ -37,14 +45,21 @@ export function buildNames(
     const targets = new Map<string, ServiceTarget[]>();
     const addAddress = (name: string, address: string): void =>
         void addresses.set(name, (addresses.get(name) ?? new Set()).add(address));
-    const addTarget = (name: string, target: ServiceTarget): void =>
-        void targets.set(name, [...(targets.get(name) ?? []), target]);
-    for (const { app, tasks } of services) {
+    const addTarget = (name: string, target: ServiceTarget): void => {
+        const list = targets.get(name) ?? [];
+        list.push(target);
+        targets.set(name, list);
+    };
+    for (const { app, tasks, portNames } of services) {
         const label = appLabel(app);
+        const appNames = [...new Set([label, app.split("/").filter(Boolean).reverse().join(".")])];
+        const serviceNames = appNames.flatMap((name) =>
+            PROTOCOLS.map((protocol) => `_${name}._${protocol}.${framework}.${domain}`),
+        );
         for (const task of tasks) {
             const { id, address, ports } = task;
             if (!isIPv4(address)) continue;
-            addAddress(`${label}.${framework}.${domain}`, address);
+            for (const name of appNames) addAddress(`${name}.${framework}.${domain}`, address);
             const addTaskName = (source: string, taskAddress: string): string => {
                 const name = `${shortenLabel(label, source)}.${framework}.${domain}`;
                 addAddress(name, taskAddress);
@@ -55,15 +70,18 @@ export function buildNames(
                 const portAddress = addressOfPort(task, index);
                 if (port === 0 || !isIPv4(portAddress)) continue;
                 const target = portAddress === address ? taskName : addTaskName(`${id} ${portAddress}`, portAddress);
-                for (const protocol of ["tcp", "udp"]) {
-                    const service = `_${label}._${protocol}.${framework}.${domain}`;
-                    addTarget(service, { target, port });
-                    addTarget(`_port${index}.${service}`, { target, port });
-                }
+                for (const prefix of listPortPrefixes(index, portNames?.[index]))
+                    for (const service of serviceNames) addTarget(`${prefix}${service}`, { target, port });
             }
         }
     }
-    if (leader !== undefined && isIPv4(leader)) addAddress(`leader.${domain}`, leader);
+    const [leaderAddress = "", leaderPort] = leader?.split(":") ?? [];
+    if (isIPv4(leaderAddress)) {
+        const target = `leader.${domain}`;
+        addAddress(target, leaderAddress);
+        for (const protocol of PROTOCOLS)
+            addTarget(`_leader._${protocol}.${domain}`, { target, port: Number(leaderPort) });
+    }
     return {
         addresses: new Map([...addresses].map(([name, values]) => [name, [...values].sort()])),
         services: targets,

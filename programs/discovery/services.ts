@@ -1,5 +1,5 @@
 /** The ports and running tasks of Marathon's apps. A balancer saves them to a file, so fields keep their names. */
-import { type LabelledApp, readLabelledApp } from "../../clients/marathon/balancer/ports";
+import { type LabelledApp, portMappingsOf, readLabelledApp } from "../../clients/marathon/balancer/ports";
 import { healthResultsOf } from "../../clients/marathon/taskHealth";
 import { asNumber, asString, isObject, type JsonObject, objectsIn } from "../../common/json";
 import { type Endpoints, readEndpoints } from "./endpoints";
@@ -11,6 +11,8 @@ export interface Task extends Endpoints {
 export interface Service extends LabelledApp {
     /** E.g. "/shop/web". */
     readonly app: string;
+    /** By index of the port; empty for one without a name. @default - no port has a name */
+    readonly portNames?: readonly string[];
     /** Tasks that can serve requests: running, and healthy if the app has health checks. */
     readonly tasks: readonly Task[];
     /**
@@ -79,6 +81,14 @@ function readTasks(
     };
 }
 
+function readPortNames(app: JsonObject): string[] | undefined {
+    const mappings = portMappingsOf(app);
+    const names = (mappings.length > 0 ? mappings : objectsIn(app["portDefinitions"])).map(({ name }) =>
+        asString(name),
+    );
+    return names.some(Boolean) ? names : undefined;
+}
+
 /**
  * Parses the answer to `GET /v2/apps?embed=apps.tasks`. The result is sorted by app.
  * @param previous result
@@ -97,6 +107,7 @@ export function parseServices(
         .map((app) => ({
             app: asString(app["id"]),
             ...readLabelledApp(app),
+            portNames: readPortNames(app),
             ...readTasks(app, readyBefore, startingBefore, agents),
         }))
         .sort((a, b) => (a.app < b.app ? -1 : 1));

@@ -1,4 +1,5 @@
 /** `loadBalancer` and `discovery`. */
+import { isIP } from "node:net";
 import { formatPath } from "../fieldPath";
 import { SITE_CERTIFICATE } from "../plan/balancerTls";
 import { mesosDnsSettings } from "../plan/mesosDns";
@@ -46,6 +47,25 @@ function checkMesosDns(site: SiteConfig, report: Report): void {
     }
 }
 
+/** Mesos-DNS panics when it makes a record from a name (`rrsKindForIPStr` in its `records/generator.go`). */
+function checkMesosDnsAddresses({ site, hosts, uses }: CheckInput, report: Report): void {
+    if (site.discovery?.mesosDns === undefined) return;
+    for (const [role, message] of [
+        ["nameServer", "Mesos-DNS crashes if its host's address is a name"],
+        ["mesosMaster", "Mesos-DNS crashes when it starts without ZooKeeper if a master's address is a name"],
+    ] as const) {
+        const named = uses
+            .filter((use) => use.role === role)
+            .flatMap((use) => hosts.get(use.host) ?? [])
+            .find(({ address }) => isIP(address) === 0);
+        if (named !== undefined)
+            report.addWarning("DNS_NEEDS_ADDRESS", `${named.path}.address`, message, {
+                value: named.address,
+                fix: "write the IPv4 address, or remove `discovery.mesosDns` to use the built-in name server",
+            });
+    }
+}
+
 function checkBalancerCertificates({ loadBalancer }: SiteConfig, report: Report): void {
     for (const [name, { certificate }] of Object.entries(loadBalancer?.tls?.certificates ?? {})) {
         const path = formatPath(["loadBalancer", "tls", "certificates", name]);
@@ -60,7 +80,8 @@ function checkBalancerCertificates({ loadBalancer }: SiteConfig, report: Report)
 }
 
 /** Checks `loadBalancer` and `discovery`. */
-export function checkDiscovery({ site }: CheckInput, report: Report): void {
+export function checkDiscovery(input: CheckInput, report: Report): void {
+    const { site } = input;
     const { loadBalancer, discovery, marathon } = site;
     const followers = { loadBalancer, discovery: discovery?.mesosDns === undefined ? discovery : undefined };
     for (const [path, section] of Object.entries(followers))
@@ -70,4 +91,5 @@ export function checkDiscovery({ site }: CheckInput, report: Report): void {
             });
     checkBalancerCertificates(site, report);
     checkMesosDns(site, report);
+    checkMesosDnsAddresses(input, report);
 }

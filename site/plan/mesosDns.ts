@@ -14,26 +14,32 @@ import { zookeeperUrl } from "./zookeeper";
 
 type DiscoveryConfig = NonNullable<SiteConfig["discovery"]>;
 
+export const mesosDnsConfigPath = "/etc/mesos-dns/config.json";
+
 const paths = {
     dir: "/etc/mesos-dns",
-    config: "/etc/mesos-dns/config.json",
+    config: mesosDnsConfigPath,
     authorities: "/etc/mesos-dns/mesos-authorities.pem",
     unit: "/etc/systemd/system/mesos-dns.service",
 } as const;
 
 const systemUser = "mesos-dns";
 
-/** The content of its config.json. Mesos-DNS ignores the case of names. */
+/** Mesos-DNS ignores the case of names. */
+export const findMesosDnsSetting = (settings: Readonly<Record<string, unknown>>, name: string): unknown =>
+    Object.entries(settings).find(([key]) => key.toLowerCase() === name.toLowerCase())?.[1];
+
+/** The content of its config.json. */
 export function mesosDnsSettings(
     { domain, port, ttlSec, pollSec, mesosDns }: DiscoveryConfig,
     { site, address, servers, masters }: Omit<PlanContext, "hosts"> & { readonly address: string },
 ): Record<string, unknown> {
     return {
-        // The site's own name server prefers the tasks' own addresses too.
+        // Right for container networks, wrong for bridges. No order suits both.
         IPSources: ["netinfo", "mesos", "host"],
         httpon: false,
         ...mesosDns?.settings,
-        // Anybody may read the leader's node. The list of masters is used while ZooKeeper is out of reach.
+        // Anybody may read the leader's node. The list of masters is used until ZooKeeper has answered.
         zk: zookeeperUrl(servers, site.masters.zkPath),
         masters: masters.map((master) => `${master.address}:${master.port}`),
         ...(site.authentication.http && {

@@ -13,6 +13,7 @@ import { formatPath } from "../../fieldPath";
 import { expandRanges } from "../../hostRanges";
 import { listCertificateNames, planBalancerTls } from "../../plan/balancerTls";
 import { expandHosts } from "../../plan/hosts";
+import { findMesosDnsSetting } from "../../plan/mesosDns";
 import type { SiteConfig } from "../../schema";
 import { hostUses } from "../hostUses";
 import { listenersOf } from "../ports";
@@ -130,9 +131,27 @@ function checkDnsNames({ site: { discovery }, items }: DeclaredWork, report: Def
     }
 }
 
+/** Mesos-DNS combines a port of the agent with the first address that `IPSources` yields. */
+function checkForwardedPorts({ site: { discovery }, items }: DeclaredWork, report: DefinitionReport): void {
+    if (discovery?.mesosDns === undefined) return;
+    const sources = findMesosDnsSetting(discovery.mesosDns.settings, "IPSources");
+    if (Array.isArray(sources) && sources[0] === "host") return;
+    for (const { definition, source } of items)
+        if (portMappingsOf(definition).some(({ hostPort }) => hostPort !== undefined))
+            report.warn(
+                "DNS_CONTAINER_ADDRESS",
+                `${source}/container`,
+                "Mesos-DNS answers with the container's address and the agent's port, where nothing listens",
+                {
+                    fix: `write \`IPSources: [host]\` in discovery.mesosDns.settings, or let clients use ${appLabel(definition.id)}.marathon.slave.${discovery.domain}`,
+                },
+            );
+}
+
 export function checkReach(work: DeclaredWork, report: DefinitionReport): void {
     const ports = listServedPorts(work);
     checkPorts(work.site, ports, report);
     checkHostNames(ports, report);
     checkDnsNames(work, report);
+    checkForwardedPorts(work, report);
 }

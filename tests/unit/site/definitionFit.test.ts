@@ -207,3 +207,20 @@ test("a pod's exec check gets a warning only where an agent runs clusterd", () =
     expect(said({ "apps/a.json": checked })).toEqual([]);
     expect(said({ "apps/a.json": pod({}) }, { distribution })).toEqual([]);
 });
+
+test("a forwarded port gets a warning where Mesos-DNS answers with the container's address", () => {
+    const container = { type: "DOCKER", docker: { image: "nginx:1" }, portMappings: [{ containerPort: 80 }] };
+    const check = (mode: string, mesosDns?: object): string => {
+        const networks = [mode === "container" ? { mode, name: "overlay" } : { mode }];
+        const site = {
+            ...own,
+            ...pool({ containerizers: ["docker", "mesos"] }),
+            discovery: { hosts: ["bm1"], mesosDns },
+        };
+        return said({ "apps/a.json": app({ container, networks }) }, site).join();
+    };
+    expect(check("container/bridge", {})).toContain("warned: DNS_CONTAINER_ADDRESS apps/a.json/container");
+    expect(check("container/bridge", { settings: { ipSources: ["host"] } })).toBe("");
+    expect(check("container/bridge")).toBe("");
+    expect(check("container", {})).toBe("");
+});

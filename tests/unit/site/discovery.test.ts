@@ -1,6 +1,7 @@
 /** `loadBalancer` and `discovery`: files on hosts, and errors. */
 import { programMark } from "../../../common/programMark";
-import { changed, faultsOf, planOf, textOf } from "./sites";
+import { planSite } from "../../../site";
+import { changed, faultsOf, planOf, textOf, warningsOf } from "./sites";
 
 const both = {
     frameworks: { marathon: { roles: ["services"], users: ["root"] } },
@@ -55,6 +56,31 @@ describe("with Mesos-DNS", () => {
     const tree = (more: object = {}) =>
         changed({ ...structuredClone(both), loadBalancer: undefined, "discovery mesosDns": mesosDns, ...more });
 
+    test("a deployed server keeps its time limit for ZooKeeper until the stack file sets one", () => {
+        const path = "/etc/mesos-dns/config.json";
+        const planAfter = (content: string, settings = {}): unknown => {
+            const resource = { urn: "", type: "mesos:index:HostConfig", inputs: { files: { [path]: { content } } } };
+            const result = planSite(tree({ "discovery mesosDns": { settings } }), () => [resource]);
+            if ("issues" in result) return result;
+            const { nameServers, warnings } = result.plan;
+            return [
+                textOf(nameServers, path)
+                    .match(/zkDetectionTimeout": \d+/gi)
+                    ?.join(),
+                warnings.some(({ code }) => code === "DEFAULT_KEPT"),
+            ];
+        };
+        expect(planAfter("{}")).toEqual([undefined, true]);
+        expect(planAfter("{}", { ZkDetectionTimeout: 9 })).toEqual(['ZkDetectionTimeout": 9', false]);
+        expect(planAfter('{"zkDetectionTimeout": 0}')).toEqual(['zkDetectionTimeout": 0', false]);
+    });
+
+    test("names as addresses of its hosts and of the masters get a warning", () => {
+        const warned = (more: object) => warningsOf(tree(more)).filter(({ code }) => code === "DNS_NEEDS_ADDRESS");
+        expect(warned({ "hosts bm[1-3] address": "bm[1-3].example.org" })).toHaveLength(2);
+        expect(warned({ "hosts bm[4-6] address": "bm[4-6].example.org" })).toEqual([]);
+    });
+
     test("its configuration has the masters and a credential, in a file that only it can read", () => {
         const { nameServers, secrets } = planOf(tree());
         const [first] = nameServers;
@@ -74,6 +100,7 @@ describe("with Mesos-DNS", () => {
             refreshSeconds: 10,
             timeout: 3,
             ttl: 5,
+            zkDetectionTimeout: 0,
             zk: "zk://10.0.0.1:2181,10.0.0.2:2181,10.0.0.3:2181/mesos",
         });
         expect(first?.files["/etc/mesos-dns/config.json"]).toMatchObject({ mode: "0600", owner: "mesos-dns" });

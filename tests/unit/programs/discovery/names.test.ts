@@ -5,7 +5,7 @@ import { appLabel } from "../../../../clients/marathon/dnsLabels";
 import { buildNames, type Names } from "../../../../programs/discovery/names";
 import { type NameServer, startNameServer } from "../../../../programs/discovery/nameServer";
 import { Resolver } from "../../../../programs/discovery/resolver";
-import type { Service } from "../../../../programs/discovery/services";
+import { parseServices, type Service } from "../../../../programs/discovery/services";
 
 const settings = { domain: "mesos", framework: "marathon", ttlSec: 5 };
 
@@ -49,13 +49,28 @@ test("names of agents are resolved, and cached for a minute; tasks on unknown ag
     expect(asked).toEqual(["agent1", "agent2", "agent1"]);
 });
 
+const namedPorts = [{ name: "port1" }, { name: "http" }];
+test.each([{ portDefinitions: namedPorts }, { container: { portMappings: namedPorts } }])(
+    "ports have records by name: %j",
+    (ports) => {
+        const tasks = [{ id: "t", host: "10.0.0.4", ports: [31000, 31001] }];
+        const { services } = buildNames(
+            parseServices({ apps: [{ id: "/shop/web", tasks, ...ports }] }),
+            undefined,
+            settings,
+        );
+        for (const name of ["_http._web-shop", "_http._web.shop", "_port1._web-shop"])
+            expect(services.get(`${name}._tcp.marathon.mesos`)).toMatchObject([{ port: 31001 }]);
+    },
+);
+
 describe("the name server", () => {
     let names: Names = buildNames(
         [
             service("/shop/web", "10.0.0.4", "10.0.0.5"),
             service("/many", ...Array.from({ length: 60 }, (_, i) => `10.0.1.${i}`)),
         ],
-        "10.0.0.1",
+        "10.0.0.1:5050",
         settings,
     );
     let server: NameServer;
@@ -87,6 +102,8 @@ describe("the name server", () => {
         ["A", "web-shop.marathon.mesos", "NOERROR", ["10.0.0.4", "10.0.0.5"]],
         ["A", "WEB-Shop.Marathon.mesos", "NOERROR", ["10.0.0.4", "10.0.0.5"]],
         ["A", "leader.mesos", "NOERROR", ["10.0.0.1"]],
+        ["A", "web.shop.marathon.mesos", "NOERROR", ["10.0.0.4", "10.0.0.5"]],
+        ["SRV", "_leader._tcp.mesos", "NOERROR", [{ target: "leader.mesos", port: 5050, priority: 0, weight: 0 }]],
         ["AAAA", "leader.mesos", "NOERROR", []],
         ["A", "marathon.mesos", "NOERROR", []],
         ["SOA", "mesos", "NOERROR", []],
