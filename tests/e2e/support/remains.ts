@@ -1,11 +1,11 @@
 import { on } from "./hosts";
 
-/** What of the site's services is left on a host. */
+/** What of the site's services is left on a host. A package may have units of its own, which stay disabled. */
 export async function remains(host: string): Promise<Record<string, string>> {
     const text = await on(
         host,
-        `echo "units=$(systemctl list-unit-files --no-legend 'mesos*' 'zookeeper*' | tr -d '\\n')"
-         echo "processes=$(pgrep -l 'mesos|java' | tr '\\n' ' ')"
+        `echo "units=$(find /etc/systemd/system ! -type d | grep -E '/(mesos|zookeeper|pulumi-mesos-cleaner)' | tr '\\n' ' ')"
+         echo "processes=$( (pgrep -l 'mesos|java'; pgrep -lf 'mesos_[c]leaner') | tr '\\n' ' ')"
          echo "files=$(find /etc/mesos /etc/zookeeper/conf -type f 2>/dev/null | tr '\\n' ' ')"`,
     );
     return Object.fromEntries(
