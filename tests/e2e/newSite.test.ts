@@ -26,7 +26,7 @@ const [SERVER] = QUORUM;
 const [WORKER, , REGISTRY_HOST] = AGENTS;
 const MEMBERS = [...QUORUM, WORKER];
 /** What the lab's hosts have, and a minimal Debian has not. */
-const EXTRAS = "iproute2 iputils-ping procps python3-apt ca-certificates curl sudo less netcat-openbsd";
+const EXTRAS = "iproute2 iputils-ping python3-apt ca-certificates curl sudo less netcat-openbsd";
 const hasDocker = realMesos() !== undefined;
 const registry = new Registry(REGISTRY_HOST, `site:${PASSWORD}`, MEMBERS);
 const dir = mkdtempSync(join(tmpdir(), "new-site-"));
