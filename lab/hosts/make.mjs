@@ -36,6 +36,8 @@ export function hostFiles(settings, name, options = {}) {
     ["root/.ssh/authorized_keys", readFileSync(`${settings.key}.pub`, "utf8"), 0o600],
     // clusterd does not start where both versions of cgroups are mounted.
     ...(settings.realMesos?.isClusterd && hasCgroupV1() ? [["etc/kernel/cmdline", "systemd.legacy_systemd_cgroup_controller=1\n", 0o644]] : []),
+    // With only cgroup v1, systemd in a container can miss the end of a user's manager, and the next login waits for two minutes.
+    ["var/lib/systemd/linger/root", "", 0o644],
     ...(release ? [["etc/os-release", release, 0o644]] : []),
     ...(hasDnf ? enterpriseFiles(url, options.os) : []),
   ];
