@@ -50,6 +50,12 @@ function readContainerizerFlags({ files }: HostConfigInputs): Readonly<Record<st
     return flags["containerizers"]?.includes("mesos") === true ? flags : {};
 }
 
+/** With the launcher `linux`, clusterd always creates its cgroup isolator, which aborts on v1 if it has no controller. */
+export function abortsOnV1(config: HostConfigInputs): boolean {
+    const { launcher, isolation = "" } = readContainerizerFlags(config);
+    return launcher === "linux" && !isolation.includes("cgroups/");
+}
+
 export function listNeededControllers(config: HostConfigInputs, cgroup = config.preflight.cgroup): string[] {
     const { launcher, isolation = "" } = readContainerizerFlags(config);
     return cgroup === "any" || launcher !== "linux" ? [] : listControllers(cgroup, isolation.split(","));

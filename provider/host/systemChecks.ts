@@ -3,7 +3,7 @@ import { containsRanges, mergeRanges, type NumberRange } from "../../common/rang
 import { HAPROXY_DIR } from "../../site/plan/paths";
 import type { HostConfigInputs } from "./config";
 import { missingArtifacts, missingPackages, type Observation } from "./inspect";
-import { listNeededControllers } from "./system";
+import { abortsOnV1, listNeededControllers } from "./system";
 
 /** From systemd's NEWS: the first version that boots with cgroup v1 only if it is forced to, and the first that cannot. */
 const [FORCES_V1, LACKS_V1] = [256, 258];
@@ -21,8 +21,8 @@ function hasMixedCgroups(config: HostConfigInputs, seen: Observation): boolean {
 }
 
 /** clusterd falls back to v1 where nothing else is mounted. */
-const fallsBackToV1 = ({ preflight }: HostConfigInputs, { system }: Observation): boolean =>
-    preflight.cgroup === "v2" && system?.cgroups?.hasV2Mount === false;
+const fallsBackToV1 = (config: HostConfigInputs, { system }: Observation): boolean =>
+    config.preflight.cgroup === "v2" && system?.cgroups?.hasV2Mount === false && !abortsOnV1(config);
 
 function checkDockerOnV1(config: HostConfigInputs, seen: Observation): string[] {
     if (!fallsBackToV1(config, seen) || config.preflight.docker === undefined) return [];

@@ -22,9 +22,9 @@ function declareSite(distribution: object, relval: object = {}): void {
     writeWeb(2);
     declareServices({}, (site) => {
         Object.assign(site, balanced, { distribution });
-        // This machine's controllers are taken by v1.
+        // This machine's controllers are taken by v1. In v2, `cgroups/devices` needs none.
         for (const pool of Object.values(site.pools))
-            pool["isolation"] = ["filesystem/linux", "namespaces/pid", "disk/du"];
+            pool["isolation"] = ["cgroups/devices", "filesystem/linux", "namespaces/pid", "disk/du"];
         Object.assign(site.pools["relval"] ?? {}, relval);
     });
 }

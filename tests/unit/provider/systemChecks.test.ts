@@ -134,6 +134,11 @@ describe("clusterd on a host with cgroup v1", () => {
         },
     );
 
+    test("is refused without an isolator for cgroups", () => {
+        const agent = planned("mesosAgent", { ...clusterd, "pools work isolation": ["disk/du"] });
+        expect(said(agent, cgroups(false))).toMatch(/^fault: .*this Mesos needs v2/);
+    });
+
     test("a master does not replace the package of an agent that could not start with the new one", () => {
         const master = planned("mesosMaster", clusterd);
         const findFaults = (hasAgent: boolean): string[] =>
