@@ -3,6 +3,7 @@ import type { MesosTask } from "../../clients/mesos/tasks";
 import { pythonCommand } from "../../clients/ssh/python";
 import { quoteForShell } from "../../common/formats/shell";
 import program from "../../programs/exec/mesos_exec.py";
+import { dockerAccess } from "../../site/plan/agentContainers";
 import type { PoolConfig } from "../../site/schema";
 
 /** Through Python, so that sudo needs to allow nothing else. */
@@ -15,11 +16,11 @@ export function formatHostCommand(
     command: readonly string[],
     hasTerminal: boolean,
 ): string {
-    const { docker = "docker", docker_socket: socket = "/var/run/docker.sock" } = flags;
+    const { program: docker, socket } = dockerAccess(flags);
     const options = hasTerminal ? ["-it", "-e", "TERM"] : ["-i"];
     const nested = nestedContainerId === undefined ? "" : `/containers/${nestedContainerId}`;
     const words = isDocker
-        ? [RUN_PROGRAM, String(docker), "-H", `unix://${String(socket)}`, "exec", ...options, `mesos-${containerId}`]
+        ? [RUN_PROGRAM, docker, "-H", `unix://${socket}`, "exec", ...options, `mesos-${containerId}`]
         : [program, `${runtimeDir}/containers/${containerId}${nested}/pid`];
     return [pythonCommand, "-ISc", ...[...words, ...command].map((word) => quoteForShell(word))].join(" ");
 }

@@ -96,6 +96,7 @@ test("an agent that exits beside its tasks shows its own reason", async () => {
         });
         await up();
         const tasks = (await listRunning("boxed")).map(({ id }) => ({ id }));
+        expect(await mustVerb("exec", "boxed", "--", "sh", "-c", "echo $GREETING")).toBe("a\n");
         const readLogSize = async (): Promise<number> =>
             Number(
                 await on(

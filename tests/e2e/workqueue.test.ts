@@ -67,6 +67,7 @@ test("idle workers leave, and offers are wanted no more", async () => {
 test("workers are killed at random: every result is there once", async () => {
     await add(40);
     await working(3);
+    for (const host of AGENTS) expect(await on(host, "ps -eo args")).not.toMatch(/--task_environment=.*PASSWORD/);
     let kills = 0;
     for (let round = 0; (await campaign("production"))?.state === "running" && round < 60; round += 1) {
         const host = AGENTS[round % AGENTS.length] ?? AGENTS[0];

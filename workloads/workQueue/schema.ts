@@ -36,7 +36,7 @@ const workQueueSchema = z
             true,
         ),
         passwordFileOnAgents: absolutePath(
-            "File with this password that already exists on every agent. Docker's containerizer needs it. Default: Mesos passes the password to the workers as a secret.",
+            "File with this password that already exists on every agent. Docker's containerizer needs it. Default: Mesos passes the password in the workers' environment.",
         ).optional(),
         projects: nonEmptyText("Regular expression for the names of the projects that get workers.").default(".*"),
         roles: z

@@ -107,7 +107,7 @@ const schema = z
         roles: z.record(roleSchema, patternSchema).default({}),
         /** File with the managers' password, mode 0600. */
         passwordFile: pathSchema.optional(),
-        /** File with the password on the agents. @default Mesos passes the password to each worker as a secret */
+        /** File with the password on the agents. @default Mesos passes the password in each worker's environment */
         passwordFileOnAgents: pathSchema.optional(),
         /** A manager that has not reported to a catalog for so long has ended. Managers report every 60 s. */
         staleSec: secondsSchema.default(180),
@@ -144,7 +144,7 @@ const schema = z
         if (passwordFile !== undefined && passwordFileOnAgents === undefined && usesDocker) {
             addFault(
                 ["passwordFileOnAgents"],
-                "required with Docker's containerizer, which does not support secrets; or use the containerizer mesos",
+                "required with Docker's containerizer, which shows variables in the process list; or use the containerizer mesos",
             );
         }
         checkEnvironment(config.environment, addFault);

@@ -137,18 +137,14 @@ export function workerLifeSec(id: string, lifeSec: number): number {
 
 interface Variable {
     readonly name: string;
-    readonly type?: "SECRET";
-    readonly value?: string;
-    readonly secret?: { readonly type: "VALUE"; readonly value: { readonly data: string } };
+    readonly value: string;
 }
 
 function environmentVariables({ environment, passwordFileOnAgents }: Config, password?: string): Variable[] {
     const variables = Object.entries(environment).map(([name, value]): Variable => ({ name, value }));
-    if (password !== undefined && passwordFileOnAgents === undefined) {
-        // Mesos neither shows nor logs secrets.
-        const data = Buffer.from(password).toString("base64");
-        variables.push({ name: PASSWORD, type: "SECRET", secret: { type: "VALUE", value: { data } } });
-    }
+    // Not of the type SECRET: the agent puts those into the executor's arguments (`--task_environment` in containerizer.cpp).
+    if (password !== undefined && passwordFileOnAgents === undefined)
+        variables.push({ name: PASSWORD, value: password });
     return variables;
 }
 
