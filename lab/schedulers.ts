@@ -42,7 +42,10 @@ function debianSource(kind: Kind, file: string): SchedulerSource {
 /** How the lab's hosts install and start the server. */
 export function schedulerSource(kind: Kind, env = process.env): SchedulerSource {
     const file = realPackage(kind, env);
-    if (file === undefined) return { package: { name: `${kind}-stand-in` }, program: `/usr/bin/${kind}-stand-in` };
+    if (file === undefined) {
+        const standIn = { package: { name: `${kind}-stand-in` }, program: `/usr/bin/${kind}-stand-in` };
+        return kind === "metronome" ? { ...standIn, javaOptions: ["-DoldestRelease"] } : standIn;
+    }
     const tuning = kind === "marathon" ? { ...smallJvm, settings: patience } : smallJvm;
     if (file.endsWith(".deb")) return { ...tuning, ...debianSource(kind, file) };
     const sha256 = createHash("sha256").update(readFileSync(file)).digest("hex");

@@ -31,7 +31,7 @@ async function runMetronome(env: NodeJS.ProcessEnv): Promise<void> {
         const type = metronomeVariables.get(name);
         if (type?.accepts(value) === false) throw new Error(`${name} takes ${type.allowed}`);
     }
-    const version = `${env["JAVA_OPTS"]?.includes("-DlastSource") ? LAST_SOURCE : OLDEST_RELEASE}-stand-in`;
+    const version = `${env["JAVA_OPTS"]?.includes("-DoldestRelease") ? OLDEST_RELEASE : LAST_SOURCE}-stand-in`;
     const { port, scheme, keystore } = readListenOptions(flags, metronomeListenFlags);
     const hostname = flags.get("hostname") ?? flags.get("leader_election_hostname") ?? "localhost";
     const address = `${hostname}:${port}`;

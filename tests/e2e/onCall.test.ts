@@ -235,7 +235,7 @@ test("a restart that fails keeps the old instance, and an app without an instanc
     expect((await listRunning("talker")).map(({ id }) => id)).not.toContain(before[0]?.id);
     await on(
         PINNED,
-        `touch ${BROKEN}; for pid in $(pgrep -u nobody -f '^/bin/sh -c echo warming'); do kill -9 $pid; done`,
+        `touch ${BROKEN}; for pid in $(pgrep -u nobody -f '^(/bin/)?sh -c echo warming'); do kill -9 $pid; done`,
     );
     await untilProblems((problems) => problems.includes("app /e2e/talker: 0 of 1 instance healthy"));
     const answer = await eventually("why names the exit status", async () => {

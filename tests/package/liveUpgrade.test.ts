@@ -43,8 +43,8 @@ const listProcesses = (): Promise<string[]> =>
             // That release needs /leader.
             metronome: {
                 members: [QUORUM[2]],
-                javaOptions: ["-DlastSource"],
                 ...schedulerSource("metronome"),
+                javaOptions: [],
                 principal: "marathon",
             },
             loadBalancer: { hosts: [QUORUM[2]] },
