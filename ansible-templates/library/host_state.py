@@ -11,7 +11,7 @@ import os
 import shutil
 import time
 
-from host_base import file_state, make_directory, must, os_release, permissions, remove_files, user_id, write_file
+from host_base import file_state, make_directory, must, os_release, permissions, read_bytes, remove_files, user_id, write_file
 from host_driver import apply_driver, is_driver_outdated
 from host_holds import apply_holds, find_hold_drift
 from host_packages import has_node, is_artifact_installed, package_manager, package_versions
@@ -61,6 +61,7 @@ def inspect(request):
         "osLike": release.get("ID_LIKE", "").split(), "packageManager": package_manager(), "architecture": os.uname().machine,
         "uid": os.getuid(), "systemd": os.path.isdir("/run/systemd/system"), "time": time.time(),
         "cgroup": "v2" if os.path.exists("/sys/fs/cgroup/cgroup.controllers") else "v1",
+        "hasV2Mount": b" cgroup2 " in (read_bytes("/proc/mounts") or b""),
         "freeMiB": {path: shutil.disk_usage(existing_parent(path)).free >> 20 for path in request.get("freeMiB", {})},
         "packages": versions, "files": files, "contents": contents,
         "directories": {path: permissions(path) for path in request.get("directories", {}) if os.path.isdir(path)},

@@ -23,7 +23,6 @@ def read_cgroups(root: str = "") -> Dict[str, Any]:
     return {
         "v1": [words[0] for words in read_words(root + "/proc/cgroups") if words[-1:] == ["1"]],
         "v2": [name for words in read_words(root + "/sys/fs/cgroup/cgroup.controllers") for name in words],
-        "hasV2Mount": any(words[2:3] == ["cgroup2"] for words in read_words(root + "/proc/mounts")),
         "systemdVersion": int(systemd.group(1)) if systemd else 0,
     }
 

@@ -50,6 +50,8 @@ export interface Observation {
     /** Seconds since 1970 by the host's clock. */
     readonly time: number;
     readonly cgroup: "v1" | "v2";
+    /** v2 is mounted, alone or beside v1. */
+    readonly hasV2Mount?: boolean;
     readonly freeMiB: Readonly<Record<string, number>>;
     readonly packages: Readonly<Record<string, string>>;
     readonly files: Readonly<Record<string, FileState | null>>;

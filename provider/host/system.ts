@@ -22,8 +22,6 @@ export interface SystemState {
     readonly cgroups: {
         readonly v1: readonly string[];
         readonly v2: readonly string[];
-        /** v2 is mounted, alone or beside v1. */
-        readonly hasV2Mount?: boolean;
         readonly systemdVersion: number;
     } | null;
     /** The host has the unit of an agent. */
@@ -65,7 +63,7 @@ export function buildSystemRequest(config: HostConfigInputs): SystemRequest {
     const { service, connection, preflight, volume } = config;
     const disks = service.kind === "mesosAgent" ? (service.resources.disks ?? []) : [];
     return {
-        cgroups: preflight.cgroup !== "any" || preflight.flavour === "clusterd",
+        cgroups: preflight.cgroup !== "any",
         // The data volume is mounted after the preflight.
         mounts: disks.filter(({ type, path }) => type === "mount" && path !== volume?.mount).map(({ path }) => path),
         curl: service.kind === "mesosAgent",

@@ -13,16 +13,15 @@ const WITHOUT_V1 =
 
 /** clusterd's agent exits while it reads its flags if v2 is mounted anywhere but on /sys/fs/cgroup (`cgroups2::mounted`). */
 function hasMixedCgroups(config: HostConfigInputs, seen: Observation): boolean {
-    if (config.preflight.flavour !== "clusterd" || seen.cgroup === "v2" || seen.system?.cgroups?.hasV2Mount !== true)
-        return false;
+    if (config.preflight.flavour !== "clusterd" || seen.cgroup === "v2" || seen.hasV2Mount !== true) return false;
     // A master's new package is also that of an agent beside it.
     const isInstalling = missingPackages(config, seen).length + missingArtifacts(config, seen).length > 0;
-    return config.service.kind === "mesosAgent" || (isInstalling && seen.system.hasAgent === true);
+    return config.service.kind === "mesosAgent" || (isInstalling && seen.system?.hasAgent === true);
 }
 
 /** clusterd falls back to v1 where nothing else is mounted. */
-const fallsBackToV1 = (config: HostConfigInputs, { system }: Observation): boolean =>
-    config.preflight.cgroup === "v2" && system?.cgroups?.hasV2Mount === false && !abortsOnV1(config);
+const fallsBackToV1 = (config: HostConfigInputs, { hasV2Mount }: Observation): boolean =>
+    config.preflight.cgroup === "v2" && hasV2Mount === false && !abortsOnV1(config);
 
 function checkDockerOnV1(config: HostConfigInputs, seen: Observation): string[] {
     if (!fallsBackToV1(config, seen) || config.preflight.docker === undefined) return [];

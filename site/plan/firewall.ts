@@ -13,6 +13,7 @@ import { enabledUnit, managedDirectory, managedFile } from "./files";
 import { type Host, resolveHosts, resolveMembers } from "./hosts";
 import { makeHostSpec } from "./makeHostSpec";
 import { pairedAddress } from "./openstack";
+import { secondMetronomePort } from "./placements";
 import type { HostSpec, ManagedUser } from "./types";
 
 const unit = "pulumi-mesos-firewall.service";
@@ -83,11 +84,10 @@ function userSet({ connection }: Host, created: readonly ManagedUser[], declared
     return { name: "users", type: "uid", elements: [...known].map((name) => `"${name}"`), optional };
 }
 
-/** Without `tls`, Metronome still listens for HTTPS on the port in its application.conf, and tries to generate a certificate. */
-const OWN_HTTPS_PORT = 9942;
-
-const formatPorts = ({ port, tls }: NonNullable<SiteConfig["metronome"]>): string =>
-    tls !== undefined || port === OWN_HTTPS_PORT ? String(port) : `{ ${port}, ${OWN_HTTPS_PORT} }`;
+function formatPorts(metronome: NonNullable<SiteConfig["metronome"]>): string {
+    const second = secondMetronomePort(metronome);
+    return second === undefined ? String(metronome.port) : `{ ${metronome.port}, ${second} }`;
+}
 
 /** @param services all others of the site */
 export function planFirewalls(context: PlanContext, services: readonly HostSpec[]): HostSpec[] {

@@ -77,6 +77,10 @@ function placeMarathon({ marathon }: SiteConfig): Placement[] {
     );
 }
 
+/** Without `tls`, Metronome still listens for HTTPS on the port in its application.conf, and tries to generate a certificate. */
+export const secondMetronomePort = ({ port, tls }: NonNullable<SiteConfig["metronome"]>): number | undefined =>
+    tls !== undefined || port === 9942 ? undefined : 9942;
+
 function placeMetronome({ metronome }: SiteConfig): Placement[] {
     if (metronome === undefined) return [];
     const audience = metronome.access.restricted ? "metronomeClients" : "everybody";
@@ -87,6 +91,16 @@ function placeMetronome({ metronome }: SiteConfig): Placement[] {
         ["members", metronome.members],
         [
             { field: "port", value: metronome.port, audience, protection },
+            {
+                field: "tls",
+                // As a range, because no setting can move it away from another port.
+                value: secondMetronomePort(metronome)?.toString(),
+                audience: "ownHost",
+                title: "Metronome's HTTPS",
+                protection: metronome.access.restricted
+                    ? "the host's firewall admits only Metronome's clients"
+                    : protection,
+            },
             driverPort("Metronome", metronome.libprocessPort),
         ],
     );

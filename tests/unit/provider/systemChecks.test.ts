@@ -122,31 +122,28 @@ test("a missing curl is named, unless it is about to be installed", () => {
 });
 
 describe("clusterd on a host with cgroup v1", () => {
-    const cgroups = (hasV2Mount: boolean) => ({ cgroups: { v1, v2: [], systemdVersion: 252, hasV2Mount } });
+    /** Without `system`, as in a refresh. */
+    const findFaults = (config: HostConfigInputs, seen: Partial<Observation>): string =>
+        findSystemFaults(config, observation(config, { cgroup: "v1", ...seen })).join();
 
     test.each([{}, { "pools work isolation": ["posix/cpu"], "pools work launcher": "posix" }])(
         "is refused if v2 is mounted too: %j",
         (pool) => {
             const agent = planned("mesosAgent", { ...clusterd, ...pool });
-            expect(buildSystemRequest(agent).cgroups).toBe(true);
-            expect(said(agent, cgroups(true))).toMatch(/^fault: .*both cgroup v1 and v2.*hierarchy=1/);
-            expect(said(agent, cgroups(false))).toBe("");
+            expect(findFaults(agent, { hasV2Mount: true })).toMatch(/both cgroup v1 and v2.*hierarchy=1/);
+            expect(findFaults(agent, { hasV2Mount: false })).toBe("");
         },
     );
 
     test("is refused without an isolator for cgroups", () => {
         const agent = planned("mesosAgent", { ...clusterd, "pools work isolation": ["disk/du"] });
-        expect(said(agent, cgroups(false))).toMatch(/^fault: .*this Mesos needs v2/);
+        expect(findFaults(agent, { hasV2Mount: false })).toContain("this Mesos needs v2");
     });
 
     test("a master does not replace the package of an agent that could not start with the new one", () => {
         const master = planned("mesosMaster", clusterd);
-        const findFaults = (hasAgent: boolean): string[] =>
-            findSystemFaults(
-                master,
-                observation(master, { packages: {}, system: { ...nothing, ...cgroups(true), hasAgent } }),
-            );
-        expect(findFaults(false)).toEqual([]);
-        expect(findFaults(true)).toHaveLength(1);
+        const seen = { packages: {}, hasV2Mount: true };
+        expect(findFaults(master, seen)).toBe("");
+        expect(findFaults(master, { ...seen, system: { ...nothing, hasAgent: true } })).toContain("both cgroup");
     });
 });

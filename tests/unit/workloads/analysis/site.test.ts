@@ -55,7 +55,7 @@ test("agents get every file of the Python module", () => {
     const modules = readdirSync("workloads/analysis/program/python/pulumi_mesos_dask").filter((name) =>
         name.endsWith(".py"),
     );
-    const paths = Object.keys(plan.pools[0]?.agents[0]?.files ?? {}).filter((path) => path.endsWith(".py"));
+    const paths = Object.keys(plan.pools[0]?.agents[0]?.files ?? {}).filter((path) => /analysis.*\.py$/.test(path));
     expect(paths.sort()).toEqual(
         modules.sort().map((name) => `/usr/lib/mesos-analysis/python/pulumi_mesos_dask/${name}`),
     );

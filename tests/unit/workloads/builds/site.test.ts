@@ -111,7 +111,7 @@ test("only builders and the store's host get programs, folders and a password, w
             .map(([path, { mode, owner, secrets: names }]) => [path, mode, owner, ...names]);
     expect(secrets(build01)).toEqual([["/etc/mesos-builds/password", "0600", "mesos-build", "builds-password"]]);
     expect(secrets(store1)).toEqual([["/etc/mesos-builds/logins", "0600", "mesos-store", "builds-password"]]);
-    expect(build01?.packages.map(({ name }) => name)).toEqual(["mesos", "nodejs", "git", "rsync"]);
+    expect(build01?.packages.map(({ name }) => name)).toEqual(["mesos", "curl", "nodejs", "git", "rsync"]);
     for (const host of [build01, store1]) expect(host?.files["/usr/lib/mesos-builds/mesos-builds.js"]).toBeDefined();
     expect(build01?.artifacts).toMatchObject([{ kind: "python", prefix: "/usr/lib/alibuild", commands: ["aliBuild"] }]);
     expect(store1?.artifacts).toEqual([]);

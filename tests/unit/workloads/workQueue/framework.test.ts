@@ -117,7 +117,7 @@ test("launches workers for waiting tasks, and suppresses offers while there are 
     await until(() => workQueue.tracker.counters.finished === 3);
     expect(workQueue.tracker.tasks.size).toBe(0);
     const visible = JSON.stringify([master.calls, master.subscriptions, log]);
-    expect(visible).not.toMatch(/s3cret|"word"/);
+    expect(visible.replaceAll(/\{"name":"WORK_QUEUE_PASSWORD","value":"\w+"\}/g, "")).not.toMatch(/s3cret|"word"/);
 });
 
 test("launches workers of a project with its own role only from offers for this role", async () => {

@@ -73,7 +73,11 @@ test("campaigns' settings are valid for their program, and their projects get wo
 });
 
 test("agents get the packages that tasks need", () => {
-    expect(plan.pools[0]?.agents[0]?.packages.map(({ name }) => name)).toEqual(["mesos", "coop-computing-tools"]);
+    expect(plan.pools[0]?.agents[0]?.packages.map(({ name }) => name)).toEqual([
+        "mesos",
+        "coop-computing-tools",
+        "curl",
+    ]);
     const without = warningsOf(changed({ "pools relval packages": [] }, example()));
     expect(without.map(({ code }) => code)).toContain("WORKER_MISSING");
 });
