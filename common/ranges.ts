@@ -53,7 +53,7 @@ export function lowestNumbers(ranges: Ranges, count: number): number[] {
 
 /** "31000-32000" → [31000, 32000]; a part that is not a number becomes NaN. */
 export function parseRange(text: string): NumberRange {
-    const [first = NaN, last = NaN] = text.split("-").map(Number);
+    const [first = NaN, last = first] = text.split("-").map(Number);
     return [first, last];
 }
 
