@@ -14,6 +14,16 @@ import { hostNames } from "./inventory.mjs";
 
 const texts = join(dirname(fileURLToPath(import.meta.url)), "..", "host-files");
 
+/**
+ * clusterd does not start where both versions of cgroups are mounted. Without v2, systemd in a container can miss that a unit has ended,
+ * and waits for its timeout; for a user's manager, so does the next login.
+ */
+const onlyCgroupV1 = [
+  ["etc/kernel/cmdline", "systemd.legacy_systemd_cgroup_controller=1\n", 0o644],
+  ["etc/systemd/system.conf.d/lab.conf", "[Manager]\nDefaultTimeoutStopSec=10s\n", 0o644],
+  ["var/lib/systemd/linger/root", "", 0o644],
+];
+
 /** The files in which a host differs from the shared tree: [path, text, mode]. */
 export function hostFiles(settings, name, options = {}) {
   const { release, suite = "", hasDnf } = findSystem(options.os);
@@ -34,10 +44,7 @@ export function hostFiles(settings, name, options = {}) {
     ["etc/systemd/system/lab-cgroups.service", readFileSync(join(texts, "lab-cgroups.service"), "utf8"), 0o644],
     ["usr/local/sbin/lab-cgroups", readFileSync(join(texts, "lab-cgroups"), "utf8"), 0o755],
     ["root/.ssh/authorized_keys", readFileSync(`${settings.key}.pub`, "utf8"), 0o600],
-    // clusterd does not start where both versions of cgroups are mounted.
-    ...(settings.realMesos?.isClusterd && hasCgroupV1() ? [["etc/kernel/cmdline", "systemd.legacy_systemd_cgroup_controller=1\n", 0o644]] : []),
-    // With only cgroup v1, systemd in a container can miss the end of a user's manager, and the next login waits for two minutes.
-    ["var/lib/systemd/linger/root", "", 0o644],
+    ...(settings.realMesos?.isClusterd && hasCgroupV1() ? onlyCgroupV1 : []),
     ...(release ? [["etc/os-release", release, 0o644]] : []),
     ...(hasDnf ? enterpriseFiles(url, options.os) : []),
   ];
