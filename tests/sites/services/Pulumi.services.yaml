@@ -16,11 +16,13 @@ config:
                 attributes: { store: repo }
                 resources: { cpus: 8, memMiB: 32000, diskMiB: 4000000, ports: [873-873, 9200-9200, 31000-31100] }
                 containerizers: [docker, mesos]
+                packages: [docker.io]
                 users: [{ name: ci }]
             work:
                 hosts: ["worker[01-06]"]
                 resources: { cpus: 16, memMiB: 64000, diskMiB: 400000 }
                 containerizers: [docker, mesos]
+                packages: [docker.io]
                 users: [{ name: ci }]
         frameworks:
             marathon: { roles: [services], users: [root, ci] }
