@@ -1,4 +1,5 @@
 /** Restores from a backup that is older than the site. The tests build on each other. */
+import { mesosDistribution } from "../../lab/distribution";
 import { agentAnswers, ask, leadingMaster, operatorAuth } from "./support/endpoints";
 import { addressOf, AGENTS, lab, on, powerOn, QUORUM } from "./support/hosts";
 import { load } from "./support/load";
@@ -49,6 +50,8 @@ function declareSite(weights: object, frameworks: object = {}): void {
     });
 }
 
+const execCheck = { exec: { command: { shell: "true" } }, intervalSeconds: 5, timeoutSeconds: 4, delaySeconds: 1 };
+
 const pod = {
     id: "/e2e/pod",
     user: "nobody",
@@ -57,12 +60,8 @@ const pod = {
             name: "main",
             resources: { cpus: 0.05, mem: 32 },
             exec: { command: { shell: "exec sleep 86400" } },
-            healthCheck: {
-                exec: { command: { shell: "true" } },
-                intervalSeconds: 5,
-                timeoutSeconds: 4,
-                delaySeconds: 1,
-            },
+            // clusterd refuses a pod's exec checks, as `check` warns.
+            healthCheck: mesosDistribution().flavour === "clusterd" ? undefined : execCheck,
         },
     ],
 };
