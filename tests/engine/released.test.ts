@@ -86,7 +86,8 @@ describe.each(releases)("the lab of $commit", ({ commit, project, zookeeperNodes
     function listChanges(): string[] {
         const { ok, text } = stack.pulumi("preview", "--stack", "lab", "--json");
         expect({ ok, text }).toMatchObject({ ok: true });
-        expect(text).toContain("warning USER_NOBODY");
+        expect(text.includes("warning USER_NOBODY")).toBe(commit !== "a66aec9");
+        expect(text).toContain("warning DEFAULT_KEPT at pools.build.taskOutput");
         expect(text).not.toMatch(/bm[45]: (restarts mesos-agent|drains)/);
         const { steps } = JSON.parse(text.slice(0, text.lastIndexOf("}") + 1)) as Preview;
         return steps

@@ -28,7 +28,7 @@ export const SERVE_FILES =
 export function writeWeb(instances = 4): void {
     write("apps", "web", {
         id: "/e2e/web",
-        cmd: `echo here >index.html; ${SERVE_FILES}`,
+        cmd: `echo here | tee index.html; ${SERVE_FILES}`,
         cpus: 0.05,
         mem: 32,
         instances,
