@@ -69,7 +69,9 @@ const releases = [
 
 const isProgramUpdate = (paths: readonly string[]): boolean =>
     paths.length > 0 &&
-    paths.every((path) => /^files\["\/usr\/local\/lib\/pulumi-mesos\/.+\.(js|py)"\]\.content$/.test(path));
+    paths.every((path) =>
+        /^files\["\/usr\/(local\/lib\/pulumi-mesos|lib\/mesos-\w+)\/.+\.(js|py)"\]\.content$/.test(path),
+    );
 
 describe.each(releases)("the lab of $commit", ({ commit, project, zookeeperNodes, backups = "backups", changes }) => {
     const files = join(RELEASED, commit, "lab");
