@@ -11,7 +11,8 @@ import { declareServices, removeDefinition, removeDefinitions, write } from "./s
 const [FIRST, SECOND, REGISTRY_HOST] = AGENTS;
 const registry = new Registry(REGISTRY_HOST, "site:word", [FIRST]);
 
-onTheLabThroughout({ release: removeDefinitions, remove: () => registry.remove() });
+onTheLabThroughout({ release: removeDefinitions });
+afterAll(() => registry.remove());
 
 function declarePool(fields: object): void {
     declareServices({}, (site) => {

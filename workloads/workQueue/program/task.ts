@@ -188,7 +188,7 @@ export function describeWorkerTask(
                 ...workerArguments(project, size, config, system),
             ],
             user: config.user,
-            environment: { variables: environmentVariables(config, password) as { name: string; value: string }[] },
+            environment: { variables: environmentVariables(config, password) },
         },
         kill_policy: killPolicy(GRACE_SEC),
         labels: {
