@@ -112,6 +112,13 @@ export class MasterConnection {
                 ...headers,
             },
         };
-        return this.protocol === "tls" ? https.request(options) : http.request(options);
+        const request = this.protocol === "tls" ? https.request(options) : http.request(options);
+        // No agent looks after such a connection once its response has ended.
+        if (connect !== undefined)
+            request.once("socket", (socket) => {
+                socket.on("error", () => undefined);
+                request.once("close", () => socket.destroy());
+            });
+        return request;
     }
 }
