@@ -1,8 +1,9 @@
 /** The test task of a rollout, on agents that can run tasks and on one that has only registered. */
-import { connect } from "node:net";
+import { connect, type Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { MastersList } from "../../clients/scheduler";
 import { runTestTask, type TestTask } from "../../clients/scheduler/testTask";
+import { eventually } from "../e2e/support/steps";
 import { Cluster, CREDENTIAL, type Server } from "./cluster";
 
 const cluster = new Cluster();
@@ -17,6 +18,7 @@ afterAll(() => cluster.remove());
 
 async function testAgent(server: Server, changes: Partial<TestTask> = {}, credential = CREDENTIAL) {
     const agent = (await (await fetch(`http://${server.address}/state`)).json()) as TestTask["agent"];
+    const sockets: Socket[] = [];
     const result = await runTestTask(
         {
             masters: new MastersList([master.address]),
@@ -24,12 +26,15 @@ async function testAgent(server: Server, changes: Partial<TestTask> = {}, creden
             // Like a tunnel through a bastion, it is no socket.
             connect(host, port) {
                 const socket = connect({ host, port });
+                sockets.push(socket);
                 return Duplex.from({ readable: socket, writable: socket });
             },
         },
         { agent, roles: ["a", "b"], user: "root", offerTimeoutSec: 30, taskTimeoutSec: 60, ...changes },
     );
     expect(await (await fetch(`http://${master.address}/frameworks`)).json()).toMatchObject({ frameworks: [] });
+    // An open one would keep `reboot` from exiting.
+    await eventually("its connections are closed", () => sockets.every(({ destroyed }) => destroyed) || undefined);
     return result;
 }
 
