@@ -6,9 +6,15 @@ import type { AutoscalerStatus } from "../autoscale/status";
 import type { BackupStatus } from "../report/backups";
 import type { WorkIds } from "../why/declaredWork";
 import type { WorkItem } from "../work/item";
-import type { Restarts } from "./restarts";
 
 export type State = "leader" | "follower" | "serving" | "active" | "drained" | "inactive" | "down" | "unknown";
+
+export interface Restarts {
+    /** Within the last 24 hours. */
+    readonly count: number;
+    /** ISO 8601. */
+    readonly lastAt: string;
+}
 
 export interface Usage {
     readonly used: number;

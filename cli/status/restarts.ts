@@ -3,15 +3,9 @@ import { groupBy } from "../../common/groupBy";
 import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import { findOwner } from "../tasks/owner";
 import type { SiteServers } from "../why/servers";
+import type { Restarts } from "./model";
 
 export const RESTART_HOURS = 24;
-
-export interface Restarts {
-    /** Within the last 24 hours. */
-    readonly count: number;
-    /** ISO 8601. */
-    readonly lastAt: string;
-}
 
 /** The containers of a pod have the same instance and number. */
 function startOf({ id }: JsonObject, step = 0): string {
