@@ -76,7 +76,6 @@ test("shares hold while all compete, services get theirs at once, and the valida
     await up();
     await marathonPassword();
 
-    let built = 0;
     let scaledSec = 0;
     const samples = await sharesDuring(async () => {
         await eventually(
@@ -98,7 +97,6 @@ test("shares hold while all compete, services get theirs at once, and the valida
                 },
                 { timeoutSec: 60 },
             );
-            built++;
         }
         web(3);
         const began = Date.now();
@@ -123,7 +121,9 @@ test("shares hold while all compete, services get theirs at once, and the valida
     tell(
         `shares over ${(samples.at(-1)?.sec ?? 0).toFixed(0)} s: Work Queue ${Math.max(...work)} of ${TOTAL - GUARANTEED} at most, in the middle ${busy.sort((a, b) => a - b)[Math.floor(busy.length / 2)] ?? 0}; services ${Math.min(...services)} to ${Math.max(...services)}; scaled in ${scaledSec.toFixed(1)} s; ${picture}`,
     );
-    expect(built).toBe(3);
+    expect((await askMetronome("/v1/jobs/e2e-build?embed=historySummary")).body).toMatchObject({
+        historySummary: { successCount: 3, failureCount: 0 },
+    });
     // Whatever waits: the guarantee is kept free, and all that is left beside it is used.
     expect(Math.max(...work)).toBeLessThanOrEqual(TOTAL - GUARANTEED + 0.001);
     expect(Math.max(...work)).toBeGreaterThan(TOTAL - GUARANTEED - 2 * WORKER);
