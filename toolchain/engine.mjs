@@ -8,10 +8,10 @@ import { builtDir, ensureBuilt } from "./engine/build.mjs";
 import { environment } from "./engine/environment.mjs";
 import { findInstalled, pulumiHome } from "./engine/installed.mjs";
 import { ensurePlugin, findPlugin } from "./engine/plugins.mjs";
-import { ensureRelease, releaseDir } from "./engine/release.mjs";
-import { plugins } from "./engine/versions.mjs";
+import { ensureRelease, isReleaseBack, releaseDir } from "./engine/release.mjs";
+import { plugins, pulumiVersion } from "./engine/versions.mjs";
 import { stateDir } from "./places.mjs";
-import { Failure, isProgram, main, say } from "./steps.mjs";
+import { Failure, isProgram, main, run, say } from "./steps.mjs";
 
 export { ensureGo, goEnvironment } from "./engine/build.mjs";
 export { environment, findBackend } from "./engine/environment.mjs";
@@ -42,15 +42,29 @@ async function findEngine({ log }) {
   }
   const home = process.env.PULUMI_HOME || ownHome;
   const isBuilt = existsSync(builtDir("engine"));
-  if (mode === "download" || (mode === "auto" && !isBuilt)) {
+  if (mode === "download" || (mode === "auto" && (!isBuilt || existsSync(releaseDir()) || (await isReleaseBack())))) {
     try {
       return { program: join(await ensureRelease({ log }), "bin", "pulumi"), isOfficial: true, home };
     } catch (error) {
       if (mode === "download" || !(error instanceof Failure)) throw error;
-      log(`${error.message}; compiling Pulumi instead, which takes minutes the first time`);
+      log(`${error.message}; ${isBuilt ? "the compiled Pulumi stays in use" : "compiling Pulumi instead, which takes minutes the first time"}`);
     }
   }
   return { program: join(await ensureBuilt("engine", { log }), "bin", "pulumi"), isOfficial: false, home };
+}
+
+/** The engine that the next command would use, in one line. Downloads and builds nothing. */
+export async function describeEngine() {
+  const mode = process.env.PULUMI_MESOS_ENGINE || "auto";
+  const allows = (source) => mode === "auto" || mode === source;
+  const { program } = allows("installed") ? await findInstalled({ log: say }) : {};
+  if (program) {
+    const { stdout } = await run(program, ["version"], { env: { ...process.env, PULUMI_SKIP_UPDATE_CHECK: "true" } });
+    return `Pulumi ${stdout.trim().replace(/^v/, "")}, installed (${program})`;
+  }
+  if (allows("download") && existsSync(releaseDir())) return `Pulumi ${pulumiVersion}, official release (${releaseDir()})`;
+  if (allows("build") && existsSync(builtDir("engine"))) return `Pulumi ${pulumiVersion}, compiled from source (${builtDir("engine")})`;
+  return mode === "auto" ? `none yet; the first run downloads or compiles Pulumi ${pulumiVersion}` : `none yet for PULUMI_MESOS_ENGINE=${mode}`;
 }
 
 /** Prepares plugins for the engine that `ensureEngine` finds. */

@@ -1,8 +1,8 @@
 // The official release of the pinned version, downloaded once into the cache.
-import { existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { withLock } from "../lock.mjs";
-import { cacheDir } from "../places.mjs";
+import { cacheDir, digest } from "../places.mjs";
 import { Failure, run, step } from "../steps.mjs";
 import { fetchFile, fetchText, readMirror } from "./download.mjs";
 import { pulumiVersion } from "./versions.mjs";
@@ -21,9 +21,9 @@ export function findChecksum(text, file) {
 }
 
 /** The first place that answers, and the checksum that it publishes. */
-async function findPlace() {
+async function findPlace(limit) {
   const mirror = readMirror();
-  const ask = async (place) => ({ place, text: await fetchText(`${place}/${checksums}`) });
+  const ask = async (place) => ({ place, text: await fetchText(`${place}/${checksums}`, { limit }) });
   const found = await Promise.any((mirror ? [mirror] : places).map(ask)).catch(({ errors }) => {
     throw new Failure(errors.map(({ message }) => message).join("; "));
   });
@@ -46,6 +46,27 @@ async function download(dir, note) {
   if (stdout.trim().replace(/^v/, "") !== pulumiVersion) throw new Failure(`${place}/${archive} contains version "${stdout.trim()}"`);
 }
 
+const RETRY_AFTER_MS = 24 * 3600_000;
+/** A command that already has an engine waits no longer for a server. */
+const RETRY_ANSWER_MS = 1500;
+
+/** Each mirror has its own record, so that a new one is tried at once. */
+const attemptFile = () => `${releaseDir()}.tried-${digest({ texts: [process.env.PULUMI_MESOS_DOWNLOADS ?? ""] })}`;
+
+/** Whether the release has become available since the last attempt. Asks at most once a day. */
+export async function isReleaseBack() {
+  const triedMs = statSync(attemptFile(), { throwIfNoEntry: false })?.mtimeMs ?? 0;
+  if (Date.now() - triedMs < RETRY_AFTER_MS) return false;
+  try {
+    // This fails in a read-only cache, which could not take the release either.
+    writeFileSync(attemptFile(), "");
+    await findPlace(RETRY_ANSWER_MS);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 /**
  * @returns {Promise<string>} its folder; the programs are in `bin`
  * @throws {Failure} when no server answers or the checksum differs
@@ -56,6 +77,7 @@ export async function ensureRelease({ log }) {
   mkdirSync(dirname(dir), { recursive: true });
   await withLock(`${dir}.lock`, async () => {
     if (existsSync(dir)) return;
+    writeFileSync(attemptFile(), "");
     const work = `${dir}.new`;
     rmSync(work, { recursive: true, force: true });
     mkdirSync(work);

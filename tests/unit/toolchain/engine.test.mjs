@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
-import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
@@ -64,9 +64,9 @@ beforeEach(() => {
 
 /** Runs ensureEngine as on another machine: without the Pulumi, Go and caches of this one. */
 async function findEngine({ dir = mkdtempSync(join(top, "machine-")), bin, ...env } = {}, needed = []) {
-    const program = `import { ensureEngine } from ${JSON.stringify(join(projectDir, "toolchain", "engine.mjs"))};
+    const program = `import { describeEngine, ensureEngine } from ${JSON.stringify(join(projectDir, "toolchain", "engine.mjs"))};
         const { pulumi, env } = await ensureEngine({ needed: ${JSON.stringify(needed)} }).catch(({ message }) => ({ pulumi: message, env: {} }));
-        console.log(JSON.stringify({ pulumi, home: env.PULUMI_HOME }));`;
+        console.log(JSON.stringify({ pulumi, home: env.PULUMI_HOME, described: await describeEngine() }));`;
     const child = spawn(process.execPath, ["--input-type=module", "-e", program], {
         env: {
             PATH: [...(bin ? [bin] : []), "/usr/bin", "/bin"].join(":"),
@@ -110,6 +110,28 @@ describe("without an installed Pulumi", () => {
         assert.match(pulumi, /no compiler in this test/);
     });
 
+    test("a compiled engine gives way to the release, which is tried once a day", async () => {
+        const dir = mkdtempSync(join(top, "machine-"));
+        const engines = join(dir, "cache", "engine");
+        const compiled = join(engines, basename(builtDir("engine")), "bin", "pulumi");
+        writeProgram(compiled, "");
+        const published = files.get(checksums);
+        files.delete(checksums);
+        const offline = await findEngine({ dir });
+        assert.deepEqual([offline.pulumi, offline.log], [compiled, ""]);
+        assert.match(offline.described, /compiled from source/);
+        files.set(checksums, published);
+        assert.equal((await findEngine({ dir })).pulumi, compiled);
+        assert.equal(requests.length, 1);
+        const yesterday = new Date(Date.now() - 25 * 3600_000);
+        for (const name of readdirSync(engines)) utimesSync(join(engines, name), yesterday, yesterday);
+        const online = await findEngine({ dir });
+        assert.match(online.pulumi, /release-/);
+        assert.match(online.described, /official release/);
+        assert.equal((await findEngine({ dir })).pulumi, online.pulumi);
+        assert.equal((await findEngine({ dir, PULUMI_MESOS_ENGINE: "build" })).pulumi, compiled);
+    });
+
     test("an engine that needs a plugin gets the published one from the same server", async () => {
         const { home } = await findEngine({}, ["openstack"]);
         const plugin = findPlugin(home, "openstack");
@@ -138,7 +160,9 @@ describe("an installed Pulumi", () => {
 
     test("is used, and nothing is downloaded", async () => {
         const bin = install("3.250.0");
-        assert.equal((await findEngine({ bin })).pulumi, join(bin, "pulumi"));
+        const { pulumi, described } = await findEngine({ bin });
+        assert.equal(pulumi, join(bin, "pulumi"));
+        assert.equal(described, `Pulumi 3.250.0, installed (${pulumi})`);
         assert.deepEqual(requests, []);
     });
 
