@@ -85,6 +85,6 @@ export function createTree(): Verb {
         commentVerb(),
     ];
     for (const verb of unlisted) root.addCommand(verb, { hidden: true });
-    root.usage("VERB [options]").version(PULUMI_MESOS_VERSION, "--version", "show the version");
+    root.usage("VERB [options]").version(PULUMI_MESOS_VERSION, "--version", "show the version, and which engine runs");
     return root;
 }

@@ -1,4 +1,5 @@
 import type { ParseOptionsResult } from "@commander-js/extra-typings";
+import { exitWithReader } from "../closedPipes";
 import { readArguments } from "../engine/arguments";
 import { clusterOption, cwdOption, kindOption, type OptionsOf, stackOption, Verb } from "../verb";
 
@@ -61,6 +62,7 @@ export function logsVerb() {
             const { runPulumiVerb } = await import("../engine/cli");
             return runPulumiVerb(verb.pulumiArguments);
         }
+        if (options.follow === true) exitWithReader();
         if (name === undefined) return verb.outputHelp();
         const { showLogs } = await import("./command");
         process.exitCode = await showLogs(name, service, options);

@@ -1,4 +1,5 @@
 import { Option } from "@commander-js/extra-typings";
+import { exitWithReader } from "../closedPipes";
 import { clusterOption, type OptionsOf, stackVerb } from "../verb";
 
 const declareStatus = () =>
@@ -25,6 +26,7 @@ export type StatusOptions = OptionsOf<typeof declareStatus>;
 
 export const statusVerb = () =>
     declareStatus().action(async (options) => {
+        if (options.watch !== undefined) exitWithReader();
         const { showStatus } = await import("./cli");
         process.exitCode = await showStatus(options);
     });

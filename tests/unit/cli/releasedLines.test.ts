@@ -280,5 +280,5 @@ test.each([
 });
 
 test.each(["version", "--version", "--version up"])("%s prints the version", async (line) => {
-    expect(await run(line)).toEqual({ status: 0, calls: [], stdout: "1.2.3\n", stderr: "" });
+    expect(await run(line)).toMatchObject({ status: 0, calls: [["engine.describeEngine"]], stdout: "1.2.3\n" });
 });
