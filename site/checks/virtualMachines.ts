@@ -1,7 +1,7 @@
 /** Hosts of kind `openstack`: what they refer to, their addresses and volumes. */
 import { formatPath } from "../fieldPath";
 import { expandRange } from "../hostRanges";
-import { isHostIn, parseCidr } from "../plan/addresses";
+import { addressToNumber, isHostIn, parseCidr } from "../plan/addresses";
 import { type Host, type VirtualMachineEntry, possibleZones } from "../plan/hosts";
 import { isBelow } from "../plan/makeHostSpec";
 import { pairedAddress, resolveFailureDomain, resolveName } from "../plan/openstack";
@@ -133,6 +133,60 @@ function checkNetworkProject(
         });
 }
 
+/** A network that the site creates has no other way in than those that the site declares. */
+function checkPrivateNetwork(
+    { path, entry, members }: MachineGroup,
+    name: string,
+    config: OpenStackConfig,
+    report: Report,
+): void {
+    const network = config.networks[name];
+    if (network === undefined || network.id !== undefined || network.name !== undefined) return;
+    const { floatingIp } = entry;
+    if (floatingIp !== undefined && network.router === undefined)
+        report.addError(
+            "FLOATING_IP_ROUTER",
+            `${path}.floatingIp`,
+            `needs a router, and the network ${name} has none`,
+            {
+                value: floatingIp.pool,
+                fix: `set \`router: {external: ${floatingIp.pool}}\` in ${formatPath(["openstack", "networks", name])}`,
+            },
+        );
+    const direct = members.filter(
+        ({ bastion, connection }) => bastion === undefined && connection.proxyJump === undefined,
+    );
+    // Only a warning: the cloud may route its projects' networks, or ~/.ssh/config may name a proxy.
+    if (floatingIp === undefined && direct.length > 0)
+        report.addWarning(
+            "NETWORK_UNREACHABLE",
+            path,
+            `has no floating IP and no bastion, so SSH may not reach it in the private network ${name}`,
+            {
+                value: abbreviateList(direct.map((host) => host.name)),
+                fix: "give one host a `floatingIp`, and name it in `ssh.bastion`; or set `ssh.proxyJump`",
+            },
+        );
+    const range = parseCidr(network.cidr ?? "");
+    if (range === undefined) return;
+    const gateway = addressToNumber(network.gateway ?? "") ?? range.first + 1;
+    const dhcp = range.first + (gateway === range.first + 1 ? 2 : 1);
+    for (const { address } of members) {
+        const number = addressToNumber(address);
+        if (number !== gateway && number !== dhcp) continue;
+        const owner = number === gateway ? "the gateway" : "Neutron's DHCP port";
+        report.addWarning(
+            "ADDRESS_RESERVED",
+            `${path}.address`,
+            `is usually taken by ${owner} in the network ${name}`,
+            {
+                value: address,
+                fix: "use another address, and leave the network's first four free",
+            },
+        );
+    }
+}
+
 function checkGroup(group: MachineGroup, input: CheckInput, config: OpenStackConfig, report: Report): void {
     const { path, entry, members } = group;
     checkReference("projects", `${path}.project`, entry.project, config, report);
@@ -143,9 +197,11 @@ function checkGroup(group: MachineGroup, input: CheckInput, config: OpenStackCon
     for (const zone of new Set(zones)) checkReference("failureDomains", `${path}.zone`, zone, config, report);
     const networkOf = ({ zone }: Host): string | undefined => resolveFailureDomain(config, zone)?.network;
     for (const network of new Set(members.flatMap((host) => networkOf(host) ?? []))) {
-        const addresses = members.filter((host) => networkOf(host) === network).map(({ address }) => address);
+        const attached = members.filter((host) => networkOf(host) === network);
+        const addresses = attached.map(({ address }) => address);
         checkAddressesInside(`${path}.address`, addresses, network, config, report);
         checkNetworkProject(group, network, config, report);
+        checkPrivateNetwork({ ...group, members: attached }, network, config, report);
     }
     checkExtraNetworks(group, config, report);
     checkDataVolume(group, input, config, report);
