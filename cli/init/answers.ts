@@ -4,7 +4,7 @@ import type { HostSystem } from "./distribution";
 export interface SiteAnswers {
     /** Of the stack and the cluster. */
     readonly name: string;
-    /** Addresses of the hosts for ZooKeeper and the masters: 1, 3 or 5. */
+    /** Addresses of the hosts for ZooKeeper and the masters: 1, 3 or 5; none if they are virtual machines. */
     readonly masters: readonly string[];
     readonly agents: readonly string[];
     readonly user: string;

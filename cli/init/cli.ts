@@ -3,11 +3,18 @@ import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { createInterface } from "node:readline/promises";
+import { CloudApi } from "../../clients/openstack/api";
+import { currentEnvironment } from "../../clients/openstack/cloudFiles";
+import { readCloudSettings } from "../../clients/openstack/credentials";
+import { readOffer } from "../../clients/openstack/offer";
 import { findPulumiProject, type PulumiProject, stackFileOf } from "../../clients/pulumiProject";
 import { quoteForShell } from "../../common/formats/shell";
 import { PROJECT_DIR } from "../../common/project";
+import { parseCidr } from "../../site/plan/addresses";
 import { UsageError } from "../commandLine";
 import { exampleAnswers, type SiteAnswers } from "./answers";
+import { chooseFromCloud } from "./cloudChoice";
+import { renderVirtualParts } from "./cloudStack";
 import { DEFAULT_SYSTEM, type HostSystem, hostSystems, isHostSystem } from "./distribution";
 import { EDITOR_SETTINGS_FILE, editorSettings, explainEditorSettings } from "./editor";
 import { gitignore, projectNameFor, renderPackage, renderProject, renderStack } from "./files";
@@ -49,7 +56,8 @@ async function askForSite(name: string, options: InitOptions): Promise<SiteAnswe
         knownHostsFile: options.hostKeys,
         system: options.system ?? (options.fromHosts === true ? undefined : await askForSystem()),
     };
-    if (![1, 3, 5].includes(answers.masters.length))
+    const hasVirtualMasters = options.cloud !== undefined && answers.masters.length === 0;
+    if (!hasVirtualMasters && ![1, 3, 5].includes(answers.masters.length))
         throw new UsageError(`--masters lists ${answers.masters.length} hosts: a quorum needs 1, 3 or 5`);
     return answers;
 }
@@ -122,6 +130,41 @@ async function readRunningSite(answers: SiteAnswers): Promise<string> {
     return renderProposal(answers, await surveyHosts(answers));
 }
 
+/** Reserved for documentation, so `check` reports it. */
+const EXAMPLE_ADMINS = "203.0.113.0/24";
+
+async function readCloudSite(
+    cloud: string,
+    answers: SiteAnswers,
+    options: InitOptions,
+    folder: string,
+): Promise<string> {
+    const text = options.admins ?? (await ask("Networks from which administrators connect", EXAMPLE_ADMINS));
+    const admins = splitList(text);
+    if (admins.length === 0 || admins.some((cidr) => !/^[\d.]+\/\d+$/.test(cidr) || parseCidr(cidr) === undefined))
+        throw new UsageError(
+            `--admins is "${text}": give networks such as 10.1.2.0/24, or 10.1.2.3/32 for one address`,
+        );
+    const api = new CloudApi(readCloudSettings({ cloud }, { ...currentEnvironment(), cwd: folder }));
+    const choice = chooseFromCloud(await readOffer(api), answers, options);
+    if (text === EXAMPLE_ADMINS)
+        process.stderr.write(
+            `warning: openstack.security.admins is an example; replace ${text} with your own network\n`,
+        );
+    return renderStack(answers, renderVirtualParts(answers, { ...choice, cloud, admins }));
+}
+
+async function proposeStack(answers: SiteAnswers, options: InitOptions, folder: string): Promise<string> {
+    if (options.cloud !== undefined) return readCloudSite(options.cloud, answers, options, folder);
+    return options.fromHosts === true ? readRunningSite(answers) : renderStack(answers);
+}
+
+function checkCloudOptions(name: string | undefined, options: InitOptions): void {
+    if (options.cloud !== undefined && name === undefined) throw new UsageError("--cloud needs a name for the site");
+    const given = (["network", "image", "flavor", "admins"] as const).find((key) => options[key] !== undefined);
+    if (options.cloud === undefined && given !== undefined) throw new UsageError(`--${given} needs --cloud`);
+}
+
 /** Without the package, `npx` would look for its name in the registry. */
 function explainInstall(folder: string): string {
     if (folder === PROJECT_DIR || existsSync(join(folder, "node_modules", "pulumi-mesos"))) return "";
@@ -149,16 +192,19 @@ export async function initSite(name: string | undefined, options: InitOptions): 
         throw new UsageError("--system has no effect with --from-hosts, which keeps the Mesos that is installed");
     if (fromHosts === true && [name, options.masters, options.agents].includes(undefined))
         throw new UsageError("--from-hosts needs a name for the site, --masters and --agents");
+    checkCloudOptions(name, options);
     const start = resolve(cwd ?? ".");
     const project = findPulumiProject(start);
     if (name !== undefined) checkName(name, project);
     const folder = project?.folder ?? start;
-    const answers = name === undefined ? undefined : await askForSite(name, options);
-    const running = answers && fromHosts === true ? await readRunningSite(answers) : undefined;
+    // In a cloud, a site has only those registered hosts that the options name.
+    const given = options.cloud === undefined ? options : { masters: "", agents: "", ...options };
+    const answers = name === undefined ? undefined : await askForSite(name, given);
+    const stack = answers === undefined ? "" : await proposeStack(answers, options, folder);
     const written = [...writeSharedFiles(folder, ci)];
     if (answers !== undefined) {
         written.push(`Pulumi.${answers.name}.yaml`);
-        writeFileSync(join(folder, `Pulumi.${answers.name}.yaml`), running ?? renderStack(answers));
+        writeFileSync(join(folder, `Pulumi.${answers.name}.yaml`), stack);
     }
     process.stdout.write(written.length === 0 ? "all files exist\n" : `wrote ${written.join(", ")}\n`);
     process.stdout.write(explainEditorSettings(folder));

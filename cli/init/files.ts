@@ -35,7 +35,7 @@ export const stackHeader = `# yaml-language-server: $schema=./${PACKAGE}/schema/
 # All fields: ${PACKAGE}/docs/reference.md
 `;
 
-const quote = (text: string): string => JSON.stringify(text);
+export const quote = (text: string): string => JSON.stringify(text);
 
 interface NamedHost {
     readonly name: string;
@@ -46,7 +46,7 @@ const nameHosts = (prefix: string, addresses: readonly string[]): NamedHost[] =>
     addresses.map((address, index) => ({ name: `${prefix}${index + 1}`, address }));
 
 /** `"mesos[1-3]"`, or the single name. */
-const formatGroup = (prefix: string, count: number): string =>
+export const formatGroup = (prefix: string, count: number): string =>
     quote(count === 1 ? `${prefix}1` : `${prefix}[1-${count}]`);
 
 /** The agents' hosts, some of which may also run masters. */
@@ -54,8 +54,7 @@ function renderPool(masters: readonly NamedHost[], workers: readonly NamedHost[]
     if (agents.length === 0) return "";
     const shared = masters.filter(({ address }) => agents.includes(address)).map(({ name }) => quote(name));
     const hosts = [...shared, ...(workers.length === 0 ? [] : [formatGroup("worker", workers.length)])];
-    return `    pools:
-      work:
+    return `      work:
         hosts: [${hosts.join(", ")}]
         # For apps in Docker containers; these are the packages of Debian 12 and Ubuntu:
         # containerizers: [docker, mesos]
@@ -64,16 +63,24 @@ function renderPool(masters: readonly NamedHost[], workers: readonly NamedHost[]
 `;
 }
 
+/** What virtual machines add to a stack file. The texts are whole, indented lines. */
+export interface VirtualParts {
+    readonly section: string;
+    readonly hosts: string;
+    readonly pool: string;
+    readonly masterCount: number;
+    readonly agentCount: number;
+    /** @default - all hosts are reached directly */
+    readonly bastion?: string;
+}
+
+const noMachines: VirtualParts = { section: "", hosts: "", pool: "", masterCount: 0, agentCount: 0 };
+
 /** In the form in which Pulumi writes a stack file, so that \`pulumi config set\` changes nothing else in it. */
-export function renderStack({
-    name,
-    masters,
-    agents,
-    user,
-    privateKeyFile,
-    knownHostsFile,
-    system,
-}: SiteAnswers): string {
+export function renderStack(
+    { name, masters, agents, user, privateKeyFile, knownHostsFile, system }: SiteAnswers,
+    virtual = noMachines,
+): string {
     const masterHosts = nameHosts("mesos", masters);
     const workers = nameHosts(
         "worker",
@@ -82,20 +89,24 @@ export function renderStack({
     const hosts = [...masterHosts, ...workers].map(
         (host) => `      ${host.name}: {kind: bareMetal, address: ${quote(host.address)}}\n`,
     );
-    const members = masterHosts.map((host, index) => `${host.name}: ${index + 1}`).join(", ");
+    const masterCount = masters.length + virtual.masterCount;
+    const agentCount = agents.length + virtual.agentCount;
+    const pools = virtual.pool + renderPool(masterHosts, workers, agents);
+    const members = Array.from({ length: masterCount }, (_, index) => `mesos${index + 1}: ${index + 1}`).join(", ");
     // The default of 20 % is less than one of so few agents.
     const limit =
-        agents.length > 0 && agents.length < 5
-            ? `      recoveryAgentRemovalLimitPercent: ${Math.ceil(100 / agents.length)} # one agent may be away when the leader changes\n`
+        agentCount > 0 && agentCount < 5
+            ? `      recoveryAgentRemovalLimitPercent: ${Math.ceil(100 / agentCount)} # one agent may be away when the leader changes\n`
             : "";
     const knownHosts = knownHostsFile === undefined ? "" : `, knownHostsFile: ${quote(knownHostsFile)}`;
+    const bastion = virtual.bastion === undefined ? "" : `, bastion: ${virtual.bastion}`;
     return `${stackHeader}config:
   pulumi-mesos:site:
     cluster: ${readPlainScalar(name) === name ? name : quote(name)}
-    ssh: {user: ${quote(user)}, privateKeyFile: ${quote(privateKeyFile)}${knownHosts}}
+    ssh: {user: ${quote(user)}, privateKeyFile: ${quote(privateKeyFile)}${knownHosts}${bastion}}
     taskUsers: separate # the tasks of each framework run as a user of their own
-${renderDistribution(system)}    hosts:
-${hosts.join("")}    frameworks: {marathon: {roles: [services]}, metronome: {roles: [jobs]}} # their logins and roles in Mesos
+${renderDistribution(system)}${virtual.section}    hosts:
+${virtual.hosts}${hosts.join("")}    frameworks: {marathon: {roles: [services]}, metronome: {roles: [jobs]}} # their logins and roles in Mesos
     # Marathon runs the apps in the folder apps/, and a load balancer serves them. The two sources below are those of the
     # makers, and were not tried (docs/systems.md). After you remove the #, \`pulumi-mesos pin\` adds their checksums.
     # marathon:
@@ -110,9 +121,9 @@ ${hosts.join("")}    frameworks: {marathon: {roles: [services]}, metronome: {rol
     # jobs: [jobs]
     zookeeper: {members: {${members}}}
     masters:
-      members: [${formatGroup("mesos", masters.length)}]
+      members: [${formatGroup("mesos", masterCount)}]
       registryFetchTimeoutSec: 60 # a new leader that is stuck gives up after this time
-${limit}${renderPool(masterHosts, workers, agents)}`;
+${limit}${pools === "" ? "" : "    pools:\n"}${pools}`;
 }
 
 export const gitignore = "node_modules/\nbackups/\nreports/\nclouds.yaml\nclouds.yml\nsecure.yaml\nsecure.yml\n";

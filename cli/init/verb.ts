@@ -8,11 +8,11 @@ const declareInit = () =>
     new Verb("init", {
         summary: "create the files of a new site",
         description:
-            "Creates the stack file Pulumi.NAME.yaml, and the files that all sites in a folder share: Pulumi.yaml, apps/, jobs/, .gitignore, package.json, and .vscode/settings.json with the schema of apps and jobs. Existing files are not changed. In a terminal it asks for what no option gives.",
+            "Creates the stack file Pulumi.NAME.yaml, and the files that all sites in a folder share: Pulumi.yaml, apps/, jobs/, .gitignore, package.json, and .vscode/settings.json with the schema of apps and jobs. Existing files are not changed. In a terminal it asks for what no option gives. It connects to the hosts of --masters and --agents to show their SSH host keys, unless --host-keys is given, and changes nothing on them.",
         exitStatuses: {
             0: "success",
             2: "wrong usage, or the stack file exists",
-            3: "the hosts could not be read, or a file could not be written",
+            3: "the hosts or the cloud could not be read, or a file could not be written",
         },
     })
         .argument("[NAME]", "the name of the site and its stack; without one, only the shared files are created")
@@ -34,6 +34,19 @@ const declareInit = () =>
             "--from-hosts",
             "read ZooKeeper, masters and agents that already run there, and declare them as they are",
         )
+        .addOption(
+            new Option(
+                "--cloud <NAME>",
+                "log in to this cloud of clouds.yaml, and declare virtual machines there: a pool, and the masters unless --masters is given",
+            ).conflicts("fromHosts"),
+        )
+        .option(
+            "--network <NAME>",
+            "their existing network; default: the only one, or a new one for a site without registered hosts",
+        )
+        .option("--image <NAME>", "their image; default: the newest that is named like --system")
+        .option("--flavor <NAME>", "their flavor; default: the smallest with 2 CPUs and 4 GiB")
+        .option("--admins <LIST>", "the networks that may reach them with SSH, such as 10.1.2.0/24")
         .addOption(
             new Option("--ci <FORGE>", "also create a pipeline that previews every change").choices(
                 Object.keys(pipelines),

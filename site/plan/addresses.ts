@@ -9,7 +9,8 @@ export function addressToNumber(address: string): number | undefined {
     return isIPv4(address) ? address.split(".").reduce((sum, part) => sum * 256 + Number(part), 0) : undefined;
 }
 
-function numberToAddress(number: number): string {
+/** 167772161 → 10.0.0.1 */
+export function numberToAddress(number: number): string {
     return [24, 16, 8, 0].map((shift) => Math.floor(number / 2 ** shift) % 256).join(".");
 }
 
