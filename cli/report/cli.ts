@@ -12,6 +12,7 @@ import { readElasticPools } from "./elasticPools";
 import { findFailures, parsePolicy, type PolicyWord } from "./policy";
 import { postComment } from "./postComment";
 import { renderMarkdown } from "./renderMarkdown";
+import { renderText } from "./renderText";
 import { createReport } from "./report";
 import { readRecordedPreview, runPreview } from "./runPreview";
 import type { Preview } from "./steps";
@@ -66,7 +67,7 @@ function preview(values: ReportOptions, { look }: Settings): Promise<Preview> | 
 
 function writePage(page: string, { markdown, json, comment }: ReportOptions): void {
     if (markdown !== undefined) write(markdown, page);
-    else if (json !== "-" && !comment) write("-", page);
+    else if (json !== "-" && !comment) write("-", process.stdout.isTTY ? renderText(page) : page);
     const summary = process.env["GITHUB_STEP_SUMMARY"];
     if (comment && summary) appendFileSync(summary, page);
 }

@@ -24,7 +24,10 @@ const declareReport = () =>
                 .default("try" as const),
         )
         .addOption(new Option("--json [FILE]", "write the report as JSON; - is standard output").preset("-"))
-        .option("--markdown <FILE>", "write the page to this file; default: standard output")
+        .option(
+            "--markdown <FILE>",
+            "write the page to this file; default: standard output, as plain text in a terminal",
+        )
         .option("--comment", "put the page into the pull or merge request of this pipeline")
         .addOption(
             new Option("--max-bytes <N>", "the longest page").default(String(defaultMaxBytes), String(defaultMaxBytes)),

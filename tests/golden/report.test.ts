@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { type EngineEvent, parseEvents } from "../../cli/report/events";
 import { renderMarkdown } from "../../cli/report/renderMarkdown";
+import { renderText } from "../../cli/report/renderText";
 import { createReport, type Report } from "../../cli/report/report";
 import { readPreview } from "../../cli/report/steps";
 
@@ -17,6 +18,10 @@ const reportFrom = (name: string): Report => createReport(readPreview(readEvents
 
 test.each(["first", "none", "change", "blind", "unreachable", "fault"])("the page of preview %s", (name) => {
     expect(renderMarkdown(reportFrom(name))).toMatchSnapshot();
+});
+
+test("the same in a terminal of 80 columns", () => {
+    expect(renderText(renderMarkdown(reportFrom("change")), { columns: 80, hasColors: false })).toMatchSnapshot();
 });
 
 test("the same as JSON", () => {

@@ -1,0 +1,24 @@
+import fc from "fast-check";
+import { escapeMarkdown, renderCode, renderTable } from "../../../../cli/report/markdownText";
+import { renderText } from "../../../../cli/report/renderText";
+
+const plain = { columns: 200, hasColors: false };
+
+test("any name appears as it is, in lists and tables", () => {
+    const names = fc.stringMatching(/^[a@\\`*_[\]<>|#&-]{1,8}( [a|*]{1,3})?$/);
+    fc.assert(
+        fc.property(names, (name) => {
+            const escaped = escapeMarkdown(name);
+            expect(renderText(`- **${escaped}** ${escaped}`, plain)).toBe(`- ${name} ${name}\n`);
+            expect(renderText(renderTable(["a", "b"], [[escaped, escaped]]), plain)).toContain(`\n${name}  ${name}\n`);
+        }),
+        { seed: 1 },
+    );
+});
+
+test("lines of a file are not read as Markdown, and cannot control the terminal", () => {
+    const page = renderCode(["```", "</details>", "+**a**\u001b[2J"], "diff").join("\n");
+    expect(renderText(page, { ...plain, hasColors: true })).toBe(
+        "  ```\n  </details>\n  \u001b[32m+**a**[2J\u001b[0m\n",
+    );
+});
