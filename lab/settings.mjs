@@ -60,8 +60,10 @@ export function readSettings(env = process.env) {
   const realMesos = readRealMesos(env);
   const dir = env.PULUMI_MESOS_LAB || defaults.dir;
   const net = env.PULUMI_MESOS_LAB_NET || defaults.net;
+  // The labs of the hybrid site and of the tests take their networks from variables of their own.
+  const netVariable = env.PULUMI_MESOS_LAB_NET_FROM || "PULUMI_MESOS_LAB_NET";
   if (!/^(\d{1,3}\.){2}\d{1,3}$/.test(net))
-    throw new Failure(`PULUMI_MESOS_LAB_NET is "${net}": must be the first three numbers of a /24 network, like 10.213.0`);
+    throw new Failure(`${netVariable} is "${net}": must be the first three numbers of a /24 network, like 10.213.0`);
   const prefix = env.PULUMI_MESOS_LAB_PREFIX || defaults.prefix;
   // "vb-NAME" is a network interface: 15 characters at most.
   if (!/^[a-z]{1,9}$/.test(prefix))
@@ -69,6 +71,7 @@ export function readSettings(env = process.env) {
   return {
     dir,
     net,
+    netVariable,
     prefix,
     bridge: env.PULUMI_MESOS_LAB_BRIDGE || "br-mesoslab",
     gateway: `${net}.1`,
@@ -97,6 +100,7 @@ export function hybridEnv(env = process.env) {
   return {
     PULUMI_MESOS_LAB: given("") || "/var/lib/pulumi-mesos/hybrid",
     PULUMI_MESOS_LAB_NET: given("_NET") || "10.214.0",
+    PULUMI_MESOS_LAB_NET_FROM: "PULUMI_MESOS_HYBRID_NET",
     PULUMI_MESOS_LAB_BRIDGE: given("_BRIDGE") || "br-hybrid",
     PULUMI_MESOS_LAB_PORT: given("_PORT") || "8214",
     PULUMI_MESOS_LAB_PREFIX: given("_PREFIX") || "hy",
@@ -138,6 +142,7 @@ export function readOpenstackSettings(env = process.env) {
   return {
     dir,
     net,
+    netVariable: "PULUMI_MESOS_OPENSTACK_NET",
     prefix,
     virt,
     region: "RegionOne",

@@ -7,13 +7,18 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { livePid } from "../../toolchain/processes.mjs";
 import { Failure, run, say } from "../../toolchain/steps.mjs";
 
+/** This machine's IPv4 addresses, also those of interfaces that are down. */
+export const listInterfaces = async () => JSON.parse((await run("ip", ["-j", "-4", "addr", "show"])).stdout);
+
+/** @throws {Failure} when another interface than the lab's bridge is in the lab's network */
+export function checkNetworkFree({ net, bridge, netVariable }, interfaces) {
+  const other = interfaces.find(({ ifname, addr_info: addresses }) => ifname !== bridge && addresses.some((a) => a.local?.startsWith(`${net}.`)));
+  if (other) throw new Failure(`the network ${net}.0/24 is in use on ${other.ifname}: set ${netVariable} to the first three numbers of a free one`);
+}
+
 export async function ensureNetwork(settings) {
   const ip = (...args) => run("ip", args);
-  const { stdout } = await ip("-j", "-4", "addr", "show");
-  for (const { ifname, addr_info: addresses } of JSON.parse(stdout)) {
-    if (ifname !== settings.bridge && addresses.some((a) => a.local?.startsWith(`${settings.net}.`)))
-      throw new Failure(`the network ${settings.net}.0/24 is in use on ${ifname}: set PULUMI_MESOS_LAB_NET to a free one`);
-  }
+  checkNetworkFree(settings, await listInterfaces());
   if (!existsSync(`/sys/class/net/${settings.bridge}`))
     await ip("link", "add", settings.bridge, "type", "bridge", "stp_state", "0", "forward_delay", "0");
   await ip("addr", "replace", `${settings.gateway}/24`, "dev", settings.bridge);
@@ -30,10 +35,18 @@ export function ensureWatches({ file, least } = watches) {
 
 export const serverPid = (settings) => livePid(join(settings.dir, "server.pid"), "http.server", settings.repository);
 
-export async function ensureServer(settings) {
+/** With HTTP/1.1, apt keeps its connection. `python3 -m http.server` has an option for that only from Python 3.11 on. */
+const serverProgram = [
+  "import functools, http.server, sys",
+  "handler = http.server.SimpleHTTPRequestHandler",
+  "handler.protocol_version = 'HTTP/1.1'",
+  "http.server.ThreadingHTTPServer((sys.argv[1], int(sys.argv[2])), functools.partial(handler, directory=sys.argv[3])).serve_forever()",
+].join("; ");
+
+export async function ensureServer(settings, python = "/usr/bin/python3") {
   if (serverPid(settings)) return;
-  const args = ["-m", "http.server", "--protocol", "HTTP/1.1", "--bind", settings.gateway, "--directory", settings.repository, String(settings.port)];
-  startBackground("/usr/bin/python3", args, { pidFile: join(settings.dir, "server.pid"), logFile: join(settings.logs, "server.log") });
+  const args = ["-c", serverProgram, settings.gateway, String(settings.port), settings.repository];
+  startBackground(python, args, { pidFile: join(settings.dir, "server.pid"), logFile: join(settings.logs, "server.log") });
   for (let i = 0; i < 100; i++) {
     if (await isListening(settings.gateway, settings.port)) return;
     if (i > 5 && !serverPid(settings)) break;

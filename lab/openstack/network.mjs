@@ -3,6 +3,7 @@
 import { existsSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Failure, run } from "../../toolchain/steps.mjs";
+import { checkNetworkFree } from "../hosts/network.mjs";
 
 const ip = (...args) => run("ip", args);
 const linkExists = (name) => existsSync(`/sys/class/net/${name}`);
@@ -10,13 +11,17 @@ const linkExists = (name) => existsSync(`/sys/class/net/${name}`);
 /** Interfaces of the second and further compute hosts: for their own address, and for the provider network. */
 export const cables = (settings, { number }) => ({ own: `${settings.prefix}-${number}-own`, port: `${settings.prefix}-${number}-port` });
 
+/** @throws {Failure} when the provider network or that of the registered hosts is taken */
+export function checkNetworks(settings, hosts, interfaces) {
+  if (settings.net === hosts.net)
+    throw new Failure(`${settings.netVariable} and ${hosts.netVariable} are both ${hosts.net}: set one of them to another network`);
+  // Neutron's own bridges may have addresses of the provider network.
+  checkNetworkFree(settings, interfaces.filter(({ ifname }) => !ifname.startsWith("brq")));
+  checkNetworkFree(hosts, interfaces);
+}
+
 export async function ensureNetwork(settings) {
   const { bridge, prefix, gateway, net } = settings;
-  const { stdout } = await ip("-j", "-4", "addr", "show");
-  for (const { ifname, addr_info: addresses } of JSON.parse(stdout)) {
-    if (ifname !== bridge && !ifname.startsWith("brq") && addresses.some((a) => a.local?.startsWith(`${net}.`)))
-      throw new Failure(`the network ${net}.0/24 is in use on ${ifname}: set PULUMI_MESOS_OPENSTACK_NET to a free one`);
-  }
   if (!linkExists(bridge)) {
     await ip("link", "add", bridge, "type", "bridge", "stp_state", "0", "forward_delay", "0");
     // A bridge without its own MAC address takes the lowest one of its ports, which changes with them.

@@ -5,12 +5,13 @@ import { ensurePackages } from "../../toolchain/debian.mjs";
 import { digest } from "../../toolchain/places.mjs";
 import { run, step } from "../../toolchain/steps.mjs";
 import { outerPackages, prepareShared } from "../hosts.mjs";
+import { listInterfaces } from "../hosts/network.mjs";
 import { mesosBuildPackages } from "../mesos.mjs";
 import { apiUrls, cloudScript, runCloudScript, waitForApi } from "./api.mjs";
 import { cloudsYaml, databases, endpoints, libvirtdConfig, makeConfig, qemuConfig, serviceUsers } from "./config.mjs";
 import { control, foundation, namespaces, onHost, placesOf } from "./control-plane.mjs";
 import { ensureGuests } from "./guests.mjs";
-import { connectHost, ensureNetwork } from "./network.mjs";
+import { checkNetworks, connectHost, ensureNetwork } from "./network.mjs";
 import { ensureCloudPackages } from "./packages.mjs";
 import { pidOf, ready, serviceEnv, start, stop } from "./services.mjs";
 import { clearMark, isDone, markDone, readSecret, writeIfChanged } from "./storedState.mjs";
@@ -21,6 +22,8 @@ import { chooseVirtualisation } from "./virtualisation.mjs";
  * @returns {Promise<number>} how many services had to be started
  */
 export async function startCloud(settings, hosts, { log }) {
+  await ensurePackages(outerPackages.filter(({ command }) => command === "ip"), { log });
+  checkNetworks(settings, hosts, await listInterfaces());
   await ensurePackages([...outerPackages, ...mesosBuildPackages], { log });
   // The Debian tree and the disks of the instances take longest and are needed last, so they are built in parallel.
   const shared = prepareShared(hosts, { log });

@@ -1,12 +1,22 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
+import { once } from "node:events";
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { createServer, get } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { upgradeCommand } from "../../../lab/hosts.mjs";
 import { linkOf } from "../../../lab/hosts/inventory.mjs";
-import { addressOf, localizeText, readSettings } from "../../../lab/settings.mjs";
+import { ensureServer, serverPid } from "../../../lab/hosts/network.mjs";
+import { checkNetworks } from "../../../lab/openstack/network.mjs";
+import {
+    addressOf,
+    localizeText,
+    readHybridSettings,
+    readOpenstackSettings,
+    readSettings,
+} from "../../../lab/settings.mjs";
 import { problemsOf, statusTable } from "../../../lab/status.mjs";
 import { hostTest } from "./hostTest.mjs";
 
@@ -121,4 +131,34 @@ hostTest("bash")("a host gets this checkout's programs where it has others of th
         ["update -qq", "install -y -qq --allow-downgrades other=1.0+2"],
     ]);
     rmSync(bin, { recursive: true });
+});
+
+test("a taken network of the cloud's lab is refused with the variable that moves it", () => {
+    const check = (ifname, local, env = {}) =>
+        checkNetworks(readOpenstackSettings(env), readHybridSettings(env), [{ ifname, addr_info: [{ local }] }]);
+    assert.throws(() => check("eth1", "10.214.0.1"), /in use on eth1: set PULUMI_MESOS_HYBRID_NET /);
+    assert.throws(() => check("eth1", "10.77.0.9"), /in use on eth1: set PULUMI_MESOS_OPENSTACK_NET /);
+    assert.throws(() => check("lo", "127.0.0.1", { PULUMI_MESOS_HYBRID_NET: "10.77.0" }), /are both 10.77.0/);
+    assert.throws(() => check("lo", "127.0.0.1", { PULUMI_MESOS_HYBRID_NET: "10" }), /PULUMI_MESOS_HYBRID_NET is "10"/);
+    check("eth1", "10.214.0.1", { PULUMI_MESOS_HYBRID_NET: "10.99.0" });
+    check("br-hybrid", "10.214.0.1");
+    check("brq0123", "10.77.0.1");
+});
+
+hostTest("python3")("the package server speaks HTTP/1.1, and is found again", async () => {
+    const dir = mkdtempSync(join(tmpdir(), "pulumi-mesos-server-"));
+    const probe = createServer();
+    await once(probe.listen(0, "127.0.0.1"), "listening");
+    const settings = { dir, logs: dir, repository: dir, gateway: "127.0.0.1", port: probe.address().port };
+    await once(probe.close(), "close");
+    writeFileSync(join(dir, "Packages"), "");
+    await ensureServer(settings, "python3");
+    try {
+        const [response] = await once(get(`http://127.0.0.1:${settings.port}/Packages`), "response");
+        response.resume();
+        assert.deepEqual([response.statusCode, response.httpVersion], [200, "1.1"]);
+    } finally {
+        process.kill(serverPid(settings));
+        rmSync(dir, { recursive: true });
+    }
 });
