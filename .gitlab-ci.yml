@@ -18,8 +18,8 @@ check:
         paths: [.cache/pulumi-mesos]
     script:
         - npm ci --ignore-scripts
-        - npm test -- check fast
-        - PULUMI_MESOS_ENGINE=auto npm test -- package
+        - npm run test:all -- check fast
+        - PULUMI_MESOS_ENGINE=auto npm run test:all -- package
 
 # A page for each stack in every merge request: what merging would do. docs/pipeline.md says what to set.
 # It only reads: nothing here may change a host, an app or the state.

@@ -1,4 +1,4 @@
-// Runs every tier except the long ones, the cheapest first: npm test. With arguments, only those tiers: node tests/run.mjs engine e2e.
+// npm test runs the tier `fast`, and npm run test:all every tier except the long ones. With arguments, both run only those tiers.
 // A tier that cannot run here is reported as skipped, with the reason; the others run even if one fails.
 // All options: npm test -- --help
 import { checkNode, ensureModules } from "../toolchain/project.mjs";

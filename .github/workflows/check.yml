@@ -24,11 +24,28 @@ jobs:
                   path: ~/.cache/pulumi-mesos
                   key: check-${{ runner.os }}-${{ hashFiles('toolchain/**', 'package-lock.json') }}
             - run: npm ci --ignore-scripts
-            - run: npm test -- check fast
+            - run: npm run test:all -- check fast
             # Without hosts: the runner's user is not root.
-            - run: npm test -- package
+            - run: npm run test:all -- package
               env:
                   PULUMI_MESOS_ENGINE: auto
+    engine:
+        runs-on: ubuntu-24.04
+        timeout-minutes: 60
+        steps:
+            - uses: actions/checkout@v7
+              with:
+                  persist-credentials: false
+                  fetch-depth: 0
+            - uses: actions/setup-node@v7
+              with:
+                  node-version: 24
+                  cache: npm
+            - uses: actions/cache@v6
+              with:
+                  path: ~/.cache/pulumi-mesos
+                  key: built-${{ runner.os }}-${{ hashFiles('toolchain/**', 'package-lock.json') }}
+            - run: npm run test:all -- toolchain engine
     # The oldest and the newest Node.js that package.json accepts, and macOS. ESLint needs Node.js 20.19, so `check` is not run here.
     fast:
         strategy:
@@ -48,6 +65,4 @@ jobs:
               with:
                   node-version: ${{ matrix.node }}
                   cache: npm
-            - run: npm ci --ignore-scripts
-            - run: npm run build
-            - run: npm test -- fast
+            - run: npm test

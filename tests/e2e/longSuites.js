@@ -1,5 +1,5 @@
 /**
- * Suites of the tier `long`, which `npm test` leaves out (`node tests/run.mjs long`), each with its reason. What a site goes through
+ * Suites of the tier `long`, which `npm run test:all` leaves out (`node tests/run.mjs long`), each with its reason. What a site goes through
  * in ordinary days is in `life` and `security`.
  */
 module.exports = {

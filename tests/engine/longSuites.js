@@ -1,4 +1,4 @@
-/** Suites of the tier `engine-long`, which `npm test` leaves out (`node tests/run.mjs engine-long`), each with its reason. */
+/** Suites of the tier `engine-long`, which `npm run test:all` leaves out (`node tests/run.mjs engine-long`), each with its reason. */
 module.exports = {
     components: "several whole sites; the graph tests have the same components without an engine",
     deadHosts: "dozens of runs; `life` has a dead agent on real hosts",

@@ -1,5 +1,5 @@
 /**
- * Suites of the tier `openstack-long`, which `npm test` leaves out (`node tests/run.mjs openstack-long`), each with its reason.
+ * Suites of the tier `openstack-long`, which `npm run test:all` leaves out (`node tests/run.mjs openstack-long`), each with its reason.
  */
 module.exports = {
     elastic: "a pool grows and shrinks by itself, which is mostly waiting",

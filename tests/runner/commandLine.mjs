@@ -4,6 +4,8 @@ import { parseArgs } from "node:util";
 /**
  * @typedef {object} Wish
  * @property {string[]} tiers empty: the default tiers
+ * @property {boolean} [all] `npm run test:all`
+ * @property {string[]} [except] tiers
  * @property {string} [since] a git revision
  * @property {import("./parts.mjs").Share} [share]
  * @property {boolean} [resume]
@@ -18,15 +20,17 @@ export function describeUsage(tiers) {
     const lines = Object.entries(tiers).map(
         ([name, { what, asked }]) => `  ${name.padEnd(width)}  ${what}${asked ? "; only if named" : ""}`,
     );
-    return `usage: npm test -- [TIER …] [--since REV] [--share N/COUNT] [--resume] [--list] [--limit MINUTES]
+    return `usage: npm test -- [TIER …] [OPTION …]           default: fast, which needs only Node.js
+       npm run test:all -- [TIER …] [OPTION …]   default: the tiers from check to e2e; fails if a suite is left out
 
 ${lines.join("\n")}
 
+  --except TIER    not this tier; can be repeated
   --since REV      only suites affected by changes since this git revision, including uncommitted ones
   --share N/COUNT  only this share of each tier's suites, for example 2/5
   --resume         leave out the suites that have passed on this machine, with the same code
   --list           print the suites that would run, one per line, and exit
-  --limit MINUTES  leave out suites that have not started by then (default: 55 under CI, otherwise none)`;
+  --limit MINUTES  leave out suites that have not started by then (default: 70 under CI, otherwise none)`;
 }
 
 /**
@@ -41,6 +45,8 @@ export function readCommandLine(args, known) {
             args,
             allowPositionals: true,
             options: {
+                all: { type: "boolean" },
+                except: { type: "string", multiple: true },
                 since: { type: "string" },
                 share: { type: "string" },
                 resume: { type: "boolean" },
@@ -54,7 +60,7 @@ export function readCommandLine(args, known) {
         return { error: `${error.message.split(/\.\s/)[0]}; npm test -- --help lists the options` };
     }
     const { values, positionals: tiers } = read;
-    const unknown = tiers.filter((name) => !known.includes(name));
+    const unknown = [...tiers, ...(values.except ?? [])].filter((name) => !known.includes(name));
     if (unknown.length > 0) return { error: `no such tier: ${unknown.join(", ")}; there are ${known.join(", ")}` };
     const limit = values.limit === undefined ? undefined : Number(values.limit);
     if (limit !== undefined && !(values.limit.trim() !== "" && limit >= 0 && limit < Infinity)) {
@@ -70,4 +76,15 @@ export function readCommandLine(args, known) {
         return { error: `--share ${values.share}: give its number and the number of shares, for example --share 2/5` };
     }
     return { ...values, limit, tiers, share: number && { number, count } };
+}
+
+/**
+ * @param {Wish} wish
+ * @param {Record<string, {asked?: boolean}>} known
+ * @returns {string[]} the names of the tiers to run, in the order of the table
+ */
+export function chooseTiers({ tiers, all, except = [] }, known) {
+    const isDefault = (name) => (all ? !known[name].asked : name === "fast");
+    const isWanted = (name) => (tiers.length > 0 ? tiers.includes(name) : isDefault(name));
+    return Object.keys(known).filter((name) => isWanted(name) && !except.includes(name));
 }

@@ -1,9 +1,9 @@
 /**
- * Under CI, suites that have not started this long after `npm test` did are left out, so that a slow machine still delivers results
- * before the CI system ends the job, after 90 minutes. Suites that have started run to their end, which can take half an hour on such a
- * machine. This is a CommonJS module because jest's runner needs it.
+ * Under CI, suites that have not started this long after the run did are left out, so that a slow machine still delivers results before
+ * the CI system ends the job, after 90 minutes. That fails `npm run test:all`, so the limit is more than twice its usual time. Suites that
+ * have started run to their end. This is a CommonJS module because jest's runner needs it.
  */
-const CI_MINUTES = 55;
+const CI_MINUTES = 70;
 
 /** Tells child processes the limit, in milliseconds since 1970. */
 const VARIABLE = "PULUMI_MESOS_TESTS_BEGIN_UNTIL";

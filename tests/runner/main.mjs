@@ -4,14 +4,14 @@ import { closeSync, mkdirSync, openSync } from "node:fs";
 import { join } from "node:path";
 import { cacheDir, projectDir } from "../../toolchain/places.mjs";
 import { Failure, say, tail } from "../../toolchain/steps.mjs";
-import { describeUsage, readCommandLine } from "./commandLine.mjs";
+import { chooseTiers, describeUsage, readCommandLine } from "./commandLine.mjs";
 import { isLimitOver, minutesFor, setLimit } from "./limit.js";
 import { RECORD_VARIABLE } from "./limitedRunner.js";
 import { identifyCode, readPassed, recordOf, takeShare } from "./parts.mjs";
-import { countResults, countSuites, describeResults, describeTier } from "./report.mjs";
+import { countResults, countSuites, describeGaps, describeResults, describeTier, largerCommand } from "./report.mjs";
 import { describeReason } from "./select.mjs";
 import { selectSince } from "./since.mjs";
-import { joinOutcomes, outcome } from "./suites.mjs";
+import { joinOutcomes, outcome, withVariables } from "./suites.mjs";
 import { tiers as allTiers } from "./tiers.mjs";
 import { countUnsteady } from "./unsteady.mjs";
 
@@ -73,13 +73,13 @@ function startParts({ parts, atOnce = false, around = (_run, work) => work() }, 
         .filter(({ suites }) => suites?.length !== 0)
         .map(
             ({ part, suites }) =>
-                () =>
-                    part.start(run, suites),
+                (env) =>
+                    part.start(withVariables(run, env), suites),
         );
-    return around(run, async () => {
-        if (atOnce) return joinOutcomes(await Promise.all(starts.map((start) => start())));
+    return around(run, async (env) => {
+        if (atOnce) return joinOutcomes(await Promise.all(starts.map((start) => start(env))));
         const outcomes = [];
-        for (const start of starts) outcomes.push(await start());
+        for (const start of starts) outcomes.push(await start(env));
         return joinOutcomes(outcomes);
     });
 }
@@ -96,12 +96,12 @@ async function runTier(name, tier, choice, log) {
         say(`tier ${name} (${tier.what}): skipped: ${reason}`);
         return { name, state: "skipped", outcome: ended };
     };
-    const reason = tier.skip?.();
-    if (reason !== undefined) return skip(reason);
     const { affected, share, resume, code } = choice;
     const wanted = affected || share || resume ? await listWanted(name, tier, choice) : undefined;
     if (wanted?.every((suites) => suites.length === 0))
         return skip(`nothing to do, ${share || resume ? "no suite is left" : "the changes do not affect it"}`);
+    const obstacle = tier.skip?.();
+    if (obstacle !== undefined) return { ...skip(obstacle), obstacle };
     const listAll = async () => (wanted ?? (await listWanted(name, tier))).flat();
     if (isLimitOver()) {
         const leftOut = await listAll();
@@ -173,8 +173,7 @@ export async function runTests(args) {
         console.log(describeUsage(allTiers));
         return 0;
     }
-    const isWanted = ([name, { asked = false }]) => (wish.tiers.length > 0 ? wish.tiers.includes(name) : !asked);
-    const tiers = Object.fromEntries(Object.entries(allTiers).filter(isWanted));
+    const tiers = Object.fromEntries(chooseTiers(wish, allTiers).map((name) => [name, allTiers[name]]));
     const limit = wish.limit ?? minutesFor(process.env);
     setLimit(limit, performance.timeOrigin);
     const since = wish.since === undefined ? undefined : await selectSince(wish.since, allTiers);
@@ -193,6 +192,9 @@ export async function runTests(args) {
     const unsteady = results.flatMap(({ outcome }) => outcome.unsteady);
     const counts = unsteady.length > 0 ? countUnsteady(unsteady) : {};
     for (const line of describeResults(results, counts, limit)) say(line);
+    const gaps = wish.all ? describeGaps(results) : [];
+    for (const line of gaps) say(line);
+    if (!wish.all && wish.tiers.length === 0) console.log(largerCommand);
     console.log(countResults(results));
-    return results.some(({ state }) => state === "failed") ? 1 : 0;
+    return gaps.length > 0 || results.some(({ state }) => state === "failed") ? 1 : 0;
 }

@@ -5,6 +5,7 @@
  * @property {string} name of the tier
  * @property {"passed" | "failed" | "skipped"} state
  * @property {import("./suites.mjs").Outcome} outcome
+ * @property {string} [obstacle] why the tier cannot run on this machine
  */
 
 export const countSuites = (suites) => `${suites.length} ${suites.length === 1 ? "suite" : "suites"}`;
@@ -52,6 +53,19 @@ export function describeResults(results, counts, limit) {
         `tiers passed: ${named("passed")}; failed: ${named("failed")}; skipped: ${named("skipped")}`,
     ];
 }
+
+/** Why `npm run test:all` fails although no test has: one line for each tier that has not run completely. @param {Result[]} results */
+export const describeGaps = (results) =>
+    results.flatMap(({ name, obstacle, outcome: { leftOut } }) => {
+        if (obstacle !== undefined)
+            return `INCOMPLETE: ${name} has not run: ${obstacle}; to do without it, add --except ${name}`;
+        return leftOut.length === 0
+            ? []
+            : `INCOMPLETE: ${countSuites(leftOut)} of ${name} left out; --resume continues`;
+    });
+
+export const largerCommand = `npm run test:all adds lint and types, the real Pulumi engine, real servers, and a site's whole life on lab hosts.
+It takes half an hour, needs root on Debian or Ubuntu, and installs packages such as HAProxy, Chromium and a JDK.`;
 
 /** The last line. Programs read it, so its format must not change. @param {Result[]} results */
 export function countResults(results) {

@@ -40,6 +40,16 @@ export const joinOutcomes = (outcomes) => ({
     skipped: outcomes.flatMap(({ skipped }) => skipped),
 });
 
+/**
+ * @param {Run} run
+ * @param {NodeJS.ProcessEnv} [variables] for all of its programs; undefined unsets one
+ * @returns {Run}
+ */
+export const withVariables =
+    (run, variables) =>
+    (command, args, options = {}) =>
+        run(command, args, { ...options, env: { ...(options.env ?? process.env), ...variables } });
+
 const jest = join(projectDir, "node_modules", "jest", "bin", "jest.js");
 const limitedRunner = join(projectDir, "tests", "runner", "limitedRunner.js");
 const toName = (path) => relative(projectDir, path);

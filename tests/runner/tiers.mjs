@@ -6,7 +6,8 @@ import { explainNoLab, hasCgroupV1 } from "../../lab/machine.mjs";
 import { readSettings } from "../../lab/settings.mjs";
 import { ensurePackages, javaPackages, missing } from "../../toolchain/debian.mjs";
 import { ensureGo, goEnvironment } from "../../toolchain/engine.mjs";
-import { projectDir } from "../../toolchain/places.mjs";
+import { cacheDir, projectDir } from "../../toolchain/places.mjs";
+import { ensureBundle } from "../../toolchain/project.mjs";
 import { loadEngineRunner } from "../../toolchain/pulumi.mjs";
 import { say } from "../../toolchain/steps.mjs";
 import { ensureSshd, explainNoPython36, preparePython36 } from "./conda.mjs";
@@ -23,7 +24,7 @@ import { commandSuite, jestSuites, nodeSuites, outcome } from "./suites.mjs";
  * @property {boolean} [asked] runs only when it is named
  * @property {boolean} [always] with `--since`, runs after any change
  * @property {() => string | undefined} [skip] the reason if it cannot run here
- * @property {(run: Run, work: () => Promise<Outcome>) => Promise<Outcome>} [around] sets up and removes what the suites need
+ * @property {(run: Run, work: (variables?: NodeJS.ProcessEnv) => Promise<Outcome>) => Promise<Outcome>} [around] sets up and removes what the suites need
  * @property {string} [beside] another tier to run at the same time; the output of this one goes to a log file
  */
 
@@ -158,6 +159,12 @@ const onPython36 = (part) => ({
     },
 });
 
+/** Some suites start the command, which must not see the user's stacks. */
+async function withBundle(run, work) {
+    await ensureBundle();
+    return work({ PULUMI_MESOS_STATE: join(cacheDir(), "test-state") });
+}
+
 async function withEngine(run, work) {
     const { preparePulumi } = await loadEngineRunner();
     await preparePulumi();
@@ -192,8 +199,12 @@ export const tiers = {
         parts: [commandSuite("npm run check", [], (run) => run("npm", ["run", "-s", "check"]))],
     },
     fast: {
-        what: "unit, golden and graph tests",
-        parts: [nodeSuites("tests/unit/toolchain"), jestSuites({ config: "jest.config.js" })],
+        what: "unit, golden, graph and contract tests",
+        parts: [
+            nodeSuites("tests/unit/toolchain"),
+            jestSuites({ config: "jest.config.js", args: [`--cacheDirectory=${join(cacheDir(), "jest")}`] }),
+        ],
+        around: withBundle,
         atOnce: true,
     },
     processes: {

@@ -53,7 +53,7 @@ describe("the command line", () => {
 
 test("the time limit applies under CI only, and is passed on in the environment", () => {
     const minutes = [{}, { CI: "" }, { CI: "false" }, { CI: "true" }, { CI: "1" }].map(limits.minutesFor);
-    assert.deepEqual(minutes, [undefined, undefined, undefined, 55, 55]);
+    assert.deepEqual(minutes, [undefined, undefined, undefined, 70, 70]);
     const env = {};
     limits.setLimit(10, Date.now() - 9 * 60_000, env);
     assert.equal(limits.isLimitOver(env), false);

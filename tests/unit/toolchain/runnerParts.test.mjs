@@ -1,15 +1,18 @@
 // A tier in parts: shares, resumed runs, and the tests that were skipped.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
+import { parse } from "yaml";
 import { projectDir } from "../../../toolchain/places.mjs";
+import { chooseTiers, readCommandLine } from "../../runner/commandLine.mjs";
 import { runTiers } from "../../runner/main.mjs";
 import { identifyCode, takeShare } from "../../runner/parts.mjs";
-import { describeResults } from "../../runner/report.mjs";
-import { jestSuites } from "../../runner/suites.mjs";
+import { describeGaps, describeResults } from "../../runner/report.mjs";
+import { commandSuite, jestSuites, outcome } from "../../runner/suites.mjs";
+import { tiers as allTiers } from "../../runner/tiers.mjs";
 
 const dir = mkdtempSync(join(tmpdir(), "pulumi-mesos-parts-"));
 process.env.PULUMI_MESOS_CACHE = join(dir, "cache");
@@ -52,4 +55,50 @@ test("a resumed run repeats only what has not passed, and skipped tests are name
     assert.match(await run("one"), /skipped tests:\n.*good.test.js: needs a tool\nfailed:\n.*bad.test.js/);
     assert.match(await run("one"), /^failed:\n.*bad.test.js/);
     assert.match(await run("another"), /good.test.js/);
+});
+
+/** The tiers that the test commands of a script run. */
+const tiersOf = (script) =>
+    [...script.matchAll(/^npm (?:test|run test:(all))(?: -- ([^|\n]*))?/gm)].flatMap(([, all, rest = ""]) => {
+        const args = [all && "--all", ...rest.split(" ")].filter(Boolean);
+        return chooseTiers(readCommandLine(args, Object.keys(allTiers)), allTiers);
+    });
+
+test("npm test runs the fast tier, and CI each tier of test:all once", () => {
+    assert.deepEqual(tiersOf("npm test"), ["fast"]);
+    assert.deepEqual(tiersOf("npm test -- long check"), ["check", "long"]);
+    const all = tiersOf("npm run test:all");
+    assert.deepEqual([all[0], all.at(-1)], ["check", "e2e"]);
+    assert.deepEqual(tiersOf(readFileSync(join(projectDir, ".ci/run"), "utf8")).sort(), all.sort());
+});
+
+test("every tier is in a workflow", () => {
+    const commands = [".github/workflows/check.yml", ".github/workflows/long.yml"]
+        .flatMap((file) => Object.values(parse(readFileSync(join(projectDir, file), "utf8")).jobs))
+        .flatMap(({ steps, strategy }) =>
+            (strategy?.matrix.part ?? [""]).flatMap((part) =>
+                steps.map(({ run = "" }) => run.replace("${{ matrix.part }}", part)),
+            ),
+        );
+    assert.deepEqual(new Set(tiersOf(commands.join("\n"))), new Set(Object.keys(allTiers)));
+});
+
+test("a run is incomplete without a tier or a suite, unless the changes do not affect it", async () => {
+    const part = (name) => ({ list: async () => [name], start: async () => outcome({ leftOut: [name] }) });
+    const tiers = {
+        late: { parts: [part("a")] },
+        hosts: { parts: [part("b")], skip: () => "needs root" },
+        unaffected: { parts: [part("c")], skip: () => "needs root" },
+    };
+    assert.deepEqual(describeGaps(await runTiers(tiers, { affected: new Set("ab") })), [
+        "INCOMPLETE: 1 suite of late left out; --resume continues",
+        "INCOMPLETE: hosts has not run: needs root; to do without it, add --except hosts",
+    ]);
+});
+
+test("a tier's set-up sets and unsets variables of its suites", async () => {
+    const parts = [commandSuite("variables", [], (run) => run("sh", ["-c", '[ "$OWN$PULUMI_MESOS_CACHE" = yes ]']))];
+    const around = (_, work) => work({ OWN: "yes", PULUMI_MESOS_CACHE: undefined });
+    const [{ state }] = await runTiers({ one: { parts, around } });
+    assert.equal(state, "passed");
 });
