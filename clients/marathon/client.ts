@@ -134,10 +134,13 @@ export class MarathonClient {
         const older = [...references].filter((reference) => truncateVersion(reference) !== newest);
         if (older.length === 0) return references;
         const versions = await this.listVersions("pod", id);
+        // Both sides come from the same endpoint: the status leaves out empty objects that a version has, such as `placement`.
+        const listed = versions.find((version) => truncateVersion(version) === newest);
+        const current = listed === undefined ? withoutVersion(spec) : await this.getVersion("pod", id, listed);
         const isChanged = async (reference: string): Promise<boolean> => {
             const version = versions.find((other) => truncateVersion(other) === truncateVersion(reference));
             if (version === undefined) return true;
-            const { kind } = classifyChange(await this.getVersion("pod", id, version), withoutVersion(spec));
+            const { kind } = classifyChange(await this.getVersion("pod", id, version), current);
             return kind !== "none" && kind !== "scale";
         };
         const changed = await Promise.all(older.map(isChanged));
