@@ -192,6 +192,11 @@ def print_inventory(settings):
     has_data = any(list_files(os.path.join(settings["workDir"], folder)) for folder in ("meta/slaves", "volumes"))
     # An agent takes the same login and TLS settings as a master.
     state = ask_master(settings, "/state") if has_data else {}
+    # After its start, an agent answers 503 for up to 15 s while it waits for its executors. It reports its version meanwhile.
+    deadline = time.monotonic() + 20
+    while state is None and time.monotonic() < deadline and ask_master(settings, "/version") is not None:
+        time.sleep(0.5)
+        state = ask_master(settings, "/state")
     if state:
         # The flags have the address of ZooKeeper, which may include a password.
         state.pop("flags", None)

@@ -164,3 +164,23 @@ test("an agent that has data but does not answer is not taken for an empty one",
     await agent.stop();
     expect([...answers, await read()]).toEqual([{}, { id: "a1", service_ports: { "db.1": { 31063: 10002 } } }, null]);
 });
+
+test("an agent that is still recovering is waited for", async () => {
+    const agent = new AnsweringServer({
+        get "/version"() {
+            agent.answers = { "/state": { id: "a1" } };
+            return { version: "1.11.0" };
+        },
+    });
+    const { hostname: address, port } = new URL(await agent.start());
+    write("recovering/volumes/roles/services/db/data", "");
+    const { stdout } = await runVerb("inventory", {
+        workDir: join(dir, "recovering"),
+        address,
+        port,
+        credentials: "",
+        principal: "operator",
+    });
+    await agent.stop();
+    expect(JSON.parse(String(stdout))).toMatchObject({ id: "a1" });
+});
