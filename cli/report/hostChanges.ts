@@ -3,7 +3,7 @@ import { UNKNOWN } from "../../common/json";
 import { contentDigest, parseProgramMark } from "../../common/programMark";
 import { type HostConfigInputs, isControlOnly, planRestarts, withInstalledVersions } from "../../provider/host/config";
 import type { Role } from "../../provider/rollout/order";
-import { type AgentChange, classifyAgentChange } from "../../site/change/agentChange";
+import { type AgentChange, classifyAgentUpdate } from "../../site/change/agentChange";
 import { secretText } from "./events";
 import { changedLines } from "./lineDiff";
 import type { Step } from "./steps";
@@ -167,12 +167,11 @@ function findDifferences(
     after: HostConfigInputs,
     paths: readonly string[],
 ): Omit<Differences, "restarts"> {
-    const [old, next] = [before.service, after.service];
-    const isAgent = old.kind === "mesosAgent" && next.kind === "mesosAgent";
+    const isAgent = before.service.kind === "mesosAgent" && after.service.kind === "mesosAgent";
     return {
         files: fileChanges(before, after),
         packages: [...packageChanges(before, after), ...artifactChanges(before, after)],
-        agent: isAgent ? classifyAgentChange(old, next) : undefined,
+        agent: isAgent ? classifyAgentUpdate(before, after) : undefined,
         others: paths.filter((path) => !isShownElsewhere(path)),
     };
 }

@@ -1,15 +1,18 @@
 /** Changes of a service on a host that are refused, whatever the state of the cluster. */
 import { type Issue, makeIssue } from "../../common/issue";
 import { UNKNOWN } from "../../common/json";
-import { classifyAgentChange } from "../../site/change/agentChange";
+import { classifyAgentUpdate } from "../../site/change/agentChange";
 import { checkAuthenticationStep } from "../../site/change/authenticationChange";
 import { describeFlavourChange } from "../../site/change/flavourChange";
 import { checkMasterChange } from "../../site/change/masterChange";
+import { checkMountMove, checkMoves } from "../../site/change/placeChange";
+import { readFlags } from "../../site/change/plannedFlags";
 import { checkSchedulerChange } from "../../site/change/schedulerChange";
 import { checkSecretsTogether } from "../../site/change/secretChange";
 import { checkTlsStep, mesosLadder, zookeeperLadder } from "../../site/change/tlsChange";
 import { checkVersionChange } from "../../site/change/versionChange";
 import { checkZooKeeperChange } from "../../site/change/zookeeperChange";
+import { agentPaths } from "../../site/plan/paths";
 import type { HostConfigInputs } from "../host/config";
 import { isLossConfirmed } from "./resource";
 
@@ -31,6 +34,41 @@ function checkZone(before: HostConfigInputs, after: HostConfigInputs): Issue[] {
     ];
 }
 
+const readAddress = ({ host, service, files }: HostConfigInputs): string | undefined =>
+    service.kind === "mesosAgent"
+        ? readFlags(files, agentPaths.env)["ip"]
+        : service.members.find(({ name }) => name === host)?.address;
+
+/** A preview does not know a new volume, but it knows the file that makes the units wait for it. */
+function readMount({ volume, files }: HostConfigInputs): string | undefined {
+    const dropIn = Object.keys(files).find((path) => path.endsWith("/data-volume.conf")) ?? "";
+    return volume?.mount ?? readFlags(files, dropIn)["RequiresMountsFor"];
+}
+
+/** OpenStack changes ports and volumes of a running machine without regard to its services. */
+function checkRunningMachine(before: HostConfigInputs, after: HostConfigInputs): Issue[] {
+    if (before.machine === undefined || before.machine.instance !== after.machine?.instance) return [];
+    const issues = checkMountMove({ ...before, mount: readMount(before) }, { ...after, mount: readMount(after) });
+    const [from, to] = [readAddress(before), readAddress(after)];
+    if (from !== undefined && to !== undefined && from !== to)
+        issues.push(
+            makeIssue(
+                "ADDRESS_MOVES",
+                `hosts.${after.host}.address`,
+                "the machine would lose its address while its services run, before they can be drained or stopped",
+                {
+                    value: to,
+                    allowed: from,
+                    fix: `replace the host by one with a new name; to change the address all the same, confirm: ${after.cluster}`,
+                },
+            ),
+        );
+    return issues;
+}
+
+const needsDrain = (before: HostConfigInputs, after: HostConfigInputs): boolean =>
+    !["none", "inPlace"].includes(classifyAgentUpdate(before, after).kind);
+
 /** Changes of a service that must not be made. */
 function checkServiceChange(before: HostConfigInputs, after: HostConfigInputs): Issue[] {
     const [old, service] = [before.service, after.service];
@@ -50,7 +88,7 @@ function checkServiceChange(before: HostConfigInputs, after: HostConfigInputs): 
     if (service.kind === "mesosAgent" && old.kind === "mesosAgent")
         return [
             ...checkTlsStep(mesosLadder, old.tlsMode, service.tlsMode),
-            ...checkSecretsTogether(before.files, after.files, classifyAgentChange(old, service).kind === "drains"),
+            ...checkSecretsTogether(before.files, after.files, needsDrain(before, after)),
         ];
     if ("frameworkName" in service && "frameworkName" in old) return checkSchedulerChange(old, service, confirmed);
     return [];
@@ -64,5 +102,7 @@ export function checkChange(before: HostConfigInputs, after: HostConfigInputs): 
     // The other flavour has its programs elsewhere, so its unit cannot change in a run of its own.
     const mayMix = isLossConfirmed(after) || describeFlavourChange(before, after) !== undefined;
     const issues = [...checkZone(before, after), ...checkVersionChange(before, after, mayMix, UNKNOWN)].filter(applies);
+    if (!isLossConfirmed(after))
+        issues.push(...checkRunningMachine(before, after), ...checkMoves(before, after, after.cluster));
     return issues.length > 0 ? issues : checkServiceChange(before, after).filter(applies);
 }

@@ -1,8 +1,6 @@
 /** What a change does to an agent's id and tasks. The preview and the rollout ask the same rules. */
-import { classifyAgentChange, cutsTcpOnly } from "../../site/change/agentChange";
-import { startsRequiringTokens } from "../../site/change/authenticationChange";
-import { describeFlavourChange } from "../../site/change/flavourChange";
-import { isRefusedByMasters, refusesExecutors } from "../../site/change/secretChange";
+import { classifyAgentUpdate } from "../../site/change/agentChange";
+import { isRefusedByMasters } from "../../site/change/secretChange";
 import type { AgentService } from "../../site/plan/types";
 import type { HostConfigInputs } from "../host/config";
 import type { Observation } from "../host/inspect";
@@ -12,22 +10,17 @@ export const serviceOf = (config: HostConfigInputs): AgentService => config.serv
 
 /** Why an agent gets a new id; undefined when it keeps its id. */
 export function newIdReason(before: HostConfigInputs, config: HostConfigInputs): string | undefined {
-    const { kind, reasons } = classifyAgentChange(serviceOf(before), serviceOf(config));
+    const { kind, reasons } = classifyAgentUpdate(before, config);
     return kind === "newAgentId" || kind === "replaceHost" ? reasons.join("; ") : undefined;
 }
 
-/** Why running executors could not reconnect to the agent; undefined when they can. */
+/** Why an agent that keeps its id could not recover its tasks; undefined when it can. */
 export function findStrandedExecutors(
     before: HostConfigInputs,
     config: HostConfigInputs,
     seen?: Pick<Observation, "tcpExecutors">,
 ): string | undefined {
-    const flavourChange = describeFlavourChange(before, config);
-    if (flavourChange !== undefined) return flavourChange;
-    if (refusesExecutors(before.files, config.files)) return "running executors know only the previous key";
-    if (startsRequiringTokens(before.files, config.files)) return "running executors have no token";
-    if (seen?.tcpExecutors === false && cutsTcpOnly(serviceOf(before), serviceOf(config))) return undefined;
-    const { kind, reasons } = classifyAgentChange(serviceOf(before), serviceOf(config));
+    const { kind, reasons } = classifyAgentUpdate(before, config, seen?.tcpExecutors);
     return kind === "drains" ? reasons.join("; ") : undefined;
 }
 

@@ -4,6 +4,7 @@ import type { ZooKeeperClient } from "../../clients/zookeeper/client";
 import type { Issue } from "../../common/issue";
 import { checkAnonymousFrameworks, startsRequiringFrameworks } from "../../site/change/authenticationChange";
 import { checkMasterChange } from "../../site/change/masterChange";
+import { describeMoveOutage } from "../../site/change/placeChange";
 import {
     checkPrincipalsChange,
     findRemovedPrincipals,
@@ -29,6 +30,10 @@ export function listMasterAddresses(config: HostConfigInputs): MasterAddress[] {
     const { members, port } = serviceOf(config);
     return members.map(({ name, address }) => ({ name, address, port }));
 }
+
+const uniqueMasters = (masters: readonly MasterAddress[]): MasterAddress[] => [
+    ...new Map(masters.map((master) => [JSON.stringify(master), master])).values(),
+];
 
 function roleOf(health: MasterHealth | undefined): Role {
     if (health?.elected === true) return "leader";
@@ -56,17 +61,21 @@ export class MasterQuorum implements QuorumService {
         return serviceOf(config).quorum;
     }
 
-    /** Includes members that leave: one of them may still lead, because the leader goes last. */
+    /**
+     * Includes members that leave: one of them may still lead, because the leader goes last. Until its turn, a master has its old
+     * address and port.
+     */
     private async readHealths(config: HostConfigInputs, before = config): Promise<Healths> {
         const client = this.connect(config);
-        const masters = new Map(
-            [...listMasterAddresses(before), ...listMasterAddresses(config)].map((master) => [master.name, master]),
-        );
-        return new Map(
-            await Promise.all(
-                [...masters].map(async ([name, master]) => [name, await client.getHealth(master)] as const),
-            ),
-        );
+        const places = uniqueMasters([...listMasterAddresses(before), ...listMasterAddresses(config)]);
+        const answers = await Promise.all(places.map((master) => client.getHealth(master)));
+        const healths = new Map<string, MasterHealth | undefined>();
+        places.forEach(({ name }, index) => healths.set(name, answers[index] ?? healths.get(name)));
+        return healths;
+    }
+
+    public describeOutage(config: HostConfigInputs, before: HostConfigInputs): string | undefined {
+        return describeMoveOutage(before, config);
     }
 
     /** While a master is down, the others can only restart when a new one has taken its place in the quorum. */
@@ -124,7 +133,8 @@ export class MasterQuorum implements QuorumService {
         // The agents of a cluster that was taken over still have its credentials.
         const predecessor = findPredecessor(config, seen);
         if (predecessor !== undefined) return requiresAgents(predecessor);
-        return before !== undefined && refusesAgents(before.files, config.files);
+        if (before === undefined) return false;
+        return refusesAgents(before.files, config.files) || describeMoveOutage(before, config) !== undefined;
     }
 
     private findLeavingPrincipals(config: HostConfigInputs, before: HostConfigInputs): string[] {

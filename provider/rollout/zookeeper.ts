@@ -1,5 +1,6 @@
 /** The members of a ZooKeeper ensemble, as a quorum. */
 import type { ZooKeeperClient } from "../../clients/zookeeper/client";
+import { describeMoveOutage } from "../../site/change/placeChange";
 import { classifyReplacement, REPLACEMENT_OUTAGE } from "../../site/change/zookeeperChange";
 import { zookeeperPaths } from "../../site/plan/paths";
 import type { ZooKeeperService } from "../../site/plan/types";
@@ -35,7 +36,7 @@ export class ZooKeeperEnsemble implements QuorumService {
     }
 
     public describeOutage(config: HostConfigInputs, before: HostConfigInputs): string | undefined {
-        return classifyChange(config, before) === "outage" ? REPLACEMENT_OUTAGE : undefined;
+        return classifyChange(config, before) === "outage" ? REPLACEMENT_OUTAGE : describeMoveOutage(before, config);
     }
 
     /** New members do not count before the others know them. */

@@ -1,12 +1,18 @@
 /** What a change of an agent's settings means for Mesos. It is known at preview, from the old and the new plan. */
 import { type AttributeValue, formatAttribute, parseAttribute } from "../../clients/mesos/attributes";
 import { containsRanges, formatRanges } from "../../common/ranges";
-import type { AgentDisk, AgentService } from "../plan/types";
+import { agentPaths } from "../plan/paths";
+import type { AgentDisk, AgentService, Service } from "../plan/types";
+import { findRecoveryFaults } from "./agentRecovery";
+import { startsRequiringTokens } from "./authenticationChange";
+import { describeFlavourChange, type Server } from "./flavourChange";
+import { type Files, readFlags } from "./plannedFlags";
+import { refusesExecutors } from "./secretChange";
 
 /**
  * - `none`: nothing that the agent registers with Mesos changes; if the agent restarts, its tasks keep running
  * - `inPlace`: the agent restarts and keeps its id and its tasks (`reconfiguration_policy=additive`)
- * - `drains`: the agent restarts and keeps its id, but its tasks end first, because their executors could not reconnect
+ * - `drains`: the agent restarts and keeps its id, but its tasks end first, because it could not recover them
  * - `newAgentId`: Mesos would refuse the agent for good ("Incompatible agent info"). It is drained and stopped,
  *   `meta/slaves/latest` is removed from its work directory, and it starts with a new id; its reservations and volumes are lost
  * - `replaceHost`: for Mesos it is another machine
@@ -108,7 +114,7 @@ function compareIdentity(old: AgentService, next: AgentService): Difference[] {
 }
 
 /** Whether a change disconnects only executors that use TCP. Newer ones use a socket of their agent. */
-export const cutsTcpOnly = ({ tlsMode: before }: AgentService, { tlsMode: after }: AgentService): boolean =>
+const cutsTcpOnly = ({ tlsMode: before }: AgentService, { tlsMode: after }: AgentService): boolean =>
     before === "offered" && after === "required";
 
 /** An executor always connects in the way it was started with: TCP in plain text or, if the agent has TLS, the agent's socket. */
@@ -121,18 +127,59 @@ function compareExecutorConnection({ tlsMode: old }: AgentService, { tlsMode: ne
 }
 
 /**
- * Classifies a change by the rules of Mesos' additive policy (src/slave/compatibility.hpp): host name and port must stay the
- * same, and a domain can only be added. Resources may grow. Attributes may be added, and their ranges may grow; scalars and text
- * must stay the same.
+ * The rules of Mesos' additive policy (src/slave/compatibility.hpp): host name and port must stay the same, and a domain can only be
+ * added. Resources may grow. Attributes may be added, and their ranges may grow; scalars and text must stay the same.
  */
-export function classifyAgentChange(old: AgentService, next: AgentService): AgentChange {
-    const differences = [
-        ...compareIdentity(old, next),
-        ...compareResources(old, next),
-        ...compareDisks(old, next),
-        ...compareAttributes(old, next),
-        ...compareExecutorConnection(old, next),
-    ];
+const compareRegistration = (old: AgentService, next: AgentService): Difference[] => [
+    ...compareIdentity(old, next),
+    ...compareResources(old, next),
+    ...compareDisks(old, next),
+    ...compareAttributes(old, next),
+];
+
+function summarize(differences: readonly Difference[]): AgentChange {
     const worst = Math.max(0, ...differences.map(([kind]) => severity.indexOf(kind)));
     return { kind: severity[worst] ?? "none", reasons: differences.map(([, reason]) => reason) };
+}
+
+/** For an agent whose files are not known. {@link classifyAgentUpdate} has all rules. */
+export const classifyAgentChange = (old: AgentService, next: AgentService): AgentChange =>
+    summarize([...compareRegistration(old, next), ...compareExecutorConnection(old, next)]);
+
+/** An agent on its host, from a plan or a state. */
+export interface ConfiguredAgent extends Server {
+    readonly service: Service;
+    readonly files: Files;
+}
+
+function compareFlags(before: Files, after: Files): Difference[] {
+    const [old, next] = [readFlags(before, agentPaths.env), readFlags(after, agentPaths.env)];
+    const [from, to] = [old["ip"], next["ip"]];
+    // A refresh may have found the file missing or overwritten.
+    if (from === undefined || to === undefined) return [];
+    const differences = findRecoveryFaults(old, next).map((reason): Difference => ["drains", reason]);
+    // The master shuts down an agent that returns with another address (`_reregisterSlave` in src/master/master.cpp).
+    if (from !== to) differences.push(["newAgentId", `the address changes from ${from} to ${to}`]);
+    return differences;
+}
+
+/**
+ * What a change does to an agent's id and tasks.
+ * @param hasTcpExecutors false if the host is known to have no executors that use TCP
+ */
+export function classifyAgentUpdate(
+    before: ConfiguredAgent,
+    after: ConfiguredAgent,
+    hasTcpExecutors = true,
+): AgentChange {
+    const [old, next] = [before.service as AgentService, after.service as AgentService];
+    const differences = [...compareRegistration(old, next), ...compareFlags(before.files, after.files)];
+    if (hasTcpExecutors || !cutsTcpOnly(old, next)) differences.push(...compareExecutorConnection(old, next));
+    const flavourChange = describeFlavourChange(before, after);
+    if (flavourChange !== undefined) differences.push(["drains", flavourChange]);
+    if (refusesExecutors(before.files, after.files))
+        differences.push(["drains", "running executors know only the previous key"]);
+    if (startsRequiringTokens(before.files, after.files))
+        differences.push(["drains", "running executors have no token"]);
+    return summarize(differences);
 }

@@ -3,7 +3,7 @@ import type { ManagedPackage, Preflight } from "../plan/types";
 
 type Flavour = NonNullable<Preflight["flavour"]>;
 
-interface Server {
+export interface Server {
     readonly packages: readonly ManagedPackage[];
     readonly preflight?: Pick<Preflight, "flavour" | "cgroup">;
 }

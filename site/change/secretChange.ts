@@ -50,12 +50,13 @@ export const refusesExecutors = (before: Files, after: Files): boolean =>
 
 /**
  * Refuses to replace an agent's credential in a run that has to drain the agent: masters that refuse the agent cannot drain it.
- * @param drains whether another change drains the agent
+ * @param drains whether the change drains the agent
  */
 export function checkSecretsTogether(before: Files, after: Files, drains = false): Issue[] {
     if (!isRefusedByMasters(before, after) || !(drains || refusesExecutors(before, after))) return [];
-    const secret = drains ? principalSecret(agentPrincipal) : executorKeySecret;
-    const reason = drains ? "another change" : "the new executor key";
+    const hasNewKey = refusesExecutors(before, after);
+    const secret = hasNewKey ? executorKeySecret : principalSecret(agentPrincipal);
+    const reason = hasNewKey ? "the new executor key" : "another change";
     return [
         makeIssue(
             "SECRETS_TOGETHER",

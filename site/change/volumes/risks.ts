@@ -7,7 +7,7 @@ import { type PersistentVolume, volumesDirectory } from "../../../clients/mesos/
 import { asObject, asString, objectsIn } from "../../../common/json";
 import { agentPaths, masterPaths } from "../../plan/paths";
 import type { AgentService, SchedulerService } from "../../plan/types";
-import { classifyAgentChange } from "../agentChange";
+import { classifyAgentUpdate, type ConfiguredAgent } from "../agentChange";
 import type { DeployedReservation, DeployedService, Deployment } from "./deployment";
 
 /** Selects the volumes that have all of these values. */
@@ -39,6 +39,13 @@ function findVolumesMount({ service, mount }: DeployedService): string | undefin
     return mount !== undefined && directory.startsWith(mount.replace(/\/*$/, "/")) ? mount : undefined;
 }
 
+/** What decides about an agent's id. */
+const withFlagsOnly = (agent: DeployedService): ConfiguredAgent => ({
+    service: agent.service,
+    files: { [agentPaths.env]: { content: readFile(agent, agentPaths.env) } },
+    packages: [],
+});
+
 /** @returns why a change of an agent's settings endangers its volumes; undefined if it does not */
 export function findAgentCause(before: DeployedService, after: DeployedService): string | undefined {
     const agent = `the agent on ${before.host}`;
@@ -47,11 +54,10 @@ export function findAgentCause(before: DeployedService, after: DeployedService):
     const flags = readFile(before, agentPaths.env);
     // Also true where a refresh has found the change made, as after a restore of an older state.
     if (flags !== "" && flags === readFile(after, agentPaths.env)) return undefined;
-    const { kind, reasons } = classifyAgentChange(before.service as AgentService, after.service as AgentService);
-    if (kind === "newAgentId" || kind === "replaceHost") return `${agent} gets a new id (${reasons.join("; ")})`;
-    // A master shuts down an agent that returns with another address (src/master/master.cpp of Mesos).
-    const address = compareVariable(before, after, agentPaths.env, "MESOS_IP");
-    return address && `${agent} moves from ${address.from} to ${address.to}`;
+    const { kind, reasons } = classifyAgentUpdate(withFlagsOnly(before), withFlagsOnly(after));
+    return kind === "newAgentId" || kind === "replaceHost"
+        ? `${agent} gets a new id (${reasons.join("; ")})`
+        : undefined;
 }
 
 const selectServices = ({ services }: Deployment, kind: DeployedService["service"]["kind"]): DeployedService[] =>

@@ -52,7 +52,7 @@ test.each<[Tree, string]>([
     [{ "pools db dataDir": "/srv/mesos" }, "the work directory changes"],
     [{ "pools db port": 5052 }, "the port changes"],
     [{ "hosts db1 hostname": "db1.example.org" }, "the host name changes"],
-    [{ "hosts db1 address": "10.0.0.10" }, "moves from 10.0.0.9 to 10.0.0.10"],
+    [{ "hosts db1 address": "10.0.0.10" }, "the address changes from 10.0.0.9 to 10.0.0.10"],
     [{ "pools db": undefined }, "the agent on db1 is removed"],
     [{ "pools db": undefined, "pools work hosts": ["bm4", "db1"] }, "attribute rack is removed"],
     [{ marathon: undefined }, "Marathon is removed"],
