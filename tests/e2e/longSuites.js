@@ -6,6 +6,7 @@ module.exports = {
     access: "a site moves to users of their own once",
     adopt: "happens once in a site's life",
     agentFaults: "agents that register but run no task, or fill their disks",
+    agentFields: "restarts an agent beside its tasks, once for each field",
     analysis: "installs JupyterLab, Dask and coffea on every agent",
     badDays: "sixty random changes and faults",
     brokenUp: "a disaster: the engine is killed in the middle of a change",

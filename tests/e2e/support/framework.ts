@@ -17,13 +17,16 @@ import { eventually } from "./steps";
 
 const PRINCIPAL = "tester";
 const ROLE = "tests";
-const TASK = { scalars: { cpus: 0.1, mem: 32 } };
+const SCALARS = { cpus: 0.1, mem: 32 };
 const LEADER_TIMEOUT_SEC = 30;
 
 interface Wish {
     readonly task: string;
     readonly host: string;
     readonly command: string;
+    readonly scalars?: typeof SCALARS;
+    /** Mesos' ContainerInfo. */
+    readonly container?: object;
 }
 
 const subscribed = new Set<Framework>();
@@ -83,7 +86,7 @@ export class Framework {
     private async consider({ id, agent_id: agent, hostname, resources }: Offer): Promise<void> {
         const index = this.wishes.findIndex(({ host }) => host === hostname);
         const wish = this.wishes[index];
-        const found = takeResources(resources, TASK);
+        const found = takeResources(resources, { scalars: wish?.scalars ?? SCALARS });
         if (wish === undefined || "lacking" in found) {
             await this.scheduler.declineOffers([id], 1).catch(() => undefined);
             return;
@@ -95,6 +98,7 @@ export class Framework {
             agent_id: agent,
             resources: found.taken,
             command: { shell: true, value: wish.command },
+            container: wish.container,
         };
         await this.scheduler.acceptOffers([id], [launchTasks(task)], { refuse_seconds: 1 });
     }
@@ -103,8 +107,17 @@ export class Framework {
     public async launch(task: string, host: string, command: string, hostname = host): Promise<void> {
         // What a task of this name wrote in an earlier run of the tests must not be taken for its own.
         await on(host, `rm -rf /var/lib/mesos/agent/slaves/*/frameworks/*/executors/${task}`);
-        this.wishes.push({ task, host: hostname, command });
-        await this.reaches(task, "TASK_RUNNING");
+        await this.launchTask({ task, host: hostname, command });
+    }
+
+    /** @returns when the task runs */
+    public async launchTask(wish: Wish): Promise<void> {
+        this.wishes.push(wish);
+        await this.reaches(wish.task, "TASK_RUNNING");
+    }
+
+    public kill(task: string): Promise<void> {
+        return this.scheduler.killTask(task);
     }
 
     public stateOf(task: string): string | undefined {
