@@ -68,7 +68,7 @@ def inspect(request):
         "users": {name: uid for name, uid in ids.items() if uid is not None}, "units": units,
         "artifacts": [a["sha256"] for a in request.get("artifacts", []) if is_artifact_installed(a["sha256"])],
         "restored": [record["artifact"] for record in list_restored() if "artifact" in record],
-        "present": [p for p in request.get("probe", []) if os.path.exists(p)],
+        "present": [p for p in request.get("probe", []) if os.path.isdir(p) and os.listdir(p)],
         "holdDrift": find_hold_drift(request),
         "rivals": find_rivals(request.get("rivals", [])),
         "lacksNode": bool(request.get("needsNode")) and not has_node(),

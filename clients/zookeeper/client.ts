@@ -16,8 +16,8 @@ export interface ZooKeeperClient {
     getMode(address: string, port: number, route: Route): Promise<ServerMode | undefined>;
     /** @returns undefined when the member is not the leader; "refused" when its configuration does not allow the question */
     countSyncedFollowers(address: string, port: number, route: Route): Promise<number | "refused" | undefined>;
-    /** @param servers `host:port` each, reached from this machine */
-    nodeExists(servers: readonly string[], path: string): Promise<boolean>;
+    /** @param servers `host:port` each */
+    nodeExists(servers: readonly string[], path: string, route: Route): Promise<boolean>;
     /**
      * Removes a node with all its descendants.
      * @throws {ZooKeeperError} when a node belongs to another owner
@@ -149,8 +149,14 @@ export const zookeeperClient: ZooKeeperClient = {
     getMode: async (address, port, route) => parseMode((await sendCommand("srvr", address, port, route)) ?? ""),
     countSyncedFollowers: async (address, port, route) =>
         parseSyncedFollowers((await sendCommand("mntr", address, port, route)) ?? ""),
-    nodeExists: (servers, path) =>
-        withSession({ servers, openTimeoutMs: OPEN_MS }, [], (session) => session.nodeExists(path)),
+    nodeExists: (servers, path, route) =>
+        withSession(sessionOptionsVia(servers, route), [], (session) => session.nodeExists(path)).catch(
+            (error: unknown) => {
+                // Only an existing node can refuse access.
+                if (hasErrorCode(error, ERROR_CODE.noAuth)) return true;
+                throw error;
+            },
+        ),
     removeSubtree: (servers, path, owner) =>
         withSession({ servers, openTimeoutMs: OPEN_MS }, [owner], async (session) => {
             if (await session.nodeExists(path)) await removeSubtree(session, path);

@@ -40,7 +40,7 @@ export interface MarathonWorkArgs {
      * @default - running agents are not checked: the stack file declares them
      */
     readonly agents?: MastersArgs;
-    /** Masters whose agents are asked why health checks fail. @default - those of `agents` */
+    /** Masters that are asked for orphaned volumes, and why health checks fail. @default - those of `agents` */
     readonly mesos?: MastersArgs;
     /** Name of the cluster, which a confirmation repeats. */
     readonly cluster?: string;
@@ -91,7 +91,7 @@ export function createMarathonItem(
         // After `up --replace`, the engine would otherwise try the refused deletion again in every run.
         deleteBeforeReplace: true,
     };
-    const mesos = hasMesosCheck(item.definition) ? args.mesos : undefined;
+    const mesos = hasVolumes || hasMesosCheck(item.definition) ? args.mesos : undefined;
     declareItem(item, args, opts.parent);
     return new Item(
         scopedName(opts.parent, item.name),

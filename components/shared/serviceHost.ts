@@ -1,6 +1,7 @@
 /** The resource of a service on a host, from its plan. */
 import * as pulumi from "@pulumi/pulumi";
 import { type ConnectionArgs, HostConfig, type HostConfigArgs } from "../../provider/sdk";
+import { isEstablished } from "../../site/deployed/established";
 import { findStateSecret } from "../../site/deployed/leaving";
 import { principalSecret } from "../../site/plan/principals";
 import { listServices } from "../../site/plan/services";
@@ -8,8 +9,9 @@ import type { HostSpec, SitePlan } from "../../site/plan/types";
 import { resourcePrefix } from "../../site/serviceKinds";
 import { connectionThrough, type IHost } from "./host";
 import { protectIf } from "./protection";
-import { scopedName } from "./scope";
+import { findScope, scopedName } from "./scope";
 import type { SiteSecrets } from "./secrets";
+import { readRecorded } from "./stackState";
 import type { Turns } from "./turns";
 import { declaredDeployment } from "./volumeGuard";
 
@@ -72,6 +74,7 @@ export function createHostConfig(
             testSecret: testTasks && site.secrets.value(principalSecret(testTasks.principal)),
             formerPassword: site.secrets.formerValue(findStateSecret(spec)),
             awaitsSetup: site.setup?.isPending(spec.host),
+            established: isEstablished(spec.service, () => readRecorded(findScope(opts.parent))) || undefined,
             confirmed: confirm === cluster,
             cluster,
         },

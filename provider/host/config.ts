@@ -25,6 +25,8 @@ export interface HostConfigInputs extends Omit<HostSpec, "files" | "protect"> {
     readonly formerPassword?: string;
     /** A setup script of the host is pending. @default false */
     readonly awaitsSetup?: boolean;
+    /** The quorum or scheduler has served before, and is not started without its data. @default - only if this host has served */
+    readonly established?: boolean;
     /** The stack file repeats the cluster's name, which allows changes that lose data. */
     readonly confirmed: boolean;
     /** The cluster's name, for messages. */
@@ -97,6 +99,7 @@ const CONTROL_ONLY: readonly string[] = [
     "marathon",
     "stateOwner",
     "formerPassword",
+    "established",
     "confirmed",
     "cluster",
     "service.masters",

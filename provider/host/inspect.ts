@@ -63,7 +63,7 @@ export interface Observation {
     readonly artifacts: readonly string[];
     /** Digests of the artifacts that `restore` has brought from a backup. @default - none */
     readonly restored?: readonly string[];
-    /** Those of the {@link dataPaths} that exist. */
+    /** Those of the {@link dataPaths} that exist and are not empty. */
     readonly present: readonly string[];
     /** Whether a running Mesos executor uses TCP instead of the agent's own socket. Only for agents that require TLS. */
     readonly tcpExecutors?: boolean;
@@ -133,11 +133,12 @@ export function findObsolete(before: HostConfigInputs | undefined, after: HostCo
 export const agentIdentityPaths = ({ service }: HostConfigInputs): string[] =>
     service.kind === "mesosAgent" ? [`${service.workDir}/meta/slaves/latest`] : [];
 
-/** Where a service keeps its data. If it exists, the host is not new to its tier. */
-export const dataPaths = (config: HostConfigInputs): string[] =>
-    config.service.kind === "zookeeper"
-        ? Object.keys(config.directories).map((path) => `${path}/version-2`)
-        : agentIdentityPaths(config);
+/** Where a service keeps its data. */
+export function dataPaths(config: HostConfigInputs): string[] {
+    const { service, directories } = config;
+    if (service.kind === "zookeeper") return Object.keys(directories).map((path) => `${path}/version-2`);
+    return service.kind === "mesosMaster" ? [`${service.workDir}/replicated_log`] : agentIdentityPaths(config);
+}
 
 export function buildHostRequest(
     config: HostConfigInputs,

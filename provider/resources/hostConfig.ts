@@ -5,11 +5,14 @@ import { formatIssues } from "../../common/issue";
 import { type Json, UNKNOWN } from "../../common/json";
 import { describeFlavourChange } from "../../site/change/flavourChange";
 import { findAgentCause } from "../../site/change/volumes/risks";
+import { hasServed } from "../../site/deployed/established";
 import type { TurnFact } from "../facts";
+import type { EmptyQuorumGate } from "../gate/emptyQuorum";
 import {
     type HostConfigInputs,
     isControlOnly,
     parseHostConfig,
+    planRestarts,
     withCurrentAccess,
     withInstalledVersions,
     withPreviousAccess,
@@ -43,6 +46,7 @@ export interface HostConfigDependencies {
     /** The same object for every host of a tier. */
     tier(config: HostConfigInputs): Tier;
     strategy(config: HostConfigInputs): Strategy;
+    startGate(config: HostConfigInputs): EmptyQuorumGate;
     /**
      * The host's place in its tier's rollout, for a preview; undefined unless it is a member of a quorum that restarts.
      *
@@ -173,6 +177,15 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
         return error.reason;
     }
 
+    function previewStart(
+        config: HostConfigInputs,
+        before: HostConfigInputs | undefined,
+        context: Context,
+    ): Promise<void> {
+        const { warn } = createRequest(config, context);
+        return dependencies.startGate(config).preview({ config, before, warn }, dependencies.strategy(config));
+    }
+
     /** Says what `up` will do. @throws {HostError} when it will refuse the change */
     async function previewUpdate(config: HostConfigInputs, before: HostConfigInputs, context: Context): Promise<void> {
         const strategy = dependencies.strategy(config);
@@ -184,6 +197,7 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
         const warnings = [...(await previewDocker(config, before)), ...(await previewFlavour(config, before))];
         for (const line of warnings) context.log("warning", `${config.host}: ${line}`);
         const turn = await dependencies.previewOrder(config, before);
+        if (planRestarts(before, config).length > 0) await previewStart(config, before, context);
         const effect = strategy.previewChange?.(config, before) ?? joinPreview(describeRestarts(config, before));
         const outage = strategy.describeOutage?.(config, before);
         const order = turn === undefined ? "" : `; ${describeTurn(turn)}`;
@@ -211,6 +225,7 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
     return {
         async check(inputs, previous, context) {
             dependencies.tier(parseHostConfig(inputs)).noteDeclared(parseHostConfig(inputs));
+            dependencies.startGate(parseHostConfig(inputs)).noteDeclared(parseHostConfig(inputs));
             if (previous === undefined) return [];
             const [before, config] = [parseHostConfig(previous), parseHostConfig(inputs)];
             const issues = checkChange(before, config);
@@ -255,6 +270,7 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
             if (preview) {
                 // A new server has no turn among those that restart.
                 noteUnchanged(config);
+                await previewStart(config, undefined, context);
                 return { id, outputs: outputsBefore(config, true) };
             }
             try {
@@ -269,7 +285,8 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
         },
 
         async update(id, previous, inputs, preview, context): Promise<State> {
-            const config = withPreviousAccess(parseHostConfig(inputs), parseHostConfig(previous));
+            const established = inputs["established"] === true || hasServed(context.outputs);
+            const config = withPreviousAccess({ ...parseHostConfig(inputs), established }, parseHostConfig(previous));
             const before = withPreviousAccess(parseHostConfig(previous), parseHostConfig(inputs));
             if (preview) {
                 await previewUpdate(config, withInstalledVersions(before, context.outputs), context);
@@ -294,7 +311,8 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
             for (const line of [...findDrift(config, seen), ...drift, ...findPreflightFaults(config, seen)]) warn(line);
             return {
                 id,
-                outputs: outputsAfter(config, seen),
+                // A creation that has failed must not look finished: see `hasServed`.
+                outputs: { ...outputsAfter(config, seen), system: outputs["system"] === "" ? "" : seen.osName },
                 inputs: { ...readObservedInputs(config, seen), service } as unknown as Properties,
             };
         },

@@ -29,7 +29,7 @@ import { findDifferences, type Properties } from "../wire";
 import { capacitiesFor } from "./liveAgents";
 import { type LiveDefinition, MarathonDeployer, readOwnDeployments, recordDeployments } from "./marathonDeployer";
 import { type MarathonConnection, type MarathonDependencies, parseServer, type ServerInputs } from "./marathonServer";
-import { checkRename, checkVolumeLoss } from "./marathonVolumes";
+import { checkOrphanedVolumes, checkRename, checkVolumeLoss } from "./marathonVolumes";
 import { type MastersInputs, mastersOf } from "./mesosOperator";
 import {
     type CheckFailure,
@@ -198,11 +198,13 @@ class DefinitionStep {
 
     private async checkVolumes(previous: Properties | undefined, normal: App): Promise<CheckFailure[]> {
         if (previous !== undefined) return checkVolumeLoss(previous, this.properties, normal);
-        if (this.kind === "pod") return [];
+        const masters = mastersOf(asObject(this.properties["mesos"])) ?? this.inputs.agents;
+        const api = masters && this.dependencies.connectMasters(masters);
+        const { client } = this.connection;
+        const orphaned = api ? await checkOrphanedVolumes(client, api, this.properties, normal, this.context) : [];
+        if (orphaned.length > 0 || this.kind === "pod") return orphaned;
         const facts = await this.readFacts();
-        return checkRename(this.connection.client, this.properties, normal, (live) =>
-            this.normalizeDefinition(live, facts),
-        );
+        return checkRename(client, this.properties, normal, (live) => this.normalizeDefinition(live, facts));
     }
 
     /** The app or pod on the server; undefined when there is none. */

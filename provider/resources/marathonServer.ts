@@ -2,6 +2,7 @@
 import type { Endpoint } from "../../clients/http/group";
 import type { MarathonClient } from "../../clients/marathon/client";
 import type { DeploymentWatch } from "../../clients/marathon/deploymentWatch";
+import type { OperatorApi } from "../../clients/mesos/client";
 import type { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { isObject, type Json, UNKNOWN } from "../../common/json";
 import type { LiveAgent } from "./liveAgents";
@@ -24,6 +25,7 @@ export interface MarathonConnection {
 }
 
 export interface MarathonDependencies {
+    connectMasters(masters: MastersInputs): OperatorApi;
     /** The same connection for the same server. Without inputs, the server of the plugin's configuration. */
     connectMarathon(server: ServerInputs | undefined): MarathonConnection;
     /** Agents that accept tasks now, read once for all resources; undefined when no master answers. */

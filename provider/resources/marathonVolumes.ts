@@ -2,11 +2,15 @@
 import type { MarathonClient } from "../../clients/marathon/client";
 import { type App, classifyChange, keepAssignedPorts } from "../../clients/marathon/definitions";
 import { isResident } from "../../clients/marathon/definitions/defaults";
+import type { OperatorApi } from "../../clients/mesos/client";
+import { listMarathonVolumes, listOrphans } from "../../clients/mesos/orphans";
 import { asObject, asString, formatValue, objectsIn } from "../../common/json";
+import { lookUp } from "../../common/lookup";
 import { listItemVolumes } from "../../site/change/volumes/deployment";
+import { explainOrphanedVolumes } from "../gate/emptyQuorum";
 import { isEmptyApp, mayDeleteVolumes, refuseLoss } from "../volumes/consent";
 import { findDifferences, type Properties } from "../wire";
-import { type CheckFailure, checkThat, isLossConfirmed, type ResourceType } from "./resource";
+import { type CheckFailure, checkThat, type Context, isLossConfirmed, type ResourceType } from "./resource";
 
 const isConfirmed = ({ cluster, confirmed }: Properties): boolean =>
     isLossConfirmed({ cluster: asString(cluster), confirmed: confirmed === true });
@@ -78,4 +82,29 @@ export async function checkRename(
         "definition.id",
         `${definition.id} has the definition of ${former?.id ?? ""}, which is no longer declared: Marathon cannot rename an app, and would delete its persistent volumes with their data\n  fix: keep the id ${former?.id ?? ""}; or declare both, copy the data, and then remove ${former?.id ?? ""}; to lose the data, ${formatConfirmation(wanted)}`,
     );
+}
+
+/** Refuses a new app or pod whose volumes belong to an earlier Marathon. They would not be harmed, so a failed lookup only warns. */
+export async function checkOrphanedVolumes(
+    client: Pick<MarathonClient, "getFacts" | "readPath">,
+    masters: OperatorApi,
+    wanted: Properties,
+    definition: App,
+    context: Pick<Context, "log">,
+): Promise<CheckFailure[]> {
+    const { cluster } = wanted;
+    if (!isResident(definition) || typeof cluster !== "string" || isConfirmed(wanted)) return [];
+    if ((await client.getFacts()) === undefined) return [];
+    const explain = async (): Promise<string | undefined> => {
+        const { frameworkId } = asObject(await client.readPath("/v2/info"));
+        if (typeof frameworkId !== "string") return undefined;
+        const volumes = await listMarathonVolumes(masters);
+        if (!volumes.some(({ app }) => app === definition.id)) return undefined;
+        const orphaned = (await listOrphans(masters)).map(({ id }) => id);
+        return explainOrphanedVolumes({ id: definition.id, cluster, frameworkId }, volumes, orphaned);
+    };
+    const refusal = await lookUp(explain());
+    if (refusal.kind === "known") return checkThat(refusal.value === undefined, "definition", refusal.value ?? "");
+    context.log("warning", `${definition.id}: not checked for orphaned volumes: ${refusal.reason}`);
+    return [];
 }

@@ -3,6 +3,7 @@ import { type Clock, realClock } from "../../common/clock";
 import { HostError, UserError } from "../../common/errors";
 import type { Issue } from "../../common/issue";
 import type { QuorumMember } from "../../site/plan/types";
+import type { EmptyQuorumGate } from "../gate/emptyQuorum";
 import type { HostConfigInputs } from "../host/config";
 import {
     explainQuorumLoss,
@@ -68,6 +69,7 @@ export class QuorumStrategy implements Strategy {
     public constructor(
         private readonly service: QuorumService,
         private readonly clock: Clock = realClock,
+        private readonly startGate?: EmptyQuorumGate,
     ) {}
 
     public async readRoles([first]: readonly HostConfigInputs[]): Promise<ReadonlyMap<string, Role>> {
@@ -104,6 +106,7 @@ export class QuorumStrategy implements Strategy {
     }
 
     public async planWaves(batch: readonly PreparedHost[]): Promise<PreparedHost[][]> {
+        await this.startGate?.check(batch, this);
         const first = batch.find(({ before }) => before !== undefined) ?? batch[0];
         if (first === undefined) return [];
         const together = [[...batch]];

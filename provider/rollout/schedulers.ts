@@ -8,6 +8,7 @@ import { sharesAuthority } from "../../site/change/certificateChange";
 import { isInScope } from "../../site/change/volumes/losses";
 import type { SchedulerService } from "../../site/plan/types";
 import { titleInSentence } from "../../site/serviceKinds";
+import type { EmptyQuorumGate } from "../gate/emptyQuorum";
 import type { HostConfigInputs } from "../host/config";
 import { mayDeleteVolumes, refuseLoss } from "../volumes/consent";
 import { listVolumes } from "../volumes/inventory";
@@ -46,6 +47,7 @@ export class SchedulerStrategy implements Strategy {
         private readonly mesos: (config: HostConfigInputs) => MesosClient,
         private readonly zookeeper: ZooKeeperClient,
         private readonly clock: Clock = realClock,
+        private readonly startGate?: EmptyQuorumGate,
     ) {}
 
     /** A server forwards the question to the leader, which may still have the previous password. */
@@ -81,6 +83,7 @@ export class SchedulerStrategy implements Strategy {
     }
 
     public async planWaves(batch: readonly PreparedHost[]): Promise<PreparedHost[][]> {
+        await this.startGate?.check(batch, this);
         // A server that joins during a renewal starts first, and has only the new password.
         if (batch.some(({ config, before = config }) => before.stateOwner?.secret === config.stateOwner?.secret))
             for (const host of batch) await shareZooKeeperState(this.zookeeper, host);
@@ -92,28 +95,7 @@ export class SchedulerStrategy implements Strategy {
     public async prepareChange(host: PreparedHost): Promise<readonly string[]> {
         this.removed.delete(host.host);
         await shareZooKeeperState(this.zookeeper, host);
-        if (host.isNew && host.restarts) await this.refuseLostId(host);
         return [];
-    }
-
-    /**
-     * A framework that has lost its id registers as a new one and runs everything a second time, while the old tasks continue until
-     * the failover time-out.
-     */
-    private async refuseLostId({ host, config }: PreparedHost): Promise<void> {
-        const { kind, frameworkName, zookeeper } = serviceOf(config);
-        const running = (await this.findFrameworks(config)).find(({ tasks }) => tasks > 0);
-        if (running === undefined || config.confirmed) return;
-        const isKept = await this.zookeeper.nodeExists(zookeeper.servers, zookeeper.path).catch((error: unknown) => {
-            throw new HostError(host, "framework id", `ZooKeeper does not answer: ${(error as Error).message}`);
-        });
-        if (isKept) return;
-        throw new HostError(
-            host,
-            "framework id",
-            `${running.tasks} tasks of the framework ${running.id} ("${frameworkName}") are still running, and its id is lost: ZooKeeper has no ${zookeeper.path}. ${titleInSentence(kind)} would register as a new framework and run everything twice`,
-            `restore ZooKeeper's ${zookeeper.path} from a backup; or, to give the old tasks up, end the framework (TEARDOWN at the masters) or set confirm: ${config.cluster}`,
-        );
     }
 
     public async waitUntilHealthy(host: PreparedHost): Promise<void> {

@@ -6,6 +6,7 @@ import type { ZooKeeperClient } from "../../clients/zookeeper/client";
 import { realClock } from "../../common/clock";
 import type { ServiceKind } from "../../site/serviceKind";
 import { type ServiceKindName, serviceKinds } from "../../site/serviceKinds";
+import { EmptyQuorumGate } from "../gate/emptyQuorum";
 import type { HostConfigInputs } from "../host/config";
 import { getOrCreate } from "../resources/connections";
 import type { HostConfigDependencies } from "../resources/hostConfig";
@@ -37,6 +38,7 @@ export interface Clients extends Tools {
 
 interface TierEntry {
     readonly strategy: Strategy;
+    readonly startGate: EmptyQuorumGate;
     readonly tier: Tier;
     readonly orderPreview: OrderPreview;
 }
@@ -44,12 +46,14 @@ interface TierEntry {
 export function hostDependencies(clients: Clients, quietMs?: QuietMs): HostConfigDependencies & { stop(): void } {
     const { zookeeper } = clients;
     const connectMesos = (config: HostConfigInputs): MesosClient => clients.mesos(config);
-    const strategies: Record<ServiceKind["servers"], (kind: ServiceKindName) => Strategy> = {
-        quorum: (kind) =>
+    const strategies: Record<ServiceKind["servers"], (kind: ServiceKindName, gate: EmptyQuorumGate) => Strategy> = {
+        quorum: (kind, gate) =>
             new QuorumStrategy(
                 kind === "zookeeper" ? new ZooKeeperEnsemble(zookeeper) : new MasterQuorum(connectMesos, zookeeper),
+                realClock,
+                gate,
             ),
-        leader: () => new SchedulerStrategy(clients.schedulers, connectMesos, zookeeper),
+        leader: (_, gate) => new SchedulerStrategy(clients.schedulers, connectMesos, zookeeper, realClock, gate),
         agent: () => new AgentStrategy(connectMesos, clients.serviceMover, realClock, clients.agentTester),
         independent: () => accessStrategy(clients.access),
         timer: timerStrategy,
@@ -57,10 +61,12 @@ export function hostDependencies(clients: Clients, quietMs?: QuietMs): HostConfi
     const tiers = new Map<string, TierEntry>();
     const findTier = ({ cluster, rollout, service: { kind } }: HostConfigInputs): TierEntry =>
         getOrCreate(tiers, `${cluster} ${rollout.tier}`, () => {
-            const strategy = strategies[serviceKinds()[kind].servers](kind);
+            const startGate = new EmptyQuorumGate(clients);
+            const strategy = strategies[serviceKinds()[kind].servers](kind, startGate);
             const rollCall = new RollCall(quietMs);
             return {
                 strategy,
+                startGate,
                 tier: new Tier(strategy, clients, rollCall),
                 orderPreview: new OrderPreview(strategy, clients.ssh, rollCall),
             };
@@ -69,6 +75,7 @@ export function hostDependencies(clients: Clients, quietMs?: QuietMs): HostConfi
         ssh: clients.ssh,
         tier: (config) => findTier(config).tier,
         strategy: (config) => findTier(config).strategy,
+        startGate: (config) => findTier(config).startGate,
         async previewOrder(config, before) {
             const { strategy, orderPreview } = findTier(config);
             return strategy.isQuorum ? orderPreview.findTurn(config, before) : undefined;

@@ -71,6 +71,8 @@ export interface HostConfigArgs extends Omit<HostSpec, "files" | "protect" | "mo
     readonly formerPassword?: pulumi.Input<string | undefined>;
     /** A setup script of the host is pending, so this service's changes stay pending too. @default false */
     readonly awaitsSetup?: pulumi.Input<boolean | undefined>;
+    /** The quorum or scheduler has served before, and is not started without its data. @default - only if this host has served */
+    readonly established?: boolean;
     /** The stack file repeats the cluster's name, which allows changes that lose data. */
     readonly confirmed: boolean;
     /** The cluster's name, for messages. */

@@ -17,7 +17,7 @@ export interface MarathonDefinitionArgs<Definition = Record<string, unknown>> {
     readonly definition: pulumi.Input<Definition>;
     /** Masters whose agents must have room for it: a preview warns otherwise. @default - running agents are not checked */
     readonly agents?: MastersInput;
-    /** Masters whose agents are asked why health checks fail, if the deployment is late. @default - those of `agents` */
+    /** Masters that are asked for orphaned volumes, and why health checks fail if the deployment is late. @default - those of `agents` */
     readonly mesos?: MastersInput;
     /** How long a deployment may take, seconds. @default 600 */
     readonly timeoutSec?: number;

@@ -3,7 +3,7 @@
  * where no host is. `FAKE_HOSTS` names the folder; a JSON file for each host is what is on it, `log` what was done, in order.
  */
 import { appendFileSync, existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import type { Agent, Framework } from "../../clients/mesos/client";
 import type { OpenStack } from "../../clients/openstack/client";
 import { HostUnreachableError } from "../../common/errors";
@@ -90,7 +90,7 @@ function look(there: FakeHost, request: HostRequest): Observation {
             ]),
         ),
         artifacts: request.artifacts.map(({ sha256 }) => sha256),
-        present: [],
+        present: request.probe.filter((path) => dirname(path) in there.directories),
         tcpExecutors: true,
         ...(request.volume === undefined ? {} : { volume: { state: "mounted", detail: "" } }),
     };

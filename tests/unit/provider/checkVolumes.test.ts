@@ -113,6 +113,14 @@ describe("destroy", () => {
         return checkDestroy(engine, { stack: "s", folder, file }, sourcesOf({ a1: resources, a2: [] }));
     }
 
+    test("is refused when the state cannot be read", async () => {
+        const engine = join(folder, "failing.js");
+        writeFileSync(engine, 'console.error("error: timed out"); process.exitCode = 255');
+        await expect(checkDestroy(engine, { stack: "s", folder, file: "" })).rejects.toThrow(
+            /cannot be read.*timed out/s,
+        );
+    });
+
     test("is refused when only the last run was confirmed", async () => {
         await expect(destroy(held)).rejects.toThrow(
             `because the stack is destroyed:\n    - ${VOLUME}\n  nothing was changed`,

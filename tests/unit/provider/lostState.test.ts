@@ -1,7 +1,8 @@
 import { sha256Of } from "../../../programs/service/files";
+import { classifySecrets, EmptyQuorumGate } from "../../../provider/gate/emptyQuorum";
 import type { HostConfigInputs } from "../../../provider/host/config";
 import type { Observation } from "../../../provider/host/inspect";
-import { classifySecrets } from "../../../provider/host/lostState";
+import type { PreparedHost } from "../../../provider/rollout/strategy";
 import { hostConfig, masterService, observation } from "../../fakes/host";
 
 const [known, other] = ["vU3xpW1kQz8LmN5tRb7YcD2eFg4HjK6s", "Zq9aXw8sEd7cRf6vTg5bYh4nUj3mIk2o"];
@@ -49,4 +50,21 @@ test.each<[string, Observation]>([
     ],
 ])("%s does not run the site", (_, seen) => {
     expect(classifySecrets(planned, seen)).toBe("none");
+});
+
+describe("a quorum that runs with other secrets than those of a new stack", () => {
+    function check(secrets: readonly string[], confirmed = false): Promise<void> {
+        const config = { ...planned, confirmed };
+        const batch = secrets.map((secret) => ({ config, seen: withText(credentials(secret)) }) as PreparedHost);
+        return new EmptyQuorumGate({} as never).check(batch, {} as never);
+    }
+
+    test("is not changed, because its state was lost", async () => {
+        await expect(check([other, other, other])).rejects.toThrow(/was Pulumi's state lost\?.*\n {2}fix: .*adopt/);
+    });
+
+    test("changes if one member has the stack's secrets, as after `adopt --as-on`, or if that is confirmed", async () => {
+        await expect(check([other, known, other])).resolves.toBeUndefined();
+        await expect(check([other, other, other], true)).resolves.toBeUndefined();
+    });
 });

@@ -1,5 +1,6 @@
 /** When a tier starts its rollout, and a preview announces it, with an engine whose calls come seconds apart. */
 import type { Ssh } from "../../../clients/ssh/ssh";
+import { EmptyQuorumGate } from "../../../provider/gate/emptyQuorum";
 import type { HostConfigInputs } from "../../../provider/host/config";
 import { hostConfigType } from "../../../provider/resources/hostConfig";
 import type { Context } from "../../../provider/resources/resource";
@@ -51,6 +52,7 @@ function startPlugin(service: Service) {
         ssh,
         tier: () => tier,
         strategy: () => strategy,
+        startGate: () => new EmptyQuorumGate({} as never),
         previewOrder: (config, previous) => order.findTurn(config, previous),
     });
     const context: Context = { urn: "urn", name: "name", log: (_severity, line) => lines.push(line) };

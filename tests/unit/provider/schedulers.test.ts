@@ -22,14 +22,13 @@ const service: SchedulerService = {
 interface World {
     readonly health?: Readonly<Record<string, SchedulerHealth>>;
     readonly frameworks?: readonly Framework[];
-    readonly kept?: boolean;
 }
 
-function strategyOf({ health = {}, frameworks = [], kept = true }: World): SchedulerStrategy {
+function strategyOf({ health = {}, frameworks = [] }: World): SchedulerStrategy {
     let now = 0;
     const clock = { now: () => now, sleep: (ms: number) => Promise.resolve(void (now += ms)) };
     const mesos = { listFrameworks: () => Promise.resolve([...frameworks]) } as unknown as MesosClient;
-    const zookeeper = { nodeExists: () => Promise.resolve(kept) } as unknown as ZooKeeperClient;
+    const zookeeper = {} as ZooKeeperClient;
     const client = { getHealth: ({ url }: SchedulerServer) => Promise.resolve(health[new URL(url).hostname]) };
     return new SchedulerStrategy(client, () => mesos, zookeeper, clock);
 }
@@ -186,32 +185,6 @@ test("both passwords open the state in ZooKeeper from before the change until th
     // A server that joins starts before the others change.
     await strategy.planWaves([prepared("m2", { config: owned("new"), before: undefined, isNew: true }).one, one]);
     expect(shared).toHaveLength(6);
-});
-
-describe("a framework id that was lost while its tasks run", () => {
-    const fresh: Partial<PreparedHost> = { before: undefined, isNew: true, role: "absent" };
-
-    test("stops the change before anything is started twice, and the error has a fix", async () => {
-        const strategy = strategyOf({ frameworks: [old], kept: false });
-        await expect(strategy.prepareChange(prepared("m1", fresh).one)).rejects.toThrow(
-            /3 tasks of the framework F-1 .* its id is lost: ZooKeeper has no \/marathon.*\n.*backup/s,
-        );
-    });
-
-    test.each<[string, World, Partial<PreparedHost>]>([
-        ["its state exists", { frameworks: [old], kept: true }, fresh],
-        ["it has no tasks", { frameworks: [{ ...old, tasks: 0 }], kept: false }, fresh],
-        ["the tasks belong to another framework", { frameworks: [{ ...old, name: "other" }], kept: false }, fresh],
-        ["it has served before", { frameworks: [old], kept: false }, {}],
-    ])("is no reason to stop when %s", async (_, world, changes) => {
-        expect(await strategyOf(world).prepareChange(prepared("m1", changes).one)).toEqual([]);
-    });
-
-    test("is no reason to stop when the loss is confirmed", async () => {
-        const { one } = prepared("m1", fresh);
-        const confirmed = { ...one, config: { ...one.config, confirmed: true } };
-        expect(await strategyOf({ frameworks: [old], kept: false }).prepareChange(confirmed)).toEqual([]);
-    });
 });
 
 test.each([

@@ -1,6 +1,5 @@
 import type { Ssh } from "../../../clients/ssh/ssh";
 import { HostError } from "../../../common/errors";
-import { sha256Of } from "../../../programs/service/files";
 import type { HostChanger, HostJob } from "../../../provider/host/change";
 import type { HostConfigInputs } from "../../../provider/host/config";
 import { agentIdentityPaths, type Observation } from "../../../provider/host/inspect";
@@ -21,10 +20,6 @@ class World {
     public failHealth: string | undefined;
     /** Called when a host is healthy again. */
     public onHealthy: (host: string) => void = () => undefined;
-    /** Additional inputs of every host. */
-    public plan: Partial<HostConfigInputs> = {};
-    /** The stack knows none of the hosts yet. */
-    public isNew = false;
     private readonly configs = new Map<string, HostConfigInputs>();
 
     public readonly ssh: Ssh = {
@@ -115,15 +110,13 @@ class World {
             hosts.map((host) => {
                 const config = hostConfig(host, this.quorum ? zookeeperService : agentService, {
                     ...(machine === undefined ? {} : { machine }),
-                    ...this.plan,
                 });
                 this.configs.set(host, config);
                 if (!this.seen.has(host)) {
                     this.seen.set(host, { files: { "/etc/thing.conf": edited, "/etc/notes": edited } });
                 }
                 const quiet = () => undefined;
-                const known = this.isNew ? {} : { before: config };
-                return tier.submit({ kind, config, ...known, confirmed, info: quiet, warn: quiet });
+                return tier.submit({ kind, config, before: config, confirmed, info: quiet, warn: quiet });
             }),
         );
         return Object.fromEntries(
@@ -200,43 +193,6 @@ describe("a quorum tier", () => {
         expect(world.events).toEqual([]);
         const agents = new World(false);
         expect(await agents.roll("converge", ["a2"], false, undefined, "a1")).toEqual({ a2: "done" });
-    });
-
-    describe("that runs with other secrets than those of a new stack", () => {
-        const unit = "/etc/systemd/system/thing.service";
-        const text = (content: string, mode: string) => ({ content, mode, owner: "root", group: "root" });
-        const files = {
-            [unit]: text("[Service]\n", "0644"),
-            "/etc/secret": text("vU3xpW1kQz8LmN5tRb7YcD2eFg4H", "0600"),
-        };
-        const hostRuns = (secret: string): Partial<Observation> => ({
-            files: {
-                [unit]: { ...edited, sha256: sha256Of(files[unit].content) },
-                "/etc/secret": { ...edited, mode: "0600", sha256: sha256Of(secret) },
-            },
-            contents: { "/etc/secret": Buffer.from(secret).toString("base64") },
-        });
-        const worldOf = (...secrets: string[]): World => {
-            const world = quorum();
-            Object.assign(world, { isNew: true, plan: { files } });
-            secrets.forEach((secret, index) => world.seen.set(three[index] ?? "", hostRuns(secret)));
-            return world;
-        };
-        const [own, other] = [files["/etc/secret"].content, "Zq9aXw8sEd7cRf6vTg5bYh4nUj3m"];
-
-        test("is not changed, because its state was lost", async () => {
-            const world = worldOf(other, other, other);
-            const { m1, m2, m3 } = await world.roll("converge", three);
-            for (const messages of [m1, m2, m3])
-                expect(messages).toMatch(/was Pulumi's state lost\?.*\n {2}fix: .*adopt/);
-            expect(world.events).toEqual([]);
-        });
-
-        test("changes if one member has the stack's secrets, as after `adopt --as-on`, or if that is confirmed", async () => {
-            const done = { m1: "done", m2: "done", m3: "done" };
-            expect(await worldOf(other, own, other).roll("converge", three)).toEqual(done);
-            expect(await worldOf(other, other, other).roll("converge", three, true)).toEqual(done);
-        });
     });
 
     test("changes a host only where something differs", async () => {

@@ -1,0 +1,162 @@
+/** The gate as the engine meets it: through the resource, its tier and the real strategies. */
+import type { RecordedResource } from "../../../clients/pulumiState";
+import { HostError, HostUnreachableError } from "../../../common/errors";
+import type { HostJob } from "../../../provider/host/change";
+import type { HostConfigInputs } from "../../../provider/host/config";
+import { dataPaths, type Observation } from "../../../provider/host/inspect";
+import { hostConfigType } from "../../../provider/resources/hostConfig";
+import { type Clients, hostDependencies } from "../../../provider/rollout/tiers";
+import type { Properties } from "../../../provider/wire";
+import { isEstablished } from "../../../site/deployed/established";
+import type { SchedulerService, Service } from "../../../site/plan/types";
+import { agentService, hostConfig, masterService, observation, zookeeperService } from "../../fakes/host";
+
+const marathon: SchedulerService = {
+    kind: "marathon",
+    port: 8080,
+    members: masterService.members,
+    masters: [],
+    frameworkName: "marathon",
+    principal: "marathon",
+    user: "www",
+    zookeeper: { servers: ["10.0.0.1:2181"], path: "/marathon" },
+};
+
+interface Run {
+    /** For m1 to m3: "empty", "stopped" with its data, "serving", "dead", or "alone": it runs without a quorum. */
+    readonly hosts: string;
+    readonly preview?: boolean;
+    /** The resources are created, as after a replacement. */
+    readonly isNew?: boolean;
+    readonly targets?: readonly string[];
+    readonly system?: string;
+    readonly inputs?: Partial<HostConfigInputs>;
+    readonly volume?: Observation["volume"];
+    readonly hasNode?: boolean | Error;
+    readonly tasks?: number;
+}
+
+const STARTED = "started";
+
+/** @returns {@link STARTED}, or the first refusal */
+async function up(service: Service, run: Run): Promise<string> {
+    const { preview = false, targets = ["m1", "m2", "m3"], system = "Debian", hasNode = false, tasks = 0 } = run;
+    const stateOf = (hostOrAddress: string): string => run.hosts.split(" ")[Number(hostOrAddress.at(-1)) - 1] ?? "";
+    const configOf = (host: string): HostConfigInputs => hostConfig(host, service, run.inputs);
+    const ifServing = <T>(host: string, answer: T) => Promise.resolve(stateOf(host) === "serving" ? answer : undefined);
+    const started: HostJob[] = [];
+    const clients = {
+        ssh: {
+            runCommand(host: string) {
+                if (stateOf(host) === "dead") return Promise.reject(new HostUnreachableError(host, "ssh", "timed out"));
+                const present = stateOf(host) === "empty" ? [] : dataPaths(configOf(host));
+                return Promise.resolve(
+                    JSON.stringify(observation(configOf(host), { present, units: {}, volume: run.volume })),
+                );
+            },
+        },
+        changer: {
+            runJobs(jobs: readonly HostJob[]) {
+                started.push(...jobs);
+                return Promise.resolve(
+                    jobs.map(({ config }) => ({ error: new HostError(config.host, "", "the test ends") })),
+                );
+            },
+        },
+        zookeeper: {
+            getMode: (address: string) => ifServing(address, "follower"),
+            nodeExists: () => (typeof hasNode === "boolean" ? Promise.resolve(hasNode) : Promise.reject(hasNode)),
+        },
+        schedulers: { getHealth: ({ url }: { url: string }) => ifServing(new URL(url).hostname, {}) },
+        mesos: () => ({
+            getHealth: ({ name }: { name: string }) => ifServing(name, { recovered: true }),
+            listFrameworks: () => Promise.resolve([{ id: "F-1", name: "marathon", tasks }]),
+        }),
+    };
+    const type = hostConfigType(hostDependencies(clients as unknown as Clients, { ordered: 1, unordered: 1 }));
+    const context = { urn: "", name: "", outputs: { system }, log: () => undefined };
+    const inputsOf = (host: string) => configOf(host) as unknown as Properties;
+    for (const host of targets) await type.check(inputsOf(host), undefined, context);
+    const change = (host: string) =>
+        run.isNew === true
+            ? type.create(inputsOf(host), preview, context)
+            : type.update("", { ...inputsOf(host), files: {} }, inputsOf(host), preview, context);
+    const changing = targets.filter((host) => preview || ["empty", "stopped"].includes(stateOf(host)));
+    const failure = (await Promise.allSettled(changing.map(change))).find((result) => result.status === "rejected");
+    return started.length > 0 || failure === undefined ? STARTED : (failure.reason as Error).message;
+}
+
+const EMPTY = "empty empty empty";
+const RESTORE = /is missing on m1, m2, m3.*\n {2}fix: pulumi-mesos restore -i .*`confirm: test`/;
+const volume = { id: "v", mount: "/var/lib", filesystem: "ext4" } as const;
+
+describe.each([zookeeperService, masterService])("a quorum of the kind $kind", (service) => {
+    describe.each([false, true])("preview: %s", (preview) => {
+        test.each<[string, Run, RegExp]>([
+            ["all members are empty", { hosts: EMPTY }, RESTORE],
+            ["its machines were replaced", { hosts: EMPTY, isNew: true, inputs: { established: true } }, RESTORE],
+            [
+                "its volumes are blank",
+                { hosts: EMPTY, inputs: { volume }, volume: { state: "blank", detail: "" } },
+                RESTORE,
+            ],
+            ["the empty members could outvote a survivor", { hosts: "empty empty alone" }, /--survivor m3/],
+        ])("is refused when %s", async (_, run, message) => {
+            expect(await up(service, { ...run, preview })).toMatch(message);
+        });
+
+        test.each<[string, Run]>([
+            ["it is new", { hosts: EMPTY, isNew: true }],
+            ["its first start has failed", { hosts: EMPTY, system: "" }],
+            ["that is confirmed", { hosts: EMPTY, inputs: { confirmed: true } }],
+            ["the others serve", { hosts: "empty serving serving", targets: ["m1"] }],
+            ["most members have data", { hosts: "empty stopped stopped" }],
+            ["one member has data and one is down", { hosts: "empty alone dead" }],
+            [
+                "its volumes are yet to be mounted",
+                { hosts: EMPTY, inputs: { volume }, volume: { state: "formatted", detail: "" } },
+            ],
+        ])("starts when %s", async (_, run) => {
+            expect(await up(service, { ...run, preview })).toBe(STARTED);
+        });
+    });
+
+    test.each<Run>([{ hosts: EMPTY, targets: ["m1"] }, { hosts: "empty dead dead" }])(
+        "members that cannot be asked stop an empty one, but not a preview: %j",
+        async (run) => {
+            expect(await up(service, run)).toMatch(/is missing on m1,.*\n {2}not checked: m2/);
+            expect(await up(service, { ...run, preview: true })).toBe(STARTED);
+        },
+    );
+});
+
+test.each<[string, Partial<Run>, RegExp | string]>([
+    ["a known one without its id", {}, /framework id of Marathon is lost.*\n.*restore -i KEYFILE --replace test/],
+    ["the same in a preview", { preview: true }, /is lost/],
+    ["a new one whose tasks still run", { isNew: true, tasks: 3 }, /3 tasks of F-1/],
+    ["ZooKeeper does not answer", { hasNode: new Error("timed out") }, /not known .* timed out/],
+    ["a preview cannot reach ZooKeeper", { hasNode: new Error("timed out"), preview: true }, /^started/],
+    ["a new one", { isNew: true }, /^started/],
+    ["its id exists", { hasNode: true, tasks: 3 }, /^started/],
+    ["the loss is confirmed", { inputs: { confirmed: true } }, /^started/],
+])("the start of a scheduler: %s", async (_, run, expected) => {
+    expect(await up(marathon, { hosts: EMPTY, ...run })).toMatch(expected);
+});
+
+test("the state knows a quorum by its members or by its clients", () => {
+    const knows = (service: Service, recorded: Service, system = "Debian"): boolean =>
+        isEstablished(service, () => [
+            {
+                type: "mesos:index:HostConfig",
+                inputs: { service: recorded },
+                outputs: { system },
+            } as unknown as RecordedResource,
+        ]);
+    expect(knows(zookeeperService, zookeeperService)).toBe(true);
+    expect(knows(zookeeperService, marathon)).toBe(true);
+    expect(knows(masterService, agentService)).toBe(true);
+    expect(knows(masterService, masterService, "")).toBe(false);
+    expect(knows(masterService, zookeeperService)).toBe(false);
+    expect(knows(masterService, { ...agentService, masters: [] })).toBe(false);
+    expect(knows(marathon, masterService)).toBe(false);
+});
