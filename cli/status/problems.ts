@@ -30,12 +30,14 @@ function leaderProblems(what: string, members: readonly ServiceStatus[]): string
     return [unknown === undefined ? `${what}: no leader` : `${what}: leader unknown${formatReason(unknown.trouble)}`];
 }
 
+const RESCUE = "If the data is lost too, run `restore`, not `up`: docs/runbooks/rescue.md";
+
 function quorumProblems(what: string, members: readonly ServiceStatus[]): string[] {
     // A member in an unknown state has answered, so it counts.
     const serving = members.filter(({ state }) => ["leader", "follower", "unknown"].includes(state)).length;
     const majority = Math.floor(members.length / 2) + 1;
     const counts = `${what}: ${serving} of ${members.length} serve`;
-    if (members.length > 1 && serving < majority) return [`${counts}; the quorum is lost`];
+    if (members.length > 0 && serving < majority) return [`${counts}; the quorum is lost. ${RESCUE}`];
     const isLast = serving === majority && serving < members.length;
     return [...leaderProblems(what, members), ...(isLast ? [`${counts}; the quorum is lost when one more fails`] : [])];
 }
@@ -50,14 +52,11 @@ function serverProblems(status: Pick<SiteStatus, "zones">): string[] {
     });
 }
 
-/** The likely cause when all services fail at once is on the way to them. Without masters, nothing is known of agents. */
+/** When all hosts are silent, the likely cause is on the way to them. A refused connection shows that the way is clear. */
 function reachProblems(status: Pick<SiteStatus, "zones">): string[] {
     const services = servicesOnHosts(status).map(({ service }) => service);
-    const agent = serviceKinds().mesosAgent.title;
-    const isSilent = ({ what, state }: ServiceStatus): boolean =>
-        state === "down" || (what === agent && state === "unknown");
     const isDoubted = services.some((service) => isUnreached(service) && service.reach === "silent");
-    return isDoubted || (services.length > 1 && services.every(isSilent))
+    return isDoubted
         ? ["nothing at this site answers: check the network, the VPN and the bastion between this machine and the site"]
         : [];
 }

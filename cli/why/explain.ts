@@ -77,8 +77,8 @@ const explainMissing = (kind: WorkKind, name: string): Answer =>
         reasons: [
             {
                 code: "missing",
-                text: "It was never created, or somebody has deleted it.",
-                fix: "run `up`; if that fails, its messages say why",
+                text: "It was never created, somebody has deleted it, or ZooKeeper has lost its data.",
+                fix: "if `status` reports orphans, run `restore` (docs/runbooks/empty-cluster.md); otherwise run `up`",
             },
         ],
     });

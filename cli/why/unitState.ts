@@ -15,26 +15,45 @@ export interface UnitState {
     readonly exitStatus: number;
     /** How often systemd has restarted it. */
     readonly restarts: number;
+    /** Seconds since its last start. @default - unknown */
+    readonly ageSec?: number;
 }
 
 export type UnitReport =
-    | { readonly units: readonly UnitState[]; readonly log: readonly string[] }
+    | {
+          readonly units: readonly UnitState[];
+          readonly log: readonly string[];
+          /** The last errors of the past minutes, which the lines of a new start push out of `log`. @default - none */
+          readonly errors?: readonly string[];
+      }
     /** Why the host could not be asked. */
     | { readonly error: string };
 
 const timeoutSec = 15;
 const logLines = 6;
 const logMark = "-- log --";
-const properties = ["Id", "ActiveState", "StateChangeTimestamp", "ExecMainStatus", "NRestarts"];
+const properties = [
+    "Id",
+    "ActiveState",
+    "StateChangeTimestamp",
+    "ExecMainStatus",
+    "NRestarts",
+    "ExecMainStartTimestamp",
+];
+const errorMark = "-- errors --";
+const timeMark = "-- time --";
+/** Errors of log4j and glog, and the first lines of Java's exceptions. */
+const errorPattern = "(^| )(ERROR|FATAL) |^[EF][0-9]{4,8} |^(Caused by: )?[a-z.]+[.][A-Za-z.$]*(Exception|Error)";
 
 /** @param text output of `systemctl show` for one unit */
-function parseUnit(text: string): UnitState {
+function parseUnit(text: string, nowSec: number): UnitState {
     const values = new Map(
         text.split("\n").map((line) => {
             const end = line.indexOf("=");
             return [line.slice(0, end), line.slice(end + 1)] as const;
         }),
     );
+    const ageSec = nowSec - Date.parse((values.get("ExecMainStartTimestamp") ?? "").replace(/^\S+ /, "")) / 1000;
     return {
         name: (values.get("Id") ?? "").replace(/\.service$/, ""),
         active: values.get("ActiveState") ?? "",
@@ -42,21 +61,25 @@ function parseUnit(text: string): UnitState {
         since: (values.get("StateChangeTimestamp") ?? "").replace(/^[A-Z][a-z]{2} /, ""),
         exitStatus: Number(values.get("ExecMainStatus") ?? 0),
         restarts: Number(values.get("NRestarts") ?? 0),
+        ageSec: Number.isNaN(ageSec) ? undefined : ageSec,
     };
 }
 
 /** @param text output of the command below */
 export function parseUnits(text: string): Extract<UnitReport, { units: unknown }> {
-    const [states = "", log = ""] = text.split(`${logMark}\n`);
+    const [states = "", log = "", errors, time] = text.split(new RegExp(`(?:${logMark}|${errorMark}|${timeMark})\n`));
+    const toLines = (part: string): string[] =>
+        maskPasswords(part)
+            .split("\n")
+            .filter((line) => line.trim() !== "");
     return {
         units: states
             .trim()
             .split(/\n\n+/)
             .filter((part) => part !== "")
-            .map(parseUnit),
-        log: maskPasswords(log)
-            .split("\n")
-            .filter((line) => line.trim() !== ""),
+            .map((part) => parseUnit(part, Number(time))),
+        log: toLines(log),
+        errors: errors === undefined ? undefined : toLines(errors),
     };
 }
 
@@ -65,7 +88,11 @@ export async function readUnits({ host, connection, units }: HostSpec, ssh: Ssh)
     const names = Object.keys(units).join(" ");
     const show = `TZ=UTC systemctl show -p ${properties.join(",")} ${names}`;
     const log = lastLogLines(Object.keys(units), logLines);
-    const command = `sh -c '${show}; echo "${logMark}"; ${log}'`;
+    const matches = Object.keys(units)
+        .map((unit) => `_SYSTEMD_UNIT=${unit}`)
+        .join(" ");
+    const errors = `journalctl -q --since=-5min -o cat --no-pager ${matches} | grep -E "${errorPattern}" | tail -n ${logLines}`;
+    const command = `sh -c '${show}; echo "${logMark}"; ${log}; echo "${errorMark}"; ${errors}; echo "${timeMark}"; date +%s'`;
     try {
         return parseUnits(await ssh.runCommand(host, connection, command, { step: "units", stdin: "", timeoutSec }));
     } catch (error) {

@@ -2,7 +2,7 @@
 import type { WorkState } from "../../site/workloads/work";
 
 export interface WorkItem extends WorkState {
-    /** "app", "pod", "job", "quota", "alert", or what a workload calls its work. */
+    /** "app", "pod", "job", "quota", "alert", "orphan", or what a workload calls its work. */
     readonly kind: string;
     readonly name: string;
 }

@@ -1,4 +1,4 @@
-/** The work that Marathon and Metronome do not know: what workloads report, quotas, and alerts. */
+/** The work that Marathon and Metronome do not know: orphans, what workloads report, quotas, and alerts. */
 import { HttpGroup } from "../../clients/http/group";
 import { firstLine } from "../../common/errors";
 import { groupBy } from "../../common/groupBy";
@@ -12,6 +12,7 @@ import { formatMoment, resourceKinds } from "../why/amounts";
 import { parseRoles, type RoleState } from "../why/mesosState";
 import type { SiteServers } from "../why/servers";
 import type { WorkItem } from "./item";
+import { readOrphans } from "./orphans";
 
 /** A page has no leader to wait for. */
 const timeouts = { answerMs: 5000, failoverMs: 0, retryMs: 100 };
@@ -135,5 +136,7 @@ async function readAlerts(servers: SiteServers): Promise<WorkItem[]> {
 }
 
 export async function readOtherWork(servers: SiteServers): Promise<WorkItem[]> {
-    return (await Promise.all([readReportedWork(servers), readQuotas(servers), readAlerts(servers)])).flat();
+    return (
+        await Promise.all([readOrphans(servers), readReportedWork(servers), readQuotas(servers), readAlerts(servers)])
+    ).flat();
 }

@@ -7,20 +7,31 @@ import type { UnitReport, UnitState } from "../unitState";
 
 const formatExit = ({ exitStatus }: UnitState): string => (exitStatus === 0 ? "" : `, exit status ${exitStatus}`);
 
+/** Between two crashes, systemd reports a unit as active. A single restart is normal for a server that has lost the leadership. */
+const isCrashing = ({ active, restarts, ageSec = Infinity }: UnitState): boolean =>
+    active === "activating" || (active === "active" && restarts > 1 && ageSec < 60);
+
+/** What a member of an ensemble logs when it cannot read its data (`loadDataBase` in QuorumPeer.java). */
+const DAMAGED_DATA = /Unable to load database on disk/;
+
+const repairFix = (host: string): string =>
+    `its data is damaged. If the other members have a quorum, put the data of ${host} aside, so that it copies theirs: docs/runbooks/zookeeper.md`;
+
 function describeUnit(unit: UnitState): string {
     const { name, active, since, restarts } = unit;
     if (active === "failed") return `The service ${name} is failed since ${since}${formatExit(unit)}.`;
     if (active === "inactive") return `The service ${name} is stopped since ${since}${formatExit(unit)}.`;
-    if (active === "activating")
-        return `The service ${name} does not stay up: systemd has restarted it ${restarts} times.`;
+    if (isCrashing(unit)) return `The service ${name} is in a crash loop: systemd has restarted it ${restarts} times.`;
     return `The service ${name} runs since ${since}.`;
 }
+
+const isBroken = (unit: UnitState): boolean => unit.active !== "active" || isCrashing(unit);
 
 const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
 function suggestFix(host: string, { trouble = "" }: ServiceStatus, units: readonly UnitState[]): string {
     if (units.some(({ active }) => active === "inactive")) return "`up` starts it again";
-    if (units.some(({ active }) => active !== "active")) return "the log shows the cause; then `up` starts it again";
+    if (units.some(isBroken)) return "the log shows the cause; then `up` starts it again";
     return trouble === "not registered"
         ? `its log shows why the masters do not accept it; check also the network between ${host} and the masters`
         : `\`pulumi-mesos logs ${host}\` shows its log`;
@@ -42,12 +53,14 @@ export function explainService({ host, service }: HostSpec, status: ServiceStatu
             evidence: [report.error],
             fix: "check the host's power and network",
         };
-    const bad = report.units.filter(({ active }) => active !== "active");
+    const bad = report.units.filter(isBroken);
+    const errors = bad.some(({ active }) => active !== "inactive") ? (report.errors ?? []) : [];
+    const isDamaged = service.kind === "zookeeper" && errors.some((line) => DAMAGED_DATA.test(line));
     const shown = bad.length > 0 ? bad : report.units;
     return {
         code: "service",
         text: [trouble, ...shown.map(describeUnit)].join(" "),
-        evidence: report.log,
-        fix: suggestFix(host, status, report.units),
+        evidence: isDamaged ? errors : [...new Set([...errors, ...report.log])],
+        fix: isDamaged ? repairFix(host) : suggestFix(host, status, report.units),
     };
 }

@@ -49,5 +49,11 @@ test("neither does a site that is silent as a whole", async () => {
 test.each(["serving", "refusing"])("silent hosts are down when another one is %s", async (first) => {
     const { states, problems } = await readEnsemble(first, "silent", "silent");
     expect(states.slice(1)).toEqual(["down", "down"]);
-    expect(problems).toContainEqual(expect.stringContaining("the quorum is lost"));
+    expect(problems[0]).toMatch(/the quorum is lost.*`restore`.*rescue\.md/);
+});
+
+test("hosts that refuse the connection show that the network works", async () => {
+    const { problems } = await readEnsemble("refusing", "refusing", "refusing");
+    expect(problems[0]).toMatch(/^ZooKeeper: 0 of 3 serve; the quorum is lost.*`restore`/);
+    expect(problems.join()).not.toContain("VPN");
 });

@@ -247,16 +247,18 @@ test("a dead host is one problem, and so are the agents of a dead rack; services
     ]);
 });
 
+const LOST = "the quorum is lost. If the data is lost too, run `restore`, not `up`: docs/runbooks/rescue.md";
+
 test.each<[string, string[]]>([
     ["leader follower follower", []],
     ["follower follower follower", ["master: no leader"]],
     ["leader leader follower", ["master: 2 leaders"]],
     ["leader down follower", ["master: 2 of 3 serve; the quorum is lost when one more fails"]],
-    ["down down follower", ["master: 1 of 3 serve; the quorum is lost"]],
+    ["down down follower", [`master: 1 of 3 serve; ${LOST}`]],
     ["leader follower follower down", ["master: 3 of 4 serve; the quorum is lost when one more fails"]],
     ["leader follower follower follower down", []],
-    ["leader follower down down down", ["master: 2 of 5 serve; the quorum is lost"]],
-    ["down", ["master: no leader"]],
+    ["leader follower down down down", [`master: 2 of 5 serve; ${LOST}`]],
+    ["down", [`master: 0 of 1 serve; ${LOST}`]],
 ])("masters that are %s", async (states, problems) => {
     const hosts = states.split(" ").map((state, i) => ({
         ...{ name: `m${i}`, address: "", protect: false },

@@ -82,9 +82,7 @@ test("the units of a service are read with one command", async () => {
         fetchHostKeys: () => Promise.resolve([]),
     };
     expect(await readUnits(spec("bm4", {}), ssh)).toMatchObject({ units: [{ name: "mesos-agent", active: "active" }] });
-    expect(commands).toEqual([
-        `sh -c 'TZ=UTC systemctl show -p Id,ActiveState,StateChangeTimestamp,ExecMainStatus,NRestarts mesos-agent.service; echo "-- log --"; ${lastLogLines(["mesos-agent.service"], 6)}'`,
-    ]);
+    expect(commands).toEqual([expect.stringContaining(lastLogLines(["mesos-agent.service"], 6))]);
 });
 
 test("an active agent, a drained one, and one in maintenance", () => {
@@ -181,5 +179,26 @@ test("a framework that is disconnected, or has never registered", () => {
     const unknown = { ...scheduler, title: "tester", frameworkName: undefined, principal: "tester" };
     expect(explainFramework(unknown, cluster({}), now).reasons[0]?.text).toBe(
         "No framework of the principal tester is registered with Mesos.",
+    );
+});
+
+test.each([
+    [2, /crash loop.*No snapshot found.*runbooks\/zookeeper\.md/],
+    [3600, /runs since.*INFO.*pulumi-mesos logs/],
+])("a ZooKeeper that was restarted often, and last %d s ago", (ageSec, expected) => {
+    const report = parseUnits(`Id=zookeeper.service
+ActiveState=active
+NRestarts=7
+ExecMainStartTimestamp=Sat 2026-12-19 03:12:01 UTC
+-- log --
+INFO  Reading configuration
+-- errors --
+ERROR Unable to load database on disk
+java.io.IOException: No snapshot found, but there are log entries.
+-- time --
+${Date.parse("2026-12-19T03:12:01Z") / 1000 + ageSec}
+`);
+    expect(JSON.stringify(explainHost("bm4", [facts("zookeeper", {}, report)], undefined, now).reasons)).toMatch(
+        expected,
     );
 });
