@@ -14,11 +14,16 @@ export class DestroyRefused extends Error {}
 
 const CONFIRMING_TYPES = /^mesos:index:(HostConfig|MarathonApp|MarathonPod|MesosReservation)$/;
 
-/** The engine itself reports a state that it cannot read. */
+/** @throws {DestroyRefused} when the state cannot be read: the engine may succeed a moment later */
 function readResources(engine: string, { folder, stack }: StackLocation): readonly RecordedResource[] {
     const args = [engine, "-C", folder, "stack", "export", "--show-secrets", "--non-interactive", "--stack", stack];
-    const { status, stdout } = spawnSync(process.execPath, args, { encoding: "utf8", maxBuffer: Infinity });
-    return status === 0 ? parseExport(stdout) : [];
+    const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: "utf8", maxBuffer: Infinity });
+    if (status === 0) return parseExport(stdout);
+    // The engine itself reports that.
+    if (stderr.includes("no stack named")) return [];
+    throw new DestroyRefused(
+        `the state cannot be read, so it is not known which volumes would be lost; nothing was changed\n${stderr.trim()}`,
+    );
 }
 
 /**

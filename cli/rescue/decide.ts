@@ -20,6 +20,8 @@ export interface RestoreRequest {
     readonly survivor?: string;
     /** Moves existing data aside. */
     readonly replace: boolean;
+    /** The data is that of another cluster, so that its quorum does not count. @default false */
+    readonly isOtherCluster?: boolean;
     readonly cluster: string;
 }
 
@@ -32,14 +34,14 @@ export type Decision =
 export function decideRestore(
     part: HostPart,
     states: ReadonlyMap<string, HostState>,
-    { copy, survivor, replace, cluster }: RestoreRequest,
+    { copy, survivor, replace, isOtherCluster = false, cluster }: RestoreRequest,
 ): Decision {
     const members = [...states].map(([host, state]) => ({ host, ...state }));
     const isMajority = ({ length }: readonly unknown[]): boolean => length > members.length / 2;
     const leader = members.find((member) => "leads" in member && member.leads);
     // A server that has just lost its quorum claims to lead until its session ends. Hosts without data do not follow it.
     const followers = members.filter((member) => "error" in member || member.hasData);
-    if (leader !== undefined && isMajority(followers))
+    if (leader !== undefined && isMajority(followers) && !isOtherCluster)
         return { action: "leave", reason: `${leader.host} leads ${partTitles[part]}` };
     // A copy from an interrupted restore does not count as the host's data.
     const isCopy = (restored: string): boolean => restored !== "" && (copy === "" || restored === copy);

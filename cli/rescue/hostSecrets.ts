@@ -17,7 +17,7 @@ import { repeatsSecrets } from "../../site/plan/launchers";
 import { markPattern } from "../../site/plan/secrets";
 import { listServices } from "../../site/plan/services";
 import type { HostSpec, SitePlan } from "../../site/plan/types";
-import { readFiles } from "./hosts";
+import { askTwice, readFiles } from "./hosts";
 
 /** Characters around a mark that must be the same on the host. The rest of the file may have changed since. */
 const BEFORE = 48;
@@ -87,10 +87,12 @@ export async function readHostSecrets(plan: SitePlan): Promise<{ found: FoundSec
         );
         if (files.length === 0) return [];
         const paths = files.map(([path]) => path);
-        const texts = await readFiles(spec, paths).catch((error: unknown): Readonly<Record<string, string>> => {
-            errors.push(firstLine(error));
-            return {};
-        });
+        const texts = await askTwice(() => readFiles(spec, paths)).catch(
+            (error: unknown): Readonly<Record<string, string>> => {
+                errors.push(firstLine(error));
+                return {};
+            },
+        );
         const service = Object.keys(spec.units)[0]?.replace(/\.\w+$/, "") ?? spec.service.kind;
         return files.flatMap(([path, { content }]) =>
             Array.from(extractSecrets(content, texts[path] ?? ""), ([name, value]) => ({

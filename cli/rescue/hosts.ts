@@ -33,6 +33,7 @@ export const COPY_SEC = 1800;
 type Verb =
     | "inspect"
     | "pack"
+    | "dump"
     | "install"
     | "finish"
     | "files"
@@ -83,6 +84,9 @@ export async function runPython(
     throw new UserError(`${host}: ${verb}: ${failureReason(result)}`);
 }
 
+/** A restore goes on without what does not answer. One lost request must not be enough for that. */
+export const askTwice = <T>(ask: () => Promise<T>): Promise<T> => ask().catch(ask);
+
 /** Works on many hosts, a few at a time. */
 export function runOnEach<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> {
     const limit = new ConcurrencyLimit(MAX_CONNECTIONS);
@@ -91,7 +95,7 @@ export function runOnEach<T, R>(items: readonly T[], work: (item: T) => Promise<
 
 async function inspectMember(member: Member): Promise<[string, HostState]> {
     try {
-        const output = await runOnHost(member, "inspect", member.settings);
+        const output = await askTwice(() => runOnHost(member, "inspect", member.settings));
         return [member.host, JSON.parse(output.toString()) as HostState];
     } catch (error) {
         return [member.host, { error: (error as Error).message }];
@@ -149,7 +153,7 @@ export async function readAgentId(
     workDir: string,
 ): Promise<string | undefined> {
     try {
-        return JSON.parse((await runOnHost(host, "agent", { workDir })).toString()) as string;
+        return JSON.parse((await askTwice(() => runOnHost(host, "agent", { workDir }))).toString()) as string;
     } catch {
         return undefined;
     }

@@ -1,5 +1,6 @@
 /** Corrects what restored masters remember: masters that no longer run, and agents that will never return. */
 import { HttpMesosClient } from "../../clients/mesos/client";
+import { listOrphans } from "../../clients/mesos/orphans";
 import { sessionOptionsVia } from "../../clients/zookeeper/client";
 import { ZooKeeperSession } from "../../clients/zookeeper/session";
 import { UserError } from "../../common/errors";
@@ -133,4 +134,10 @@ export async function removeLostAgents(context: RescueContext, removed: readonly
     );
     if (!isDone) throw new UserError(`no leading master has marked these agents as gone: ${[...lostIds].join(", ")}`);
     return [...new Set(lost.map(({ hostname }) => hostname))].sort();
+}
+
+/** Ends the tasks of frameworks; their volumes stay. The site's schedulers are held, so one that is connected is somebody else's. */
+export async function endFrameworks(mesos: HttpMesosClient, ids: readonly string[]): Promise<void> {
+    for (const { id, taskIds } of await listOrphans(mesos))
+        if (ids.includes(id) && taskIds.length > 0) await mesos.tearDownFramework(id);
 }

@@ -40,7 +40,8 @@ export async function findReachableServices(
             .map(async ({ urn, inputs }) => {
                 // The connection to a host that has left the site is only in the state.
                 const { host, connection } = inputs as unknown as Pick<HostSpec, "host" | "connection">;
-                return { urn, isUp: await limit.run(() => isReachable(connections.get(host) ?? connection)) };
+                const ask = (): Promise<boolean> => limit.run(() => isReachable(connections.get(host) ?? connection));
+                return { urn, isUp: (await ask()) || (await ask()) };
             }),
     );
     return {

@@ -3,11 +3,11 @@
  * date. `pulumi up` starts the services, with its usual order and health checks.
  */
 import { HttpOpenStack } from "../../clients/openstack/client";
-import { UserError } from "../../common/errors";
+import { firstLine, UserError } from "../../common/errors";
 import { type Comparison, compareWithSite } from "./catchUp/compare";
 import { controlHolds } from "./catchUp/holds";
 import { type MissingMachines, recoverMachines } from "./cloud/recoverMachines";
-import { controlService, finishRestore, installCopy } from "./hosts";
+import { askTwice, controlService, finishRestore, HostDownError, installCopy } from "./hosts";
 import { findChangedSecrets, readHostSecrets } from "./hostSecrets";
 import { describeFacts, hostParts } from "./manifest";
 import { supplyPrograms } from "./programs/supply";
@@ -40,14 +40,18 @@ export async function restoreSite(declared: RescueContext, options: RestoreOptio
     const state = plan.state ?? (await importState(plan.savedState ?? "", context));
     const isRunning = [...plan.parts.values()].every(({ decision }) => decision.action === "leave");
     if (isRunning && (machines.isImported || plan.state === undefined)) await requireCurrentSecrets(context);
+    const members = hostParts.flatMap((part) => site.members[part]);
+    // The marks of an earlier restore would make this cluster's data pass for the copy.
+    if (plan.isOtherCluster) await Promise.all(members.map(finishRestore));
     if (needsHolds(plan))
         await progress.runStep("schedulers stopped", () => controlHolds(plan.holds.reachable, "hold"));
     if (hasCopies(plan)) await installCopies(context, plan, options.replace);
     const problems = [...(await startServices(context, plan, state, comparison)), ...(await verifySite(context))];
     for (const problem of problems) progress.log(`PROBLEM: ${problem}`);
     if (problems.length > 0) return false;
-    const members = hostParts.flatMap((part) => site.members[part]);
-    await Promise.all(members.map((member) => finishRestore(member).catch(() => undefined)));
+    const warn = (error: unknown): void =>
+        progress.log(`warning: a host still has the mark of this restore: ${firstLine(error)}`);
+    await Promise.all(members.map((member) => askTwice(() => finishRestore(member)).catch(warn)));
     return true;
 }
 
@@ -110,12 +114,17 @@ async function installCopies(context: RescueContext, { parts }: RestorePlan, rep
     // All masters, even those that keep their data: they must find their leader together, in a ZooKeeper without old masters.
     await Promise.all(
         site.members.registry.map((member) =>
-            controlService(member, "stop").catch((error: unknown) => progress.log((error as Error).message)),
+            askTwice(() => controlService(member, "stop")).catch((error: unknown) => {
+                if (!(error instanceof HostDownError)) throw error;
+                progress.log(error.message);
+            }),
         ),
     );
     for (const [part, { decision, copy }] of parts) {
         if (decision.action !== "install" || copy === undefined) continue;
         const targets = site.members[part].filter(({ host }) => decision.hosts.includes(host));
+        // Members that still run would bring their data back to those that have the copy.
+        if (replace) await Promise.all(targets.map((member) => controlService(member, "stop")));
         await progress.runStep(
             `${part}: installed`,
             () => Promise.all(targets.map((member) => installCopy(member, copy.archive, { id: copy.id, replace }))),

@@ -4,6 +4,7 @@ import { readFacts } from "./archive";
 import { findUnrecorded } from "./catchUp/frameworks";
 import { findHoldFaults, type HoldSurvey, surveyHolds } from "./catchUp/holds";
 import { decideRestore, type Decision } from "./decide";
+import { replacesCluster } from "./emptyCluster";
 import { inspectMembers, packPart } from "./hosts";
 import { describeFacts, type HostPart, hostParts, type Part, partTitles, sha256 } from "./manifest";
 import type { Copy, OpenParts } from "./openBackup";
@@ -43,6 +44,8 @@ export interface RestorePlan {
     /** From the backup, when Pulumi's state is lost. */
     readonly savedState: string | undefined;
     readonly holds: HoldSurvey;
+    /** A cluster has formed on emptied hosts, and the backup takes its place. */
+    readonly isOtherCluster: boolean;
 }
 
 export const hasCopies = ({ parts }: RestorePlan): boolean =>
@@ -53,9 +56,10 @@ export const needsHolds = (plan: RestorePlan): boolean => hasCopies(plan) || pla
 
 /** @throws {UserError} when a part cannot be restored */
 export async function planRestore(
-    { site, stack, progress }: RescueContext,
+    context: RescueContext,
     { openParts, survivor, replace }: RestoreOptions,
 ): Promise<RestorePlan> {
+    const { site, stack, progress } = context;
     const { cluster, secrets } = site.plan;
     const state = await progress.runStep(
         "Pulumi's state",
@@ -68,8 +72,21 @@ export async function planRestore(
     const usedParts = hostParts.filter((part) => site.members[part].length > 0);
     const inspectPart = async (part: HostPart) => [part, await inspectMembers(site.members[part])] as const;
     const states = new Map(await progress.runStep("hosts inspected", () => Promise.all(usedParts.map(inspectPart))));
+    const holds = await surveyHolds(site.plan);
+    const ensemble = states.get("zookeeper");
+    const request = { copy: "", survivor, replace, cluster };
+    const isResumed =
+        holds.isHeld && [...(ensemble?.values() ?? [])].every((host) => "error" in host || host.restored !== "");
+    const isOtherCluster =
+        ensemble !== undefined &&
+        survivor === undefined &&
+        !isResumed &&
+        decideRestore("zookeeper", ensemble, request).action === "leave" &&
+        (await progress.runStep("framework ids compared", () =>
+            replacesCluster(context, ensemble, { openParts, replace }),
+        ));
     const decide = (part: HostPart, copy = ""): Decision =>
-        decideRestore(part, states.get(part) ?? new Map(), { copy, survivor, replace, cluster });
+        decideRestore(part, states.get(part) ?? new Map(), { ...request, copy, isOtherCluster });
     const lost = usedParts.filter((part) => decide(part).action !== "leave");
     const needed: Part[] = survivor === undefined ? [...lost] : [];
     if (state === undefined) needed.push("pulumi");
@@ -94,7 +111,7 @@ export async function planRestore(
         const isStopped = [...hosts.values()].every((host) => "active" in host && !host.active);
         parts.set(part, { decision, copy, copyId, isStopped, isStarting: copyId !== undefined || isStopped });
     }
-    const plan = { parts, state, savedState: backup?.pulumi?.state, holds: await surveyHolds(site.plan) };
+    const plan = { parts, state, savedState: backup?.pulumi?.state, holds, isOtherCluster };
     const resources = state?.resources ?? parseState(plan.savedState ?? "{}");
     const reasons = new Set([
         ...[...parts.values()].flatMap(({ decision }) => (decision.action === "refuse" ? decision.reasons : [])),

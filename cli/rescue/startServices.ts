@@ -10,7 +10,7 @@ import { resourcesOf } from "./catchUp/evidence";
 import { isOwnFramework } from "./catchUp/frameworks";
 import { controlHolds } from "./catchUp/holds";
 import { removeSettings, settingTypes } from "./catchUp/registry";
-import { connectToMasters, forgetMasters, removeLostAgents } from "./masters";
+import { connectToMasters, endFrameworks, forgetMasters, removeLostAgents } from "./masters";
 import { reclaimPaths } from "./owners";
 import { findResource, type StackState } from "./pulumiStack";
 import { findReachableServices } from "./reachable";
@@ -80,6 +80,9 @@ async function startSchedulers(
     if (registry?.copyId !== undefined) await removeSettings(mesos, comparison.evidence);
     const catchUp = await CatchUp.open(context, comparison);
     const frameworks = parts.get("zookeeper")?.copyId === undefined ? [] : await catchUp.planFrameworks(agents);
+    const twinIds = frameworks.flatMap((framework) => framework.twinIds);
+    if (twinIds.length > 0)
+        await progress.runStep("frameworks of the replaced cluster ended", () => endFrameworks(mesos, twinIds));
     const servers = [...site.plan.schedulers.flatMap(({ members }) => members), ...(site.plan.firewalls ?? [])];
     const names = servers.map((spec) => `${resourcePrefix(spec)}-${spec.host}`);
     const startDetached = async (): Promise<number> => {

@@ -19,6 +19,7 @@ import tempfile
 import time
 import urllib.error
 import urllib.request
+from typing import List
 
 START_SEC = 60
 ATTEMPTS = 3
@@ -52,13 +53,26 @@ def search(pattern, text):
 
 
 def is_active(unit):
-    return subprocess.run(["systemctl", "is-active", "--quiet", unit], check=False).returncode == 0
+    result = subprocess.run(["systemctl", "is-active", "--quiet", unit], check=False)
+    # 3: not running; 4: no such unit. Any other failure says nothing about the unit.
+    if result.returncode in (3, 4):
+        return False
+    result.check_returncode()
+    return True
+
+
+def list_names(path: str) -> List[str]:
+    """A folder that does not exist is empty. One that cannot be read is an error."""
+    try:
+        return os.listdir(path)
+    except FileNotFoundError:
+        return []
 
 
 def list_files(path):
     """Sizes and times of a directory's files by name. They show whether it has changed."""
     files = {}
-    for name in os.listdir(path) if os.path.isdir(path) else []:
+    for name in list_names(path):
         try:
             status = os.stat(os.path.join(path, name))
             files[name] = (status.st_size, status.st_mtime_ns)

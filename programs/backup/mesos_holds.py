@@ -34,8 +34,8 @@ def write_file(path: str, text: str) -> None:
 
 
 def control(verb: str, unit: str) -> None:
-    """Does nothing if the unit is not installed."""
-    if subprocess.run(["systemctl", "cat", unit], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL).returncode == 0:
+    """Does nothing if the unit is not installed. A systemd that does not answer is an error."""
+    if b"not-found" not in subprocess.check_output(["systemctl", "show", "-p", "LoadState", unit]):
         subprocess.run(["systemctl", verb, unit], check=True)
 
 

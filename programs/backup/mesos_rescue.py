@@ -5,6 +5,7 @@
 
     inspect        prints the state of the part on this host, as JSON
     pack           writes a verified copy to standard output, as tar.gz that begins with its facts
+    dump           writes ZooKeeper's files to standard output, as tar.gz and without verifying them
     install        reads such a copy from standard input, and puts it where a service that does not run yet will find it
     finish         forgets that a copy was installed
     start, stop, restart
@@ -21,6 +22,7 @@ refused, nothing was changed. The last line of standard error has the reason.
 """
 import base64
 import glob
+import gzip
 import json
 import os
 import pwd
@@ -33,7 +35,7 @@ import tempfile
 import time
 
 import mesos_holds
-from mesos_copies import UNITS, Refused, ask_master, data_folder, is_active, is_leader, list_files, pack
+from mesos_copies import UNITS, Refused, ask_master, data_folder, is_active, is_leader, list_files, list_names, pack, select_zookeeper_files
 
 MARKERS = "/var/lib/pulumi-mesos/restored"
 # In memory: it disappears when the host restarts, at the latest.
@@ -49,7 +51,7 @@ def read_marker(settings):
     try:
         with open(marker_path(settings), encoding="utf8") as text:
             return text.read().strip()
-    except OSError:
+    except FileNotFoundError:
         return ""
 
 
@@ -60,6 +62,13 @@ def inspect(settings):
         "hasData": bool(list_files(data_folder(settings))),
         "restored": read_marker(settings),
     }))
+
+
+def dump(settings: mesos_holds.Settings) -> None:
+    folder = data_folder(settings)
+    with gzip.GzipFile(fileobj=sys.stdout.buffer, mode="wb", compresslevel=1) as out, tarfile.open(fileobj=out, mode="w|") as archive:
+        for name in select_zookeeper_files(list(list_files(folder))):
+            archive.add(os.path.join(folder, name), arcname=f"data/{name}")
 
 
 def find_or_create_owner(settings):
@@ -168,14 +177,16 @@ def print_files(settings):
         try:
             with open(path, encoding="utf8") as text:
                 texts[path] = text.read()
-        except OSError:
+        except FileNotFoundError:
             pass
     print(json.dumps(texts))
 
 
 def print_agent(settings):
     latest = os.path.join(settings["workDir"], "meta", "slaves", "latest")
-    print(json.dumps(os.path.basename(os.readlink(latest)) if os.path.islink(latest) else ""))
+    # An agent without an id is marked as gone, so a disk that cannot be read is an error.
+    has_id = "latest" in list_names(os.path.dirname(latest))
+    print(json.dumps(os.path.basename(os.readlink(latest)) if has_id else ""))
 
 
 def read_service_ports(work_dir):
@@ -207,6 +218,7 @@ def print_inventory(settings):
 VERBS = {
     "inspect": inspect,
     "pack": lambda settings: pack(settings, sys.stdout.buffer),
+    "dump": dump,
     "install": install,
     "finish": finish,
     "start": lambda settings: control("start", settings),

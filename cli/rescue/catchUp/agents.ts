@@ -6,7 +6,7 @@ import { expandHosts } from "../../../site/plan/hosts";
 import { agentPaths } from "../../../site/plan/paths";
 import { operatorPrincipal } from "../../../site/plan/principals";
 import type { HostSpec } from "../../../site/plan/types";
-import { runOnEach, runOnHost } from "../hosts";
+import { askTwice, runOnEach, runOnHost } from "../hosts";
 import { readAgents } from "../masters";
 import { pollUntil } from "../poll";
 import type { RescueSite } from "../site";
@@ -40,7 +40,7 @@ export async function surveyAgents(
         };
         const output = lostMachines.has(spec.host)
             ? "{}"
-            : await runOnHost(spec, "inventory", settings).catch(() => "null");
+            : await askTwice(() => runOnHost(spec, "inventory", settings)).catch(() => "null");
         const state: unknown = JSON.parse(String(output));
         if (!isObject(state)) survey.silent.push(hostname);
         else if (state["hostname"] === undefined) survey.empty.push(hostname);

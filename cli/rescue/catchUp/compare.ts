@@ -2,13 +2,16 @@
 import { parseExport, type RecordedResource } from "../../../clients/pulumiState";
 import { nodesBelow, type NodeTree } from "../../../clients/zookeeper/tree";
 import { UserError } from "../../../common/errors";
+import { lookUp } from "../../../common/lookup";
 import { isLossConfirmed } from "../../../provider/resources/resource";
 import { formatIssues, planSiteWork, type WorkPlan } from "../../../site";
 import { loadStack } from "../../../site/load";
 import { formatNames } from "../../text";
 import { readNodes } from "../archive";
+import { askTwice } from "../hosts";
 import type { HostPart } from "../manifest";
 import type { Copy } from "../openBackup";
+import type { Progress } from "../progress";
 import type { RestoreOptions } from "../restorePlan";
 import { readSite, type RescueContext, type RescueSite } from "../site";
 import { surveyAgents } from "./agents";
@@ -62,10 +65,14 @@ export function readWork(
 async function readFormerState(
     { openParts, survivor }: RestoreOptions,
     copyId: string | undefined,
+    progress: Progress,
 ): Promise<FormerState> {
     if (survivor !== undefined) return { resources: [], isComplete: true };
     // The backups that hosts make have no state, and a restore works without one.
-    const backup = await openParts(["pulumi"]).catch(() => undefined);
+    const opened = await lookUp(askTwice(() => openParts(["pulumi"])));
+    if (opened.kind === "unknown")
+        progress.log(`warning: what the stack had deployed at the time of the backup is not known: ${opened.reason}`);
+    const backup = opened.kind === "known" ? opened.value : undefined;
     if (backup?.pulumi === undefined) return { resources: [], isComplete: false };
     return { resources: parseExport(backup.pulumi.state), isComplete: backup.sources.get("pulumi") === copyId };
 }
@@ -107,7 +114,7 @@ export async function compareWithSite(
     options: RestoreOptions,
     { copies, copyId, stateText, lostMachines }: RestoredData,
 ): Promise<Comparison> {
-    const states = { resources: parseExport(stateText), former: await readFormerState(options, copyId) };
+    const states = { resources: parseExport(stateText), former: await readFormerState(options, copyId, progress) };
     const work = readWork(site, states.resources);
     const removedAgents = findRemovedAgents(states, site.plan);
     const agents = await progress.runStep(
@@ -117,7 +124,7 @@ export async function compareWithSite(
     );
     const [zookeeper, registry] = [copies.get("zookeeper"), copies.get("registry")?.facts];
     const nodes = zookeeper === undefined ? new Map<string, Buffer>() : await readNodes(zookeeper.archive);
-    const evidence = { ...states, nodes, agents, work };
+    const evidence = { ...states, nodes, agents, work, replace: options.replace };
     const frameworks = zookeeper === undefined ? [] : planFrameworks(site, evidence);
     const differences = [
         ...(registry?.part === "registry" ? compareRegistry(registry, evidence) : []),

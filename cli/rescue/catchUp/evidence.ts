@@ -27,6 +27,8 @@ export interface Evidence {
     /** Pulumi's state. It may itself come from a backup. */
     readonly resources: readonly RecordedResource[];
     readonly former: FormerState;
+    /** `--replace` was given. @default false */
+    readonly replace?: boolean;
 }
 
 /** A difference between the backup and the site. */

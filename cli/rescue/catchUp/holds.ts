@@ -2,7 +2,7 @@
 import { UserError } from "../../../common/errors";
 import { followerPaths } from "../../../site/plan/discovery";
 import type { HostSpec, SitePlan } from "../../../site/plan/types";
-import { HostDownError, runOnEach, runOnHost } from "../hosts";
+import { askTwice, HostDownError, runOnEach, runOnHost } from "../hosts";
 import { listFrameworks } from "./frameworks";
 
 export interface Hold {
@@ -69,7 +69,7 @@ export async function surveyHolds(plan: SitePlan): Promise<HoldSurvey> {
     const [downHosts, errors] = [new Set<string>(), new Set<string>()];
     const inspect = async (hold: Hold): Promise<boolean> => {
         try {
-            const isHeld = JSON.parse(String(await runVerb(hold, "held"))) === true;
+            const isHeld = JSON.parse(String(await askTwice(() => runVerb(hold, "held")))) === true;
             reachable.push(hold);
             return isHeld;
         } catch (error) {
@@ -80,6 +80,9 @@ export async function surveyHolds(plan: SitePlan): Promise<HoldSurvey> {
         }
     };
     const isHeld = (await runOnEach(listHolds(plan), inspect)).includes(true);
+    // A scheduler on a host that is up would start with the old state.
+    for (const { spec } of reachable)
+        if (downHosts.delete(spec.host)) errors.add(`${spec.host}: it answers only some requests\n  fix: run again`);
     return { reachable, downHosts: [...downHosts].sort(), errors: [...errors], isHeld };
 }
 

@@ -1,9 +1,10 @@
 /** Mounts the data volumes of virtual machines. The volume of a recreated machine is attached, but not mounted yet. */
 import { openSsh } from "../../../clients/ssh/ssh";
-import { UserError } from "../../../common/errors";
+import { firstLine, HostUnreachableError, UserError } from "../../../common/errors";
 import type { DataVolume } from "../../../provider/host/config";
 import { mountVolume } from "../../../provider/host/volume";
 import type { InstancePlan } from "../../../site/plan/types";
+import { askTwice } from "../hosts";
 import { findResource, type StateResource } from "../pulumiStack";
 import type { RescueSite } from "../site";
 
@@ -31,7 +32,14 @@ export async function mountVolumes({ plan }: RescueSite, resources: readonly Sta
         plan.instances.map(async (instance) => {
             const { host, connection } = instance;
             const volume = findDataVolume(instance, resources);
-            const result = volume && (await mountVolume(openSsh, host, connection, volume).catch(() => undefined));
+            if (volume === undefined) return;
+            const result = await askTwice(() => mountVolume(openSsh, host, connection, volume)).catch(
+                (error: unknown) => {
+                    // Without its volume, a host that is up would pass for one that has lost its data.
+                    if (!(error instanceof HostUnreachableError)) faults.push(firstLine(error));
+                    return undefined;
+                },
+            );
             if (result?.fault !== undefined) faults.push(`${host}: ${result.fault}`);
             else if (result?.isNew === true) mounted.push(host);
         }),

@@ -137,7 +137,10 @@ store.read("one", "file")`;
 });
 
 test("a hold detaches a unit that is not installed yet, and leaves nothing behind", async () => {
-    const systemctl = write("holding/bin/systemctl", '#!/bin/sh\n[ "$1" = daemon-reload ]\n');
+    const systemctl = write(
+        "holding/bin/systemctl",
+        '#!/bin/sh\n[ "$1" = show ] && echo LoadState=not-found || [ "$1" = daemon-reload ]\n',
+    );
     const setUp = `import os, mesos_holds as h, mesos_rescue as m; os.environ["PATH"] = "${dirname(systemctl)}"; h.HOLDS = "${dir}/holds"; h.UNIT_FOLDER = "${dir}/units"; m.main()`;
     const settings = { unit: "marathon.service", mode: "detached", variables: { MARATHON_MASTER: "nowhere" } };
     const run = async (verb: string) =>
@@ -183,4 +186,14 @@ test("an agent that is still recovering is waited for", async () => {
     });
     await agent.stop();
     expect(JSON.parse(String(stdout))).toMatchObject({ id: "a1" });
+});
+
+test("a folder that cannot be read is not empty, and a systemd that fails has not stopped a unit", async () => {
+    const broken = join(dir, "loop");
+    symlinkSync(broken, broken);
+    expect(await runVerb("agent", { workDir: broken })).toMatchObject({ code: 1 });
+    expect(await runVerb("inventory", { workDir: broken })).toMatchObject({ code: 1 });
+    expect(await runVerb("inspect", { part: "zookeeper", dataDir: broken, clientPort: 0 })).toMatchObject({ code: 1 });
+    expect(await runVerb("files", { paths: [broken] })).toMatchObject({ code: 1 });
+    expect(await runVerb("stop", { unit: "marathon.service" })).toMatchObject({ code: 1 });
 });
