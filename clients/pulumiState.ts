@@ -8,6 +8,10 @@ export interface RecordedResource {
     /** Errors of a creation or update that has not finished. */
     readonly initErrors?: readonly string[];
     readonly parent?: string;
+    /** `URN::ID`. */
+    readonly provider?: string;
+    /** It was deleted for a replacement that has not been created. */
+    readonly pendingReplacement?: boolean;
     readonly protect?: boolean;
     readonly inputs?: JsonObject;
     readonly outputs?: JsonObject;

@@ -1,7 +1,7 @@
 /** Flavors and quotas of the OpenStack projects that an elastic pool uses. */
 import { type Flavor, HttpOpenStack, type OpenStack, type Usage } from "../../clients/openstack/client";
 import type { CloudRef } from "../../clients/openstack/credentials";
-import { countMachineNeeds, findShortfalls } from "../../provider/functions/checkCloud";
+import { countMachineNeeds, findShortfalls } from "../../provider/functions/cloudQuotas";
 import { cloudRef } from "../../provider/sdk/cloudRef";
 import type { InstancePlan, PoolPlan, SitePlan } from "../../site";
 import { listPoolHosts } from "../../site/plan/elastic";

@@ -91,6 +91,11 @@ export class CloudApi {
         return (await this.openSession()).project;
     }
 
+    public async hasService(service: Service): Promise<boolean> {
+        const types: readonly string[] = SERVICES[service].types;
+        return (await this.openSession()).catalog.some(({ type }) => types.includes(type));
+    }
+
     /** @throws {UserError} when the service refuses the request */
     public async request<T>(service: Service, path: string, options: RequestOptions = {}): Promise<T> {
         const session = await this.openSession();

@@ -1,4 +1,5 @@
 /** The resources of an OpenStack project. The client creates nothing, and deletes only what an interrupted run has left. */
+import { lookUp } from "../../common/lookup";
 import { CloudApi, CloudUnreachable } from "./api";
 import { type CloudRef, type PluginProject, readCloudSettings } from "./credentials";
 
@@ -10,6 +11,8 @@ export interface CloudResource {
 export interface Server extends CloudResource {
     readonly status: string;
     readonly metadata: Readonly<Record<string, string>>;
+    /** It may have been deleted since. */
+    readonly flavor?: { readonly id: string };
     readonly fault?: { readonly message?: string };
 }
 
@@ -78,6 +81,7 @@ export interface OpenStack {
     /** @returns the output; "" if the server has none or the cloud does not offer it @throws {CloudUnreachable} */
     getConsoleOutput(serverId: string): Promise<string>;
     listResources(kind: CloudResourceKind, name?: string): Promise<CloudResource[]>;
+    hasImage(id: string): Promise<boolean>;
     listFloatingIps(): Promise<FloatingIp[]>;
     listVolumes(): Promise<Volume[]>;
     listServerGroups(): Promise<CloudResource[]>;
@@ -93,9 +97,10 @@ export interface OpenStack {
     detachVolume(serverId: string, volumeId: string): Promise<void>;
     /**
      * @returns by resource: instances, cores, ramMiB, serverGroups, volumes, gigabytes, ports, networks, subnets, routers, floatingIps,
-     * securityGroups, securityGroupRules
+     * securityGroups, securityGroupRules. Only the first four are certain: clouds may lack Cinder, or hide the quotas of Neutron.
+     * @param onMissing called with the reason when quotas are left out
      */
-    getUsage(): Promise<Record<string, Usage>>;
+    getUsage(onMissing?: (reason: string) => void): Promise<Record<string, Usage>>;
 }
 
 /** By our name, the service's names of the limit and of its usage. */
@@ -172,6 +177,10 @@ export class HttpOpenStack implements OpenStack {
         return this.api.listAll(service, `${path}${query}`, key);
     }
 
+    public async hasImage(id: string): Promise<boolean> {
+        return (await this.api.requestIfExists("image", `/images/${id}`)) !== undefined;
+    }
+
     public listFloatingIps(): Promise<FloatingIp[]> {
         return this.api.listAll("network", "/floatingips?fields=id&fields=port_id", "floatingips");
     }
@@ -223,13 +232,13 @@ export class HttpOpenStack implements OpenStack {
         await this.api.requestIfExists("compute", path, { method: "DELETE" });
     }
 
-    public async getUsage(): Promise<Record<string, Usage>> {
-        const compute = await this.readLimits("compute", COMPUTE_LIMITS);
-        const volume = await this.readLimits("volume", VOLUME_LIMITS).catch((error: unknown) => {
-            if (error instanceof CloudUnreachable) return {};
-            throw error;
-        });
-        return { ...compute, ...volume, ...(await this.readNetworkQuotas()) };
+    public async getUsage(onMissing?: (reason: string) => void): Promise<Record<string, Usage>> {
+        const usage = await this.readLimits("compute", COMPUTE_LIMITS);
+        const volume = (await this.api.hasService("volume")) ? [this.readLimits("volume", VOLUME_LIMITS)] : [];
+        for (const part of await Promise.all([...volume, this.readNetworkQuotas()].map(lookUp)))
+            if (part.kind === "known") Object.assign(usage, part.value);
+            else onMissing?.(part.reason);
+        return usage;
     }
 
     private async readLimits(

@@ -38,11 +38,13 @@ const rollouts = new WeakMap<pulumi.Resource, Promise<void>>();
 export function createAgents(parent: pulumi.Resource, { agents, masters, marathon, site }: AgentPoolArgs): IAgentPool {
     const createAgent = (agent: HostSpec): pulumi.Resource =>
         createHostConfig(agent, site, { parent, dependsOn: masters.ready }, { marathon });
-    const first = agents.slice(0, MAX_REGISTRATIONS).map(createAgent);
+    // Virtual machines wait for each other's agents, so those cannot wait for a free registration.
+    const limit = agents.some(({ host }) => site.hosts.get(host)?.machine !== undefined) ? Infinity : MAX_REGISTRATIONS;
+    const first = agents.slice(0, limit).map(createAgent);
     // The check of volumes comes before the other agents are registered, and must not take them for removed.
-    for (const agent of agents.slice(MAX_REGISTRATIONS)) declaredDeployment(parent).services.push(agent);
+    for (const agent of agents.slice(limit)) declaredDeployment(parent).services.push(agent);
     // Shared by all of the following loops: each takes the next agent.
-    const remaining = agents.slice(MAX_REGISTRATIONS).values();
+    const remaining = agents.slice(limit).values();
     const createAfter = async (previous: pulumi.Resource): Promise<void> => {
         await waitForEnd(previous);
         for (const agent of remaining) await waitForEnd(createAgent(agent));

@@ -1,13 +1,15 @@
 /** The virtual machines of a site, with their projects, networks and images. */
 import * as pulumi from "@pulumi/pulumi";
+import type { RecordedResource } from "../../clients/pulumiState";
 import { Lookup } from "../../provider/sdk";
-import type { InstancePlan, OpenStackPlan } from "../../site/plan/types";
-import { waitWithoutDependency } from "../shared/outputs";
+import { readHostConditions, readImageIds, readMachines } from "../../site/deployed/machines";
+import type { HostSpec, InstancePlan, OpenStackPlan } from "../../site/plan/types";
+import { resolveOutput, waitWithoutDependency } from "../shared/outputs";
 import { Turns } from "../shared/turns";
 import type { VolumeCheck } from "../shared/volumeGuard";
 import { checkClouds, type CloudState } from "./clouds";
 import { Project } from "./project";
-import { planReplacements } from "./replacements";
+import { listParticipants } from "./replacements";
 import { warnOfRecordedLists } from "./serverGroup";
 import { createNetwork, findNetwork, type SiteNetwork } from "./siteNetwork";
 import { NO_FAILURE, VirtualMachine } from "./virtualMachine";
@@ -24,8 +26,10 @@ export interface VirtualMachines {
 export interface VirtualMachinesOptions {
     /** Machines may be replaced to move them to another failure domain. */
     readonly confirmed: boolean;
-    /** Number of services by host, without agents. */
-    readonly services: ReadonlyMap<string, number>;
+    /** Those of all pools. */
+    readonly agents: readonly HostSpec[];
+    /** The site's part of the state. */
+    readonly recorded: readonly RecordedResource[];
     /** Becomes part of the gate. @default - none */
     readonly checkVolumes?: VolumeCheck;
     /** Of the projects. */
@@ -37,10 +41,18 @@ export interface VirtualMachinesOptions {
 /** Registers all virtual machines of a site, each in its project. */
 export function createVirtualMachines(
     plan: OpenStackPlan,
-    { confirmed, services, checkVolumes, options, parentOf }: VirtualMachinesOptions,
+    { confirmed, agents, recorded, checkVolumes, options, parentOf }: VirtualMachinesOptions,
 ): VirtualMachines {
     if (plan.serverGroups.length > 0) warnOfRecordedLists();
-    const clouds = checkClouds(plan);
+    const machines = readMachines(recorded, plan);
+    const conditions = readHostConditions(recorded);
+    const clouds = checkClouds(plan, {
+        machines,
+        imageIds: readImageIds(recorded, plan),
+        budgets: new Map(agents.map(({ host, rollout }) => [host, rollout.maxUnavailable])),
+        confirmed,
+        parent: options.parent,
+    });
     const gate = clouds.then(({ servers }) =>
         checkVolumes?.([...servers.values()].filter(({ status }) => status === "ERROR").map(({ name }) => name)),
     );
@@ -50,7 +62,10 @@ export function createVirtualMachines(
     );
     const images = findImages(plan, projects);
     const networks = createNetworks(plan, projects);
-    const turns = new Turns(planReplacements(plan.instances, clouds, images, services));
+    const turns = new Turns(
+        clouds.then((state) => listParticipants(plan.instances, state, machines, conditions)),
+        new Set(conditions.keys()),
+    );
     const hosts = new Map<string, VirtualMachine>();
     for (const instance of sortBastionsFirst(plan.instances)) {
         const { host } = instance;
@@ -65,13 +80,15 @@ export function createVirtualMachines(
             networks,
             image: getPlanned(images, instance.image),
             extraGroups: plan.extraGroups,
-            turn: turns.waitForTurn(host),
-            trigger: clouds.then((state) => replacementTrigger(instance, state)),
+            turn: Promise.all([clouds, turns.waitForTurn(host)]).then(([state]) => ({
+                trigger: replacementTrigger(instance, state),
+                flavor: state.servers.get(host)?.flavor ?? machines.get(host)?.flavor,
+            })),
             confirmed,
             bastion: hosts.get(instance.connection.jump?.host ?? ""),
         });
         hosts.set(host, machine);
-        turns.addMachine(host, machine.dependsOn);
+        turns.addMachine(host, resolveOutput(machine.instanceId), machine.dependsOn);
     }
     return { hosts: [...hosts.values()], gate, turns };
 }
@@ -113,7 +130,7 @@ function sortBastionsFirst(instances: readonly InstancePlan[]): InstancePlan[] {
     return [...instances].sort((a, b) => countJumps(a) - countJumps(b));
 }
 
-/** @returns see `trigger` of `VirtualMachineArgs` */
+/** @returns see `trigger` of `PresentInstance` */
 function replacementTrigger({ host, project }: InstancePlan, { servers, unreachable }: CloudState): string | null {
     if (unreachable.has(project)) return null;
     const server = servers.get(host);

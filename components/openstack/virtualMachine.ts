@@ -4,7 +4,6 @@ import { type ConnectionArgs, Machine } from "../../provider/sdk";
 import type { CloudRef } from "../../clients/openstack/credentials";
 import type { InstancePlan } from "../../site/plan/types";
 import { connectionThrough, type IHost } from "../shared/host";
-import { waitWithoutDependency } from "../shared/outputs";
 import { type CloudHooks, siteMark } from "./hooks";
 import type { Project } from "./project";
 import type { SiteNetwork } from "./siteNetwork";
@@ -12,6 +11,17 @@ import { protectIf } from "../shared/protection";
 import { scopedName } from "../shared/scope";
 
 type DataVolume = NonNullable<NonNullable<IHost["machine"]>["volume"]>;
+
+/** What is known about a host's instance before the run. */
+interface PresentInstance {
+    /**
+     * The instance is replaced if this differs from the last run: it is the id of the instance that has failed, or `NO_FAILURE`. Null,
+     * for a cloud that does not answer, never replaces the instance.
+     */
+    readonly trigger: string | null;
+    /** The name of its flavor. */
+    readonly flavor: string | undefined;
+}
 
 export interface VirtualMachineArgs {
     readonly plan: InstancePlan;
@@ -28,12 +38,7 @@ export interface VirtualMachineArgs {
     /** Ids of existing security groups for every port. */
     readonly extraGroups: readonly string[];
     /** Resolves when the instance may be created or replaced. */
-    readonly turn: Promise<void>;
-    /**
-     * The instance is replaced if this differs from the last run: it is the id of the instance that has failed, or `NO_FAILURE`. Null,
-     * for a cloud that does not answer, never replaces the instance.
-     */
-    readonly trigger: Promise<string | null>;
+    readonly turn: Promise<PresentInstance>;
     /** The site's virtual machine that is the jump host. @default - a direct connection, or a jump host that the site did not create */
     readonly bastion?: IHost;
     /** The machine may be replaced to move it to another failure domain. */
@@ -54,20 +59,24 @@ const USER_DATA = "#cloud-config\ndisable_root: false\nssh_pwauth: false\n";
 export class VirtualMachine implements IHost {
     public readonly name: string;
     public readonly dependsOn: readonly pulumi.Resource[];
+    /** Known before the machine has booted. */
+    public readonly instanceId: pulumi.Output<string>;
     public readonly machine: NonNullable<IHost["machine"]>;
 
     public constructor(private readonly args: VirtualMachineArgs) {
-        const { plan, parent, cloud } = args;
+        const { plan, parent, cloud, turn } = args;
         const { host, address, failureDomain } = plan;
         this.name = host;
         const port = this.createPort(host, failureDomain.network, address, failureDomain.subnet);
-        const instance = this.createInstance(port);
+        // Its options depend on the cloud's answer, and cannot be promises.
+        const instance = pulumi.output(turn).apply((present) => this.createInstance(port, present).id);
+        this.instanceId = instance;
         const attachments = this.attachExtraNetworks(instance);
         const volume = this.createDataVolume(instance);
         const connection = this.createConnection(port);
         const machine = new Machine(
             this.resourceName(`${host}-machine`),
-            { host, instance: instance.id, cloud, connection },
+            { host, instance, cloud, connection },
             { parent },
         );
         this.dependsOn = [...attachments, machine];
@@ -116,8 +125,11 @@ export class VirtualMachine implements IHost {
         );
     }
 
-    private createInstance(port: openstack.networking.Port): openstack.compute.Instance {
-        const { plan, project, image, turn, trigger, confirmed, cluster, hooks } = this.args;
+    private createInstance(
+        port: openstack.networking.Port,
+        { trigger, flavor }: PresentInstance,
+    ): openstack.compute.Instance {
+        const { plan, project, image, confirmed, cluster, hooks } = this.args;
         const group = project.serverGroup(plan.tier);
         const isRootLogin = (plan.connection.user ?? "root") === "root";
         return new openstack.compute.Instance(
@@ -135,7 +147,7 @@ export class VirtualMachine implements IHost {
                     "pulumi-mesos-site": siteMark(cluster),
                     "pulumi-mesos-shape": plan.shape,
                     "pulumi-mesos-image": image,
-                    "pulumi-mesos-instead": trigger.then((failedId) => failedId ?? NO_FAILURE),
+                    "pulumi-mesos-instead": trigger ?? NO_FAILURE,
                 },
             },
             {
@@ -150,12 +162,13 @@ export class VirtualMachine implements IHost {
                     "keyPair",
                     "schedulerHints",
                     "metadata",
+                    // The plugin replaces an instance whose flavor was deleted, even if one with the same name exists.
+                    ...(flavor === plan.flavor ? ["flavorName"] : []),
                     ...(confirmed ? [] : ["availabilityZone"]),
                     // OpenStack lists networks here that are attached later.
                     ...(plan.extraNetworks.length > 0 ? ["networks"] : []),
                 ],
                 replacementTrigger: trigger,
-                dependsOn: waitWithoutDependency(turn),
                 ...hooks.instance,
             },
         );
@@ -184,21 +197,21 @@ export class VirtualMachine implements IHost {
         };
     }
 
-    private attachExtraNetworks(instance: openstack.compute.Instance): pulumi.Resource[] {
+    private attachExtraNetworks(instanceId: pulumi.Output<string>): pulumi.Resource[] {
         const { plan } = this.args;
         return plan.extraNetworks.map(({ network, address }, index) => {
             const name = `${plan.host}-${network}`;
             const port = this.createPort(name, network, address, undefined);
             return new openstack.compute.InterfaceAttach(
                 this.resourceName(`${name}-attachment${index === 0 ? "" : `-${index}`}`),
-                { instanceId: instance.id, portId: port.id },
+                { instanceId, portId: port.id },
                 this.options,
             );
         });
     }
 
     /** The volume is attached by a resource of its own, so it survives a replacement of the instance. */
-    private createDataVolume(instance: openstack.compute.Instance): DataVolume | undefined {
+    private createDataVolume(instanceId: pulumi.Output<string>): DataVolume | undefined {
         const { plan, confirmed, hooks } = this.args;
         const { dataVolume, failureDomain } = plan;
         if (dataVolume === undefined) return undefined;
@@ -222,7 +235,7 @@ export class VirtualMachine implements IHost {
         );
         const attachment = new openstack.compute.VolumeAttach(
             this.resourceName(`${name}-attachment`),
-            { instanceId: instance.id, volumeId: volume.id },
+            { instanceId, volumeId: volume.id },
             // A volume can only be attached once.
             { ...this.options, ...hooks.attachment, deleteBeforeReplace: true },
         );

@@ -117,7 +117,7 @@ export class HostSetup extends pulumi.ComponentResource {
                 ...(secrets.length > 0 && { additionalSecretOutputs: ["stdout"] }),
             },
         );
-        site.turns?.addSetupStep(host, command);
+        site.turns?.addResource(host, command);
         const isPending = pulumi
             .unsecret(command.stderr)
             .apply((text) => this.pendingSteps.isPending(plan, name, text));

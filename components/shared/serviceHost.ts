@@ -4,7 +4,6 @@ import { type ConnectionArgs, HostConfig, type HostConfigArgs } from "../../prov
 import { isEstablished } from "../../site/deployed/established";
 import { findStateSecret } from "../../site/deployed/leaving";
 import { principalSecret } from "../../site/plan/principals";
-import { listServices } from "../../site/plan/services";
 import type { HostSpec, SitePlan } from "../../site/plan/types";
 import { resourcePrefix } from "../../site/serviceKinds";
 import { connectionThrough, type IHost } from "./host";
@@ -60,6 +59,7 @@ export function createHostConfig(
     const { cluster, confirm } = site.plan;
     const { testTasks } = spec.rollout;
     const dependencies = [...hostDependencies([spec], site), ...opts.dependsOn];
+    const pool = spec.service.kind === "mesosAgent" ? spec.service.pool : undefined;
     const service = new HostConfig(
         scopedName(opts.parent, `${resourcePrefix(spec)}-${spec.host}`),
         {
@@ -80,12 +80,11 @@ export function createHostConfig(
         },
         {
             parent: opts.parent,
-            dependsOn: orderDependencies(spec.host, dependencies, site),
+            dependsOn: orderDependencies(spec.host, dependencies, site, pool),
             protect: protectIf(protect),
         },
     );
-    if (spec.service.kind === "firewall") site.turns?.addSetupStep(spec.host, service);
-    else site.turns?.addService(spec.host, service, spec.service.kind === "mesosAgent");
+    site.turns?.addResource(spec.host, service, pool);
     return service;
 }
 
@@ -132,20 +131,6 @@ export function hostConnection(
 }
 
 /**
- * @returns by host, the number of services that must be healthy before the next machine is replaced. Agents are not counted: they
- * are updated after all masters. Neither are firewalls. A host with an agent alone has 0.
- */
-export function countServicesByHost(plan: SitePlan): ReadonlyMap<string, number> {
-    const counts = new Map<string, number>();
-    for (const { host, service } of listServices(plan))
-        counts.set(
-            host,
-            (counts.get(host) ?? 0) + (service.kind === "mesosAgent" || service.kind === "firewall" ? 0 : 1),
-        );
-    return counts;
-}
-
-/**
  * @returns the resources that must exist before the hosts of all members can be configured: their machines, and the site's own
  * scripts. A new quorum forms only if all of its members start, so none of them is configured before all hosts are ready.
  */
@@ -158,8 +143,9 @@ export function orderDependencies(
     host: string,
     dependencies: readonly pulumi.Resource[],
     { gate, turns }: Pick<SiteContext, "gate" | "turns">,
+    pool?: string,
 ): pulumi.Input<pulumi.Input<pulumi.Resource>[]> {
     // Without virtual machines there is nothing to wait for, not even a promise.
     if (gate === undefined || turns === undefined) return [...dependencies];
-    return gate.then(() => turns.withoutLaterHosts(host, dependencies));
+    return gate.then(() => turns.orderDependencies(host, dependencies, pool));
 }

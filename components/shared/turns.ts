@@ -1,134 +1,190 @@
 /**
- * The order in which virtual machines are replaced: those of the quorum one at a time, then those of each pool, as many at a time
- * as may be unavailable. The next machine is replaced when all services are healthy on the new one before it.
+ * Lets virtual machines take turns: those of the quorum one at a time, and those of a pool as many at a time as may be unavailable.
+ *
+ * Only the engine knows which machines it replaces, so every running machine waits for a turn. One that keeps its id passes it on at
+ * once; one with a new id does so when its services are healthy. The plugin's gate refuses whatever gets past this order.
  *
  * This delays registrations and adds no dependencies: those would stay in the state and determine the order of a later `destroy`.
- * The plugin also protects the quorum, and refuses a replacement that would break it.
  */
 import type * as pulumi from "@pulumi/pulumi";
+import { ConcurrencyLimit } from "../../common/concurrencyLimit";
+import { groupBy } from "../../common/groupBy";
 import { waitForRegistration } from "./outputs";
 
-/** Tier of the machines with masters and ZooKeeper. */
+/** Tier of the machines with masters, ZooKeeper and other services for the whole site. */
 export const QUORUM = "quorum";
 
-/** A machine that is replaced in this run. */
-export interface Replacement {
+/** A machine that the site had before this run. */
+export interface Participant {
     readonly host: string;
     /** "quorum" or the pool's name. */
     readonly tier: string;
     /** Machines of the tier that may be replaced at the same time. */
     readonly maxUnavailable: number;
-    /**
-     * Services that must be healthy on the new machine, agents not counted. With 0, the agent must be healthy. Undefined for a
-     * machine without services, which must only be up.
-     */
-    readonly services: number | undefined;
+    readonly isBastion: boolean;
+    /** `down`: lost, failed or half replaced. `outdated`: its declaration needs another instance. */
+    readonly condition: "down" | "outdated" | "current";
+    /** Nova's id before this run. */
+    readonly id: string | undefined;
 }
 
-/**
- * @param replacements in order
- * @returns by host, the host whose replacement must be finished first; hosts that need not wait are missing
- */
-export function findPredecessors(replacements: readonly Replacement[]): Map<string, string> {
-    const lastOfQuorum = replacements.findLast(({ tier }) => tier === QUORUM)?.host;
-    const predecessors = new Map<string, string>();
-    const hostsByTier = new Map<string, string[]>();
-    for (const { host, tier, maxUnavailable } of replacements) {
-        const earlier = hostsByTier.get(tier) ?? [];
-        const sameTier = earlier[earlier.length - maxUnavailable];
-        const predecessor = sameTier ?? (tier === QUORUM ? undefined : lastOfQuorum);
-        if (predecessor !== undefined) predecessors.set(host, predecessor);
-        hostsByTier.set(tier, [...earlier, host]);
-    }
-    return predecessors;
-}
-
-/** What has been declared for one host so far. */
+/** What has been declared for one host. */
 interface HostResources {
-    readonly machine: pulumi.Resource[];
-    readonly services: pulumi.Resource[];
+    /** Nova's id after this run. */
+    id?: Promise<string | undefined>;
+    /** That of its agent. */
+    pool?: string;
+    readonly all: pulumi.Resource[];
     readonly agents: pulumi.Resource[];
-    /** Called after each addition. */
-    readonly listeners: (() => void)[];
 }
 
-/** Lets machines and services wait for their turn in one run. */
+interface Turn extends Participant {
+    readonly start: Promise<unknown>;
+    /** It belongs to the quorum, and other machines wait for its services. */
+    readonly isAwaited: boolean;
+}
+
+/** Bastions first, because the plugin reaches other machines through them; then those that will probably pass their turn on. */
+export function sortByTurn(machines: readonly Participant[]): Participant[] {
+    const isQuorum = ({ tier }: Participant): number => Number(tier === QUORUM);
+    const isOutdated = ({ condition }: Participant): number => Number(condition === "outdated");
+    return [...machines].sort(
+        (a, b) =>
+            Number(b.isBastion) - Number(a.isBastion) || isQuorum(b) - isQuorum(a) || isOutdated(a) - isOutdated(b),
+    );
+}
+
+const isDown = ({ condition }: Participant): boolean => condition === "down";
+
 export class Turns {
     private readonly resourcesByHost = new Map<string, HostResources>();
     private readonly hostByResource = new WeakMap<pulumi.Resource, string>();
-    private readonly afterQuorum = new WeakSet<pulumi.Resource>();
+    private readonly turns: Promise<ReadonlyMap<string, Turn>>;
+    /** Hosts of the quorum that have got a new machine so far. */
+    private readonly renewed = new Set<string>();
+    private readonly pools = new Map<string, Promise<unknown>>();
 
-    /** @param replacements in order */
-    public constructor(private readonly replacements: Promise<readonly Replacement[]>) {}
-
-    /** Records the resources that must exist before services can run on a host. */
-    public addMachine(host: string, resources: readonly pulumi.Resource[]): void {
-        for (const resource of resources) this.hostByResource.set(resource, host);
-        const { machine, listeners } = this.resourcesOf(host);
-        machine.push(...resources);
-        for (const notify of listeners) notify();
+    /**
+     * @param participants must not resolve before the program has declared the services of all machines
+     * @param deployed the hosts, virtual or not, that had services before this run
+     */
+    public constructor(
+        participants: Promise<readonly Participant[]>,
+        private readonly deployed: ReadonlySet<string>,
+    ) {
+        this.turns = participants.then((machines) => this.assignTurns(sortByTurn(machines)));
     }
 
-    /** Records a service on a host. */
-    public addService(host: string, service: pulumi.Resource, isAgent: boolean): void {
-        this.hostByResource.set(service, host);
-        const { services, agents, listeners } = this.resourcesOf(host);
-        (isAgent ? agents : services).push(service);
-        for (const notify of listeners) notify();
+    /** @param resources must exist before services can run on the host */
+    public addMachine(host: string, id: Promise<string | undefined>, resources: readonly pulumi.Resource[]): void {
+        this.resourcesOf(host).id = id;
+        for (const resource of resources) this.addResource(host, resource);
     }
 
-    /** Records a step that sets up a host. It is neither part of the machine nor a service. */
-    public addSetupStep(host: string, step: pulumi.Resource): void {
-        this.hostByResource.set(step, host);
-    }
-
-    /** Records a resource that waits for several machines of the quorum: services on replaced ones must not wait for it. */
-    public addAfterQuorum(resource: pulumi.Resource): void {
-        this.afterQuorum.add(resource);
+    /** Records a service or a setup step of a host. @param pool for an agent */
+    public addResource(host: string, resource: pulumi.Resource, pool?: string): void {
+        const resources = this.resourcesOf(host);
+        this.hostByResource.set(resource, host);
+        resources.all.push(resource);
+        if (pool === undefined) return;
+        resources.pool = pool;
+        resources.agents.push(resource);
     }
 
     /** Resolves when the host's machine may be created or replaced. */
     public async waitForTurn(host: string): Promise<void> {
-        const replacements = await this.replacements;
-        const predecessor = findPredecessors(replacements).get(host);
-        const replacement = replacements.find((candidate) => candidate.host === predecessor);
-        if (replacement !== undefined) await this.waitUntilHealthy(replacement);
+        await (await this.turns).get(host)?.start;
     }
 
     /**
-     * Drops the dependencies of a service that are on machines replaced after its own: those wait for this service, and each would
-     * wait for the other.
+     * The dependencies of a resource on a host, without those that may be waiting for that host.
+     *
+     * @param pool for an agent: one that stays on its machine changes after the pool's replacements, with which it shares the budget
      */
-    public async withoutLaterHosts(host: string, dependencies: readonly pulumi.Resource[]): Promise<pulumi.Resource[]> {
-        const quorum = (await this.replacements).filter(({ tier }) => tier === QUORUM);
-        const positionOf = (name: string | undefined): number => quorum.findIndex((machine) => machine.host === name);
-        const position = positionOf(host);
-        if (position < 0) return [...dependencies];
-        return dependencies.filter(
-            (resource) => !this.afterQuorum.has(resource) && positionOf(this.hostByResource.get(resource)) <= position,
-        );
+    public async orderDependencies(
+        host: string,
+        dependencies: readonly pulumi.Resource[],
+        pool?: string,
+    ): Promise<pulumi.Resource[]> {
+        const turns = await this.turns;
+        const turn = turns.get(host);
+        if (turn === undefined || !(await this.isRenewed(turn))) {
+            if (pool !== undefined && this.deployed.has(host)) await this.waitForPool(pool, turns);
+            return [...dependencies];
+        }
+        if (!turn.isAwaited) return [...dependencies];
+        if (!isDown(turn)) this.renewed.add(host);
+        return dependencies.filter((resource) => {
+            const other = turns.get(this.hostByResource.get(resource) ?? "");
+            if (other?.isAwaited !== true) return false;
+            // Members that are down may only be able to form a quorum together.
+            return isDown(other) || (!isDown(turn) && this.renewed.has(other.host));
+        });
+    }
+
+    private assignTurns(machines: readonly Participant[]): Map<string, Turn> {
+        const turns = new Map<string, Turn>();
+        const outdated = machines.filter(({ condition }) => condition === "outdated");
+        const hasOutdatedPool = outdated.some(({ tier }) => tier !== QUORUM);
+        const quorumEnds: Promise<unknown>[] = [];
+        for (const [tier, members] of groupBy(machines, (machine) => machine.tier)) {
+            const isQuorum = tier === QUORUM;
+            const [down, running] = [members.filter(isDown), members.filter((machine) => !isDown(machine))];
+            for (const machine of down)
+                turns.set(machine.host, {
+                    ...machine,
+                    start: Promise.resolve(),
+                    isAwaited: isQuorum && outdated.length > 0,
+                });
+            const repaired = Promise.all(down.map((machine) => this.waitUntilHealthy(machine)));
+            if (isQuorum) quorumEnds.push(repaired);
+            const limit = new ConcurrencyLimit(members[0].maxUnavailable);
+            for (const machine of running) {
+                const isOutdated = machine.condition === "outdated";
+                // Members that are down may need the others, and the bastion, to become healthy.
+                const before: Promise<unknown>[] = !isQuorum || (isOutdated && !machine.isBastion) ? [repaired] : [];
+                if (!isQuorum && isOutdated) before.push(...quorumEnds);
+                const start = new Promise((resolve) => {
+                    const end = limit.run(async () => {
+                        resolve(await Promise.all(before));
+                        await this.waitUntilHealthy(machine);
+                    });
+                    if (isQuorum) quorumEnds.push(end);
+                });
+                const isAwaited = isQuorum && (hasOutdatedPool || machine !== running.at(-1));
+                turns.set(machine.host, { ...machine, start, isAwaited });
+            }
+        }
+        return turns;
     }
 
     private resourcesOf(host: string): HostResources {
-        const resources = this.resourcesByHost.get(host) ?? { machine: [], services: [], agents: [], listeners: [] };
+        const resources = this.resourcesByHost.get(host) ?? { all: [], agents: [] };
         this.resourcesByHost.set(host, resources);
         return resources;
     }
 
-    /** Services may be declared after the wait begins. */
-    private async waitUntilHealthy({ host, services: serviceCount }: Replacement): Promise<void> {
-        const { machine, services, agents, listeners } = this.resourcesOf(host);
-        let awaited = services;
-        if (serviceCount === undefined) awaited = machine;
-        else if (serviceCount === 0) awaited = agents;
-        const requiredCount = Math.max(1, serviceCount ?? 1);
-        await new Promise<void>((resolve) => {
-            const resolveIfComplete = (): void => {
-                if (awaited.length >= requiredCount) resolve();
-            };
-            listeners.push(resolveIfComplete);
-            resolveIfComplete();
-        });
-        await Promise.all(awaited.map(waitForRegistration));
+    private async isRenewed(machine: Participant): Promise<boolean> {
+        return isDown(machine) || (await this.resourcesOf(machine.host).id) !== machine.id;
+    }
+
+    private async waitUntilHealthy(
+        machine: Participant,
+        part: "all" | "agents" = machine.tier === QUORUM ? "all" : "agents",
+    ): Promise<void> {
+        if (await this.isRenewed(machine))
+            await Promise.all(this.resourcesOf(machine.host)[part].map(waitForRegistration));
+    }
+
+    private waitForPool(pool: string, turns: ReadonlyMap<string, Turn>): Promise<unknown> {
+        const replaced =
+            this.pools.get(pool) ??
+            Promise.all(
+                [...turns.values()]
+                    .filter(({ host }) => this.resourcesOf(host).pool === pool)
+                    .map((machine) => this.waitUntilHealthy(machine, "agents")),
+            );
+        this.pools.set(pool, replaced);
+        return replaced;
     }
 }

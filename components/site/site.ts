@@ -27,7 +27,7 @@ import { waitWithoutDependency } from "../shared/outputs";
 import type { IScheduler, SchedulerServiceArgs } from "../shared/schedulerService";
 import { findScope, scopedName } from "../shared/scope";
 import { SiteSecrets } from "../shared/secrets";
-import { countServicesByHost, type SiteContext } from "../shared/serviceHost";
+import type { SiteContext } from "../shared/serviceHost";
 import type { GivenSecrets } from "../shared/stackConfig";
 import { readSite, readWork, requireOwnKeys, requireSecrets, type SiteSource } from "../shared/stackFile";
 import { readRecorded, stateOf } from "../shared/stackState";
@@ -70,7 +70,8 @@ function createHosts(
     const { createVirtualMachines } = require("../openstack") as typeof import("../openstack");
     const machines = createVirtualMachines(plan.openstack, {
         confirmed: plan.confirm === plan.cluster,
-        services: countServicesByHost(plan),
+        agents: plan.pools.flatMap(({ agents }) => agents),
+        recorded: readRecorded(findScope(layout.owner)),
         checkVolumes,
         options: layout.optionsFor("site"),
         parentOf: (host) => layout.hosts?.get(host)?.component,

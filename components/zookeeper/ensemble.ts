@@ -45,6 +45,5 @@ export function createEnsemble(
         machine: members.length === 1 ? site.hosts.get(first.host)?.machine?.instance : undefined,
     };
     const rootResource = new ZooKeeperRoot(scopedName(parent, rootName), args, { parent, dependsOn: ready });
-    site.turns?.addAfterQuorum(rootResource);
     return { connect, ready, root: rootResource };
 }

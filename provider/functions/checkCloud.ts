@@ -1,219 +1,255 @@
 /** Compares an OpenStack project with what the plan needs of it: quotas, flavors, and servers that exist already. */
-import { CloudUnreachable } from "../../clients/openstack/api";
-import type {
-    CloudResourceKind,
-    Flavor,
-    FloatingIp,
-    OpenStack,
-    Port,
-    Server,
-    Usage,
-} from "../../clients/openstack/client";
+import type { Flavor, OpenStack, Server, Usage } from "../../clients/openstack/client";
 import type { CloudRef } from "../../clients/openstack/credentials";
-import { UserError } from "../../common/errors";
+import { type Lookup, lookUp } from "../../common/lookup";
 import { suggestName } from "../../common/nearest";
+import { type ReplacementTerms, replacementTerms } from "../gate/machines";
 import { listNames } from "../resources/lookup";
 import type { PluginFunction } from "../resources/resource";
+import {
+    countFloatingIps,
+    countMachineNeeds,
+    findShortfalls,
+    namesOf,
+    readNetworkNeeds,
+    type RequiredMachine,
+    type RequiredNetworking,
+} from "./cloudQuotas";
 
-export interface RequiredMachine {
-    readonly name: string;
-    readonly flavor: string;
-    readonly bootVolumeGiB?: number;
-    readonly dataVolumeGiB?: number;
-    readonly ports: readonly string[];
-    /** For the first port. */
-    readonly floatingIp: boolean;
-}
-
-/** Names of what is created in the project around the machines. */
-export interface RequiredNetworking {
-    readonly networks: readonly string[];
-    readonly subnets: readonly string[];
-    readonly routers: readonly string[];
-    readonly securityGroups: readonly { readonly name: string; readonly rules: number }[];
+export interface CheckedMachine extends RequiredMachine {
+    /** That of its agent's pool. */
+    readonly maxUnavailable?: number;
+    /** Id of the image for its next instance. @default - it has yet to be looked up */
+    readonly image?: string;
+    /** @default - the state has no instance */
+    readonly recorded?: {
+        readonly id: string;
+        readonly bootVolumeGiB?: number;
+        /** Its declaration has changed in a way that needs another instance. */
+        readonly isOutdated: boolean;
+    };
 }
 
 export interface CheckCloudArgs {
     /** The stack file's name for the project. */
     readonly project: string;
     readonly cloud: CloudRef;
-    readonly machines: readonly RequiredMachine[];
+    /** The site's mark in the metadata of its servers. */
+    readonly mark: string;
+    /** Machines may be replaced although the cloud's answers leave it open whether their successors fit. @default false */
+    readonly acceptsDoubt?: boolean;
+    readonly machines: readonly CheckedMachine[];
     readonly surroundings: RequiredNetworking;
 }
 
 export interface ServerSummary {
+    /** Of the host. */
     readonly name: string;
     readonly id: string;
     readonly status: string;
-    readonly shape: string;
-    readonly image: string;
+    /** Its flavor's name. @default - the flavor is deleted, or could not be read */
+    readonly flavor?: string;
     /** Id of the failed server that it replaces. */
     readonly instead: string;
 }
 
 export interface CheckCloudResult {
-    /** Why the cloud could not be checked; undefined when it was. */
+    /** Why the servers could not be listed; undefined when they were. */
     readonly unreached?: string;
+    /** Why other checks were left out. */
+    readonly unchecked?: string;
     readonly problems: readonly string[];
-    /** Existing servers with names of the plan. */
+    /** The existing servers of the plan's hosts. */
     readonly servers: readonly ServerSummary[];
 }
 
-const QUOTA_TITLES: Readonly<Record<string, string>> = {
-    ramMiB: "MiB of RAM",
-    gigabytes: "GiB of volumes",
-    floatingIps: "floating IPs",
-    securityGroups: "security groups",
-    securityGroupRules: "security group rules",
-};
-
-/** Neutron adds these to every new security group: egress by IPv4 and by IPv6. */
-const DEFAULT_GROUP_RULES = 2;
-
-const namesOf = (items: readonly { readonly name: string }[]): ReadonlySet<string> =>
-    new Set(items.map(({ name }) => name));
-
-const countMissing = (names: readonly string[], present: ReadonlySet<string>): number =>
-    names.filter((name) => !present.has(name)).length;
-
-/** What must be created for the machines, by quota. */
-export function countMachineNeeds(
-    machines: readonly RequiredMachine[],
-    flavors: ReadonlyMap<string, Flavor>,
-    present: {
-        readonly servers: ReadonlySet<string>;
-        readonly volumes: ReadonlySet<string>;
-        readonly ports: ReadonlySet<string>;
-    },
-): Record<string, number> {
-    const needs = { instances: 0, cores: 0, ramMiB: 0, volumes: 0, gigabytes: 0, ports: 0 };
-    for (const { name, flavor, bootVolumeGiB, dataVolumeGiB, ports } of machines) {
-        const size = flavors.get(flavor);
-        if (!present.servers.has(name)) {
-            needs.instances += 1;
-            needs.cores += size?.vcpus ?? 0;
-            needs.ramMiB += size?.ram ?? 0;
-            needs.volumes += bootVolumeGiB === undefined ? 0 : 1;
-            needs.gigabytes += bootVolumeGiB ?? 0;
-        }
-        if (dataVolumeGiB !== undefined && !present.volumes.has(`${name}-data`)) {
-            needs.volumes += 1;
-            needs.gigabytes += dataVolumeGiB;
-        }
-        needs.ports += countMissing(ports, present.ports);
-    }
-    return needs;
+/** What a replacement depends on. */
+interface ComputeFacts {
+    /** By name. */
+    readonly flavors: ReadonlyMap<string, Flavor>;
+    readonly usage: Readonly<Record<string, Usage>>;
+    readonly missingImages: ReadonlySet<string>;
 }
 
-/** What must be created around the machines, by quota. */
-export function countNetworkNeeds(
-    { networks, subnets, routers, securityGroups }: RequiredNetworking,
-    present: Readonly<Record<keyof RequiredNetworking, ReadonlySet<string>>>,
-): Record<string, number> {
-    const newGroups = securityGroups.filter(({ name }) => !present.securityGroups.has(name));
+/** By host. */
+type Servers = ReadonlyMap<string, Server>;
+type Needs = Record<string, number>;
+
+/** Anybody can use a name. So a server is the recorded one, or else one with the site's mark, as after an interrupted run. */
+function matchServers(servers: readonly Server[], { machines, mark }: CheckCloudArgs): Servers {
+    const byId = new Map(servers.map((server) => [server.id, server]));
+    const marked = new Map(
+        servers.filter(({ metadata }) => metadata["pulumi-mesos-site"] === mark).map((server) => [server.name, server]),
+    );
+    return new Map(
+        machines.flatMap(({ name, recorded }) => {
+            const server = byId.get(recorded?.id ?? "") ?? marked.get(name);
+            return server === undefined ? [] : [[name, server] as const];
+        }),
+    );
+}
+
+async function readComputeFacts(
+    api: OpenStack,
+    { machines }: CheckCloudArgs,
+    onMissing: (reason: string) => void,
+): Promise<ComputeFacts> {
+    const images = [...new Set(machines.flatMap(({ image, recorded }) => (recorded && image) ?? []))];
+    const [flavors, usage, exist] = await Promise.all([
+        api.listFlavors(),
+        api.getUsage(onMissing),
+        Promise.all(images.map((id) => api.hasImage(id))),
+    ]);
     return {
-        networks: countMissing(networks, present.networks),
-        subnets: countMissing(subnets, present.subnets),
-        routers: countMissing(routers, present.routers),
-        securityGroups: newGroups.length,
-        securityGroupRules: newGroups.reduce((sum, { rules }) => sum + rules + DEFAULT_GROUP_RULES, 0),
+        flavors: new Map(flavors.map((flavor) => [flavor.name, flavor])),
+        usage,
+        missingImages: new Set(images.filter((_, index) => exist[index] !== true)),
     };
 }
 
-/**
- * How many floating IPs must be created. An idle one may be ours, with its port deleted outside Pulumi: it counts as available, so that
- * no run is refused that would succeed.
- */
-export function countFloatingIps(
-    machines: readonly RequiredMachine[],
-    ports: readonly Port[],
-    floatingIps: readonly FloatingIp[],
-): number {
-    const portIds = new Set(floatingIps.map(({ port_id: port }) => port));
-    const reachable = namesOf(ports.filter(({ id }) => portIds.has(id)));
-    const missing = machines.filter(({ name, floatingIp }) => floatingIp && !reachable.has(name)).length;
-    const idle = floatingIps.filter(({ port_id: port }) => port === null).length;
-    return Math.max(0, missing - idle);
-}
+const findFlavor = (server: Server | undefined, { flavors }: ComputeFacts): Flavor | undefined =>
+    [...flavors.values()].find(({ id }) => id === server?.flavor?.id);
 
-/** One line for each quota that is too small. A negative limit means that there is none. */
-export function findShortfalls(
-    needs: Readonly<Record<string, number>>,
-    usage: Readonly<Record<string, Usage>>,
-): string[] {
-    return Object.entries(needs).flatMap(([name, count]) => {
-        const { limit, used } = usage[name] ?? { limit: -1, used: 0 };
-        if (count === 0 || limit < 0 || used + count <= limit) return [];
-        const left = Math.max(0, limit - used);
-        return [`${count} more ${QUOTA_TITLES[name] ?? name} are needed, ${left} are left of the quota of ${limit}`];
-    });
-}
-
-function checkFlavors(machines: readonly RequiredMachine[], flavors: ReadonlyMap<string, Flavor>): string[] {
+/** Why no instance can be created for this host. */
+function findMissingPart(
+    { flavor, image = "" }: CheckedMachine,
+    { flavors, missingImages }: ComputeFacts,
+): string | undefined {
+    if (missingImages.has(image)) return `there is no image ${image}`;
+    if (flavors.has(flavor)) return undefined;
     const known = [...flavors.keys()].sort();
-    const missing = new Set(machines.map(({ flavor }) => flavor).filter((name) => !flavors.has(name)));
-    return [...missing].map((name) => {
-        const suggestion = suggestName(name, known);
-        return `there is no flavor "${name}"; there are ${listNames(known)}${suggestion === undefined ? "" : `; ${suggestion}`}`;
-    });
+    const suggestion = suggestName(flavor, known);
+    return `there is no flavor "${flavor}"; there are ${listNames(known)}${suggestion === undefined ? "" : `; ${suggestion}`}`;
 }
 
-const summarizeServer = ({ name, id, status, metadata }: Server): ServerSummary => ({
-    name,
-    id,
-    status,
-    shape: metadata["pulumi-mesos-shape"] ?? "",
-    image: metadata["pulumi-mesos-image"] ?? "",
-    instead: metadata["pulumi-mesos-instead"] ?? "",
-});
-
-async function readNetworkNeeds(api: OpenStack, required: RequiredNetworking): Promise<Record<string, number>> {
-    const readNames = async (kind: CloudResourceKind, wanted: readonly unknown[]): Promise<ReadonlySet<string>> =>
-        namesOf(wanted.length === 0 ? [] : await api.listResources(kind));
-    const [networks, subnets, routers, securityGroups] = await Promise.all([
-        readNames("network", required.networks),
-        readNames("subnet", required.subnets),
-        readNames("router", required.routers),
-        readNames("securityGroup", required.securityGroups),
-    ]);
-    return countNetworkNeeds(required, { networks, subnets, routers, securityGroups });
+/**
+ * By how much the replaced machines grow. At `most`, those that grow go first, and those with a deleted flavor free nothing.
+ */
+function countGrowth(
+    machines: readonly CheckedMachine[],
+    servers: Servers,
+    facts: ComputeFacts,
+    bound: "least" | "most",
+): Needs {
+    const growth = { cores: 0, ramMiB: 0, volumes: 0, gigabytes: 0 };
+    const difference = (next = 0, old = 0): number => (bound === "most" ? Math.max(0, next - old) : next - old);
+    for (const { name, flavor, bootVolumeGiB = 0, recorded } of machines) {
+        if (recorded?.isOutdated !== true || !servers.has(name)) continue;
+        const next = facts.flavors.get(flavor);
+        const old = findFlavor(servers.get(name), facts) ?? (bound === "least" ? next : undefined);
+        growth.cores += difference(next?.vcpus, old?.vcpus);
+        growth.ramMiB += difference(next?.ram, old?.ram);
+        growth.volumes += difference(Math.sign(bootVolumeGiB), Math.sign(recorded.bootVolumeGiB ?? 0));
+        growth.gigabytes += difference(bootVolumeGiB, recorded.bootVolumeGiB);
+    }
+    return growth;
 }
 
-/** Checks one project. An unreachable cloud is part of the result, not an error. */
-export async function inspectProject(openstack: () => OpenStack, args: CheckCloudArgs): Promise<CheckCloudResult> {
-    const { machines, project, surroundings } = args;
-    try {
-        const api = openstack();
-        const needsVolumes = machines.some(
-            ({ bootVolumeGiB, dataVolumeGiB }) => bootVolumeGiB !== undefined || dataVolumeGiB !== undefined,
-        );
-        const [servers, flavorList, usage, ports, volumes, floatingIps, networkNeeds] = await Promise.all([
-            api.listServers(),
-            api.listFlavors(),
-            api.getUsage(),
+const addNeeds = (needs: Needs, more: Needs): Needs =>
+    Object.fromEntries(Object.entries(needs).map(([name, count]) => [name, count + (more[name] ?? 0)]));
+
+/** What must be created, by quota. Whatever cannot be listed is taken to exist: creating it later endangers nothing. */
+async function readNeeds(
+    api: OpenStack,
+    { machines, surroundings }: CheckCloudArgs,
+    servers: Servers,
+    { flavors }: ComputeFacts,
+    onMissing: (reason: string) => void,
+): Promise<Needs> {
+    const lists = await lookUp(
+        Promise.all([
             api.listPorts(),
-            needsVolumes ? api.listVolumes() : [],
+            machines.some(({ dataVolumeGiB }) => dataVolumeGiB !== undefined) ? api.listVolumes() : [],
             machines.some(({ floatingIp }) => floatingIp) ? api.listFloatingIps() : [],
             readNetworkNeeds(api, surroundings),
-        ]);
-        const flavors = new Map(flavorList.map((flavor) => [flavor.name, flavor]));
-        const present = { servers: namesOf(servers), volumes: namesOf(volumes), ports: namesOf(ports) };
-        const needs = {
-            ...countMachineNeeds(machines, flavors, present),
-            ...networkNeeds,
-            floatingIps: countFloatingIps(machines, ports, floatingIps),
-        };
-        const problems = [...checkFlavors(machines, flavors), ...findShortfalls(needs, usage)];
-        const names = namesOf(machines);
-        return {
-            problems: problems.map((problem) => `project ${project}: ${problem}`),
-            servers: servers.filter(({ name }) => names.has(name)).map(summarizeServer),
-        };
-    } catch (error) {
-        if (error instanceof CloudUnreachable || error instanceof UserError)
-            return { unreached: error.message, problems: [], servers: [] };
-        throw error;
+        ]),
+    );
+    const hosts = new Set(servers.keys());
+    if (lists.kind === "unknown") {
+        onMissing(lists.reason);
+        const instances = machines.map((machine) => ({ ...machine, ports: [], dataVolumeGiB: undefined }));
+        return countMachineNeeds(instances, flavors, { servers: hosts, volumes: new Set(), ports: new Set() });
     }
+    const [ports, volumes, floatingIps, networkNeeds] = lists.value;
+    return {
+        ...countMachineNeeds(machines, flavors, { servers: hosts, volumes: namesOf(volumes), ports: namesOf(ports) }),
+        ...networkNeeds,
+        floatingIps: countFloatingIps(machines, ports, floatingIps),
+    };
+}
+
+/** A quota that was lowered lets machines run on, but not start again. */
+function findExceededQuota({ usage }: ComputeFacts): string | undefined {
+    const isExceeded = (quota: Usage | undefined): boolean =>
+        quota !== undefined && quota.limit >= 0 && quota.used > quota.limit;
+    return ["instances", "cores", "ramMiB"].some((name) => isExceeded(usage[name]))
+        ? "the project is over its quota"
+        : undefined;
+}
+
+/** Tells the gate about every machine: only the engine knows which of them it will replace. */
+function noteTerms({ machines, acceptsDoubt }: CheckCloudArgs, doubt: string | undefined, facts?: ComputeFacts): void {
+    function findObstacle(machine: CheckedMachine): ReplacementTerms["obstacle"] {
+        const missing = facts && findMissingPart(machine, facts);
+        if (missing !== undefined) return { reason: missing, fix: "declare a flavor and an image that exist" };
+        const lacksVolumeQuota = machine.bootVolumeGiB !== undefined && facts?.usage["gigabytes"] === undefined;
+        const reason = doubt ?? (lacksVolumeQuota ? "the quota of volumes could not be read" : undefined);
+        if (reason === undefined || acceptsDoubt === true) return undefined;
+        return {
+            reason: `it is unknown whether the cloud can create its successor: ${reason}`,
+            fix: "run again when that is resolved; to take the risk, set `confirm` to the cluster's name for this run",
+        };
+    }
+    for (const machine of machines)
+        if (machine.recorded !== undefined)
+            replacementTerms.set(machine.recorded.id, {
+                maxUnavailable: machine.maxUnavailable,
+                obstacle: findObstacle(machine),
+            });
+}
+
+const summarizeServers = (servers: Servers, facts: Lookup<ComputeFacts>): ServerSummary[] =>
+    Array.from(servers, ([name, server]) => ({
+        name,
+        id: server.id,
+        status: server.status,
+        flavor: facts.kind === "known" ? findFlavor(server, facts.value)?.name : undefined,
+        instead: server.metadata["pulumi-mesos-instead"] ?? "",
+    }));
+
+/** Checks one project. Failed requests are part of the result, not an error. */
+export async function inspectProject(openstack: () => OpenStack, args: CheckCloudArgs): Promise<CheckCloudResult> {
+    const { machines, project } = args;
+    const unchecked: string[] = [];
+    const onMissing = (reason: string): void => void unchecked.push(reason);
+    const session = Promise.resolve().then(openstack);
+    const [listed, facts] = await Promise.all([
+        lookUp(session.then((api) => api.listServers())),
+        lookUp(session.then((api) => readComputeFacts(api, args, onMissing))),
+    ]);
+    if (listed.kind === "unknown") {
+        noteTerms(args, listed.reason);
+        return { unreached: listed.reason, problems: [], servers: [] };
+    }
+    const servers = matchServers(listed.value, args);
+    if (facts.kind === "unknown") {
+        noteTerms(args, facts.reason);
+        return { unchecked: facts.reason, problems: [], servers: summarizeServers(servers, facts) };
+    }
+    const needs = await readNeeds(await session, args, servers, facts.value, onMissing);
+    const listShortfalls = (bound: "least" | "most"): string[] =>
+        findShortfalls(addNeeds(needs, countGrowth(machines, servers, facts.value, bound)), facts.value.usage);
+    const [shortfall] = listShortfalls("most");
+    noteTerms(args, shortfall === undefined ? findExceededQuota(facts.value) : `up to ${shortfall}`, facts.value);
+    const created = machines.filter(
+        ({ name, recorded }) => recorded?.isOutdated === true || (servers.get(name)?.status ?? "ERROR") === "ERROR",
+    );
+    const missing = new Set(created.flatMap((machine) => findMissingPart(machine, facts.value) ?? []));
+    return {
+        unchecked: unchecked[0],
+        problems: [...missing, ...listShortfalls("least")].map((problem) => `project ${project}: ${problem}`),
+        servers: summarizeServers(servers, facts),
+    };
 }
 
 export function checkCloud(connect: (cloud: CloudRef) => OpenStack): PluginFunction {

@@ -8,6 +8,7 @@ import { findAgentCause } from "../../site/change/volumes/risks";
 import { hasServed } from "../../site/deployed/established";
 import type { TurnFact } from "../facts";
 import type { EmptyQuorumGate } from "../gate/emptyQuorum";
+import { type Gate, isRemovalConfirmed } from "../gate/gate";
 import {
     type HostConfigInputs,
     isControlOnly,
@@ -26,7 +27,6 @@ import { describeRestarts, joinPreview, type ObservedService, type Strategy } fr
 import type { Tier } from "../rollout/tier";
 import { describeTurn } from "../rollout/turn";
 import { describePending, mayBeCreatedLater } from "../rollout/unreachable";
-import { mayDeleteVolumes, type VolumeLossError } from "../volumes/consent";
 import { type Difference, findDifferences, type Properties } from "../wire";
 import { checkChange } from "./hostChecks";
 import {
@@ -43,6 +43,7 @@ import {
 
 export interface HostConfigDependencies {
     readonly ssh: Ssh;
+    readonly gate: Gate;
     /** The same object for every host of a tier. */
     tier(config: HostConfigInputs): Tier;
     strategy(config: HostConfigInputs): Strategy;
@@ -93,8 +94,7 @@ function isMachineReplaced(before: Properties, after: Properties): boolean {
 }
 
 export function hostConfigType(dependencies: HostConfigDependencies): ResourceType {
-    /** URNs of hosts whose machine is replaced in this run: what is deleted now will be created again. */
-    const returning = new Set<string>();
+    const { gate } = dependencies;
 
     const createRequest = (config: HostConfigInputs, context: Context): Omit<Request, "kind"> => ({
         config,
@@ -151,14 +151,15 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
         );
     }
 
-    async function refuseVolumeLoss(previous: Properties, inputs: Properties): Promise<VolumeLossError | undefined> {
-        const [before, config] = [parseHostConfig(previous), parseHostConfig(inputs)];
+    async function refuseVolumeLoss(
+        config: HostConfigInputs,
+        before: HostConfigInputs,
+        context: Context,
+    ): Promise<Error | undefined> {
         if (before.service.kind !== "mesosAgent" || config.service.kind !== "mesosAgent" || isLossConfirmed(config))
             return undefined;
-        const cause = isMachineReplaced(previous, inputs)
-            ? `the machine of ${config.host} is replaced`
-            : findAgentCause(before, config);
-        return cause === undefined ? undefined : dependencies.strategy(before).refuseVolumeLoss?.(before, cause);
+        const cause = findAgentCause(before, config);
+        return cause === undefined ? undefined : gate.previewVolumeLoss(before, cause, context);
     }
 
     /**
@@ -235,16 +236,8 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
                 dependencies.tier(config).noteRefusal(config.host);
                 return checkThat(false, "", `refused; the host was not changed\n${formatIssues(issues)}`);
             }
-            const refusal = await refuseVolumeLoss(previous, inputs);
-            if (refusal !== undefined) {
-                // People get the message as the failure.
-                context.log("debug", refusal.message, {
-                    kind: "volumeLoss",
-                    isConfirmed: false,
-                    losses: [refusal.loss],
-                });
-                return checkThat(false, "", refusal.message);
-            }
+            const refusal = await refuseVolumeLoss(config, before, context);
+            if (refusal !== undefined) return checkThat(false, "", refusal.message);
             const postponed = await dependencies.strategy(config).postponeChanges?.(config, before);
             if (postponed === undefined || postponed.config === config) return [];
             for (const reason of postponed.reasons) context.log("warning", `${config.host}: ${reason}`);
@@ -254,7 +247,7 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
         diff(before, after, { urn, isIncomplete }): DiffResult {
             if (isMachineReplaced(before, after)) {
                 // The service must be removed from the old machine first, and an agent drained.
-                returning.add(urn);
+                gate.noteReplaced(urn, parseHostConfig(before));
                 const path = ["machine"];
                 return { changes: [{ path, kind: "update" }], replaces: [path], deleteBeforeReplace: true };
             }
@@ -270,6 +263,7 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
             if (preview) {
                 // A new server has no turn among those that restart.
                 noteUnchanged(config);
+                await gate.previewReplacement(config, context);
                 await previewStart(config, undefined, context);
                 return { id, outputs: outputsBefore(config, true) };
             }
@@ -319,14 +313,13 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
 
         async delete(_id, inputs, _outputs, context): Promise<void> {
             const config = parseHostConfig(inputs);
-            const comesBack = returning.delete(context.urn);
-            if (!mayDeleteVolumes(config)) {
-                const refusal = await dependencies
-                    .strategy(config)
-                    .refuseVolumeLoss?.(config, `the agent on ${config.host} is removed`);
-                if (refusal !== undefined) throw refusal;
-            }
-            await dependencies.tier(config).submit({ kind: "remove", comesBack, ...createRequest(config, context) });
+            await gate.admitRemoval(config, context);
+            await dependencies.tier(config).submit({
+                ...createRequest(config, context),
+                kind: "remove",
+                confirmed: isRemovalConfirmed(config),
+                comesBack: gate.listReplaced(config).length > 0,
+            });
         },
     };
 }

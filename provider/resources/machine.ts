@@ -4,7 +4,7 @@
  * The keys are read from the console log, where cloud-init prints them: it comes through Nova, not through the network that the keys
  * protect. If the console shows none, the keys of the first contact are recorded, with a warning. No other key is accepted later.
  */
-import type { OpenStack } from "../../clients/openstack/client";
+import type { OpenStack, Server } from "../../clients/openstack/client";
 import type { CloudRef } from "../../clients/openstack/credentials";
 import { deleteServerAndWait } from "../../clients/openstack/deleteServer";
 import { replaceHostKeys } from "../../clients/ssh/arguments";
@@ -13,9 +13,11 @@ import type { Ssh } from "../../clients/ssh/ssh";
 import { type Clock, realClock } from "../../common/clock";
 import { firstLine, HostError } from "../../common/errors";
 import { UNKNOWN } from "../../common/json";
+import { lookUp } from "../../common/lookup";
 import { ADOPTING } from "../functions/clearLeftovers";
+import { requireSuccessor } from "../gate/machines";
 import { findDifferences, type Properties } from "../wire";
-import { type Context, InitError, keptInState, type ResourceType, type State } from "./resource";
+import { type Context, InitError, type ResourceType, type State } from "./resource";
 
 interface Inputs {
     readonly host: string;
@@ -33,6 +35,8 @@ const BOOT_TIMEOUT_SEC = process.env[ADOPTING] === undefined ? 900 : 60;
 const CONSOLE_TIMEOUT_SEC = 45;
 const REPORT_INTERVAL_SEC = 30;
 const PAUSE_MS = 2000;
+/** Any other state fails the OpenStack plugin's refresh (resource_openstack_compute_instance_v2.go of the Terraform provider). */
+const READABLE_STATES = ["ACTIVE", "SHUTOFF", "ERROR", "MIGRATING", "SHELVED", "SHELVED_OFFLOADED", "BUILD", "PAUSED"];
 
 /** The host keys that cloud-init has printed, without comments. A console may show several boots: the last one counts. */
 export function parseConsoleKeys(text: string): string[] {
@@ -175,9 +179,24 @@ export function machineType({ ssh, openstack, clock = realClock }: MachineDepend
         outputs: { host, instance, hostKeys },
     });
 
+    /** Ids of the instances that this run replaces, by URN. */
+    const replaced = new Map<string, string>();
+
+    /** Services pass the gate themselves, but a bastion may have none. */
+    function admitReplacement(host: string, { urn }: Context): void {
+        const instance = replaced.get(urn);
+        if (instance !== undefined) requireSuccessor(host, instance);
+    }
+
+    const findServer = async ({ cloud, instance }: Inputs): Promise<Server | undefined> =>
+        openstack(cloud).getServer(instance);
+
     async function bringUp(properties: Properties, preview: boolean, context: Context): Promise<State> {
         const inputs = parseInputs(properties);
-        if (preview) return createState(inputs, UNKNOWN);
+        if (preview) {
+            admitReplacement(inputs.host, context);
+            return createState(inputs, UNKNOWN);
+        }
         try {
             const keys = await new Boot(inputs, { ssh, openstack, clock }, context).waitUntilBooted();
             replaceHostKeys(inputs.host, keys);
@@ -188,13 +207,13 @@ export function machineType({ ssh, openstack, clock = realClock }: MachineDepend
     }
 
     return {
-        ...keptInState(),
         check: () => [],
 
-        diff(before, after) {
+        diff(before, after, { urn }) {
             if (before["instance"] === UNKNOWN || after["instance"] !== UNKNOWN)
                 return { changes: findDifferences(before["instance"], after["instance"], ["instance"]) };
             // The instance is about to be replaced: the services on it must be removed first.
+            replaced.set(urn, parseInputs(before).instance);
             const path = ["instance"];
             return { changes: [{ path, kind: "update" }], replaces: [path], deleteBeforeReplace: true };
         },
@@ -202,20 +221,31 @@ export function machineType({ ssh, openstack, clock = realClock }: MachineDepend
         create: bringUp,
         update: (_id, _before, after, preview, context) => bringUp(after, preview, context),
 
+        async read(id, inputs, outputs, context) {
+            const { host } = parseInputs(inputs);
+            const server = await lookUp(findServer(parseInputs(inputs)));
+            const status = server.kind === "known" ? server.value?.status : undefined;
+            if (status !== undefined && !READABLE_STATES.includes(status))
+                context.log(
+                    "warning",
+                    `${host}: the OpenStack plugin cannot refresh an instance in the state ${status}\n` +
+                        `  fix: make it active again, or leave it out with --exclude '**::${context.name.replace(/-machine$/, "-instance")}'`,
+                );
+            return { id, inputs, outputs };
+        },
+
         /**
          * The instance is deleted right after this resource. The OpenStack plugin cannot delete one in ERROR, because it takes that
          * status for the result of the deletion.
          */
         async delete(_id, inputs, _outputs, context) {
             const { host, instance, cloud } = parseInputs(inputs);
-            const api = await Promise.resolve(cloud)
-                .then(openstack)
-                .catch(() => undefined);
-            const server = await api?.getServer(instance).catch(() => undefined);
-            if (api === undefined || server?.status !== "ERROR") return;
-            const reason = server.fault?.message ?? "no reason given";
+            admitReplacement(host, context);
+            const server = await lookUp(findServer(parseInputs(inputs)));
+            if (server.kind === "unknown" || server.value?.status !== "ERROR") return;
+            const reason = server.value.fault?.message ?? "no reason given";
             context.log("warning", `${host}: deletes the server, which Nova reports in ERROR (${reason})`);
-            await deleteServerAndWait(api, instance, `${host}: its server ${instance}`, clock);
+            await deleteServerAndWait(openstack(cloud), instance, `${host}: its server ${instance}`, clock);
         },
     };
 }

@@ -4,12 +4,14 @@ import { type Clock, realClock } from "../../common/clock";
 import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { firstLine, HostError } from "../../common/errors";
 import { type Issue, makeIssue } from "../../common/issue";
+import { lookUp } from "../../common/lookup";
 import { isRefusedByMasters } from "../../site/change/secretChange";
 import { isOlderVersion } from "../../site/checks/versions";
+import type { Gate } from "../gate/gate";
+import { unknownError } from "../gate/unknown";
 import type { HostConfigInputs } from "../host/config";
 import { agentIdentityPaths } from "../host/inspect";
 import { isLossConfirmed } from "../resources/resource";
-import type { VolumeLossError } from "../volumes/consent";
 import { findStrandedExecutors, newIdReason, previewAgentChange, serviceOf } from "./agentEffects";
 import type { AgentTester } from "./agentTest";
 import { findUnfitReservations, refuseAgentLoss } from "./agentVolumes";
@@ -24,6 +26,9 @@ const CACHE_MS = 5000;
 const DRAIN_MARGIN_SEC = 60;
 /** How often a drain is checked for being stuck. */
 const STUCK_DRAIN_MS = 10_000;
+
+/** Every version of Marathon puts the UUID of an instance into the ids of its tasks. */
+const MARATHON_TASK = /\.(instance-|marathon-)?[0-9a-f]{8}-[0-9a-f]{4}-/;
 
 const maxUnavailableOf = ([first]: readonly PreparedHost[]): number => first?.config.rollout.maxUnavailable ?? 1;
 
@@ -61,6 +66,7 @@ export class AgentStrategy implements Strategy {
     public constructor(
         private readonly connect: (config: HostConfigInputs) => MesosClient,
         private readonly serviceMover: ServiceMover,
+        private readonly gate: Pick<Gate, "budget" | "listReplaced">,
         private readonly clock: Clock = realClock,
         private readonly tester?: Pick<AgentTester, "testAgent">,
     ) {}
@@ -75,10 +81,11 @@ export class AgentStrategy implements Strategy {
     public async readRoles(configs: readonly HostConfigInputs[]): Promise<ReadonlyMap<string, Role>> {
         const [first] = configs;
         if (first === undefined) return new Map();
-        // On the very first `up` there may be no master yet.
-        const agents = await this.connect(first)
-            .listAgents()
-            .catch(() => []);
+        // Without an answer only the order is lost: `prepareChange` restarts no running agent that it cannot look up.
+        const client = this.connect(first);
+        const listed = await lookUp(client.listAgents().catch(() => client.listAgents()));
+        if (listed.kind === "unknown") return new Map(configs.map(({ host }) => [host, "down"]));
+        const agents = listed.value;
         const active = new Set(agents.filter((agent) => agent.active).map(({ hostname }) => hostname));
         return new Map(
             configs.map((config) => [config.host, active.has(serviceOf(config).hostname) ? "serving" : "down"]),
@@ -123,14 +130,39 @@ export class AgentStrategy implements Strategy {
             await client.deactivateAgent(agent.id);
             this.deactivated.add(agent.id);
         }
-        await this.serviceMover.moveServices(marathon, {
-            agentId: agent.id,
-            resumed,
-            timeoutSec: host.config.rollout.healthTimeoutSec,
-            hasOthers: async () => (await client.listAgents()).some((other) => other.active && !isDeactivated(other)),
-            info: (line) => host.info(line),
-            warn: (line) => host.warn(line),
-        });
+        // Saves the wait for a Marathon that is gone, as in a `destroy`.
+        const tasks = await lookUp(client.listTasks(agent.id));
+        if (tasks.kind === "known" && !tasks.value.some(({ id }) => MARATHON_TASK.test(id))) return;
+        try {
+            await this.serviceMover.moveServices(marathon, {
+                agentId: agent.id,
+                resumed,
+                timeoutSec: host.config.rollout.healthTimeoutSec,
+                hasOthers: async () =>
+                    (await client.listAgents()).some((other) => other.active && !isDeactivated(other)),
+                info: (line) => host.info(line),
+                warn: (line) => host.warn(line),
+            });
+        } catch (error) {
+            const hasLeftWithMachine = this.gate
+                .listReplaced(host.config)
+                .some(({ service }) => service.kind === "marathon");
+            if (!hasLeftWithMachine && !isLossConfirmed(host.config))
+                throw unknownError(host.config, "whether Marathon's tasks can start elsewhere", firstLine(error));
+            host.warn(`services are not started elsewhere first: ${firstLine(error)}`);
+        }
+    }
+
+    /** Counts the agent against its pool's budget, and notes its registration. */
+    private async admitRestart({ host, config, before, seen }: PreparedHost): Promise<void> {
+        const found = await lookUp(this.findAgent(config));
+        const isRunning = Object.values(seen.units).some(({ active }) => active);
+        const isHarmless = before === undefined || !isRunning || isRefusedByMasters(before.files, config.files);
+        if (found.kind === "unknown" && !isHarmless && !isLossConfirmed(config))
+            throw unknownError(config, "whether the agent could register again", found.reason);
+        const agent = found.kind === "known" ? found.value : undefined;
+        if (!isHarmless && agent?.active === true) this.gate.budget.take(config);
+        this.oldRegistrations.set(host, agent?.registration ?? "");
     }
 
     public async prepareChange(host: PreparedHost): Promise<readonly string[]> {
@@ -139,10 +171,7 @@ export class AgentStrategy implements Strategy {
         if (host.drift.length === 0) return [];
         const reason = before && newIdReason(before, config);
         const unfit = reason === undefined ? [] : await this.prepareVolumes(host, reason);
-        if (host.restarts || reason !== undefined) {
-            const agent = await this.findAgent(config).catch(() => undefined);
-            this.oldRegistrations.set(host.host, agent?.registration ?? "");
-        }
+        if (host.restarts || reason !== undefined) await this.admitRestart(host);
         const stranded = before && findStrandedExecutors(before, config, host.seen);
         if (stranded !== undefined) {
             host.info(stranded);
@@ -165,10 +194,6 @@ export class AgentStrategy implements Strategy {
         const unfit = findUnfitReservations(agents, before, config);
         if (unfit.length > 0) warn("gives up its reservations, which do not fit its new resources");
         return unfit;
-    }
-
-    public async refuseVolumeLoss(config: HostConfigInputs, cause: string): Promise<VolumeLossError | undefined> {
-        return refuseAgentLoss(await this.listAgentsCached(config).catch(() => []), config, cause);
     }
 
     public async drainAgent(host: PreparedHost): Promise<void> {
@@ -266,9 +291,10 @@ export class AgentStrategy implements Strategy {
         host.info(`registered as ${agent.id}`);
         // Also when nothing has restarted: an earlier run may have stopped at this very test.
         await (shouldBeDrained ? this.drainAgent(host) : this.tester?.testAgent(host, agent));
+        this.gate.budget.release(config);
     }
 
-    private listAgentsCached(config: HostConfigInputs): Promise<readonly Agent[]> {
+    public listAgentsCached(config: HostConfigInputs): Promise<readonly Agent[]> {
         const now = this.clock.now();
         if (this.cache === undefined || this.cache.until < now)
             this.cache = { agents: this.connect(config).listAgents(), until: now + CACHE_MS };
@@ -339,7 +365,10 @@ export class AgentStrategy implements Strategy {
 
     /** The id never comes back, so the master need not wait for it. */
     public async finishRemoval(host: PreparedHost): Promise<void> {
-        const agent = await this.findAgent(host.config).catch(() => undefined);
+        const agent = await this.findAgent(host.config).catch((error: unknown) => {
+            host.warn(`its agent is not marked gone, so the masters will list it as unreachable: ${firstLine(error)}`);
+            return undefined;
+        });
         if (agent === undefined) return;
         await this.connect(host.config).markGone(agent.id);
         host.info(`agent ${agent.id} is marked gone`);

@@ -1,7 +1,9 @@
 /** The Mesos masters of a site, as a quorum. */
 import type { MasterAddress, MasterHealth, MesosClient } from "../../clients/mesos/client";
 import type { ZooKeeperClient } from "../../clients/zookeeper/client";
-import type { Issue } from "../../common/issue";
+import { HostError } from "../../common/errors";
+import { formatIssues, type Issue } from "../../common/issue";
+import { lookUp } from "../../common/lookup";
 import { checkAnonymousFrameworks, startsRequiringFrameworks } from "../../site/change/authenticationChange";
 import { checkMasterChange } from "../../site/change/masterChange";
 import { describeMoveOutage } from "../../site/change/placeChange";
@@ -15,9 +17,11 @@ import { refusesAgents } from "../../site/change/secretChange";
 import { masterPaths } from "../../site/plan/paths";
 import type { MasterService } from "../../site/plan/types";
 import { requiresAgents } from "../../site/takeover/runningServer";
+import { requireKnown } from "../gate/unknown";
 import type { HostConfigInputs } from "../host/config";
 import { findPredecessor } from "../host/takeOver";
-import type { Role } from "./order";
+import { isLossConfirmed } from "../resources/resource";
+import { isServing, type Role } from "./order";
 import type { QuorumService } from "./quorum";
 import type { PostponedChanges, PreparedHost } from "./strategy";
 import { lockOutFormerServers, shareZooKeeperState } from "./zookeeperState";
@@ -125,8 +129,14 @@ export class MasterQuorum implements QuorumService {
         return issues.some(({ code }) => code === "MASTER_LOG_LOST") ? [`${service.workDir}/replicated_log`] : [];
     }
 
-    public prepareMember(host: PreparedHost): Promise<void> {
-        return shareZooKeeperState(this.zookeeper, host);
+    public async prepareMember(host: PreparedHost): Promise<void> {
+        const { config, before, role } = host;
+        if (before !== undefined && isServing(role) && !isLossConfirmed(config)) {
+            const found = await lookUp(this.readObjections(config, before));
+            const objections = requireKnown(found, config, "whether the change locks a framework out");
+            if (objections.length > 0) throw new HostError(host.host, "preflight", formatIssues(objections));
+        }
+        await shareZooKeeperState(this.zookeeper, host);
     }
 
     public losesClients({ before, config, seen }: PreparedHost): boolean {
@@ -167,13 +177,17 @@ export class MasterQuorum implements QuorumService {
     }
 
     public async findObjections(config: HostConfigInputs, before: HostConfigInputs): Promise<readonly Issue[]> {
+        const objections = await lookUp(this.readObjections(config, before));
+        // A preview works without the masters. `prepareMember` asks again.
+        return objections.kind === "known" ? objections.value : [];
+    }
+
+    private async readObjections(config: HostConfigInputs, before: HostConfigInputs): Promise<readonly Issue[]> {
         const leaving = this.findLeavingPrincipals(config, before);
         const locksOut = startsRequiringFrameworks(before.files, config.files);
         if (leaving.length === 0 && !locksOut) return [];
         // The running masters still accept the old password.
-        const frameworks = await this.connect(before)
-            .listFrameworks()
-            .catch(() => []);
+        const frameworks = await this.connect(before).listFrameworks();
         return [
             ...checkPrincipalsChange(leaving, frameworks, serviceOf(before), config.cluster),
             ...(locksOut ? checkAnonymousFrameworks(frameworks, config.files, config.cluster) : []),

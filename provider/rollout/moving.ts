@@ -29,9 +29,10 @@ export interface DepartingAgent {
 
 export interface ServiceMover {
     /**
-     * Returns when everything that can run elsewhere does. The rest is left for the drain to end, with a warning. Never throws.
+     * Returns when everything that can run elsewhere does. The rest is left for the drain to end, with a warning.
      *
      * @param marathon the current endpoint and the one before this run: the server may not have changed yet
+     * @throws {Error} when Marathon does not answer or refuses a request
      */
     moveServices(marathon: readonly Endpoint[], agent: DepartingAgent): Promise<void>;
 }
@@ -198,22 +199,19 @@ export class MarathonServiceMover implements ServiceMover {
     }
 
     public async moveServices(marathon: readonly Endpoint[], agent: DepartingAgent): Promise<void> {
-        try {
-            const connection = (await agent.hasOthers()) ? await this.findAnswering(marathon) : undefined;
-            if (connection === undefined) return;
-            const placed = await new MarathonTasks(connection.client).listOnAgent(agent.agentId);
-            await Promise.all(placed.map((one) => this.moveInTurn(connection, one, agent)));
-        } catch (error) {
-            agent.warn(`services are not started elsewhere first: ${firstLine(error)}`);
-        }
+        const connection = (await agent.hasOthers()) ? await this.findAnswering(marathon) : undefined;
+        if (connection === undefined) return;
+        const placed = await new MarathonTasks(connection.client).listOnAgent(agent.agentId);
+        const moves = placed.map((one) => this.moveInTurn(connection, one, agent));
+        // A failure must not leave the other apps with additional instances.
+        await Promise.allSettled(moves);
+        await Promise.all(moves);
     }
 
     private moveInTurn(connection: MoverConnection, placed: TasksOnAgent, agent: DepartingAgent): Promise<void> {
-        const { id } = placed;
-        const turn = (this.turns.get(id) ?? Promise.resolve())
-            .then(() => new Move(connection, placed, agent, this.times).moveTasks())
-            .catch((error: unknown) => agent.warn(`${id} is not started elsewhere first: ${firstLine(error)}`));
-        this.turns.set(id, turn);
+        const move = (): Promise<void> => new Move(connection, placed, agent, this.times).moveTasks();
+        const turn = (this.turns.get(placed.id) ?? Promise.resolve()).then(move, move);
+        this.turns.set(placed.id, turn);
         return turn;
     }
 }

@@ -73,14 +73,23 @@ export class QuorumStrategy implements Strategy {
     ) {}
 
     public async readRoles([first]: readonly HostConfigInputs[]): Promise<ReadonlyMap<string, Role>> {
-        return first === undefined ? new Map() : this.service.readRoles(first);
+        return first === undefined ? new Map() : this.confirmRoles(first);
+    }
+
+    /** One lost answer must not count as a member that is down: such members restart without the quorum's safeguards. */
+    private async confirmRoles(before: HostConfigInputs, after?: HostConfigInputs): Promise<Map<string, Role>> {
+        const roles = await this.service.readRoles(before, after);
+        if ([...roles.values()].every(isServing)) return roles;
+        for (const [name, role] of await this.service.readRoles(before, after))
+            if (isServing(role)) roles.set(name, role);
+        return roles;
     }
 
     private async readState(
         before: HostConfigInputs,
         config: HostConfigInputs,
     ): Promise<QuorumState & { roles: ReadonlyMap<string, Role> }> {
-        const roles = await this.service.readRoles(before, config);
+        const roles = await this.confirmRoles(before, config);
         const serving = countServing(roles);
         return {
             roles,
@@ -211,14 +220,19 @@ export class QuorumStrategy implements Strategy {
         host.info(health);
     }
 
+    public async refuseAbsence(config: HostConfigInputs): Promise<Error | undefined> {
+        const { host } = config;
+        return (await this.prepareRemoval([{ host, config, comesBack: true }], false)).get(host);
+    }
+
     public async prepareRemoval(
-        leaving: readonly PreparedHost[],
+        leaving: readonly Pick<PreparedHost, "host" | "config" | "comesBack">[],
         confirmed: boolean,
     ): Promise<ReadonlyMap<string, Error>> {
         const [first] = leaving;
         if (first === undefined || confirmed) return new Map();
         const members = this.service.listMembers(first.config).map(({ name }) => name);
-        const roles = await this.service.readRoles(first.config);
+        const roles = await this.confirmRoles(first.config);
         const serving = new Set([...roles.keys()].filter((name) => isServing(roles.get(name))));
         const names = new Set(leaving.map(({ host }) => host));
         const staying = members.filter((name) => !names.has(name));

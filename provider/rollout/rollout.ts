@@ -117,7 +117,7 @@ export class Rollout {
         if (ready.length === 0) return [];
         const roles = await this.strategy.readRoles(ready.map(({ request }) => request.before ?? request.config));
         // Members of a quorum that seems to be down restart without its safeguards.
-        const seemsDown = this.strategy.isQuorum && ![...roles.values()].some(isServing);
+        const seemsDown = this.strategy.isQuorum && [...roles.values()].filter(isServing).length <= roles.size / 2;
         if (seemsDown && (await this.refuseUnreached(ready.map(({ request }) => request)))) return [];
         return ready.map(({ request, seen }) => ({
             ...request,

@@ -4,11 +4,13 @@ import type { SchedulerClient, SchedulerHealth } from "../../clients/schedulerHe
 import type { ZooKeeperClient } from "../../clients/zookeeper/client";
 import { type Clock, realClock } from "../../common/clock";
 import { firstLine, HostError } from "../../common/errors";
+import { lookUp } from "../../common/lookup";
 import { sharesAuthority } from "../../site/change/certificateChange";
 import { isInScope } from "../../site/change/volumes/losses";
 import type { SchedulerService } from "../../site/plan/types";
 import { titleInSentence } from "../../site/serviceKinds";
 import type { EmptyQuorumGate } from "../gate/emptyQuorum";
+import { requireKnown } from "../gate/unknown";
 import type { HostConfigInputs } from "../host/config";
 import { mayDeleteVolumes, refuseLoss } from "../volumes/consent";
 import { listVolumes } from "../volumes/inventory";
@@ -137,9 +139,11 @@ export class SchedulerStrategy implements Strategy {
     private async refuseTeardown(config: HostConfigInputs): Promise<Error | undefined> {
         const { kind, principal } = serviceOf(config);
         if (kind !== "marathon" || mayDeleteVolumes(config)) return undefined;
-        const agents = await this.mesos(config)
-            .listAgents()
-            .catch(() => []);
+        const agents = requireKnown(
+            await lookUp(this.mesos(config).listAgents()),
+            config,
+            "whether Marathon has persistent volumes",
+        );
         const volumes = listVolumes(agents).filter((volume) => isInScope(volume, { principal, isOfMarathon: true }));
         return refuseLoss("Marathon is removed", volumes, config.cluster);
     }
@@ -158,7 +162,11 @@ export class SchedulerStrategy implements Strategy {
         if (!members.every(({ name }) => this.removed.has(name) || leavingForGood.includes(name))) return new Map();
         const refusal = await this.refuseTeardown(first.config);
         if (refusal !== undefined) return new Map(leaving.map(({ host }) => [host, refusal]));
-        const frameworks = await this.findFrameworks(first.config).catch(() => []);
+        const found = await lookUp(this.findFrameworks(first.config));
+        const frameworks =
+            confirmed && found.kind === "unknown"
+                ? []
+                : requireKnown(found, first.config, `whether ${titleInSentence(kind)} still has tasks`);
         const tasks = frameworks.reduce((sum, framework) => sum + framework.tasks, 0);
         if (tasks > 0 && !confirmed) {
             const reason = `${tasks} tasks of ${titleInSentence(kind)} that this stack does not declare are still running, and would be ended with it`;

@@ -1,11 +1,11 @@
 /** What a tier's rollout must know about the service that it changes. One implementation per kind of service. */
+import type { Agent } from "../../clients/mesos/client";
 import { type Clock, realClock } from "../../common/clock";
 import { HostError } from "../../common/errors";
 import type { Issue } from "../../common/issue";
 import type { Service } from "../../site/plan/types";
 import { type HostConfigInputs, planRestarts } from "../host/config";
 import type { Observation } from "../host/inspect";
-import type { VolumeLossError } from "../volumes/consent";
 import type { Candidate, Role } from "./order";
 
 /** A host that was inspected and is ready to be changed. */
@@ -87,8 +87,10 @@ export interface Strategy {
     observeService?(config: HostConfigInputs): Promise<ObservedService>;
     /** Reasons in the cluster's current state against a change; none while it does not answer. */
     findObjections?(config: HostConfigInputs, before: HostConfigInputs): Promise<readonly Issue[]>;
-    /** The refusal of a change that ends the volumes on a host; undefined if the masters report none. */
-    refuseVolumeLoss?(config: HostConfigInputs, cause: string): Promise<VolumeLossError | undefined>;
+    /** Why the quorum cannot do without this member while its machine is replaced. */
+    refuseAbsence?(config: HostConfigInputs): Promise<Error | undefined>;
+    /** The cluster's agents, as of a few seconds ago. */
+    listAgentsCached?(config: HostConfigInputs): Promise<readonly Agent[]>;
     /** The change without the parts that must wait, and why these wait. @default - everything is changed at once */
     postponeChanges?(config: HostConfigInputs, before: HostConfigInputs): Promise<PostponedChanges>;
     /**

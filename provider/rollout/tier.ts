@@ -18,7 +18,7 @@ export class Tier {
     /** The services that the program has declared in this run, by host. None in a `destroy`. */
     private readonly declared = new Map<string, HostConfigInputs>();
     private readonly queue: PendingRequest[] = [];
-    private isWorking = false;
+    private work: Promise<void> | undefined;
     private isStopped = false;
     private refusedHost: string | undefined;
 
@@ -33,7 +33,7 @@ export class Tier {
         return new Promise((resolve, reject) => {
             this.queue.push({ ...request, resolve, reject });
             this.rollCall.noteHeard(request.config.host);
-            if (!this.isWorking) void this.processQueue();
+            this.work ??= this.processQueue();
         });
     }
 
@@ -55,20 +55,24 @@ export class Tier {
         this.noteUnchanged(host);
     }
 
+    /** Resolves when all submitted requests are answered. */
+    public async waitUntilIdle(): Promise<void> {
+        await this.work;
+    }
+
     /** Finishes the hosts that are being changed, and starts no others. */
     public stop(): void {
         this.isStopped = true;
     }
 
     private async processQueue(): Promise<void> {
-        this.isWorking = true;
         for (let [first] = this.queue; first !== undefined; [first] = this.queue) {
             await this.rollCall.waitForAll(first.config.service, first.comesBack);
             const batch = this.queue.splice(0);
             for (const { config, comesBack } of batch) if (comesBack === true) this.rollCall.expect(config.host);
             await this.processBatch(batch);
         }
-        this.isWorking = false;
+        this.work = undefined;
     }
 
     private async processBatch(batch: readonly PendingRequest[]): Promise<void> {

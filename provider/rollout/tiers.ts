@@ -7,6 +7,7 @@ import { realClock } from "../../common/clock";
 import type { ServiceKind } from "../../site/serviceKind";
 import { type ServiceKindName, serviceKinds } from "../../site/serviceKinds";
 import { EmptyQuorumGate } from "../gate/emptyQuorum";
+import { Gate } from "../gate/gate";
 import type { HostConfigInputs } from "../host/config";
 import { getOrCreate } from "../resources/connections";
 import type { HostConfigDependencies } from "../resources/hostConfig";
@@ -37,6 +38,7 @@ export interface Clients extends Tools {
 }
 
 interface TierEntry {
+    readonly kind: ServiceKindName;
     readonly strategy: Strategy;
     readonly startGate: EmptyQuorumGate;
     readonly tier: Tier;
@@ -46,18 +48,33 @@ interface TierEntry {
 export function hostDependencies(clients: Clients, quietMs?: QuietMs): HostConfigDependencies & { stop(): void } {
     const { zookeeper } = clients;
     const connectMesos = (config: HostConfigInputs): MesosClient => clients.mesos(config);
-    const strategies: Record<ServiceKind["servers"], (kind: ServiceKindName, gate: EmptyQuorumGate) => Strategy> = {
-        quorum: (kind, gate) =>
-            new QuorumStrategy(
-                kind === "zookeeper" ? new ZooKeeperEnsemble(zookeeper) : new MasterQuorum(connectMesos, zookeeper),
-                realClock,
-                gate,
-            ),
-        leader: (_, gate) => new SchedulerStrategy(clients.schedulers, connectMesos, zookeeper, realClock, gate),
-        agent: () => new AgentStrategy(connectMesos, clients.serviceMover, realClock, clients.agentTester),
-        independent: () => accessStrategy(clients.access),
-        timer: timerStrategy,
+    const gate: Gate = new Gate({
+        ssh: clients.ssh,
+        listAgents: (config) =>
+            findTier(config).strategy.listAgentsCached?.(config) ?? connectMesos(config).listAgents(),
+        findQuorumRefusal: async (config) => findTier(config).strategy.refuseAbsence?.(config),
+    });
+    const serviceMover: ServiceMover = {
+        async moveServices(marathon, agent) {
+            // The same run may be restarting Marathon, which moves nothing meanwhile.
+            for (const { kind, tier } of tiers.values()) if (kind === "marathon") await tier.waitUntilIdle();
+            await clients.serviceMover.moveServices(marathon, agent);
+        },
     };
+    const strategies: Record<ServiceKind["servers"], (kind: ServiceKindName, startGate: EmptyQuorumGate) => Strategy> =
+        {
+            quorum: (kind, startGate) =>
+                new QuorumStrategy(
+                    kind === "zookeeper" ? new ZooKeeperEnsemble(zookeeper) : new MasterQuorum(connectMesos, zookeeper),
+                    realClock,
+                    startGate,
+                ),
+            leader: (_, startGate) =>
+                new SchedulerStrategy(clients.schedulers, connectMesos, zookeeper, realClock, startGate),
+            agent: () => new AgentStrategy(connectMesos, serviceMover, gate, realClock, clients.agentTester),
+            independent: () => accessStrategy(clients.access),
+            timer: timerStrategy,
+        };
     const tiers = new Map<string, TierEntry>();
     const findTier = ({ cluster, rollout, service: { kind } }: HostConfigInputs): TierEntry =>
         getOrCreate(tiers, `${cluster} ${rollout.tier}`, () => {
@@ -65,6 +82,7 @@ export function hostDependencies(clients: Clients, quietMs?: QuietMs): HostConfi
             const strategy = strategies[serviceKinds()[kind].servers](kind, startGate);
             const rollCall = new RollCall(quietMs);
             return {
+                kind,
                 strategy,
                 startGate,
                 tier: new Tier(strategy, clients, rollCall),
@@ -73,6 +91,7 @@ export function hostDependencies(clients: Clients, quietMs?: QuietMs): HostConfi
         });
     return {
         ssh: clients.ssh,
+        gate,
         tier: (config) => findTier(config).tier,
         strategy: (config) => findTier(config).strategy,
         startGate: (config) => findTier(config).startGate,

@@ -43,8 +43,9 @@ function listMount(root: string): string {
     return `{ [ ! -d ${directory} ] || find ${directory} -mindepth 1 -maxdepth 1 ! -name lost+found -exec echo ${line} \\; -quit; }`;
 }
 
-async function readDisk(
-    { ssh }: VolumeSources,
+/** The volumes whose directories are on an agent's host. */
+export async function readDisk(
+    { ssh }: Pick<VolumeSources, "ssh">,
     { host, hostname, workDir, disks = [], connection }: AgentAccess,
 ): Promise<PersistentVolume[]> {
     const commands = [

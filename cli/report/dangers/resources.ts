@@ -103,7 +103,7 @@ export function secretDangers({ preview }: Changes): Danger[] {
     ];
 }
 
-/** The volumes that the preview names, in a refusal or as a confirmed loss. */
+/** The volumes and other data that the preview names, in a refusal or as a confirmed loss. */
 export function volumeDangers({ preview }: Changes): Danger[] {
     const texts = preview.facts
         .filter((fact) => fact.kind === "volumeLoss")
@@ -113,7 +113,8 @@ export function volumeDangers({ preview }: Changes): Danger[] {
                 ({ cause, volumes }) => `persistent volumes ${verdict}, because ${cause}: ${volumes.join("; ")}`,
             );
         });
-    return Array.from(new Set(texts), (text) => ({ kind: "data", text }));
+    const others = preview.facts.filter(({ kind }) => kind === "dataLoss").map(({ message }) => message);
+    return Array.from(new Set([...texts, ...others]), (text) => ({ kind: "data", text }));
 }
 
 export const workDangers = ({ work }: Changes): Danger[] =>

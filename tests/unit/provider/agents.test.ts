@@ -1,5 +1,6 @@
 import type { Agent, HeldTask, MesosClient } from "../../../clients/mesos/client";
 import type { Clock } from "../../../common/clock";
+import { AgentBudget } from "../../../provider/gate/budget";
 import { AgentStrategy } from "../../../provider/rollout/agents";
 import type { ServiceMover } from "../../../provider/rollout/moving";
 import type { PreparedHost } from "../../../provider/rollout/strategy";
@@ -76,7 +77,16 @@ function setUp(onPoll: (master: FakeMaster, polls: number) => void = () => undef
             master.calls.push(`move ${agentId} by ${way}`);
         },
     };
-    return { master, strategy: new AgentStrategy(() => master, services, clock) };
+    return {
+        master,
+        strategy: new AgentStrategy(
+            () => master,
+            services,
+            { budget: new AgentBudget(), listReplaced: () => [] },
+            clock,
+        ),
+        services,
+    };
 }
 
 function prepared(before: AgentService | undefined, after: AgentService, changes: Partial<PreparedHost> = {}) {
@@ -216,10 +226,36 @@ describe("where the site's Marathon is known", () => {
         ...host,
         config: { ...host.config, marathon: { urls: ["http://m"] } },
     });
-    const begin = () =>
-        setUp((m, polls) => {
+    function begin() {
+        const parts = setUp((m, polls) => {
             if (polls === 1) m.change({ drain: "DRAINED" });
         });
+        parts.master.held = [
+            {
+                id: "web.instance-0f6b1c52-e285-11f1-9d1e-02420ad5000b._app.1",
+                framework: "marathon",
+                state: "TASK_RUNNING",
+            },
+        ];
+        return parts;
+    }
+
+    test("it is not asked about an agent without any of its tasks", async () => {
+        const { master, strategy } = begin();
+        master.held = [{ id: "worker-7", framework: "queue", state: "TASK_RUNNING" }];
+        await strategy.prepareChange(known(prepared(agentService, incompatible).host));
+        expect(master.calls).toEqual(["deactivate S0", "drain S0 30"]);
+    });
+
+    test("while it does not answer, its tasks are ended only with a confirmation", async () => {
+        const { master, strategy, services } = begin();
+        services.moveServices = () => Promise.reject(new Error("no answer"));
+        const host = known(prepared(agentService, incompatible).host);
+        await expect(strategy.prepareChange(host)).rejects.toThrow(/can start elsewhere: no answer/);
+        expect(master.calls).not.toContain("drain S0 30");
+        await strategy.prepareChange({ ...host, config: { ...host.config, confirmed: true } });
+        expect(master.calls).toContain("drain S0 30");
+    });
 
     test("its tasks are started elsewhere before the drain ends them, and the agent gets no new ones", async () => {
         const { master, strategy } = begin();

@@ -187,7 +187,7 @@ describe("while Marathon's leader changes", () => {
 
     test("a scaling that fails after it has taken effect is undone", async () => {
         interrupt(({ method }) => method === "PUT", failure, 1, true);
-        expect(await move("a")).toEqual([expect.stringMatching(/^warning: \/web is not started elsewhere first/)]);
+        await expect(move("a")).rejects.toThrow(/500/);
         expect(declared("/web")).toBe(3);
     });
 
@@ -208,7 +208,7 @@ test("additional instances of an interrupted run are ended by the next one", asy
     expect([placesOf("/web"), declared("/web")]).toEqual([["b", "c"], 3]);
 });
 
-test("the previous address is used while the server has not changed; without an answer the drain continues", async () => {
+test("the previous address is used while the server has not changed; without an answer the move fails", async () => {
     await begin("app", app("/web", { instances: 1 }), ["a"]);
     cluster.agents = ["b"];
     const messages: string[] = [];
@@ -224,11 +224,8 @@ test("the previous address is used while the server has not changed; without an 
     };
     const dead = new DeadServer();
     const nobody = { urls: [await dead.start()] };
-    await mover.moveServices([nobody], leaving);
+    await expect(mover.moveServices([nobody], leaving)).rejects.toThrow(/Marathon/);
     await mover.moveServices([nobody, { urls: [url] }], leaving);
     await dead.stop();
-    expect(messages).toEqual([
-        expect.stringMatching(/^warning: services are not started elsewhere first: /),
-        "/web: 1 instance moved",
-    ]);
+    expect(messages).toEqual(["/web: 1 instance moved"]);
 });

@@ -1,13 +1,13 @@
 import { CloudUnreachable } from "../../../clients/openstack/api";
 import type { CloudResource, OpenStack, Port } from "../../../clients/openstack/client";
 import { UNKNOWN } from "../../../common/json";
+import { inspectProject } from "../../../provider/functions/checkCloud";
 import {
-    inspectProject,
     countNetworkNeeds,
     countFloatingIps,
     countMachineNeeds,
     findShortfalls,
-} from "../../../provider/functions/checkCloud";
+} from "../../../provider/functions/cloudQuotas";
 import { clearLeftovers } from "../../../provider/functions/clearLeftovers";
 import { cloudProjectType } from "../../../provider/resources/cloudProject";
 import { findIdByName, lookupType } from "../../../provider/resources/lookup";
@@ -25,6 +25,7 @@ function cloud(parts: Partial<OpenStack> = {}): OpenStack {
         getServer: () => Promise.resolve(undefined),
         getConsoleOutput: () => Promise.resolve(""),
         listResources: none,
+        hasImage: () => Promise.resolve(true),
         listVolumes: none,
         listServerGroups: none,
         listSecurityGroupRules: none,
@@ -123,7 +124,7 @@ describe("quotas", () => {
                     securityGroupRules: { limit: 10, used: 4 },
                 }),
         });
-        const args = { project: "p", cloud: {}, machines: [], surroundings: wantedAround };
+        const args = { project: "p", cloud: {}, mark: "ours", machines: [], surroundings: wantedAround };
         expect((await inspectProject(() => api, args)).problems).toEqual([
             "project p: 1 more networks are needed, 0 are left of the quota of 2",
             "project p: 7 more security group rules are needed, 6 are left of the quota of 10",
@@ -154,6 +155,7 @@ describe("quotas", () => {
         const { problems } = await inspectProject(() => api, {
             project: "p",
             cloud: {},
+            mark: "ours",
             machines,
             surroundings: NOTHING_AROUND,
         });
@@ -165,7 +167,7 @@ describe("quotas", () => {
 
     test("are not checked when the cloud is out of reach, and the result says so", async () => {
         const api = cloud({ listServers: () => Promise.reject(new CloudUnreachable("Keystone is not reached")) });
-        const args = { project: "p", cloud: {}, machines: [wanted("a")], surroundings: NOTHING_AROUND };
+        const args = { project: "p", cloud: {}, mark: "ours", machines: [wanted("a")], surroundings: NOTHING_AROUND };
         const seen = await inspectProject(() => api, args);
         expect(seen).toEqual({ unreached: "Keystone is not reached", problems: [], servers: [] });
     });
@@ -381,4 +383,27 @@ describe("a leftover of an interrupted run", () => {
         await clearLeftovers(() => api)({ cloud: {}, kind: "port", name: "a", mark });
         expect(deleted).toEqual(["1"]);
     });
+});
+
+test("a deleted image stops only the machines that need another instance", async () => {
+    const server = { id: "1", name: "renamed", status: "ACTIVE", metadata: {} };
+    const api = cloud({ listServers: () => Promise.resolve([server]), hasImage: () => Promise.resolve(false) });
+    const check = (isOutdated: boolean) =>
+        inspectProject(() => api, {
+            project: "p",
+            cloud: {},
+            mark: "ours",
+            surroundings: NOTHING_AROUND,
+            machines: [wanted("a", { image: "i1", recorded: { id: "1", isOutdated } })],
+        });
+    expect(await check(false)).toMatchObject({ problems: [], servers: [{ name: "a", id: "1" }] });
+    expect((await check(true)).problems).toEqual(["project p: there is no image i1"]);
+});
+
+test("a refresh says how to go on without an instance in RESCUE", async () => {
+    const api = cloud({ getServer: (id) => Promise.resolve({ id, name: "a", status: "RESCUE", metadata: {} }) });
+    const log = jest.fn();
+    const type = machineType({ ssh: { runCommand: jest.fn(), fetchHostKeys: jest.fn() }, openstack: () => api });
+    await type.read("machine/a", { host: "a", instance: "1" }, {}, { urn: "u", name: "a-machine", log });
+    expect(log).toHaveBeenCalledWith("warning", expect.stringMatching(/state RESCUE\n.*--exclude '\*\*::a-instance'/));
 });

@@ -2,6 +2,7 @@
 import type { Ssh } from "../../../clients/ssh/ssh";
 import { EmptyQuorumGate } from "../../../provider/gate/emptyQuorum";
 import type { HostConfigInputs } from "../../../provider/host/config";
+import { Gate } from "../../../provider/gate/gate";
 import { hostConfigType } from "../../../provider/resources/hostConfig";
 import type { Context } from "../../../provider/resources/resource";
 import { OrderPreview } from "../../../provider/rollout/orderPreview";
@@ -50,6 +51,7 @@ function startPlugin(service: Service) {
     const order = new OrderPreview(strategy, ssh, rollCall);
     const type = hostConfigType({
         ssh,
+        gate: new Gate({ ssh, listAgents: jest.fn(), findQuorumRefusal: jest.fn() }),
         tier: () => tier,
         strategy: () => strategy,
         startGate: () => new EmptyQuorumGate({} as never),

@@ -150,12 +150,18 @@ describe("a virtual machine", () => {
         const { id: found = "", generation = 0 } = images[0] ?? {};
         const record = (type: string, name: string, inputs: JsonObject) => {
             const project = "urn:pulumi:s::p::pulumi-mesos:openstack:Project";
-            return { urn: `${project}$${type}::${name}`, type, parent: `${project}::p`, inputs, outputs: inputs };
+            return {
+                urn: `${project}$${type}::${name}`,
+                type,
+                provider: `${project}$pulumi:providers:openstack::site:openstack-p::1`,
+                inputs,
+                outputs: inputs,
+            };
         };
         const metadata = { "pulumi-mesos-shape": instances[0]?.shape ?? "", "pulumi-mesos-image": found };
         const state = [
-            record("mesos:index:Lookup", "image-i", { generation, found }),
-            record("openstack:compute/instance:Instance", "db1-instance", { metadata }),
+            record("mesos:index:Lookup", "site:image-i", { kind: "image", alias: "i", generation, found }),
+            record("openstack:compute/instance:Instance", "site:db1-instance", { metadata }),
             record("mesos:index:HostConfig", "agent-db1", { host: "db1", machine: { instance: "1" } }),
         ];
         expect(findReplacedMachines(state, planWith({ ...cloud, ...changes }).openstack, failed).get("db1")).toBe(

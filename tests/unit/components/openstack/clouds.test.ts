@@ -1,7 +1,7 @@
 /** What a run learns from OpenStack before it changes anything, with Pulumi's mocks. */
 import * as pulumi from "@pulumi/pulumi";
-import { checkClouds, type CloudState, type ExistingServer } from "../../../../components/openstack/clouds";
-import { planReplacements } from "../../../../components/openstack/replacements";
+import { checkClouds } from "../../../../components/openstack/clouds";
+import { type Participant, sortByTurn } from "../../../../components/shared/turns";
 import type { CheckCloudArgs, CheckCloudResult } from "../../../../provider/sdk";
 import type { InstancePlan, OpenStackPlan } from "../../../../site/plan/types";
 
@@ -52,13 +52,22 @@ async function check(results: Readonly<Record<string, CheckCloudResult>>) {
             return results[args.project] ?? noResult;
         },
     });
-    return { calls, state: checkClouds(plan) };
+    return {
+        calls,
+        state: checkClouds(plan, {
+            machines: new Map(),
+            imageIds: new Map(),
+            budgets: new Map(),
+            confirmed: false,
+            parent: undefined,
+        }),
+    };
 }
 
 test("a project is asked for its machines and for the networks that the site creates", async () => {
     const { calls, state } = await check({});
     await state;
-    expect(calls.sort((a, b) => a.project.localeCompare(b.project))).toEqual([
+    expect(calls.sort((a, b) => a.project.localeCompare(b.project))).toMatchObject([
         {
             project: "p",
             cloud: { cloud: "c" },
@@ -92,36 +101,20 @@ test("a cloud that does not answer is skipped", async () => {
     expect([...(await state).unreachable]).toEqual(["q"]);
 });
 
-describe("replaced machines", () => {
-    const server = (name: string, more: Partial<ExistingServer> = {}): [string, ExistingServer] => [
-        name,
-        { name, id: `id-${name}`, status: "ACTIVE", shape: "old", image: "image-1", instead: "", ...more },
+test("bastions take their turn first, then the quorum, then pools", () => {
+    const machine = (host: string, tier: string, condition: Participant["condition"]): Participant => ({
+        host,
+        tier,
+        condition,
+        id: host,
+        maxUnavailable: 1,
+        isBastion: host === "gate",
+    });
+    const machines = [
+        machine("a1", "build", "current"),
+        machine("m1", "quorum", "outdated"),
+        machine("m2", "quorum", "current"),
+        machine("gate", "quorum", "outdated"),
     ];
-    const connection = { address: "10.0.0.2", jump: { host: "gate", address: "10.0.0.1" } };
-    const hostsOf = async (instances: readonly InstancePlan[], servers: [string, ExistingServer][]) => {
-        const clouds: CloudState = { servers: new Map(servers), unreachable: new Set() };
-        const images = new Map([["i", pulumi.output("image-1")]]);
-        const replacements = await planReplacements(instances, Promise.resolve(clouds), images, new Map([["m1", 2]]));
-        return replacements.map(({ host, services }) => `${host} ${services}`);
-    };
-
-    test("are the bastion first, then the quorum, then agents", async () => {
-        const instances = [instance("a1", { tier: "build" }), instance("m1", { connection }), instance("gate")];
-        expect(await hostsOf(instances, [server("a1"), server("m1"), server("gate")])).toEqual([
-            "gate undefined",
-            "m1 2",
-            "a1 undefined",
-        ]);
-    });
-
-    test("are those with another flavor or image, without failed, unmarked and new ones", async () => {
-        const instances = ["same", "image", "failed", "unmarked", "new"].map((host) => instance(host));
-        const servers = [
-            server("same", { shape: "new" }),
-            server("image", { shape: "new", image: "image-0" }),
-            server("failed", { status: "ERROR" }),
-            server("unmarked", { shape: "" }),
-        ];
-        expect(await hostsOf(instances, servers)).toEqual(["image undefined"]);
-    });
+    expect(sortByTurn(machines).map(({ host }) => host)).toEqual(["gate", "m2", "m1", "a1"]);
 });

@@ -1,0 +1,153 @@
+/**
+ * The gate before a service leaves its host. It looks at the engine's step and not at its cause, so it holds alike for an edit, a
+ * refresh, `--replace`, `--target` and the autoscaler. docs/how-it-works.md lists its rules.
+ */
+import type { Agent } from "../../clients/mesos/client";
+import type { PersistentVolume } from "../../clients/mesos/volumes";
+import type { Ssh } from "../../clients/ssh/ssh";
+import { HostError } from "../../common/errors";
+import { type Lookup, lookUp } from "../../common/lookup";
+import type { HostConfigInputs } from "../host/config";
+import { type Context, isLossConfirmed } from "../resources/resource";
+import { mayDeleteVolumes, refuseLoss, type VolumeLossError } from "../volumes/consent";
+import { listVolumes, readDisk } from "../volumes/inventory";
+import { AgentBudget } from "./budget";
+import { findOnlyCopy, requireSuccessor } from "./machines";
+import { requireKnown } from "./unknown";
+
+/** Where the gate finds the site's present state. */
+export interface GateSources {
+    readonly ssh: Ssh;
+    listAgents(config: HostConfigInputs): Promise<readonly Agent[]>;
+    /** Why a quorum cannot do without this member now; undefined if it can, and for other services. */
+    findQuorumRefusal(config: HostConfigInputs): Promise<Error | undefined>;
+}
+
+/** A confirmation in the inputs of the last run counts only while the stack file still has it. */
+export const isRemovalConfirmed = (config: HostConfigInputs): boolean =>
+    isLossConfirmed(config) && mayDeleteVolumes(config);
+
+const keyOf = ({ cluster, host }: HostConfigInputs): string => `${cluster} ${host}`;
+
+export class Gate {
+    public readonly budget = new AgentBudget();
+    /** The services on machines that this run replaces, by host and URN. */
+    private readonly replaced = new Map<string, Map<string, HostConfigInputs>>();
+    private readonly admitted = new Set<string>();
+
+    public constructor(private readonly sources: GateSources) {}
+
+    /** The engine compares all services of a machine before it removes the first one. */
+    public noteReplaced(urn: string, config: HostConfigInputs): void {
+        const services = this.replaced.get(keyOf(config)) ?? new Map<string, HostConfigInputs>();
+        this.replaced.set(keyOf(config), services.set(urn, config));
+    }
+
+    /** The services that leave this host with its machine; none unless it is replaced. */
+    public listReplaced(config: HostConfigInputs): HostConfigInputs[] {
+        return [...(this.replaced.get(keyOf(config))?.values() ?? [])];
+    }
+
+    /**
+     * A machine is admitted with all of its services, so that a refusal does not leave it half dismantled.
+     *
+     * @throws {UserError} when the service must stay
+     */
+    public async admitRemoval(config: HostConfigInputs, context: Context): Promise<void> {
+        const services = this.listReplaced(config);
+        if (services.length === 0) return this.keepVolumes(config, `the agent on ${config.host} is removed`);
+        if (this.admitted.has(keyOf(config))) return;
+        for (const service of services) {
+            this.checkMachine(service, context);
+            await this.keepVolumes(service, `the machine of ${config.host} is replaced`);
+            const refusal = isRemovalConfirmed(service) ? undefined : await this.sources.findQuorumRefusal(service);
+            if (refusal !== undefined) throw refusal;
+        }
+        for (const service of services) if (await this.mayBeServing(service)) this.budget.take(service);
+        this.admitted.add(keyOf(config));
+    }
+
+    /**
+     * The same rules for a preview, which also works while the site is out of reach.
+     *
+     * @throws {UserError} when `up` would refuse to replace the service's machine
+     */
+    public async previewReplacement(config: HostConfigInputs, context: Context): Promise<void> {
+        const before = this.replaced.get(keyOf(config))?.get(context.urn);
+        if (before === undefined) return;
+        const service = { ...before, confirmed: config.confirmed };
+        this.checkMachine(service, context);
+        if (isLossConfirmed(config)) return;
+        const loss = await this.previewVolumeLoss(service, `the machine of ${config.host} is replaced`, context);
+        if (loss !== undefined) throw loss;
+        // Not an error: the run may repair the other members first.
+        const refusal = await this.sources.findQuorumRefusal(service);
+        if (refusal instanceof HostError)
+            context.log(
+                "warning",
+                `${config.host}: unless the other members answer by then, its replacement is ${refusal.reason}`,
+            );
+    }
+
+    /** Also logs the loss for the report. @returns undefined if no volumes were found */
+    public async previewVolumeLoss(
+        config: HostConfigInputs,
+        cause: string,
+        context: Context,
+    ): Promise<VolumeLossError | undefined> {
+        const volumes = await this.findVolumes(config);
+        const refusal = volumes.kind === "known" ? refuseLoss(cause, volumes.value, config.cluster) : undefined;
+        if (refusal !== undefined)
+            context.log("debug", refusal.message, { kind: "volumeLoss", isConfirmed: false, losses: [refusal.loss] });
+        return refusal;
+    }
+
+    private checkMachine(config: HostConfigInputs, context: Context): void {
+        const { host, cluster, machine } = config;
+        requireSuccessor(host, machine?.instance ?? "");
+        const data = findOnlyCopy(config);
+        if (data === undefined) return;
+        const loss = `the only copy of ${data} is deleted with the machine`;
+        const isConfirmed = mayDeleteVolumes(config);
+        context.log(isConfirmed ? "warning" : "debug", `${host}: ${loss}`, { kind: "dataLoss" });
+        if (isConfirmed) return;
+        const fix = `first add members (docs/runbooks/masters.md); to lose the data, set \`confirm: ${cluster}\` for this run`;
+        throw new HostError(host, "replacement", `refused, because ${loss}`, fix);
+    }
+
+    private async keepVolumes(config: HostConfigInputs, cause: string): Promise<void> {
+        if (mayDeleteVolumes(config)) return;
+        const volumes = requireKnown(
+            await this.findVolumes(config),
+            config,
+            "whether the agent has persistent volumes",
+        );
+        const refusal = refuseLoss(cause, volumes, config.cluster);
+        if (refusal !== undefined) throw refusal;
+    }
+
+    private async findVolumes(config: HostConfigInputs): Promise<Lookup<readonly PersistentVolume[]>> {
+        const { host, service, connection, offline } = config;
+        if (service.kind !== "mesosAgent") return { kind: "known", value: [] };
+        const agents = await lookUp(this.sources.listAgents(config));
+        if (agents.kind === "unknown") return agents;
+        const { hostname, workDir, resources } = service;
+        const own = agents.value.filter((agent) => agent.hostname === hostname);
+        if (own.length > 0 || offline === true) return { kind: "known", value: listVolumes(own) };
+        // The masters do not list an agent that is stopped. A host that twice fails to answer is dead too, and must stay replaceable.
+        const access = { host, hostname, workDir, disks: resources.disks, connection };
+        const disk = await lookUp(readDisk(this.sources, access).catch(() => readDisk(this.sources, access)));
+        return disk.kind === "known" ? disk : { kind: "known", value: [] };
+    }
+
+    /** An agent that is down already costs its pool nothing. */
+    private async mayBeServing(config: HostConfigInputs): Promise<boolean> {
+        const { service } = config;
+        if (service.kind !== "mesosAgent") return false;
+        const agents = await lookUp(this.sources.listAgents(config));
+        return (
+            agents.kind === "unknown" ||
+            agents.value.some(({ hostname, active }) => active && hostname === service.hostname)
+        );
+    }
+}

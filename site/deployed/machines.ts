@@ -1,0 +1,89 @@
+/** The virtual machines in a site's state, compared with the plan. */
+import type { RecordedResource } from "../../clients/pulumiState";
+import { asNumber, asObject, asString, objectsIn } from "../../common/json";
+import type { InstancePlan, OpenStackPlan } from "../plan/types";
+
+export interface RecordedMachine {
+    /** Nova's id. */
+    readonly id: string;
+    /** The flavor's name; undefined if the flavor is deleted and the host's declaration has changed. */
+    readonly flavor: string | undefined;
+    readonly bootVolumeGiB: number | undefined;
+    /** Why its declaration needs another instance. The engine may replace it for other reasons too. */
+    readonly change: string | undefined;
+}
+
+type Plan = Pick<OpenStackPlan, "instances" | "images">;
+
+/** The ids of the images that new instances get, by the stack file's names; undefined for one that has yet to be looked up. */
+export function readImageIds(
+    resources: readonly RecordedResource[],
+    { images }: Plan,
+): Map<string, string | undefined> {
+    const lookups = resources.filter(
+        ({ type, outputs }) => type === "mesos:index:Lookup" && outputs?.["kind"] === "image",
+    );
+    return new Map(
+        images.map(({ name, id, generation }) => {
+            const { outputs } = lookups.find((lookup) => lookup.outputs?.["alias"] === name) ?? {};
+            return [name, outputs?.["generation"] === generation ? asString(outputs["found"]) : id];
+        }),
+    );
+}
+
+function compareMachine(
+    { id = "", provider, inputs = {}, outputs = {} }: RecordedResource,
+    next: InstancePlan | undefined,
+    imageId: string | undefined,
+): RecordedMachine {
+    const { "pulumi-mesos-shape": shape = next?.shape, "pulumi-mesos-image": image = imageId } = asObject(
+        inputs["metadata"],
+    );
+    function findChange(): string | undefined {
+        if (next === undefined) return "it is no longer a virtual machine";
+        if (provider?.includes(`:openstack-${next.project}::`) === false) return "another project";
+        if (shape !== next.shape) return "another flavor, zone or boot volume";
+        return image === imageId ? undefined : "another image";
+    }
+    const [bootVolume] = objectsIn(inputs["blockDevices"]);
+    return {
+        id,
+        // A refresh empties the name of a deleted flavor.
+        flavor: asString(outputs["flavorName"]) || (shape === next?.shape ? next?.flavor : undefined),
+        bootVolumeGiB: bootVolume && asNumber(bootVolume["volumeSize"]),
+        change: findChange(),
+    };
+}
+
+/** @returns by host. After a refresh, a machine that was deleted in OpenStack is missing. */
+export function readMachines(
+    resources: readonly RecordedResource[],
+    plan: Plan = { instances: [], images: [] },
+): Map<string, RecordedMachine> {
+    const planned = new Map(plan.instances.map((instance) => [instance.host, instance]));
+    const imageIds = readImageIds(resources, plan);
+    const machines = new Map<string, RecordedMachine>();
+    for (const resource of resources) {
+        // In a program, the name of the site comes before that of the host.
+        const host = /\$openstack:compute\/instance:Instance::(?:.*:)?(.+)-instance$/.exec(resource.urn)?.[1];
+        if (host === undefined || resource.pendingReplacement === true) continue;
+        const next = planned.get(host);
+        machines.set(host, compareMachine(resource, next, imageIds.get(next?.image ?? "")));
+    }
+    return machines;
+}
+
+/** The hosts that have services, and whether an earlier run has left them out of service. */
+export function readHostConditions(resources: readonly RecordedResource[]): Map<string, "complete" | "unfinished"> {
+    const hosts = new Map<string, "complete" | "unfinished">();
+    for (const { type, inputs = {}, initErrors = [], pendingReplacement } of resources) {
+        if (type !== "mesos:index:HostConfig") continue;
+        const host = asString(inputs["host"]);
+        const isCounted = ["zookeeper", "mesosMaster", "mesosAgent"].includes(
+            asString(asObject(inputs["service"])["kind"]),
+        );
+        const isUnfinished = pendingReplacement === true || (isCounted && initErrors.length > 0);
+        hosts.set(host, isUnfinished ? "unfinished" : (hosts.get(host) ?? "complete"));
+    }
+    return hosts;
+}

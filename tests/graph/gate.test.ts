@@ -1,0 +1,189 @@
+/** Whatever replaces a machine, machines take turns, and none is deleted that holds data or cannot be created again. */
+import { Turns } from "../../components/shared/turns";
+import { Requests } from "./gate/requests";
+import { declareSite, type Outcome, Simulation, useSimulatedTime } from "./gate/simulation";
+import { deleteServer } from "./gate/world";
+
+useSimulatedTime();
+
+const site = declareSite();
+const large = { flavor: "large" };
+const confirm = { confirm: "sim" };
+const instancesOf = (...hosts: string[]) => ({ replaces: hosts.map((host) => `${host}-instance`) });
+const listDeleted = ({ steps }: Outcome): string[] =>
+    steps.flatMap((step) => /^delete (.+)-instance$/.exec(step)?.[1] ?? []);
+const refused = (reason: RegExp) => ({ errors: [expect.stringMatching(reason)], steps: [] });
+const failing = (pattern: RegExp) => new Requests((_index, title) => (pattern.test(title) ? "403" : undefined));
+
+let deployed: Simulation;
+let simulation: Simulation;
+beforeAll(async () => {
+    deployed = await Simulation.deploy(site);
+});
+beforeEach(() => {
+    simulation = deployed.fork();
+});
+
+function changeServer(host: string, changes: object): void {
+    const { world } = simulation;
+    world.servers = world.servers.map((server) => (server.name === host ? { ...server, ...changes } : server));
+}
+
+describe("turns", () => {
+    test("the quorum goes first, then the pool", async () => {
+        const outcome = await simulation.up(declareSite({ heads: large, workers: large }));
+        expect(outcome).toMatchObject({ errors: [], fewest: { zookeeper: 2, mesosMaster: 2, mesosAgent: 2 } });
+        expect(listDeleted(outcome)).toEqual(["m1", "m2", "m3", "w1", "w2", "w3"]);
+    });
+
+    test.each(["m2 m3", "m1 m3 w1 w3", "w1 w2 w3"])("--replace %s", async (hosts) => {
+        const outcome = await simulation.up(site, instancesOf(...hosts.split(" ")));
+        expect(outcome.errors).toEqual([]);
+        expect(Math.min(...Object.values(outcome.fewest))).toBe(2);
+        expect(listDeleted(outcome).sort().join(" ")).toBe(hosts);
+    });
+
+    test("a budget that is raised in the same run counts", async () => {
+        const outcome = await simulation.up(declareSite({ workers: large, pool: { maxUnavailable: 2 } }));
+        expect(outcome).toMatchObject({ errors: [], fewest: { mesosAgent: 1 } });
+    });
+
+    test("restarts share the budget with replacements, also of agents beside a master", async () => {
+        const hosts = ["m[1-3]", "w[1-3]"];
+        const mixed = await Simulation.deploy(declareSite({ pool: { hosts } }));
+        const outcome = await mixed.up(declareSite({ heads: large, pool: { hosts, attributes: { rack: "r1" } } }));
+        expect(outcome).toMatchObject({ errors: [], fewest: { mesosMaster: 2, mesosAgent: 5 } });
+    });
+
+    test("a lost member is created before another one is replaced", async () => {
+        const { world } = simulation;
+        deleteServer(world, world.servers.find(({ name }) => name === "m3")?.id ?? "");
+        const outcome = await simulation.up(declareSite({ heads: large }), { refreshes: true });
+        expect(outcome).toMatchObject({ errors: [], fewest: { zookeeper: 2, mesosMaster: 2 } });
+    });
+
+    test("failed workers are replaced together", async () => {
+        simulation.world.dead = ["w1", "w2"];
+        for (const host of simulation.world.dead) changeServer(host, { status: "ERROR" });
+        const outcome = await simulation.up(site);
+        expect([outcome.errors, listDeleted(outcome)]).toEqual([[], ["w1", "w2"]]);
+    });
+
+    test.each([
+        [{ workers: large }, /maxUnavailable of pool\/work is 1, and this run has taken w1 out of service/],
+        [{ heads: large }, /refused for the sake of/],
+    ])("without them, the gate stops %j", async (change, reason) => {
+        const spy = jest.spyOn(Turns.prototype, "waitForTurn").mockResolvedValue();
+        const { errors, fewest } = await simulation.up(declareSite({ ...change, site: confirm }));
+        spy.mockRestore();
+        expect(errors[0]).toMatch(reason);
+        expect(Math.min(...Object.values(fewest))).toBeGreaterThanOrEqual(2);
+    });
+});
+
+describe("the cloud", () => {
+    test.each([
+        ["re-created", [{ id: "9", name: "small", vcpus: 1, ram: 1024 }]],
+        ["withdrawn", []],
+    ])("machines stay when their flavor is %s", async (_title, flavors) => {
+        simulation.world.flavors = flavors;
+        expect(await simulation.up(site, { refreshes: true })).toMatchObject({ errors: [], steps: [] });
+        expect(await simulation.up(site)).toMatchObject({ errors: [], steps: [] });
+    });
+
+    test("a machine is not deleted while its flavor is withdrawn", async () => {
+        simulation.world.flavors = [];
+        const reason = /w1.*the machine is not deleted: there is no flavor "small"/;
+        expect(await simulation.up(site, instancesOf("w1"))).toMatchObject(refused(reason));
+        expect((await simulation.up(site, { ...instancesOf("w1"), isPreview: true })).errors[0]).toMatch(reason);
+    });
+
+    test("a refresh still undoes a resize by hand", async () => {
+        changeServer("w2", { flavor: { id: "2" } });
+        expect(listDeleted(await simulation.up(site, { refreshes: true }))).toEqual(["w2"]);
+    });
+
+    test("somebody else's failed server of the same name changes nothing", async () => {
+        simulation.world.servers.push({ id: "theirs", name: "w2", status: "ERROR", metadata: {} });
+        expect(await simulation.up(site)).toMatchObject({ errors: [], steps: [] });
+    });
+
+    test("a project that is over its quota keeps its machines", async () => {
+        simulation.world.ramQuotaMiB = 6 * 1024 - 1;
+        expect(await simulation.up(site, instancesOf("w1"))).toMatchObject(refused(/over its quota/));
+    });
+
+    test("unknown quotas stop a replacement unless it is confirmed, but neither previews nor other changes", async () => {
+        const change = declareSite({ workers: large });
+        expect(await simulation.up(change, {}, failing(/quotas/))).toMatchObject(
+            refused(/unknown whether the cloud can create/),
+        );
+        expect((await simulation.up(change, { isPreview: true }, failing(/./))).errors).toEqual([]);
+        expect(
+            (await simulation.up(declareSite({ pool: { attributes: { rack: "r1" } } }), {}, failing(/cloud/))).errors,
+        ).toEqual([]);
+        const confirmed = await simulation.up(declareSite({ workers: large, site: confirm }), {}, failing(/quotas/));
+        expect(confirmed).toMatchObject({ errors: [], fewest: { mesosAgent: 2 } });
+    });
+});
+
+describe("data", () => {
+    test.each(["runs", "is not listed"])(
+        "a volume stops --replace and its preview while its agent %s",
+        async (state) => {
+            simulation.world.volumes = ["w1"];
+            if (state !== "runs") simulation.world.agents["w1"] = undefined;
+            const preview = await simulation.up(site, { ...instancesOf("w1"), isPreview: true });
+            expect(preview).toMatchObject({
+                errors: [expect.stringContaining("/db")],
+                facts: [{ kind: "volumeLoss", isConfirmed: false }],
+            });
+            expect(await simulation.up(site, instancesOf("w1"))).toMatchObject(
+                refused(/the machine of w1 is replaced/),
+            );
+            expect(listDeleted(await simulation.up(declareSite({ site: confirm }), instancesOf("w1")))).toEqual(["w1"]);
+        },
+    );
+
+    test("an agent stays while the masters cannot list its volumes", async () => {
+        const outcome = await simulation.up(
+            declareSite({ pool: { hosts: ["w[1-2]"] } }),
+            {},
+            failing(/masters: agents/),
+        );
+        expect(outcome).toMatchObject(refused(/w3.*unknown whether the agent has persistent volumes: 403/));
+    });
+
+    test("a machine keeps all its services when one quorum cannot spare it, also after an earlier confirmation", async () => {
+        await simulation.up(declareSite({ site: confirm }));
+        Object.assign(simulation.world.services["m3"] ?? {}, { zookeeper: undefined });
+        expect(await simulation.up(site, instancesOf("m1"))).toMatchObject(
+            refused(/for the sake of the ZooKeeper ensemble/),
+        );
+    });
+
+    const single = { zookeeper: { members: { m1: 1 } }, masters: { members: ["m1"] } };
+
+    test("the only member's machine is replaced only with a confirmation", async () => {
+        const alone = await Simulation.deploy(declareSite({ site: single }));
+        const change = declareSite({ site: single, heads: large });
+        expect(await alone.up(change, { isPreview: true })).toMatchObject({
+            errors: [expect.stringMatching(/only copy of ZooKeeper's data/)],
+            facts: [{ kind: "dataLoss" }],
+        });
+        expect(await alone.up(change)).toMatchObject(refused(/only copy/));
+        expect((await alone.up({ ...change, ...confirm })).errors).toEqual([]);
+    });
+
+    test.each([
+        ["/var/lib", /^$/],
+        ["/var/lib/zookeeper", /only copy of the masters' registry/],
+    ])("a data volume at %s keeps what is on it", async (mount, reason) => {
+        const heads = { dataVolume: { sizeGiB: 1, mount } };
+        const alone = await Simulation.deploy(declareSite({ site: single, heads }));
+        const { errors } = await alone.up(declareSite({ site: single, heads: { ...heads, ...large } }), {
+            isPreview: true,
+        });
+        expect(errors.join()).toMatch(reason);
+    });
+});

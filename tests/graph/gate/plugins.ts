@@ -1,0 +1,93 @@
+/** Our plugin's real resources and functions over a fake world, and a stand-in for the instances of the OpenStack plugin. */
+import { asObject, asString, objectsIn, UNKNOWN } from "../../../common/json";
+import { checkCloud } from "../../../provider/functions/checkCloud";
+import { checkVolumes } from "../../../provider/functions/checkVolumes";
+import { clearLeftovers } from "../../../provider/functions/clearLeftovers";
+import { hostConfigType } from "../../../provider/resources/hostConfig";
+import { lookupType } from "../../../provider/resources/lookup";
+import { machineType } from "../../../provider/resources/machine";
+import { keptInState, type PluginFunction, type ResourceType } from "../../../provider/resources/resource";
+import { hostDependencies } from "../../../provider/rollout/tiers";
+import type { Requests } from "./requests";
+import { connectCloud, connectMesos, connectSite, failCloud, usedRamMiB, type World } from "./world";
+
+export interface Plugins {
+    findType(token: string): ResourceType;
+    readonly functions: Readonly<Record<string, PluginFunction>>;
+}
+
+/** Ports, secrets and everything else that these tests do not change. */
+const constant: ResourceType = {
+    ...keptInState(),
+    check: () => [],
+    diff: () => ({ changes: [] }),
+    create: (inputs, _preview, { name }) =>
+        Promise.resolve({ id: name, outputs: { ...inputs, value: `value-of-${name}`, device: "/dev/vdb" } }),
+    update: (id, _before, outputs) => Promise.resolve({ id, outputs }),
+};
+
+function instanceType(world: World, requests: Requests): ResourceType {
+    const cloud = connectCloud(world, requests);
+    return {
+        ...constant,
+        diff(before, after) {
+            const replaces = ["flavorName", "imageId"].filter((key) => before[key] !== after[key]).map((key) => [key]);
+            return { changes: replaces.map((path) => ({ path, kind: "update" })), replaces };
+        },
+        async create(inputs, preview) {
+            if (preview) return { id: UNKNOWN, outputs: inputs };
+            const name = asString(inputs["name"]);
+            const port = asString(objectsIn(inputs["networks"])[0]?.["port"]);
+            const metadata = asObject(inputs["metadata"]) as Record<string, string>;
+            // The program's hook.
+            await clearLeftovers(() => cloud)({
+                cloud: {},
+                kind: "server",
+                name,
+                port,
+                mark: metadata["pulumi-mesos-site"] ?? "",
+            });
+            const id = `server-${++world.lastId}`;
+            const boot = (): void => {
+                const flavor = world.flavors.find((one) => one.name === inputs["flavorName"]);
+                if (flavor === undefined || usedRamMiB(world) + flavor.ram > world.ramQuotaMiB)
+                    throw new Error(`Nova refuses ${name}`);
+                world.servers.push({ id, name, status: "ACTIVE", metadata, flavor: { id: flavor.id }, port });
+            };
+            await requests.send(`cloud: create ${name}`, boot, failCloud, true);
+            return { id, outputs: inputs };
+        },
+        async read(id, recorded) {
+            const server = await cloud.getServer(id);
+            const inputs = {
+                ...recorded,
+                flavorName: world.flavors.find((one) => one.id === server?.flavor?.id)?.name ?? "",
+            };
+            return server && { id, inputs, outputs: inputs };
+        },
+        delete: (id) => cloud.deleteServer(id),
+    };
+}
+
+/** For one run. */
+export function startPlugins(world: World, requests: Requests): Plugins {
+    const clients = connectSite(world, requests);
+    const { ssh } = clients;
+    const openstack = () => connectCloud(world, requests);
+    const types: Record<string, ResourceType> = {
+        "mesos:index:HostConfig": hostConfigType(hostDependencies(clients)),
+        "mesos:index:Machine": machineType({ ssh, openstack }),
+        "mesos:index:Lookup": lookupType(openstack),
+        "openstack:compute/instance:Instance": instanceType(world, requests),
+    };
+    return {
+        findType: (token) => types[token] ?? constant,
+        functions: {
+            "mesos:index:checkCloud": checkCloud(openstack),
+            "mesos:index:checkVolumes": checkVolumes({
+                ssh,
+                listAgents: () => connectMesos(world, requests).listAgents(),
+            }),
+        },
+    };
+}

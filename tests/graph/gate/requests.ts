@@ -1,0 +1,29 @@
+/** Counts the requests of a run, and lets one of them fail. */
+
+/** After a "lost answer", the request has taken effect. */
+export const FAULTS = ["time-out", "lost answer", "403", "500"] as const;
+export type Fault = (typeof FAULTS)[number];
+
+/** In the simulation's time. */
+export const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
+
+export class Requests {
+    public readonly sent: { readonly title: string; readonly isChange: boolean }[] = [];
+
+    public constructor(
+        private readonly findFault: (index: number, title: string) => Fault | undefined = () => undefined,
+    ) {}
+
+    /** @param fail does what the real client does on such a failure */
+    public async send<T>(title: string, effect: () => T, fail: (fault: Fault) => T, isChange = false): Promise<T> {
+        const fault = this.findFault(this.sent.length, title);
+        this.sent.push({ title, isChange });
+        await pause(isChange ? 200 : 10);
+        if (fault === undefined) return effect();
+        if (fault === "lost answer") effect();
+        if (isSilent(fault)) await pause(15_000);
+        return fail(fault);
+    }
+}
+
+export const isSilent = (fault: Fault): boolean => fault === "time-out" || fault === "lost answer";
