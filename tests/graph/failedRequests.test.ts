@@ -20,7 +20,7 @@ interface Scenario {
 }
 
 const zookeeper = { members: { m1: 1, m2: 2, m3: 3 }, heapMiB: 300 };
-const masters = { members: ["m[1-3]"], flags: { max_completed_frameworks: 7 } };
+const masters = { members: ["m[1-3]"], maxCompletedFrameworks: 7 };
 const scenarios: Record<string, Scenario> = {
     "a pool's replacement": { change: { workers: { flavor: "large" } } },
     "the masters' replacement": { change: { heads: { flavor: "large" } } },

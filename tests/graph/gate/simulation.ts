@@ -54,7 +54,7 @@ export const declareSite = ({ heads, workers, pool, site }: Shape = {}) => ({
     openstack: {
         projects: { main: { cloud: "fake" } },
         networks: { lan: { id: "11111111-2222-4333-8444-555555555555" } },
-        failureDomains: { az1: {} },
+        failureDomains: { az1: { volumeZone: "nova" } },
         images: { debian: { id: "22222222-2222-4333-8444-555555555555" } },
         keyPairs: { admin: {} },
         serverGroups: { quorum: "none" },
