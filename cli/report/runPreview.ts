@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { PROJECT_DIR } from "../../common/project";
 import { factOf, parseEvents, removeFormatting } from "./events";
+import { findUnreadableInstances } from "./refreshErrors";
 import { type Preview, readPreview } from "./steps";
 
 export interface PreviewOptions {
@@ -85,9 +86,17 @@ function addMissingError(preview: Preview, { status, output }: EngineResult): Pr
     return { ...preview, failed: true, errors: [{ severity: "error", message: removeFormatting(message) }] };
 }
 
-async function runOnce(options: PreviewOptions, refresh: boolean, log: string): Promise<Preview> {
+async function runOnce(
+    options: PreviewOptions,
+    refresh: boolean,
+    log: string,
+    excluded: readonly string[] = [],
+): Promise<Preview> {
     const { stack, savePlan } = options;
-    const result = await runEngine(engineArguments(options, refresh, log), options.look);
+    const result = await runEngine(
+        [...engineArguments(options, refresh, log), ...excluded.flatMap((urn) => ["--exclude", urn])],
+        options.look,
+    );
     // Secrets in the plan are encrypted, but the site's configuration is not.
     if (savePlan !== undefined && existsSync(savePlan)) chmodSync(savePlan, 0o600);
     const events = existsSync(log) ? readFileSync(log, "utf8") : "";
@@ -112,9 +121,15 @@ export async function runPreview(options: PreviewOptions): Promise<Preview> {
         const { failed, steps, refreshed, errors } = first;
         // An unreachable part of OpenStack ends the refresh before the program runs.
         if (options.look !== "try" || !failed || refreshed === undefined || steps.length > 0) return first;
+        const refreshErrors = errors.map(({ message }) => message);
+        const unreadable = findUnreadableInstances(refreshErrors);
+        if (unreadable.length > 0) {
+            const rest = await runOnce(options, true, join(folder, "rest.json"), unreadable);
+            if (!rest.failed || rest.steps.length > 0) return { ...rest, refreshErrors };
+        }
         process.stderr.write("the refresh of hosts and APIs failed; starting a preview without it\n");
         const second = await runOnce(options, false, join(folder, "second.json"));
-        return { ...second, refreshed, refreshErrors: errors.map(({ message }) => message) };
+        return { ...second, refreshed, refreshErrors };
     } finally {
         rmSync(folder, { recursive: true, force: true });
     }

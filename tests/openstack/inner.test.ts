@@ -155,6 +155,8 @@ test("an instance that no compute host has room for ends the run with Nova's own
 test("another image makes the bastion anew first, and what is behind it through the new one", async () => {
     inner.declare((site) => {
         site.openstack["images"] = { debian: { name: "debian-12.2", generation: 2 } };
+        // The only ZooKeeper has no data volume.
+        site["confirm"] = "inner";
     });
     const said = await inner.up();
     expect(said).toMatch(/replaced in this order, .*: gate1, head1, work1/);

@@ -28,13 +28,8 @@ async function keystone(
     return { token: answer.headers.get("x-subject-token") ?? "", answer: await answer.json() };
 }
 
-/**
- * Writes a clouds.yaml whose only cloud has an application credential of another cloud's user.
- * @param path The file
- * @param name The cloud's name there
- * @param from The cloud of the lab's clouds.yaml
- */
-export async function writeApplicationCredential(path: string, name: string, from: string): Promise<void> {
+/** @param from a cloud of the lab's clouds.yaml */
+export async function logIn(from: string): Promise<{ cloud: Cloud; token: string; answer: unknown }> {
     const { clouds } = parse(readFileSync(CLOUDS_FILE, "utf8")) as { clouds: Record<string, Cloud> };
     const cloud = clouds[from];
     if (cloud === undefined) {
@@ -48,6 +43,17 @@ export async function writeApplicationCredential(path: string, name: string, fro
             scope: { project: { name: project, domain } },
         },
     });
+    return { cloud, ...login };
+}
+
+/**
+ * Writes a clouds.yaml whose only cloud has an application credential of another cloud's user.
+ * @param path The file
+ * @param name The cloud's name there
+ * @param from The cloud of the lab's clouds.yaml
+ */
+export async function writeApplicationCredential(path: string, name: string, from: string): Promise<void> {
+    const { cloud, ...login } = await logIn(from);
     const user = (login.answer as { token: { user: { id: string } } }).token.user.id;
     const made = await keystone(
         cloud,
