@@ -60,7 +60,11 @@ interface Removal {
 async function inspectDeparture(removal: Removal, request: PendingRequest): Promise<Departure | undefined> {
     const { strategy, tools, successors } = removal;
     const { config, confirmed, comesBack, info, warn, reject } = request;
-    const seen = await inspectHost(tools.ssh, config, "preflight").catch((error: unknown) => error as Error);
+    const inspect = (): Promise<Observation> => inspectHost(tools.ssh, config, "preflight");
+    // One lost connection must not leave a service running that the state forgets.
+    const seen = await inspect()
+        .catch(inspect)
+        .catch((error: unknown) => error as Error);
     const [successor] = comesBack === true ? [] : successors;
     // Also for a host that has come back meanwhile: the password is renewed already.
     const isLockedOut = successor === undefined || ((await strategy.lockOut?.(successor)) ?? true);

@@ -4,7 +4,7 @@
  */
 import { createHash } from "node:crypto";
 import type { RunOptions } from "./gate/engine";
-import { FAULTS, Requests } from "./gate/requests";
+import { listFaults, Requests } from "./gate/requests";
 import { declareSite, type Outcome, type Shape, Simulation, useSimulatedTime } from "./gate/simulation";
 import { listServing, type World } from "./gate/world";
 
@@ -40,8 +40,7 @@ const scenarios: Record<string, Scenario> = {
     },
     "a restart beside a member that is down": {
         change: { site: { zookeeper } },
-        prepare: ({ dead }) => dead.push("m3"),
-        refusal: /m3/,
+        prepare: ({ services }) => Object.assign(services["m3"]?.["zookeeper"] ?? {}, { readyAt: Number.MAX_VALUE }),
     },
 };
 
@@ -81,7 +80,7 @@ test.each(Object.entries(scenarios))(
 
         const trials = requests.sent
             .flatMap(({ title, isChange }, index) =>
-                FAULTS.filter((fault) => isChange || fault !== "lost answer").map((fault) => ({
+                listFaults(title, isChange).map((fault) => ({
                     title,
                     index,
                     fault,

@@ -1,8 +1,14 @@
 /** Counts the requests of a run, and lets one of them fail. */
 
 /** After a "lost answer", the request has taken effect. */
-export const FAULTS = ["time-out", "lost answer", "403", "500"] as const;
-export type Fault = (typeof FAULTS)[number];
+export type Fault = "time-out" | "lost answer" | "403" | "500";
+
+/** The ways in which a request can fail. Only the cloud's client tells 403 from 500. */
+export function listFaults(title: string, isChange: boolean): Fault[] {
+    const faults: Fault[] = ["time-out", "500"];
+    if (title.startsWith("cloud:")) faults.push("403");
+    return isChange ? [...faults, "lost answer"] : faults;
+}
 
 /** In the simulation's time. */
 export const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));

@@ -56,7 +56,7 @@ export const listServing = (world: World, kind: string): string[] =>
         .filter(
             (host) => !world.dead.includes(host) && (world.services[host]?.[kind]?.readyAt ?? Infinity) <= Date.now(),
         )
-        .filter((host) => kind !== "mesosAgent" || world.agents[host]?.state !== "drained")
+        .filter((host) => kind !== "mesosAgent" || (world.agents[host]?.state ?? "drained") !== "drained")
         .sort();
 
 /** None without a majority. The first one leads. */
