@@ -71,11 +71,11 @@ export class AgentStrategy implements Strategy {
         private readonly tester?: Pick<AgentTester, "testAgent">,
     ) {}
 
-    /** The agent that is registered with the host's name; the active one if there are several. */
+    /** The agent that is registered with the host's name; of several, the active one, or else one that is not drained. */
     private async findAgent(config: HostConfigInputs): Promise<Agent | undefined> {
         const agents = await this.connect(config).listAgents();
         const found = agents.filter(({ hostname }) => hostname === serviceOf(config).hostname);
-        return found.find(({ active }) => active) ?? found[0];
+        return found.find(({ active }) => active) ?? found.find(({ drain }) => drain !== "DRAINED") ?? found[0];
     }
 
     public async readRoles(configs: readonly HostConfigInputs[]): Promise<ReadonlyMap<string, Role>> {

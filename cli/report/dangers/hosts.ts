@@ -42,7 +42,8 @@ export function quorumDangers(changes: Changes): Danger[] {
         return old === undefined || next === undefined || old === next ? [] : [`${old} → ${next}`];
     });
     const size = [...new Set(sizes)].join(", ");
-    const together = changes.hosts.filter(({ hasOutage }) => hasOutage);
+    const together = changes.hosts.filter(({ hasOutage, kind }) => hasOutage && kind === "zookeeper");
+    const masters = changes.hosts.filter(({ hasOutage, kind }) => hasOutage && kind === "mesosMaster");
     const confirmed = steps.filter(
         ({ before, after }) => after?.inputs?.["confirmed"] === true && before?.inputs?.["confirmed"] !== true,
     );
@@ -54,6 +55,11 @@ export function quorumDangers(changes: Changes): Danger[] {
                 "quorum",
                 together,
                 `a short outage: ZooKeeper restarts on ${namesOf(together)} at once; tasks keep running`,
+            ],
+            [
+                "quorum",
+                masters,
+                `a short outage: the masters restart on ${namesOf(masters)} at once; tasks keep running`,
             ],
             [
                 "quorum",

@@ -25,6 +25,7 @@ jest.mock("../../../components/shared/ownState", () => ({
 }));
 
 const { withLocalStorage } = runtimeState as unknown as { withLocalStorage: <T>(run: () => T) => T };
+const { waitForRPCs } = sdk.runtime as unknown as { waitForRPCs: () => Promise<void> };
 const copy = <T>(value: T): T => JSON.parse(JSON.stringify(value)) as T;
 /** Turns of the event loop without a timer, after which a run counts as stuck. */
 const MAX_IDLE_TURNS = 200;
@@ -116,7 +117,7 @@ async function runProgram(site: object, engine: Engine, plugins: Plugins, isPrev
     sdk.runtime.setAllConfig({ "pulumi-mesos:site": JSON.stringify(site) });
     await sdk.runtime.runInPulumiStack(() => Promise.resolve());
     new Site({ secrets: stackSecrets }, wholeLayout());
-    await sdk.runtime.waitForRPCs();
+    await waitForRPCs();
 }
 
 export class Simulation {
