@@ -1,7 +1,7 @@
 /** Health probes of services without a quorum or a leader. They use plain TCP, which passes through a bastion. */
 import { type DecodedPacket, streamDecode, streamEncode } from "dns-packet";
 import type { Route } from "./ssh/connection";
-import { dialPort, timeoutVia } from "./ssh/dial";
+import { probePort } from "./ssh/dial";
 
 export interface ProbedService {
     readonly kind: string;
@@ -57,22 +57,14 @@ function isDnsAnswer(received: Buffer): boolean {
 export const probeClient: ProbeClient = {
     isHealthy(service, address, route) {
         const { request, isPassed } = createProbe(service, address);
-        return new Promise((resolve) => {
-            const stream = dialPort(address, service.port, route);
+        return probePort({ address, port: service.port, route }, TIMEOUT_MS, async (stream) => {
             let received = Buffer.alloc(0);
-            const finish = (isHealthy: boolean): void => {
-                clearTimeout(timer);
-                stream.destroy();
-                resolve(isHealthy);
-            };
-            const timer = setTimeout(() => finish(false), timeoutVia(address, service.port, route, TIMEOUT_MS));
-            stream.on("data", (data: Buffer) => {
-                received = Buffer.concat([received, data]);
-                if (isPassed(received)) finish(true);
-            });
-            stream.on("end", () => finish(isPassed(received)));
-            stream.on("error", () => finish(false));
             stream.write(request);
-        });
+            for await (const data of stream as AsyncIterable<Buffer>) {
+                received = Buffer.concat([received, data]);
+                if (isPassed(received)) return true;
+            }
+            return false;
+        }).catch(() => false);
     },
 };

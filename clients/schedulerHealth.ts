@@ -2,7 +2,7 @@
 import type { IncomingMessage } from "node:http";
 import { isObject } from "../common/json";
 import { authorizationHeader, type Credential } from "./credential";
-import { readText, sendRequest, timeoutFor } from "./http/request";
+import { requestText } from "./http/request";
 import type { Route } from "./ssh/connection";
 
 export interface SchedulerHealth {
@@ -55,15 +55,9 @@ function inferMetronomeLeader(url: string, { statusCode, headers }: IncomingMess
 export const schedulerClient: SchedulerClient = {
     async getHealth({ kind, url, ca, route }, credential) {
         const headers = { Accept: "application/json", ...authorizationHeader(credential) };
-        const signal = AbortSignal.timeout(timeoutFor(url, route, TIMEOUT_MS));
         try {
-            const response = await sendRequest(new URL(LEADER_PATHS[kind] ?? OWN_STATUS_PATH, url), {
-                headers,
-                ca,
-                route,
-                signal,
-            });
-            const text = await readText(response);
+            const { href } = new URL(LEADER_PATHS[kind] ?? OWN_STATUS_PATH, url);
+            const { response, text } = await requestText(href, { headers, ca, route }, TIMEOUT_MS);
             if (response.statusCode === 200) return { leader: parseLeader(text) };
             return { leader: kind === "metronome" ? inferMetronomeLeader(url, response, text) : undefined };
         } catch {

@@ -39,8 +39,12 @@ export function expandRange(text: string): Range {
         if (!bounds) return faultyRange(`"${part.trim()}" must be a number, or two numbers joined by a dash`);
         const low = Number(bounds[1]);
         const high = Number(bounds[2] ?? low);
+        // Beyond this, adding 1 no longer changes a number.
+        if (!Number.isSafeInteger(high))
+            return faultyRange("its numbers are too long; write their common digits before the brackets");
         if (low <= last || high < low) return faultyRange("numbers must ascend");
-        if (high - low > maximumHosts) return faultyRange(`a range may have at most ${maximumHosts} hosts`);
+        if (items.length + high - low > maximumHosts)
+            return faultyRange(`a range may have at most ${maximumHosts} hosts`);
         first ??= low;
         for (let number = low; number <= high; number++)
             items.push({

@@ -1,5 +1,5 @@
 /** Elastic pools as the autoscaler, `status` and `report` show them. */
-import { readText, sendRequest } from "../../clients/http/request";
+import { requestText } from "../../clients/http/request";
 import { firstLine } from "../../common/errors";
 import type { HostSpec, SitePlan } from "../../site";
 import { type ElasticPool, listElasticPools, listPoolHosts } from "../../site/plan/elastic";
@@ -33,8 +33,7 @@ const ANSWER_MS = 10_000;
 /** Reads `/status.json` of one of the site's own programs. */
 export async function fetchStatus<Status>({ connection, service }: HostSpec): Promise<Status> {
     const url = `http://${connection.address}:${"port" in service ? service.port : 80}/status.json`;
-    const response = await sendRequest(url, { headers: {}, route: connection, signal: AbortSignal.timeout(ANSWER_MS) });
-    const text = await readText(response);
+    const { response, text } = await requestText(url, { headers: {}, route: connection }, ANSWER_MS);
     if (response.statusCode !== 200) throw new Error(`HTTP ${response.statusCode ?? "?"}`);
     return JSON.parse(text) as Status;
 }

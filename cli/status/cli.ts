@@ -11,6 +11,7 @@ import { readMembers } from "../autoscale/members";
 import { readAutoscalerStatus } from "../autoscale/status";
 import { hasColors, UsageError } from "../commandLine";
 import { readPasswords } from "../connect";
+import { withProgressLine } from "../progressLine";
 import { locateSite } from "../recordedSite";
 import { createBackupReader } from "../report/backups";
 import { createReport, type Report } from "../report/report";
@@ -152,7 +153,7 @@ export async function showStatus({
     const readDetail = createDetailReader(() => connect());
     if (serve) return serveStatus({ stack, read, readDetail, port, refreshSec: intervalSec ?? 10 });
     for (;;) {
-        const status = await read();
+        const status = await withProgressLine(read);
         if (html !== undefined) writePage(html, renderPage(status, intervalSec));
         const isWatching = intervalSec !== undefined;
         process.stdout.write(

@@ -7,6 +7,7 @@ import { parseCertificates } from "../../site/checks/certificates";
 import { zookeeperPaths } from "../../site/plan/paths";
 import type { HostSpec, SitePlan } from "../../site/plan/types";
 import type { SiteConfig } from "../../site/schema";
+import { sweepHosts } from "../sweep";
 import { type Expiry, expiryAt } from "./model";
 
 const connectTimeoutMs = 3000;
@@ -47,10 +48,14 @@ async function readFirstExpiry(
     now: number,
     routes: Routes,
 ): Promise<Expiry[]> {
-    const expiries = await Promise.all(
-        servers.map(({ address, port }) => readServerExpiry(`https://${address}:${port}`, now, routes)),
+    const isKnown = ({ until }: Expiry): boolean => until !== undefined;
+    const expiries = await sweepHosts(
+        "certificates",
+        servers,
+        ({ address, port }) => readServerExpiry(`https://${address}:${port}`, now, routes),
+        isKnown,
     );
-    const known = expiries.filter(({ until }) => until !== undefined);
+    const known = [...expiries.values()].filter(isKnown);
     const [first] = known.sort((a, b) => (a.until ?? "").localeCompare(b.until ?? ""));
     if (first === undefined) return [];
     const what = known.length === 1 ? `certificate of the ${role}` : `first of ${known.length} ${role} certificates`;

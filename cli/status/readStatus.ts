@@ -13,7 +13,7 @@ import { compareNames } from "../text";
 import { authorityExpiries, readMemberExpiries, readMesosExpiries, readServerExpiry } from "./expiries";
 import { type HostStatus, type ServiceStatus, type SiteStatus, sumLoads, type Zone } from "./model";
 import { problemsOf } from "./problems";
-import { agentStatus, doubtSilence, readMaster, readService } from "./serviceStatus";
+import { agentStatus, doubtSilence, readMaster, readServices } from "./serviceStatus";
 
 export interface StatusOptions {
     readonly stack: string;
@@ -78,7 +78,7 @@ function doubtSilentSite(services: readonly ReportedService[]): readonly Reporte
     return services.map(({ spec, service }) => ({ spec, service: doubtSilence(service) }));
 }
 
-/** Takes little longer than the slowest answer, because requests are sent at the same time. */
+/** Asks the masters first, and then all other servers side by side. */
 export async function readStatus(options: StatusOptions): Promise<SiteStatus> {
     const { stack, plan, urls, operator, authorities = "", drift, maxBackupHours, pages = [] } = options;
     const { now = new Date(), ssh = openSsh } = options;
@@ -88,22 +88,23 @@ export async function readStatus(options: StatusOptions): Promise<SiteStatus> {
     );
     const masters = new Map(await Promise.all(readMasters));
     const leader = [...masters.values()].find((master) => master.leader !== undefined)?.leader;
-    const readOne = async (spec: HostSpec): Promise<ReportedService> => {
-        const master = masters.get(spec);
-        if (master !== undefined) return { spec, service: master.status };
-        return {
-            spec,
-            service: spec.service.kind === "mesosAgent" ? agentStatus(spec, leader) : await readService(spec),
-        };
-    };
     // Nothing listens on a backup timer; `backups` shows its results.
     const specs = listServices(plan).filter(({ service }) => listens(service.kind));
+    const readAll = async (): Promise<ReportedService[]> => {
+        const asked = specs.filter((spec) => !masters.has(spec) && spec.service.kind !== "mesosAgent");
+        const kinds = [...groupBy(asked, ({ service }) => service.kind).values()];
+        const found = new Map((await Promise.all(kinds.map(readServices))).flat());
+        return specs.map((spec) => ({
+            spec,
+            service: masters.get(spec)?.status ?? found.get(spec) ?? agentStatus(spec, leader),
+        }));
+    };
     const routes = new Map<string, Route>([
         ...urls.map((url) => [new URL(url).hostname, options.routeToOthers ?? {}] as const),
         ...specs.map(({ connection }) => [connection.address, connection] as const),
     ]);
     const [services, backups, undeclared, work, pending, ...expiries] = await Promise.all([
-        Promise.all(specs.map(readOne)).then(doubtSilentSite),
+        readAll().then(doubtSilentSite),
         options.readBackups?.(now) ?? [],
         options.readUndeclared?.(),
         options.readWork?.(),

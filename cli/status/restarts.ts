@@ -1,4 +1,5 @@
 /** Recent restarts of apps and pods. Marathon keeps only the last failure, but the leading master remembers ended tasks. */
+import { isEndedState } from "../../clients/mesos/tasks";
 import { groupBy } from "../../common/groupBy";
 import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import { findOwner } from "../tasks/owner";
@@ -6,6 +7,8 @@ import type { SiteServers } from "../why/servers";
 import type { Restarts } from "./model";
 
 export const RESTART_HOURS = 24;
+/** On a large site, only so many tasks are read: those that have started last. */
+const LATEST_TASKS = 5000;
 
 /** The containers of a pod have the same instance and number. */
 function startOf({ id }: JsonObject, step = 0): string {
@@ -37,11 +40,23 @@ export function countRestarts(framework: JsonObject, nowMs: number): Map<string,
 }
 
 /** @returns undefined when Marathon or the masters do not answer, which the status reports anyway */
-export async function readRestarts({ marathon, masters }: SiteServers): Promise<Map<string, Restarts> | undefined> {
+export async function readRestarts({
+    marathon,
+    masters,
+    isLarge,
+}: SiteServers): Promise<Map<string, Restarts> | undefined> {
     try {
         const id = asString(asObject(await marathon?.http.tryGet("/v2/info", 3000))["frameworkId"]);
         if (id === "") return undefined;
-        const answer = await masters.readPath(`/frameworks?framework_id=${encodeURIComponent(id)}`);
+        const filter = `framework_id=${encodeURIComponent(id)}`;
+        if (isLarge) {
+            const tasks = objectsIn(
+                asObject(await masters.readPath(`/tasks?${filter}&limit=${LATEST_TASKS}`))["tasks"],
+            );
+            const ended = tasks.filter(({ state }) => isEndedState(asString(state)));
+            return countRestarts({ tasks, completed_tasks: ended }, Date.now());
+        }
+        const answer = await masters.readPath(`/frameworks?${filter}`);
         return countRestarts(objectsIn(asObject(answer)["frameworks"])[0] ?? {}, Date.now());
     } catch {
         return undefined;

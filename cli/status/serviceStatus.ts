@@ -7,9 +7,11 @@ import { schedulerClient } from "../../clients/schedulerHealth";
 import { testReach } from "../../clients/ssh/reach";
 import type { MesosTls } from "../../clients/tls";
 import { zookeeperClient } from "../../clients/zookeeper/client";
+import { groupBy } from "../../common/groupBy";
 import { asNumber } from "../../common/json";
 import type { HostSpec } from "../../site/plan/types";
 import { serviceKinds, servicePort, toProbed } from "../../site/serviceKinds";
+import { SAMPLE_SIZE, sweepHosts } from "../sweep";
 import type { Load, ServiceStatus } from "./model";
 
 const timeoutMs = 3000;
@@ -37,13 +39,21 @@ const loadOf = ({ resources = {}, used_resources: used = {} }: RegisteredAgent):
     memMiB: { used: roundAmount(asNumber(used["mem"])), total: roundAmount(asNumber(resources["mem"])) },
 });
 
+const agentsByName = new WeakMap<LeadingMaster, ReadonlyMap<string, readonly RegisteredAgent[]>>();
+
+function findRegistered(leader: LeadingMaster, hostname: string): readonly RegisteredAgent[] {
+    const byName = agentsByName.get(leader) ?? groupBy(leader.agents, (agent) => agent.hostname);
+    agentsByName.set(leader, byName);
+    return byName.get(hostname) ?? [];
+}
+
 /** @param leader undefined when no leading master answered */
 export function agentStatus({ host, service }: HostSpec, leader: LeadingMaster | undefined): ServiceStatus {
     if (service.kind !== "mesosAgent") throw new Error(`${host} is not an agent`);
     const { pool, hostname, port } = service;
     const agent = { what: serviceKinds().mesosAgent.title, pool };
     if (leader === undefined) return { ...agent, state: "unknown", trouble: "no leading master answers" };
-    const matches = leader.agents.filter((one) => one.hostname === hostname && one.pid.endsWith(`:${port}`));
+    const matches = findRegistered(leader, hostname).filter((one) => one.pid.endsWith(`:${port}`));
     const registered = matches.find(({ active }) => active) ?? matches[0];
     if (registered === undefined) return { ...agent, state: "down", trouble: "not registered" };
     const details = { ...agent, version: registered.version, load: loadOf(registered) };
@@ -82,7 +92,7 @@ export async function readMaster(
     const ask = (path: string): Promise<MesosResponse> =>
         requestMesos(
             { address: connection.address, port: service.port },
-            { path, credential: operator },
+            { path, credential: operator, mayTakeLong: path !== "/version" },
             { route: connection, tls, answerMs: timeoutMs },
         );
     const what = serviceKinds().mesosMaster.title;
@@ -104,20 +114,20 @@ export async function readMaster(
 }
 
 /** The state of a service that reports it itself: any but masters and agents. */
-export async function readService(spec: HostSpec): Promise<ServiceStatus> {
+export async function readService(spec: HostSpec, explain = explainSilence): Promise<ServiceStatus> {
     const { host, service, connection } = spec;
     const { address } = connection;
     const what = serviceKinds()[service.kind].title;
     if (service.kind === "zookeeper") {
         const mode = await zookeeperClient.getMode(address, service.clientPort, connection);
-        if (mode === undefined) return explainSilence(spec, "does not serve");
+        if (mode === undefined) return explain(spec, "does not serve");
         return { what, state: mode === "leader" || mode === "standalone" ? "leader" : "follower" };
     }
     if ("frameworkName" in service) {
         const { kind, port, tls } = service;
         const url = `${tls ? "https" : "http"}://${address}:${port}`;
         const health = await schedulerClient.getHealth({ kind, url, ca: tls?.ca, route: connection });
-        if (health === undefined) return explainSilence(spec, "does not answer");
+        if (health === undefined) return explain(spec, "does not answer");
         // A server that requires a password does not report its leader.
         if (health.leader === undefined) return { what, state: "serving" };
         const isLeader = [`${address}:${port}`, `${host}:${port}`].includes(health.leader);
@@ -132,5 +142,22 @@ export async function readService(spec: HostSpec): Promise<ServiceStatus> {
         throw new Error(`the ${what} on ${host} does not report its state`);
     return (await probeClient.isHealthy(toProbed(service), address, connection))
         ? { what, state: "serving" }
-        : explainSilence(spec, "does not answer");
+        : explain(spec, "does not answer");
+}
+
+/** Like {@link readService}, for all services of one kind. Every host may have one. */
+export async function readServices(specs: readonly [HostSpec, ...HostSpec[]]): Promise<[HostSpec, ServiceStatus][]> {
+    const what = serviceKinds()[specs[0].service.kind].title;
+    let failures = 0;
+    // Behind a bastion, each explanation takes two logins.
+    const explain: typeof explainSilence = async (spec, trouble) =>
+        ++failures <= SAMPLE_SIZE ? explainSilence(spec, trouble) : { what, state: "down", trouble };
+    const found = await sweepHosts(
+        `${what}s`,
+        specs,
+        (spec) => readService(spec, explain),
+        ({ reach }) => reach === undefined,
+    );
+    const trouble = `not asked, because a sample of ${found.size} could not be reached`;
+    return specs.map((spec) => [spec, found.get(spec) ?? { what, state: "unknown", trouble, reach: "blocked" }]);
 }

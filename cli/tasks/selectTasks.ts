@@ -1,6 +1,6 @@
 /** Finds the tasks that a name on the command line stands for. */
 import { UsageError } from "../commandLine";
-import { findTarget, type Target, unknownTarget } from "../why/findTarget";
+import { findTarget, isNamedBy, matchTargets, type Target, unknownTarget } from "../why/findTarget";
 import { listFrameworks, listHosts, readWorkNames } from "../why/listTargets";
 import type { SiteTask, SiteTasks, TaskReader } from "./siteTasks";
 
@@ -42,6 +42,21 @@ function listSubjects({ servers }: TaskReader, work: readonly Target[], { tasks,
         ...listFrameworks(servers, { frameworks }),
     ];
     return [...new Map(all.map((subject) => [`${subject.kind} ${subject.name}`, subject])).values()];
+}
+
+/** Spares the master's list of all tasks. @returns undefined unless the query is a host's whole name, and its agent answers */
+export async function selectTasksOfHost(
+    reader: TaskReader,
+    query: string,
+    kinds: readonly SubjectKind[],
+): Promise<Selection | undefined> {
+    const subject = listHosts(reader.servers, undefined).find((host) => isNamedBy(query, host));
+    if (subject === undefined || !kinds.includes("host")) return undefined;
+    const [found, work] = await Promise.all([reader.readTasksOfHost(subject.name), readWorkNames(reader.servers)]);
+    if (found === undefined) return undefined;
+    const subjects = listSubjects(reader, work, found).filter(({ kind }) => kinds.includes(kind));
+    const [match, ...namesakes] = matchTargets(query, subjects);
+    return match?.kind === "host" && namesakes.length === 0 ? { ...found, subject } : undefined;
 }
 
 /**

@@ -1,9 +1,11 @@
 /** The tasks of a site, with their owners and hosts. The leading master knows them; without one, the agents do. */
 import type { AgentAddress } from "../../clients/mesos/agent";
+import { type ListedAgent, readAgentTasks } from "../../clients/mesos/agentTasks";
 import { type MesosTask, parseTaskListing, type TaskListing } from "../../clients/mesos/tasks";
 import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { firstLine, UnreachableError } from "../../common/errors";
 import { asObject, asString } from "../../common/json";
+import { sweepHosts } from "../sweep";
 import type { SiteServers } from "../why/servers";
 import { findOwner, type Owner, shortenTaskId } from "./owner";
 
@@ -63,14 +65,16 @@ export class TaskReader {
         });
     }
 
+    private addressOf({ hostname, address, port }: ListedAgent): AgentAddress {
+        return this.declared.get(hostname) ?? { host: hostname, address, port };
+    }
+
     private async askMaster(): Promise<SiteTasks> {
-        const listing = parseTaskListing(await this.servers.masters.callOperatorApi("GET_STATE", {}));
-        const byId = new Map(
-            listing.agents.map(({ id, hostname, address, port }) => [
-                id,
-                this.declared.get(hostname) ?? { host: hostname, address, port },
-            ]),
-        );
+        return this.locateTasks(parseTaskListing(await this.servers.masters.callOperatorApi("GET_STATE", {})));
+    }
+
+    private async locateTasks(listing: TaskListing): Promise<SiteTasks> {
+        const byId = new Map(listing.agents.map((agent) => [agent.id, this.addressOf(agent)]));
         const agents = [...new Set([...this.declared.values(), ...byId.values()])];
         // The master lists neither unreachable agents nor earlier ones of the same host.
         const byAddress = new Map(agents.map((agent) => [agent.address, agent]));
@@ -81,18 +85,42 @@ export class TaskReader {
         return { tasks: tasks.sort(byStart), agents, warnings: [] };
     }
 
-    private async askAgents(agents: readonly AgentAddress[]): Promise<SiteTasks> {
+    private async askAgents(agents: readonly AgentAddress[]): Promise<SiteTasks & { isAnswered: boolean }> {
         const warnings: string[] = [];
-        const ask = async (agent: AgentAddress): Promise<SiteTask[]> => {
+        const ask = async (agent: AgentAddress): Promise<SiteTask[] | undefined> => {
             try {
                 return await this.complete(await this.servers.connectAgent(agent).listTasks(), () => agent);
             } catch (error) {
                 warnings.push(firstLine(error));
-                return [];
+                return undefined;
             }
         };
-        const lists = await Promise.all(agents.map((agent) => agentRequests.run(() => ask(agent))));
-        return { tasks: lists.flat().sort(byStart), agents, warnings: warnings.sort() };
+        const distinct = [...new Set(agents)];
+        const lists = await sweepHosts(
+            "agents",
+            distinct,
+            (agent) => agentRequests.run(() => ask(agent)),
+            Array.isArray,
+        );
+        const isAnswered = warnings.length < lists.size;
+        if (lists.size < distinct.length)
+            warnings.push(`the other ${distinct.length - lists.size} agents were not asked`);
+        const tasks = distinct.flatMap((agent) => lists.get(agent) ?? []);
+        return { tasks: tasks.sort(byStart), agents, warnings: warnings.sort(), isAnswered };
+    }
+
+    /** Asks only the agent of a declared host. @returns undefined if it has none, or that does not answer */
+    public async readTasksOfHost(name: string): Promise<SiteTasks | undefined> {
+        const found = await this.askAgents([...this.declared.values()].filter(({ host }) => host === name));
+        return found.isAnswered ? found : undefined;
+    }
+
+    /** Asks only these agents. Those that do not answer are left out. */
+    public async readTasksOfAgents(ids: readonly string[]): Promise<SiteTasks> {
+        const { servers } = this;
+        return this.locateTasks(
+            await readAgentTasks(servers.masters, ids, (agent) => servers.connectAgent(this.addressOf(agent))),
+        );
     }
 
     /** @throws {Error} when neither a leading master nor an agent answers */
@@ -102,7 +130,7 @@ export class TaskReader {
         } catch (error) {
             if (!(error instanceof UnreachableError)) throw error;
             const found = await this.askAgents([...this.declared.values()]);
-            if (found.warnings.length === found.agents.length)
+            if (!found.isAnswered)
                 throw new UnreachableError(
                     `${firstLine(error)}, and no agent answers\n  fix: \`pulumi-mesos status\` shows whether the site or the way to it is down`,
                 );

@@ -8,7 +8,7 @@ import { asObject, asString, objectsIn } from "../../common/json";
 import { compareNames } from "../text";
 import type { SiteServers } from "../why/servers";
 import type { Owner } from "./owner";
-import { selectTasks, type Subject, type SubjectKind } from "./selectTasks";
+import { type Selection, selectTasks, selectTasksOfHost, type Subject, type SubjectKind } from "./selectTasks";
 import { agentRequests, type SiteTask, TaskReader } from "./siteTasks";
 
 export interface TaskRow {
@@ -60,6 +60,7 @@ export interface TaskQuery {
 const KINDS: readonly SubjectKind[] = ["app", "pod", "job", "host", "framework", "task"];
 const RECENT_ENDS = 5;
 const MAX_MEASURED_AGENTS = 100;
+const MAX_SINGLE_APPS = 100;
 const MEASURE_MS = 1000;
 
 export const formatTaskState = ({ state }: Pick<SiteTask, "state">): string =>
@@ -68,11 +69,16 @@ export const formatTaskState = ({ state }: Pick<SiteTask, "state">): string =>
 /** Results of the checks that Marathon runs itself, by task. Mesos does not learn of them. */
 async function readHealth(servers: SiteServers, tasks: readonly SiteTask[]): Promise<Map<string, boolean>> {
     const { marathon } = servers;
-    const isNeeded = tasks.some(({ owner, hasEnded }) => owner.kind === "app" && !hasEnded);
-    if (marathon === undefined || !isNeeded || servers.failures.has("Marathon")) return new Map();
-    const answer = await servers.tryRead("Marathon", () => marathon.readPath("/v2/tasks"));
+    const apps = new Set(tasks.flatMap(({ owner, hasEnded }) => (owner.kind === "app" && !hasEnded ? owner.name : [])));
+    if (marathon === undefined || apps.size === 0 || servers.failures.has("Marathon")) return new Map();
+    const answers = await servers.tryRead("Marathon", async () =>
+        servers.isLarge && apps.size <= MAX_SINGLE_APPS
+            ? Promise.all(Array.from(apps, async (id) => (await marathon.readObject(`/v2/apps${id}`))?.["app"]))
+            : [await marathon.readPath("/v2/tasks")],
+    );
+    const listed = (answers ?? []).flatMap((answer) => objectsIn(asObject(answer)["tasks"]));
     return new Map(
-        objectsIn(asObject(answer)["tasks"]).flatMap((task) => {
+        listed.flatMap((task) => {
             const results = healthResultsOf(task);
             return results.length === 0 ? [] : [[asString(task["id"]), results.every(({ alive }) => alive === true)]];
         }),
@@ -134,10 +140,18 @@ function chooseTasks(tasks: readonly SiteTask[], maxEnded: number): SiteTask[] {
     ];
 }
 
+async function selectNamed(reader: TaskReader, { name, kind, all }: TaskQuery): Promise<Selection | undefined> {
+    if (name === undefined) return undefined;
+    const kinds = kind ? [kind] : KINDS;
+    // An agent remembers fewer ended tasks than the master.
+    const ofHost = reader.servers.isLarge && all !== true ? await selectTasksOfHost(reader, name, kinds) : undefined;
+    return ofHost ?? selectTasks(reader, name, kinds);
+}
+
 /** @throws {UsageError} when nothing, or more than one thing, has the name */
 export async function readTaskList(servers: SiteServers, { name, kind, all }: TaskQuery): Promise<TaskList> {
     const reader = new TaskReader(servers);
-    const selection = name === undefined ? undefined : await selectTasks(reader, name, kind ? [kind] : KINDS);
+    const selection = await selectNamed(reader, { name, kind, all });
     const found = selection ?? (await reader.readTasks());
     const subject = selection && { kind: selection.subject.kind, name: selection.subject.name };
     const recentEnds = subject === undefined || ["host", "framework"].includes(subject.kind) ? 0 : RECENT_ENDS;

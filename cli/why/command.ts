@@ -2,6 +2,7 @@
 import { listServices } from "../../site/plan/services";
 import { hasColors, UsageError } from "../commandLine";
 import { connectServers, openSite } from "../connect";
+import { withProgressLine } from "../progressLine";
 import { fullNameOf } from "../work/item";
 import { readOtherWork } from "../work/otherWork";
 import { type Answer, exitStatusOf, formatAnswer } from "./answer";
@@ -96,7 +97,7 @@ export async function answerQuestion(
 export async function showAnswer(query: string, { kind, json, ...options }: WhyOptions): Promise<number> {
     const wantedKind = kind === "agent" ? "host" : kind;
     const servers = await connectServers(await openSite(options));
-    const answer = await answerQuestion(servers, query, wantedKind, Date.now());
+    const answer = await withProgressLine(() => answerQuestion(servers, query, wantedKind, Date.now()));
     // If Marathon or Metronome could not be read, the answer says so where it matters.
     const mastersFailure = servers.failures.get("Mesos");
     if (mastersFailure !== undefined) process.stderr.write(`continuing without Mesos: ${mastersFailure}\n`);

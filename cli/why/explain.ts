@@ -119,7 +119,7 @@ export async function explainWork(
             : readPod(found, await marathon.findCurrentReferences(id, found), context);
     let { lastEnd } = workload;
     if (kind === "pod") lastEnd ??= await findPodEnd(servers, id, asString(definition["version"]));
-    lastEnd &&= await addOutputSize(servers, id, lastEnd);
+    lastEnd &&= await addOutputSize(servers, { kind, name: id }, lastEnd);
     const answer = explainWorkload({ ...workload, lastEnd }, mesos, nowMs);
     return hasMesosCheck(definition) ? addCheckFailures(servers, answer, nowMs) : answer;
 }
@@ -161,7 +161,8 @@ export async function explainScheduledJob(
     const config = access.site.metronome;
     const ends = parseEnds(tasks, mesos);
     const failed = findFailedTask({ job, ends });
-    if (failed?.taskId !== undefined) ends.set(failed.taskId, await addOutputSize(servers, id, failed));
+    if (failed?.taskId !== undefined)
+        ends.set(failed.taskId, await addOutputSize(servers, { kind: "job", name: id }, failed));
     return explainJob(
         {
             job,

@@ -1,4 +1,5 @@
 /** Causes that only Mesos and the sandboxes of tasks show. An answer does without them if they cannot be read. */
+import { listSuspectAgents } from "../../clients/marathon/suspects";
 import { findCheckFix, readCheckFailures } from "../../clients/mesos/checkFailures";
 import { type SiteTask, TaskReader } from "../tasks/siteTasks";
 import type { Answer, Reason } from "./answer";
@@ -7,24 +8,32 @@ import type { SiteServers } from "./servers";
 
 const RECENT_MS = 600_000;
 
-/** @param name of an app, pod or job */
-async function listTasks(servers: SiteServers, name: string): Promise<SiteTask[]> {
-    const found = await new TaskReader(servers).readTasks().catch(() => undefined);
+/** An app, pod or job. */
+type Work = Pick<Answer, "kind" | "name">;
+
+/** On a large site, only the agents that Marathon points to are asked about an app. It does not say where a pod has failed. */
+async function listTasks(servers: SiteServers, { kind, name }: Work): Promise<SiteTask[]> {
+    const { marathon, isLarge } = servers;
+    const reader = new TaskReader(servers);
+    const found =
+        isLarge && kind === "app" && marathon !== undefined
+            ? await reader.readTasksOfAgents(await listSuspectAgents(marathon, kind, name))
+            : await reader.readTasks().catch(() => undefined);
     return found?.tasks.filter(({ owner }) => owner.name === name) ?? [];
 }
 
 /** Marathon forgets the failure of a pod when it starts again. @param version of the pod; earlier tasks do not count */
 export async function findPodEnd(servers: SiteServers, name: string, version: string): Promise<TaskEnd | undefined> {
-    const task = (await listTasks(servers, name)).findLast(
+    const task = (await listTasks(servers, { kind: "pod", name })).findLast(
         ({ state, startedMs = 0 }) => state === "TASK_FAILED" && startedMs >= Date.parse(version),
     );
     return task && { ...task, taskId: task.id, time: task.endedMs ?? "" };
 }
 
 /** Measures the output of a task that has used too much disk. The containers of a pod share theirs. */
-export async function addOutputSize(servers: SiteServers, name: string, end: TaskEnd): Promise<TaskEnd> {
+export async function addOutputSize(servers: SiteServers, work: Work, end: TaskEnd): Promise<TaskEnd> {
     if (diskUseMiB(end) === undefined) return end;
-    const tasks = await listTasks(servers, name);
+    const tasks = await listTasks(servers, work);
     const task = tasks.findLast(({ id, message }) => (end.taskId ? id === end.taskId : message === end.message));
     if (task?.agent === undefined) return end;
     const agent = servers.connectAgent(task.agent);
@@ -37,7 +46,7 @@ export async function addOutputSize(servers: SiteServers, name: string, end: Tas
 export async function addCheckFailures(servers: SiteServers, answer: Answer, nowMs: number): Promise<Answer> {
     if (answer.state !== "wrong") return answer;
     const failures = await readCheckFailures(
-        await listTasks(servers, answer.name),
+        await listTasks(servers, answer),
         ({ agent }) => agent && servers.connectAgent(agent),
         nowMs - RECENT_MS,
     );

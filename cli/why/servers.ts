@@ -3,14 +3,16 @@ import type { Credential } from "../../clients/credential";
 import type { Endpoint } from "../../clients/http/group";
 import { MarathonClient } from "../../clients/marathon/client";
 import { type AgentAddress, AgentClient } from "../../clients/mesos/agent";
+import { MAX_AGENTS_OF_SMALL_SITE } from "../../clients/mesos/agentTasks";
 import { HttpMesosClient } from "../../clients/mesos/client";
 import { MetronomeClient } from "../../clients/metronome/client";
 import type { Ssh } from "../../clients/ssh/ssh";
 import { firstLine } from "../../common/errors";
+import { groupBy } from "../../common/groupBy";
 import { asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import type { SitePlan, WorkPlan } from "../../site";
 import { routeTo, routeToScheduler } from "../../site/plan/routes";
-import type { SchedulerPlan, ServerPlan } from "../../site/plan/types";
+import type { HostSpec, SchedulerPlan, ServerPlan } from "../../site/plan/types";
 import type { SiteConfig } from "../../site/schema";
 import { parseMesosState, type MesosState } from "./mesosState";
 
@@ -46,6 +48,7 @@ export class SiteServers {
     /** Why servers could not be read. */
     public readonly failures = new Map<ServerName, string>();
     public readonly masters: HttpMesosClient;
+    private readonly agentsByHost: ReadonlyMap<string, readonly HostSpec[]>;
 
     public constructor(
         public readonly access: SiteAccess,
@@ -58,10 +61,19 @@ export class SiteServers {
         const { plan, operator } = access;
         const { endpoints, members, tls } = plan.masters;
         this.masters = new HttpMesosClient(endpoints, operator, { route: routeTo(access, members), tls });
+        this.agentsByHost = groupBy(
+            plan.pools.flatMap(({ agents }) => agents),
+            ({ host }) => host,
+        );
         this.marathon =
             servers.marathon && new MarathonClient(endpointOf(servers.marathon, "marathon", access), timeouts);
         this.metronome =
             servers.metronome && new MetronomeClient(endpointOf(servers.metronome, "metronome", access), timeouts);
+    }
+
+    /** Whether lists of all tasks are worth avoiding. */
+    public get isLarge(): boolean {
+        return this.agentsByHost.size > MAX_AGENTS_OF_SMALL_SITE;
     }
 
     /** For a verb that follows a change: its clients outlast the election of a new leader. */
@@ -71,7 +83,7 @@ export class SiteServers {
 
     public connectAgent(agent: AgentAddress): AgentClient {
         const { plan, operator } = this.access;
-        const specs = plan.pools.flatMap(({ agents }) => agents.filter(({ host }) => host === agent.host));
+        const specs = this.agentsByHost.get(agent.host) ?? [];
         return new AgentClient(agent, operator, { route: routeTo(this.access, specs), tls: plan.masters.tls });
     }
 

@@ -6,7 +6,7 @@ import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { UnreachableError, UserError } from "../../common/errors";
 import { authorizationHeader } from "../credential";
 import type { Route } from "../ssh/connection";
-import { type HttpRequest, readText, type RequestError, sendRequest, timeoutFor } from "./request";
+import { type HttpRequest, type RequestError, requestText, sendRequest } from "./request";
 import { UNKNOWN } from "../../common/json";
 
 export interface Endpoint {
@@ -28,7 +28,7 @@ export interface HttpResponse {
 }
 
 export interface HttpTimeouts {
-    /** Time for one response. */
+    /** The longest silence before or during a response. */
     readonly answerMs: number;
     /** Time for a change of leader. */
     readonly failoverMs: number;
@@ -217,13 +217,13 @@ export class HttpGroup {
 
     private async requestOnce(method: string, url: string, body: unknown, timeoutMs: number): Promise<HttpResponse> {
         const type: Record<string, string> = body === undefined ? {} : { "Content-Type": "application/json" };
-        const response = await this.sendToLeader(url, {
+        const request = {
             method,
             headers: { Accept: "application/json", ...type },
             body: body === undefined ? undefined : JSON.stringify(body),
-            signal: AbortSignal.timeout(timeoutFor(url, this.endpoint.route, timeoutMs)),
-        });
-        const text = await readText(response);
+            route: this.endpoint.route,
+        };
+        const { response, text } = await requestText(url, request, timeoutMs, this.sendToLeader.bind(this));
         return { status: response.statusCode ?? 0, headers: response.headers, body: parseBody(text) };
     }
 

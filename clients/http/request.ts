@@ -2,10 +2,13 @@
 import { type IncomingMessage, request as httpRequest } from "node:http";
 import { request as httpsRequest } from "node:https";
 import type { Duplex } from "node:stream";
+import { SilenceTimer } from "../../common/silenceTimer";
 import type { Route } from "../ssh/connection";
 import { dialPort, isDirect, startTls, timeoutVia } from "../ssh/dial";
+import { prepareWays } from "../ssh/route";
 import { DialError } from "../ssh/tunnel";
 import { isCertificateError } from "../tls";
+import { ACCEPT_GZIP, decodeBody, readBody } from "./body";
 
 export interface HttpRequest {
     /** @default "GET" */
@@ -41,10 +44,6 @@ function serverOf({ protocol, hostname, port }: URL): [address: string, port: nu
     return [hostname.replace(/^\[(.*)\]$/, "$1"), Number(port || (protocol === "https:" ? 443 : 80))];
 }
 
-/** The timeout for an answer, with the time to pass a bastion. */
-export const timeoutFor = (url: string | URL, route: Route | undefined, answerMs: number): number =>
-    timeoutVia(...serverOf(new URL(url)), route, answerMs);
-
 function openTunnel(url: URL, route: Route | undefined, ca: string | undefined): Duplex {
     const [address, port] = serverOf(url);
     const tunnel = dialPort(address, port, route);
@@ -55,11 +54,12 @@ function openTunnel(url: URL, route: Route | undefined, ca: string | undefined):
  * Sends a request. The caller reads the response's body.
  * @throws {RequestError} when there is no response
  */
-export function sendRequest(
+export async function sendRequest(
     url: string | URL,
     { method = "GET", headers, body, ca, route, signal }: HttpRequest,
 ): Promise<IncomingMessage> {
     const target = new URL(url);
+    await prepareWays(serverOf(target)[0], route);
     const isHttps = target.protocol === "https:";
     const length = body === undefined ? {} : { "Content-Length": Buffer.byteLength(body) };
     // No kept connection: the server may close it just as a POST is sent, and a POST is not repeated.
@@ -74,15 +74,15 @@ export function sendRequest(
         let isConnected = isTunnelled && !isHttps;
         const timer = isTunnelled
             ? undefined
-            : setTimeout(() => request.destroy(new Error("no connection in time")), CONNECT_MS);
+            : new SilenceTimer(CONNECT_MS, () => request.destroy(new Error("no connection in time")));
         request.on("socket", (socket) =>
             socket.once(isHttps ? "secureConnect" : "connect", () => {
                 isConnected = true;
-                clearTimeout(timer);
+                timer?.stop();
             }),
         );
         request.on("error", (error: Error) => {
-            clearTimeout(timer);
+            timer?.stop();
             if (error instanceof DialError) return reject(new RequestError(error.message, false, false, error.fix));
             const reason = signal.aborted
                 ? "no answer in time"
@@ -96,15 +96,42 @@ export function sendRequest(
 
 /**
  * Reads a whole body as text.
+ * @param onData called whenever a part arrives
  * @throws {RequestError} when the connection breaks
  */
-export async function readText(response: IncomingMessage): Promise<string> {
+export async function readText(response: IncomingMessage, onData?: () => void): Promise<string> {
     try {
-        const parts: Buffer[] = [];
-        for await (const part of response) parts.push(part as Buffer);
-        return Buffer.concat(parts).toString("utf8");
+        return await decodeBody(response, await readBody(response, onData));
     } catch (error) {
         const { code, message } = error as NodeJS.ErrnoException;
         throw new RequestError(code ?? message, true);
+    }
+}
+
+/**
+ * Sends a request and reads the answer, for as long as that keeps arriving.
+ * @param silenceMs without the time to pass a bastion
+ * @throws {RequestError} when there is no whole response
+ */
+export async function requestText(
+    url: string,
+    request: Omit<HttpRequest, "signal">,
+    silenceMs: number,
+    send: (url: string, request: HttpRequest) => Promise<IncomingMessage> = sendRequest,
+): Promise<{ response: IncomingMessage; text: string }> {
+    const [address, port] = serverOf(new URL(url));
+    await prepareWays(address, request.route);
+    const silence = new AbortController();
+    const timer = new SilenceTimer(timeoutVia(address, port, request.route, silenceMs), () => silence.abort());
+    try {
+        const headers = { ...request.headers, ...ACCEPT_GZIP };
+        const response = await send(url, { ...request, headers, signal: silence.signal });
+        timer.renew();
+        const text = await readText(response, () => timer.renew()).catch((error: unknown) => {
+            throw silence.signal.aborted ? new RequestError("the answer has stopped arriving", true) : error;
+        });
+        return { response, text };
+    } finally {
+        timer.stop();
     }
 }

@@ -95,7 +95,10 @@ export class AgentClient {
 
     /** Also the ended ones that it remembers, which a new leading master does not. */
     public async listTasks(): Promise<TaskListing> {
-        return parseTaskListing(await this.call("GET_STATE"));
+        const answer = await this.call("GET_STATE");
+        if (answer?.["get_state"] === undefined)
+            throw new UserError(`the agent on ${this.agent.host} does not list its tasks`);
+        return parseTaskListing(answer);
     }
 
     private async readStatistics(): Promise<Map<string, JsonObject>> {

@@ -1,8 +1,10 @@
 /** The operator API of Mesos, as far as the provisioner uses it: leader, agents, frameworks and tasks. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { noteChange } from "../../common/changeTracker";
+import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { UnreachableError, UserError } from "../../common/errors";
 import type { Json, JsonObject } from "../../common/json";
+import { SharedReads } from "../../common/sharedReads";
 import type { Credential } from "../credential";
 import { type Leader, LeaderFinder, type MasterAddress } from "./leader";
 import { changeInTurn, windowsIn, withoutMachine } from "./maintenance";
@@ -47,7 +49,7 @@ export interface MasterHealth {
     /** Its replica of the registry is part of the quorum. */
     readonly recovered: boolean;
     readonly activeAgents: number;
-    /** The master does not accept the credential, so that only `elected` is known. @default false */
+    /** The master does not accept the credential, or withholds its metrics otherwise, so that only `elected` is known. @default false */
     readonly rejectsCredential?: true;
 }
 
@@ -78,6 +80,7 @@ export interface MesosClient {
 /** A new leader answers 503 while it reads the registry. */
 const RECOVERY_MS = 30_000;
 const RETRY_MS = 500;
+const MAX_PARALLEL_CALLS = 32;
 
 /** A new leader asks the other masters only once, and may then wait in vain (`ImplicitPromiseProcess` in src/log/consensus.cpp). */
 const notServingError = ({ name }: MasterAddress, { status, body }: MesosResponse): UnreachableError =>
@@ -96,6 +99,21 @@ interface ApiAgent {
     readonly drain_info?: { readonly state: "DRAINING" | "DRAINED" };
     readonly registered_time?: { readonly nanoseconds: number };
     readonly reregistered_time?: { readonly nanoseconds: number };
+}
+
+function toAgent(agent: ApiAgent): Agent {
+    const { id, hostname } = agent.agent_info;
+    const registeredNs = (agent.reregistered_time ?? agent.registered_time)?.nanoseconds ?? 0;
+    return {
+        id: id.value,
+        hostname,
+        active: agent.active,
+        deactivated: agent.deactivated ?? false,
+        drain: agent.drain_info?.state,
+        registration: `${id.value} ${registeredNs}`,
+        resources: agent.total_resources,
+        ...(agent.version !== undefined && { version: agent.version }),
+    };
 }
 
 interface ApiFramework {
@@ -118,8 +136,14 @@ export interface MesosClientOptions extends Pick<MesosTransport, "route" | "tls"
     readonly previousOperator?: Credential | undefined;
 }
 
+type LeaderResponse = MesosResponse & Pick<Leader, "master">;
+
 export class HttpMesosClient implements MesosClient, OperatorApi {
     private readonly leaders: LeaderFinder;
+    private readonly calls = new ConcurrencyLimit(MAX_PARALLEL_CALLS);
+    private readonly reads = new SharedReads<unknown>();
+    /** Hundreds of waiting hosts share each answer, and so its conversion. */
+    private readonly agentLists = new WeakMap<readonly ApiAgent[], readonly Agent[]>();
 
     public constructor(
         private readonly masters: readonly MasterAddress[],
@@ -140,7 +164,7 @@ export class HttpMesosClient implements MesosClient, OperatorApi {
         const response = await this.sendRequest(master, { path: "/metrics/snapshot" }).catch(() => undefined);
         if (response === undefined) return undefined;
         const { status, body } = response;
-        if (status !== 200) return status === 401 ? this.getPublicHealth(master) : undefined;
+        if (status !== 200) return this.getPublicHealth(master, status);
         const metrics = JSON.parse(body) as Record<string, number>;
         return {
             elected: metrics["master/elected"] === 1,
@@ -149,8 +173,9 @@ export class HttpMesosClient implements MesosClient, OperatorApi {
         };
     }
 
-    /** A master redirects to the leader without a credential, too. */
-    private async getPublicHealth(master: MasterAddress): Promise<MasterHealth | undefined> {
+    /** A master that withholds its metrics is not down. It redirects to the leader without a credential, too. */
+    private async getPublicHealth(master: MasterAddress, status: number): Promise<MasterHealth | undefined> {
+        if (![401, 403, 500].includes(status)) return undefined;
         const response = await requestMesos(master, { path: "/redirect" }, this.options).catch(() => undefined);
         const leader = /^(?:https?:)?\/\/([^/:]+)/.exec(response?.location ?? "")?.[1];
         if (leader === undefined) return undefined;
@@ -159,8 +184,13 @@ export class HttpMesosClient implements MesosClient, OperatorApi {
     }
 
     /** @returns the leader's response, whatever its status */
-    private async askLeader(request: MesosRequest, isRead: boolean): Promise<MesosResponse & Pick<Leader, "master">> {
+    private askLeader(request: MesosRequest, isRead: boolean): Promise<LeaderResponse> {
+        // From now on, or the calls in the queue would wait for the same recovery one after the other.
         const deadline = Date.now() + RECOVERY_MS;
+        return this.calls.run(() => this.askLeaderUntil(deadline, { ...request, mayTakeLong: isRead }, isRead));
+    }
+
+    private async askLeaderUntil(deadline: number, request: MesosRequest, isRead: boolean): Promise<LeaderResponse> {
         for (let attempt = 1; ; attempt++) {
             const leader = await this.leaders.findLeader();
             const { master } = leader;
@@ -190,16 +220,26 @@ export class HttpMesosClient implements MesosClient, OperatorApi {
         throw new UserError(`${type} on master ${master.name}: HTTP ${status} ${body.trim().slice(0, 500)}`);
     }
 
-    public async callOperatorApi(type: string, parts: object): Promise<Record<string, Json>> {
-        const body = await this.callLeader(type, parts);
-        return body.trim() === "" ? {} : (JSON.parse(body) as Record<string, Json>);
+    private async callForJson(type: string, parts: object = {}): Promise<unknown> {
+        const call = async (): Promise<unknown> => {
+            const body = await this.callLeader(type, parts);
+            return body.trim() === "" ? {} : JSON.parse(body);
+        };
+        return type.startsWith("GET_") ? this.reads.read(JSON.stringify([type, parts]), call) : call();
     }
 
-    /** Reads an endpoint of the leader, e.g. "/slaves". */
-    public async readPath(path: string): Promise<unknown> {
-        const { status, body, master } = await this.askLeader({ path }, true);
-        if (status !== 200) throw new UserError(`reading ${path} of master ${master.name}: HTTP ${status}`);
-        return JSON.parse(body);
+    /** Other callers may get the same answer to a read, so it must not be changed. */
+    public async callOperatorApi(type: string, parts: object): Promise<Record<string, Json>> {
+        return (await this.callForJson(type, parts)) as Record<string, Json>;
+    }
+
+    /** Reads an endpoint of the leader, e.g. "/slaves". Other callers may get the same answer. */
+    public readPath(path: string): Promise<unknown> {
+        return this.reads.read(path, async (): Promise<unknown> => {
+            const { status, body, master } = await this.askLeader({ path }, true);
+            if (status !== 200) throw new UserError(`reading ${path} of master ${master.name}: HTTP ${status}`);
+            return JSON.parse(body);
+        });
     }
 
     public async findLeader(): Promise<MasterAddress> {
@@ -211,36 +251,26 @@ export class HttpMesosClient implements MesosClient, OperatorApi {
     }
 
     private async getAgents(): Promise<ApiAgent[]> {
-        const answer = JSON.parse(await this.callLeader("GET_AGENTS")) as { get_agents: { agents?: ApiAgent[] } };
+        const answer = (await this.callForJson("GET_AGENTS")) as { get_agents: { agents?: ApiAgent[] } };
         return answer.get_agents.agents ?? [];
     }
 
     public async listAgents(): Promise<Agent[]> {
-        return (await this.getAgents()).map((agent) => {
-            const { id, hostname } = agent.agent_info;
-            const registeredNs = (agent.reregistered_time ?? agent.registered_time)?.nanoseconds ?? 0;
-            return {
-                id: id.value,
-                hostname,
-                active: agent.active,
-                deactivated: agent.deactivated ?? false,
-                drain: agent.drain_info?.state,
-                registration: `${id.value} ${registeredNs}`,
-                resources: agent.total_resources,
-                ...(agent.version !== undefined && { version: agent.version }),
-            };
-        });
+        const listed = await this.getAgents();
+        const agents = this.agentLists.get(listed) ?? listed.map(toAgent);
+        this.agentLists.set(listed, agents);
+        return [...agents];
     }
 
     private async getFrameworks(): Promise<ApiFramework[]> {
-        const answer = JSON.parse(await this.callLeader("GET_FRAMEWORKS")) as {
+        const answer = (await this.callForJson("GET_FRAMEWORKS")) as {
             get_frameworks: { frameworks?: ApiFramework[] };
         };
         return answer.get_frameworks.frameworks ?? [];
     }
 
     private async getTasks(): Promise<ApiTask[]> {
-        const answer = JSON.parse(await this.callLeader("GET_TASKS")) as { get_tasks: { tasks?: ApiTask[] } };
+        const answer = (await this.callForJson("GET_TASKS")) as { get_tasks: { tasks?: ApiTask[] } };
         return answer.get_tasks.tasks ?? [];
     }
 

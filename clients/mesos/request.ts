@@ -1,9 +1,12 @@
 /** One request to a master or an agent, over plain text or TLS, directly or through a bastion. */
-import { request as httpRequest } from "node:http";
+import { type IncomingMessage, request as httpRequest } from "node:http";
 import { Socket } from "node:net";
+import { SilenceTimer } from "../../common/silenceTimer";
 import { authorizationHeader, type Credential } from "../credential";
+import { ACCEPT_GZIP, decodeBody, readBody } from "../http/body";
 import type { Route } from "../ssh/connection";
 import { dialPort, startTls, timeoutVia } from "../ssh/dial";
+import { prepareWays } from "../ssh/route";
 import { DialError } from "../ssh/tunnel";
 import { indicatesPlaintext, type MesosTls } from "../tls";
 
@@ -19,6 +22,8 @@ export interface MesosRequest {
     /** Sent as JSON. @default - none */
     readonly body?: unknown;
     readonly credential?: Credential | undefined;
+    /** The server may need long for its answer, and is waited for while it shows that it is alive. @default false */
+    readonly mayTakeLong?: boolean;
 }
 
 export interface MesosTransport {
@@ -26,7 +31,7 @@ export interface MesosTransport {
     readonly route?: Route;
     /** @default - plain text */
     readonly tls?: MesosTls | undefined;
-    /** Time for the response. @default 5000 */
+    /** The longest silence before or during the response. @default 5000 */
     readonly answerMs?: number;
 }
 
@@ -55,6 +60,7 @@ export async function requestMesos(
     transport: MesosTransport,
 ): Promise<MesosResponse> {
     const { tls } = transport;
+    await prepareWays(server.address, transport.route);
     try {
         return await requestOnce(server, request, transport, tls?.ca);
     } catch (error) {
@@ -64,9 +70,16 @@ export async function requestMesos(
     }
 }
 
+/**
+ * A master builds and compresses a whole list before it sends the first byte. `/version` has an actor of its own, and answers
+ * meanwhile (src/version/version.cpp of Mesos).
+ */
+const SIGN_OF_LIFE: MesosRequest = { path: "/version" };
+const MAX_BUSY_MS = 60_000;
+
 function requestOnce(
     { address, port }: ServerAddress,
-    { method = "GET", path, body, credential }: MesosRequest,
+    { method = "GET", path, body, credential, mayTakeLong = false }: MesosRequest,
     { route, answerMs = 5000 }: MesosTransport,
     ca: string | undefined,
 ): Promise<MesosResponse> {
@@ -89,13 +102,15 @@ function requestOnce(
             path,
             headers: {
                 Accept: "application/json",
+                ...ACCEPT_GZIP,
                 Connection: "close",
                 ...authorizationHeader(credential),
                 ...contentHeaders,
             },
         });
         const fail = (error: Error): void => {
-            clearTimeout(timer);
+            timer.stop();
+            clearInterval(checks);
             // Otherwise a connection attempt to a dead host continues for minutes.
             stream.destroy();
             reject(
@@ -104,22 +119,33 @@ function requestOnce(
                     : new NotSentError(error),
             );
         };
-        const timer = setTimeout(() => {
-            request.destroy(new Error(`no answer within ${timeoutMs / 1000} s`));
-            stream.destroy();
-        }, timeoutMs);
-        request.on("response", (response) => {
-            let received = "";
-            response.setEncoding("utf8");
-            response.on("data", (chunk: string) => (received += chunk));
-            response.on("end", () => {
-                clearTimeout(timer);
-                const { statusCode = 0, headers } = response;
-                resolve({ status: statusCode, body: received, location: headers.location ?? "" });
-            });
-            response.on("error", fail);
+        const timer = new SilenceTimer(timeoutMs, () => {
+            const error = new Error(`no answer within ${timeoutMs / 1000} s`);
+            request.destroy(error);
+            fail(error);
         });
-        request.on("error", fail);
+        const renew = (): void => timer.renew();
+        const busyUntil = performance.now() + MAX_BUSY_MS;
+        const checkLife = (): void => {
+            if (!isConnected || performance.now() > busyUntil) return;
+            requestOnce({ address, port }, SIGN_OF_LIFE, { route, answerMs }, ca).then(renew, () => undefined);
+        };
+        const checks = mayTakeLong ? setInterval(checkLife, timeoutMs / 2) : undefined;
+        let answer: IncomingMessage | undefined;
+        request.on("response", (response) => {
+            answer = response;
+            clearInterval(checks);
+            renew();
+            const { statusCode: status = 0, headers } = response;
+            readBody(response, renew)
+                .finally(() => timer.stop())
+                .then((bytes) => decodeBody(response, bytes))
+                .then((received) => resolve({ status, body: received, location: headers.location ?? "" }), fail);
+        });
+        request.on("error", (error) => {
+            // The connection may be reset while a whole answer is being unpacked.
+            if (answer?.complete !== true) fail(error);
+        });
         request.end(text);
     });
 }

@@ -46,7 +46,8 @@ export interface TaskListing {
 }
 
 /** `isTerminalState` in src/common/protobuf_utils.cpp of Mesos. */
-const ENDED = /^TASK_(FINISHED|FAILED|KILLED|LOST|ERROR|DROPPED|GONE|GONE_BY_OPERATOR)$/;
+export const isEndedState = (state: string): boolean =>
+    /^TASK_(FINISHED|FAILED|KILLED|LOST|ERROR|DROPPED|GONE|GONE_BY_OPERATOR)$/.test(state);
 
 export const idOf = (id: unknown): string => asString(asObject(id)["value"]);
 
@@ -60,7 +61,7 @@ const sumOf = (resources: unknown, wanted: string): number =>
 function parseTask(task: JsonObject): MesosTask {
     const id = idOf(task["task_id"]);
     const state = asString(task["state"]);
-    const hasEnded = ENDED.test(state);
+    const hasEnded = isEndedState(state);
     // Mesos keeps the latest update of each state.
     const statuses = objectsIn(task["statuses"]);
     const last = statuses.at(-1);

@@ -8,6 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { asOptions, type Bastion, CONNECT_TIMEOUT_SEC, formatFile, formatForward } from "./arguments";
 import { privateFolder } from "./privateFolder";
+import { startSocksProxy } from "./socks";
 
 /** This machine cannot log in to a bastion. Nothing is known about the hosts behind it. */
 export class BastionError extends Error {
@@ -35,6 +36,8 @@ export const NO_MESSAGE = "without a message";
 const starting = new Map<string, Promise<readonly string[]>>();
 /** When to check the user's own shared connection again, milliseconds since 1970. */
 const borrowedUntil = new Map<string, number>();
+/** The sockets of SOCKS proxies, by those of their logins. */
+const proxies = new Map<string, Promise<string | undefined>>();
 
 /** ssh's name for the other end of a ProxyCommand, in the message about its end. */
 export const PROXY_COMMAND_END = "UNKNOWN port 65535";
@@ -77,7 +80,11 @@ async function explainEarlierHop({ args }: Bastion): Promise<string> {
     return (await runControl([...options, ...args])) ?? NO_MESSAGE;
 }
 
+const socketOf = ({ args }: Bastion): string =>
+    join(privateFolder(), createHash("sha256").update(JSON.stringify(args)).digest("hex").slice(0, 10));
+
 async function logIn(bastion: Bastion, socket: string): Promise<readonly string[]> {
+    proxies.delete(socket);
     // Where a login needs a second factor, the user's own ControlMaster is the only way in.
     if ((await runControl(["-O", "check", ...bastion.args])) === undefined) {
         borrowedUntil.set(socket, Date.now() + IDLE_SEC * 1000);
@@ -102,8 +109,7 @@ async function logIn(bastion: Bastion, socket: string): Promise<readonly string[
  */
 export async function shareLogin(bastion: Bastion): Promise<readonly string[]> {
     if (bastion.args.length === 0) throw new BastionError(bastion, "it does not exist yet");
-    const digest = createHash("sha256").update(JSON.stringify(bastion.args)).digest("hex");
-    const socket = join(privateFolder(), digest.slice(0, 10));
+    const socket = socketOf(bastion);
     let login = starting.get(socket);
     if (login !== undefined) return login;
     if (existsSync(socket)) return asClient(viaSocket(bastion, socket));
@@ -111,6 +117,19 @@ export async function shareLogin(bastion: Bastion): Promise<readonly string[]> {
     login = logIn(bastion, socket).finally(() => starting.delete(socket));
     starting.set(socket, login);
     return login;
+}
+
+/**
+ * A SOCKS proxy over the login of {@link shareLogin}.
+ *
+ * @returns the proxy's socket; undefined if ssh refuses, or if the login is the user's own, which must outlive it unharmed
+ */
+export async function shareProxy(bastion: Bastion): Promise<string | undefined> {
+    const socket = socketOf(bastion);
+    if (!existsSync(socket)) return undefined;
+    const proxy = proxies.get(socket) ?? startSocksProxy(socket);
+    proxies.set(socket, proxy);
+    return proxy;
 }
 
 /** ssh's message when the bastion did not connect to a port. Over a shared login it has no reason: see {@link testForward}. */

@@ -39,6 +39,8 @@ export function routeOf(connection: Connection, host = connection.address): Rout
     const { jump, proxyJump, privateKeyFile, knownHostsFile, isBastion, ...login } = connection;
     if (jump !== undefined) return { jump };
     const settings = omitUndefined({ proxyJump, privateKeyFile, knownHostsFile });
+    // Only virtual machines have `hostKeys`. Their private addresses may belong to something else on this machine's network.
+    if (isBastion === true && login.hostKeys !== undefined) return { jump: { host, ...login, ...settings, isBastion } };
     if (isBastion === true) return { jump: { host, ...login, ...settings }, tryDirect: proxyJump === undefined };
     return proxyJump === undefined ? {} : settings;
 }

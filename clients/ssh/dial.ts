@@ -2,8 +2,10 @@
 import { connect, isIP } from "node:net";
 import type { Duplex } from "node:stream";
 import { connect as connectTls, type ConnectionOptions, type TLSSocket } from "node:tls";
+import { ConcurrencyLimit } from "../../common/concurrencyLimit";
+import { SilenceTimer } from "../../common/silenceTimer";
 import type { Route } from "./connection";
-import { listWays } from "./route";
+import { listWays, prepareWays } from "./route";
 import { Tunnel } from "./tunnel";
 
 /** Time to log in to a bastion, or to find that it does not answer. */
@@ -21,6 +23,46 @@ export const timeoutVia = (address: string, port: number, route: Route | undefin
 export function dialPort(address: string, port: number, route: Route | undefined): Duplex {
     if (isDirect(address, port, route)) return connect({ host: address, port });
     return new Tunnel(address, port, listWays(address, port, route));
+}
+
+/** A process may have 1,024 file descriptors. A tunnel takes up to three, and as many in the shared login. */
+const directProbes = new ConcurrencyLimit(192);
+const tunnelledProbes = new ConcurrencyLimit(64);
+/** With more probes than this at once, a bastion gets a proxy instead of a process for each. */
+const FEW_PROBES = 16;
+let pendingProbes = 0;
+
+/**
+ * Runs a short exchange that changes nothing. Any number may be asked for at once: each one's time starts with its turn.
+ *
+ * @param answerMs without the time to pass a bastion
+ * @throws {Error} when the exchange fails, or does not end in time
+ */
+export async function probePort<T>(
+    { address, port, route }: { address: string; port: number; route: Route | undefined },
+    answerMs: number,
+    exchange: (stream: Duplex) => Promise<T>,
+): Promise<T> {
+    await prepareWays(address, route);
+    const ways = listWays(address, port, route);
+    const isPlain = ways.every(({ kind }) => kind === "direct");
+    const timeoutMs = isPlain ? answerMs : answerMs + BASTION_MS;
+    const isOneOfMany = ++pendingProbes > FEW_PROBES;
+    const run = async (): Promise<T> => {
+        const stream = isPlain ? connect({ host: address, port }) : new Tunnel(address, port, ways, isOneOfMany);
+        let timer: SilenceTimer | undefined;
+        try {
+            return await new Promise<T>((resolve, reject) => {
+                timer = new SilenceTimer(timeoutMs, () => reject(new Error(`no answer within ${timeoutMs / 1000} s`)));
+                stream.on("error", reject);
+                exchange(stream).then(resolve, reject);
+            });
+        } finally {
+            timer?.stop();
+            stream.destroy();
+        }
+    };
+    return (isPlain ? directProbes : tunnelledProbes).run(run).finally(() => pendingProbes--);
 }
 
 /** The stream ends with the TLS connection. */

@@ -1,10 +1,11 @@
 /** Tells a service that is down from one that this machine cannot reach. */
 import { once } from "node:events";
 import { connect } from "node:net";
+import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { BastionError, shareLogin, testForward } from "./bastion";
 import type { Connection } from "./connection";
 import { SILENT_HOST } from "./failure";
-import { listWays, type Way } from "./route";
+import { listWays, prepareWays, type Way } from "./route";
 
 export type Reach =
     /** The host has accepted or refused the connection. */
@@ -16,6 +17,7 @@ export type Reach =
 
 /** A little longer than Linux searches for a host on its own network. */
 const WAIT_MS = 3500;
+const tests = new ConcurrencyLimit(32);
 
 const LOCAL_FAULTS: Readonly<Record<string, string>> = {
     ENETUNREACH: "this machine has no route there",
@@ -69,10 +71,10 @@ async function testPort(connection: Connection, port: number): Promise<Reach> {
 
 /** Finds out how far a connection to a service's port gets. */
 export async function testReach(connection: Connection, port: number): Promise<Reach> {
-    const [service, sshd] = await Promise.all([
-        testPort(connection, port),
-        testPort(connection, connection.port ?? 22),
-    ]);
+    await prepareWays(connection.address, connection);
+    const [service, sshd] = await tests.run(() =>
+        Promise.all([testPort(connection, port), testPort(connection, connection.port ?? 22)]),
+    );
     if (service.kind !== "silent" || sshd.kind !== "reached") return service;
     // A host that is up refuses connections to a closed port.
     return { kind: "blocked", reason: `the host answers, but a firewall on the way drops connections to port ${port}` };

@@ -1,6 +1,6 @@
 /** Decides how a host is reached: through the bastion of the stack file, as the user's SSH configuration says, or directly. */
 import { type Bastion, configuredBastion, declaredBastion, UNATTENDED_OPTIONS } from "./arguments";
-import { type Connection, type Route, routeOf } from "./connection";
+import { type Connection, hasBastion, type Route, routeOf } from "./connection";
 import { type ConfiguredProxy, expandTokens, readProxy, readProxySync } from "./userConfig";
 
 /** One way to a port. */
@@ -51,6 +51,20 @@ function findConfiguredWay(address: string, port: number): Way | undefined {
     return { kind: "command", command: expandTokens(proxyCommand, proxy, port) };
 }
 
+const toRoute = (route: Route | Connection): Route => ("address" in route ? routeOf(route) : route);
+
+function isOnlyViaBastion(address: string, route: Route): boolean {
+    const { jump, tryDirect } = route;
+    const isBastionItself = jump?.isBastion === true && jump.address === address && !hasBastion(jump);
+    return hasBastion(route) && tryDirect !== true && !isBastionItself;
+}
+
+/** Asks the SSH configuration about an address in the background. Otherwise {@link listWays} does so, and blocks meanwhile. */
+export async function prepareWays(address: string, route: Route | Connection | undefined): Promise<void> {
+    if (route === undefined || isLoopback(address) || isOnlyViaBastion(address, toRoute(route))) return;
+    await readProxy({ address });
+}
+
 /**
  * The ways to a port, in the order in which they are tried.
  *
@@ -58,10 +72,10 @@ function findConfiguredWay(address: string, port: number): Way | undefined {
  */
 export function listWays(address: string, port: number, route: Route | Connection | undefined): readonly Way[] {
     if (route === undefined) return [DIRECT];
-    const { tryDirect, ...settings } = "address" in route ? routeOf(route) : route;
+    const settings = toRoute(route);
     const bastion = declaredBastion(settings);
     const declared: Way[] = bastion === undefined ? [] : [{ kind: "bastion", bastion, host: address }];
-    if (declared.length > 0 && tryDirect !== true) return declared;
+    if (isOnlyViaBastion(address, settings)) return declared;
     // The SSH configuration covers only SSH: its bastion may refuse other ports that this machine reaches by itself.
     const configured = findConfiguredWay(address, port);
     return [...(configured === undefined ? [] : [configured]), DIRECT, ...(isLoopback(address) ? [] : declared)];

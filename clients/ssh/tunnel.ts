@@ -1,11 +1,12 @@
 /** A byte stream to a port that is not, or not only, reached directly. */
 import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { once } from "node:events";
-import { connect } from "node:net";
+import { connect, type Socket } from "node:net";
 import { Duplex, type Readable, type Writable } from "node:stream";
 import { formatForward } from "./arguments";
-import { BastionError, isForwardRefused, shareLogin } from "./bastion";
+import { BastionError, isForwardRefused, shareLogin, shareProxy } from "./bastion";
 import type { Way } from "./route";
+import { connectViaSocks } from "./socks";
 
 /** No way led to the port, so the server has received nothing. */
 export class DialError extends Error {
@@ -33,6 +34,13 @@ interface Carrier {
     close(): void;
 }
 
+const carryOver = (socket: Socket): Carrier => ({
+    input: socket,
+    output: socket,
+    ended: once(socket, "end"),
+    close: () => socket.destroy(),
+});
+
 async function connectDirectly(address: string, port: number): Promise<Carrier> {
     const socket = connect({ host: address, port });
     try {
@@ -42,7 +50,7 @@ async function connectDirectly(address: string, port: number): Promise<Carrier> 
         const { name, code = name } = error as NodeJS.ErrnoException;
         throw new DialError(name === "AbortError" ? "no connection in time" : code);
     }
-    return { input: socket, output: socket, ended: once(socket, "end"), close: () => socket.destroy() };
+    return carryOver(socket);
 }
 
 /** @param explain returns the failure that the program's messages report, if it has not connected */
@@ -65,7 +73,8 @@ function carryThrough(child: ChildProcessWithoutNullStreams, explain: (stderr: s
     return { input: child.stdin, output: child.stdout, ended, close };
 }
 
-async function openWay(way: Way, address: string, port: number): Promise<Carrier> {
+/** @param proxySignal set to prefer the bastion's proxy to a process; it ends the wait for the connection */
+async function openWay(way: Way, address: string, port: number, proxySignal?: AbortSignal): Promise<Carrier> {
     if (way.kind === "direct") return connectDirectly(address, port);
     if (way.kind === "command") {
         const child = spawn("/bin/sh", ["-c", `exec ${way.command}`], { env: process.env });
@@ -75,10 +84,17 @@ async function openWay(way: Way, address: string, port: number): Promise<Carrier
     const login = await shareLogin(bastion).catch((error: unknown) => {
         throw error instanceof BastionError ? new DialError(error.message, error.fix) : error;
     });
+    const refusal = `the bastion ${bastion.name} cannot connect to ${host}:${port}`;
+    const proxy = proxySignal && (await shareProxy(bastion));
+    if (proxySignal !== undefined && proxy !== undefined) {
+        const socket = await connectViaSocks(proxy, host, port, proxySignal);
+        if (socket === "refused") throw new DialError(refusal);
+        if (socket !== "noProxy") return carryOver(socket);
+    }
     // Below this level, ssh would not say that the bastion has refused.
     const args = ["-o", "LogLevel=ERROR", "-W", formatForward(host, port), ...login];
     return carryThrough(spawn("ssh", args, { env: process.env }), (stderr) =>
-        isForwardRefused(stderr) ? `the bastion ${bastion.name} cannot connect to ${host}:${port}` : undefined,
+        isForwardRefused(stderr) ? refusal : undefined,
     );
 }
 
@@ -88,11 +104,14 @@ export class Tunnel extends Duplex {
     /** What was written before the first answer. ssh reports only that it has failed to connect, so it may be needed again. */
     private unanswered: Buffer[] | undefined = [];
     private isFinished = false;
+    private readonly closing = new AbortController();
 
     public constructor(
         private readonly address: string,
         private readonly port: number,
         ways: readonly Way[],
+        /** Spares a process, but keeps the bastion's login open until this process ends. */
+        private readonly usesProxy = false,
     ) {
         super({ allowHalfOpen: false });
         const hasWorked = ({ kind }: Way): number => Number(kind === workingWays.get(`${address}:${port}`));
@@ -118,7 +137,7 @@ export class Tunnel extends Duplex {
     }
 
     private async carry(way: Way): Promise<void> {
-        const carrier = await openWay(way, this.address, this.port);
+        const carrier = await openWay(way, this.address, this.port, this.usesProxy ? this.closing.signal : undefined);
         this.carrier = carrier;
         if (this.destroyed) carrier.close();
         else this.attach(carrier, way);
@@ -139,6 +158,7 @@ export class Tunnel extends Duplex {
             this.unanswered = undefined;
             if (!this.push(chunk)) output.pause();
         });
+        output.resume();
     }
 
     public override _read(): void {
@@ -159,7 +179,8 @@ export class Tunnel extends Duplex {
     }
 
     public override _destroy(error: Error | null, done: (error: Error | null) => void): void {
-        this.carrier?.close();
+        if (this.carrier === undefined) this.closing.abort();
+        else this.carrier.close();
         done(error);
     }
 }

@@ -1,5 +1,8 @@
 /** What the user's own SSH configuration says about the way to a host, as `ssh -G` prints it. */
 import { execFile, spawnSync } from "node:child_process";
+import { readFile } from "node:fs/promises";
+import { ConcurrencyLimit } from "../../common/concurrencyLimit";
+import { type Classifier, createClassifier } from "./configPatterns";
 import type { Connection } from "./connection";
 
 export type Destination = Pick<Connection, "address" | "port" | "user">;
@@ -18,6 +21,15 @@ export interface ConfiguredProxy {
 const TIMEOUT_MS = 10_000;
 
 const proxies = new Map<string, ConfiguredProxy | undefined>();
+/** By the same keys, also while ssh still runs. */
+const questions = new Map<string, Promise<ConfiguredProxy | undefined>>();
+const processes = new ConcurrencyLimit(8);
+
+/** After so many hosts, those that match the same patterns share an answer. */
+const MAX_SINGLE_HOSTS = 32;
+let classifier: Promise<Classifier> | undefined;
+/** The first host of each class. */
+const examples = new Map<string, Destination>();
 
 function listArguments({ address, port, user }: Destination): string[] {
     const args = ["-G"];
@@ -56,15 +68,50 @@ export function readProxySync(destination: Destination): ConfiguredProxy | undef
     return proxies.get(key);
 }
 
-/** Like {@link readProxySync}, for callers that ask about many hosts. */
-export async function readProxy(destination: Destination): Promise<ConfiguredProxy | undefined> {
+function runSsh(args: readonly string[]): Promise<{ stdout: string; stderr: string }> {
+    const options = { timeout: TIMEOUT_MS, env: process.env };
+    return processes.run(
+        () =>
+            new Promise((resolve) =>
+                execFile("ssh", args, options, (_, stdout, stderr) => resolve({ stdout, stderr })),
+            ),
+    );
+}
+
+function askSsh(destination: Destination): Promise<ConfiguredProxy | undefined> {
     const args = listArguments(destination);
     const key = args.join(" ");
-    if (!proxies.has(key)) {
-        const output = await new Promise<string>((resolve) => {
-            execFile("ssh", args, { timeout: TIMEOUT_MS, env: process.env }, (_, stdout) => resolve(stdout));
-        });
-        proxies.set(key, parseProxy(destination.address, output));
-    }
+    const answer = questions.get(key) ?? runSsh(args).then(({ stdout }) => parseProxy(destination.address, stdout));
+    questions.set(key, answer);
+    return answer;
+}
+
+/** ssh names every file that it reads, also those that a section for other hosts includes. */
+async function readClassifier(destination: Destination): Promise<Classifier> {
+    const { stderr } = await runSsh(["-v", ...listArguments(destination)]);
+    const files = Array.from(stderr.matchAll(/Reading configuration data (.*)/g), ([, file = ""]) => file);
+    const texts = await Promise.all(files.map((file) => readFile(file, "utf8"))).catch(() => []);
+    return texts.length === 0 ? () => undefined : createClassifier(texts.join("\n"));
+}
+
+async function askByExample(destination: Destination): Promise<ConfiguredProxy | undefined> {
+    const { address, port, user } = destination;
+    const hostClass = (await (classifier ??= readClassifier(destination)))(address);
+    if (hostClass === undefined) return askSsh(destination);
+    const key = JSON.stringify([hostClass, port, user]);
+    const example = examples.get(key) ?? destination;
+    examples.set(key, example);
+    const proxy = await askSsh(example);
+    if (proxy === undefined) return undefined;
+    // `HostName` has replaced the address.
+    if (proxy.hostname !== example.address) return askSsh(destination);
+    return { ...proxy, hostname: address, tokens: { ...proxy.tokens, h: address, n: address } };
+}
+
+/** Like {@link readProxySync}, which then knows the answer. Thousands of hosts usually need only a few dozen processes. */
+export async function readProxy(destination: Destination): Promise<ConfiguredProxy | undefined> {
+    const key = listArguments(destination).join(" ");
+    const ask = questions.size < MAX_SINGLE_HOSTS ? askSsh : askByExample;
+    if (!proxies.has(key)) proxies.set(key, await ask(destination));
     return proxies.get(key);
 }

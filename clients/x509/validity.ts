@@ -1,5 +1,6 @@
+import { once } from "node:events";
 import type { Route } from "../ssh/connection";
-import { dialPort, startTls, timeoutVia } from "../ssh/dial";
+import { probePort, startTls } from "../ssh/dial";
 
 export interface CertificateValidity {
     readonly from: Date;
@@ -21,17 +22,13 @@ export function fetchCertificateValidity(
     servername?: string,
 ): Promise<CertificateValidity> {
     const { hostname, port } = new URL(url);
-    const timeoutMs = timeoutVia(hostname, Number(port || 443), route, answerMs);
-    return new Promise((resolve, reject) => {
-        const stream = dialPort(hostname, Number(port || 443), route);
+    return probePort({ address: hostname, port: Number(port || 443), route }, answerMs, async (stream) => {
         const socket = startTls(stream, servername ?? hostname, { rejectUnauthorized: false });
-        const timer = setTimeout(() => socket.destroy(new Error(`no answer within ${timeoutMs / 1000} s`)), timeoutMs);
-        socket.on("close", () => clearTimeout(timer));
-        socket.on("secureConnect", () => {
-            const { valid_from: from, valid_to: until } = socket.getPeerCertificate();
-            resolve({ from: new Date(from), until: new Date(until) });
-            socket.destroy();
-        });
-        socket.on("error", reject);
+        // The stream may fail again while it closes.
+        socket.on("error", () => undefined);
+        await once(socket, "secureConnect");
+        const { valid_from: from, valid_to: until } = socket.getPeerCertificate();
+        socket.destroy();
+        return { from: new Date(from), until: new Date(until) };
     });
 }

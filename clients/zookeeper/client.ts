@@ -1,7 +1,7 @@
 /** What the provisioner needs of ZooKeeper: the role of each member, and the existence and owners of nodes. */
 import type { Credential } from "../credential";
 import type { Route } from "../ssh/connection";
-import { dialPort, timeoutVia } from "../ssh/dial";
+import { dialPort, probePort, timeoutVia } from "../ssh/dial";
 import { type Acl, sharedAcl, soleOwnerAcl } from "./acl";
 import type { Digest } from "./address";
 import { ERROR_CODE, hasErrorCode } from "./errors";
@@ -53,21 +53,12 @@ const OPEN_MS = 10_000;
 
 /** Sends a four-letter word. @returns the answer; undefined when it is not complete in time */
 function sendCommand(word: string, address: string, port: number, route?: Route): Promise<string | undefined> {
-    return new Promise((resolve) => {
-        const stream = dialPort(address, port, route);
+    return probePort({ address, port, route }, ANSWER_MS, (stream) => {
         let answer = "";
-        const finish = (result: string | undefined): void => {
-            clearTimeout(timer);
-            stream.destroy();
-            resolve(result);
-        };
-        const timer = setTimeout(() => finish(undefined), timeoutVia(address, port, route, ANSWER_MS));
-        stream.setEncoding("utf8");
-        stream.on("data", (text: string) => (answer += text));
-        stream.on("end", () => finish(answer));
-        stream.on("error", () => finish(undefined));
+        stream.setEncoding("utf8").on("data", (text: string) => (answer += text));
         stream.write(word);
-    });
+        return new Promise<string>((resolve) => stream.on("end", () => resolve(answer)));
+    }).catch(() => undefined);
 }
 
 /** A member's answer to `mntr`. @throws {Error} when it does not answer */

@@ -1,21 +1,36 @@
 /** Asks the agents why an app or pod does not become healthy. */
 import { AgentClient } from "../../clients/mesos/agent";
+import { type ListedAgent, MAX_AGENTS_OF_SMALL_SITE, readAgentTasks } from "../../clients/mesos/agentTasks";
 import { findCheckFix, readCheckFailures } from "../../clients/mesos/checkFailures";
 import { HttpMesosClient } from "../../clients/mesos/client";
-import { type MesosTask, parseTaskListing } from "../../clients/mesos/tasks";
+import { type MesosTask, parseTaskListing, type TaskListing } from "../../clients/mesos/tasks";
 import type { MastersInputs } from "./mesosOperator";
 
 /**
  * @param waitedSec how long its deployment has had
+ * @param listSuspects the ids of the agents to ask on a large site. @default - the master lists all tasks
  * @returns lines to append to the deployment's error; empty if nothing is known
  */
-export async function explainChecks(inputs: MastersInputs, id: string, waitedSec: number): Promise<string> {
+export async function explainChecks(
+    inputs: MastersInputs,
+    id: string,
+    waitedSec: number,
+    listSuspects?: () => Promise<string[]>,
+): Promise<string> {
     const { masters, operator, connection: route = {}, tls } = inputs;
     const client = new HttpMesosClient(masters, operator, { route, tls });
-    const { tasks, agents } = parseTaskListing(await client.callOperatorApi("GET_STATE", {}).catch(() => undefined));
+    const connectAgent = (agent: ListedAgent): AgentClient =>
+        new AgentClient({ ...agent, host: agent.hostname }, operator, { route, tls });
+    const readTasks = async (): Promise<TaskListing> => {
+        const health = await client.getHealth(await client.findLeader());
+        if (listSuspects !== undefined && (health?.activeAgents ?? 0) > MAX_AGENTS_OF_SMALL_SITE)
+            return readAgentTasks(client, await listSuspects(), connectAgent);
+        return parseTaskListing(await client.callOperatorApi("GET_STATE", {}));
+    };
+    const { tasks, agents } = await readTasks().catch(() => parseTaskListing(undefined));
     const connect = ({ agentId }: MesosTask): AgentClient | undefined => {
         const agent = agents.find((one) => one.id === agentId);
-        return agent && new AgentClient({ ...agent, host: agent.hostname }, operator, { route, tls });
+        return agent && connectAgent(agent);
     };
     const prefix = `${id.slice(1).replaceAll("/", "_")}.instance-`;
     const own = tasks.filter((task) => task.id.startsWith(prefix));

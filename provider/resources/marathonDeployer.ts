@@ -19,6 +19,7 @@ import { isHealthy, type Outcome } from "../../clients/marathon/deploymentWatch"
 import { findServedDefinition, type Instance, listInstances, wipeInstances } from "../../clients/marathon/instances";
 import { countOld } from "../../clients/marathon/progress";
 import type { AppStatus } from "../../clients/marathon/status";
+import { listSuspectAgents } from "../../clients/marathon/suspects";
 import { UserError } from "../../common/errors";
 import { asObject, asString, type JsonObject, omitKeys } from "../../common/json";
 import type { Properties } from "../wire";
@@ -124,7 +125,10 @@ export class MarathonDeployer {
             },
         });
         if (outcome.kind !== "late" || mesos === undefined || !hasMesosCheck(definition)) return outcome;
-        return { ...outcome, reason: outcome.reason + (await explainChecks(mesos, id, timeoutSec)) };
+        const causes = await explainChecks(mesos, id, timeoutSec, () =>
+            listSuspectAgents(this.connection.client, kind, id),
+        );
+        return { ...outcome, reason: outcome.reason + causes };
     }
 
     public create(definition: App): Promise<Accepted> {

@@ -26,8 +26,14 @@ export function routeToOthers({ site, plan }: PlannedSite): Route {
 }
 
 /** @param members none for `existing` servers */
-export const routeTo = (site: PlannedSite, members: readonly HostSpec[]): Route =>
-    members.length > 0 ? routeToMembers(members) : routeToOthers(site);
+export function routeTo(site: PlannedSite, members: readonly HostSpec[]): Route {
+    if (members.length === 0) return routeToOthers(site);
+    const route = routeToMembers(members);
+    if (route.tryDirect !== true) return route;
+    // Behind a floating IP, the private addresses are not those of this machine's network.
+    const bastion = site.plan.openstack?.instances.find(({ host }) => host === route.jump?.host);
+    return bastion?.floatingIpPool === undefined ? route : { jump: route.jump };
+}
 
 export const routeToScheduler = (site: PlannedSite, kind: SchedulerPlan["kind"]): Route =>
     routeTo(site, site.plan.schedulers.find((scheduler) => scheduler.kind === kind)?.members ?? []);

@@ -58,26 +58,40 @@ function listPlanned({ site }: RescueSite, specs: readonly HostSpec[]): PlannedP
     });
 }
 
-/** Hosts that do not answer are named in the log. */
-export async function surveyPrograms({ site, progress }: RescueContext): Promise<ProgramOnHost[]> {
+const HOSTS_PER_LOG_LINE = 500;
+
+/**
+ * Hosts that do not answer are named in the log.
+ *
+ * @param isAsked the other hosts are listed without a state. @default - all are asked
+ */
+export async function surveyPrograms(
+    { site, progress }: RescueContext,
+    isAsked: (host: string) => boolean = () => true,
+): Promise<ProgramOnHost[]> {
     const { masters, schedulers, pools } = site.plan;
     const services = [
         ...masters.members,
         ...schedulers.flatMap(({ members }) => members),
         ...pools.flatMap(({ agents }) => agents),
     ];
-    const hosts = await runOnEach([...groupBy(services, ({ host }) => host).values()], async (specs) => {
+    const byHost = groupBy(services, ({ host }) => host);
+    const total = [...byHost.keys()].filter(isAsked).length;
+    let done = 0;
+    const hosts = await runOnEach([...byHost.values()], async (specs) => {
         const [{ host, connection, offline }] = specs;
         const programs = listPlanned(site, specs);
         let states: ProgramState[] = [];
         try {
-            if (programs.length > 0 && offline !== true)
+            if (programs.length > 0 && offline !== true && isAsked(host))
                 states = JSON.parse(
                     String(await callHost({ host, connection }, "describe", programs)),
                 ) as ProgramState[];
         } catch (error) {
             progress.log(`warning: a host's programs are not known: ${firstLine(error)}`);
         }
+        if (isAsked(host) && ++done % HOSTS_PER_LOG_LINE === 0)
+            progress.log(`programs: asked ${done} of ${total} hosts`);
         return programs.map((planned, index) => ({ host, connection, planned, state: states[index] }));
     });
     return hosts.flat();

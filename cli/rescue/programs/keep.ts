@@ -1,4 +1,5 @@
 /** `backup.programs`: stores the programs that the hosts run, unless an earlier backup has done so. */
+import { randomInt } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import type { BackupStore } from "../../../clients/backups/backupStore";
@@ -37,16 +38,60 @@ async function copyProgram({ site }: RescueContext, source: ProgramOnHost): Prom
     return callHost(source, "send", source.planned);
 }
 
+/** @returns finds the first of the programs that a host has had under a name */
+function indexByHost(programs: readonly KeptProgram[]): (one: ProgramOnHost) => KeptProgram | undefined {
+    const index = new Map<string, KeptProgram>();
+    for (const program of [...programs].reverse())
+        for (const host of program.hosts) index.set(`${program.name} ${host}`, program);
+    return ({ planned, host }) => index.get(`${planned.name} ${host}`);
+}
+
+const SAMPLED_AGENTS = 50;
+
+/**
+ * Agents of one pool that had the same release at the last backup are represented by a random sample. The others are asked only if one
+ * of the sample has changed, or none answers; otherwise they have no state, and so keep their earlier copy.
+ */
+export async function surveyChanges(context: RescueContext, stored: readonly KeptProgram[]): Promise<ProgramOnHost[]> {
+    const findStored = indexByHost(stored);
+    const { masters, schedulers, pools } = context.site.plan;
+    const poolOf = new Map(pools.flatMap(({ name, agents }) => agents.map(({ host }) => [host, name] as const)));
+    for (const { host } of [masters, ...schedulers].flatMap(({ members }) => members)) poolOf.delete(host);
+    const groupOf = (one: ProgramOnHost): string | undefined => {
+        const [pool, last] = [poolOf.get(one.host), findStored(one)];
+        return pool === undefined || last === undefined ? undefined : JSON.stringify([pool, one.planned, keyOf(last)]);
+    };
+    const skipped = new Set<string>();
+    for (const [key, group] of groupBy(await surveyPrograms(context, () => false), groupOf)) {
+        if (key === undefined) continue;
+        const step = Math.ceil(group.length / SAMPLED_AGENTS);
+        const offset = randomInt(step);
+        for (const [index, { host }] of group.entries()) if (index % step !== offset) skipped.add(host);
+    }
+    const sampled = await surveyPrograms(context, (host) => !skipped.has(host));
+    const isUnchanged = (one: ProgramOnHost): boolean => {
+        const last = findStored(one);
+        return one.state?.isInstalled === true && last !== undefined && keyOf(last) === keyOf(releaseOn(one));
+    };
+    const changed = [...groupBy(sampled, groupOf).values()].filter((group) => {
+        const answers = group.filter(({ state }) => state !== undefined);
+        return answers.length === 0 || !answers.every(isUnchanged);
+    });
+    const remaining = new Set(changed.flat().flatMap(({ host }) => (skipped.has(host) ? host : [])));
+    const others = await surveyPrograms(context, (host) => remaining.has(host));
+    return sampled.map((one, index) => ({ ...one, state: one.state ?? others[index]?.state }));
+}
+
 /** A host that is down or empty now is the one that will need a restore: its earlier programs must not expire. */
 function carryOver(
     all: readonly ProgramOnHost[],
     kept: readonly KeptProgram[],
     earlier: readonly KeptProgram[],
 ): KeptProgram[] {
-    const carried = all.flatMap(({ host, planned }) => {
-        const isOwn = ({ name, hosts }: KeptProgram): boolean => name === planned.name && hosts.includes(host);
-        const last = kept.some(isOwn) ? undefined : earlier.find(isOwn);
-        return last === undefined ? [] : [{ ...last, hosts: [host] }];
+    const [findKept, findEarlier] = [indexByHost(kept), indexByHost(earlier)];
+    const carried = all.flatMap((one) => {
+        const last = findKept(one) === undefined ? findEarlier(one) : undefined;
+        return last === undefined ? [] : [{ ...last, hosts: [one.host] }];
     });
     const groups = groupBy([...kept, ...carried], (program) => keyOf(program) + program.folder);
     return [...groups.values()].map((same) => ({ ...same[0], hosts: same.flatMap(({ hosts }) => hosts) }));
@@ -61,9 +106,13 @@ export async function keepPrograms(
     const { site, progress } = context;
     const { recipients } = requireBackup(site);
     const folderOf = (digest: string): string => programFolder(site.plan.cluster, recipients, digest);
-    const earlier = [...(await readProgramIndex(store, site.plan.cluster)).backups.values()].flat();
+    const backups = [...(await readProgramIndex(store, site.plan.cluster)).backups.values()];
+    const earlier = backups.flat();
     const reusable = earlier.filter((program) => program.folder === folderOf(program.sha256));
-    const all = await surveyPrograms(context);
+    const all = await surveyChanges(
+        context,
+        (backups[0] ?? []).filter((program) => reusable.includes(program)),
+    );
     const installed = all.filter(({ state }) => state?.isInstalled === true);
     const kept: KeptProgram[] = [];
     const problems: string[] = [];

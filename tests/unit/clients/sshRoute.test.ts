@@ -4,6 +4,7 @@ import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer as createHttpServer } from "node:http";
+import { createServer as createHttpsServer } from "node:https";
 import { type AddressInfo, connect, createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -11,12 +12,15 @@ import { buffer } from "node:stream/consumers";
 import { HostDownError, runOnHost } from "../../../cli/rescue/hosts";
 import { HttpGroup } from "../../../clients/http/group";
 import { sendRequest } from "../../../clients/http/request";
+import { probeClient } from "../../../clients/probe";
 import type { Connection, Route } from "../../../clients/ssh/connection";
 import { dialPort } from "../../../clients/ssh/dial";
 import { testReach } from "../../../clients/ssh/reach";
-import { listWays } from "../../../clients/ssh/route";
+import { listWays, prepareWays } from "../../../clients/ssh/route";
 import { openSsh } from "../../../clients/ssh/ssh";
 import { Tunnel } from "../../../clients/ssh/tunnel";
+import { fetchCertificateValidity } from "../../../clients/x509/validity";
+import { Authority } from "../../fakes/authority";
 import { hasSshd, type Sshd, startSshd } from "../../support/sshd";
 
 jest.setTimeout(120_000);
@@ -24,14 +28,19 @@ jest.setTimeout(120_000);
 const folder = mkdtempSync(join(tmpdir(), "ssh-route-"));
 const homes = mkdtempSync(join("/tmp", "sshd-"));
 const configFile = join(homes, "config");
+const callsFile = join(homes, "calls");
+const countProcesses = (): number => readFileSync(callsFile).length;
 const originalPath = process.env["PATH"] ?? "";
 const stops: (() => unknown)[] = [];
 
 beforeAll(() => {
     // ssh finds the user's configuration by the user database, not by HOME.
     const ssh = execFileSync("sh", ["-c", "command -v ssh"], { encoding: "utf8" }).trim();
-    writeFileSync(join(folder, "ssh"), `#!/bin/sh\nexec ${ssh} -F '${configFile}' "$@"\n`, { mode: 0o755 });
+    writeFileSync(join(folder, "ssh"), `#!/bin/sh\nprintf . >> '${callsFile}'\nexec ${ssh} -F '${configFile}' "$@"\n`, {
+        mode: 0o755,
+    });
     writeFileSync(configFile, "");
+    writeFileSync(callsFile, "");
     process.env["PATH"] = `${folder}:${originalPath}`;
 });
 afterAll(() => {
@@ -292,5 +301,69 @@ withSshd("what cannot be reached is not reported as down", () => {
         expect(await inspect({ address: "127.0.0.1", port: await startSilentPort(), ...route })).toBeInstanceOf(
             HostDownError,
         );
+    });
+});
+
+// Last, because the patterns of the SSH configuration are read only once.
+withSshd("thousands of hosts", () => {
+    test("are probed through a bastion without a process for each", async () => {
+        const [gate, port, closed] = [await startBastion(), await startApi(), await findClosedPort()];
+        const authority = new Authority("Site CA");
+        stops.push(() => authority.remove());
+        const { certificate: cert, key } = authority.sign(["IP:127.0.0.1"]);
+        const secure = await listen(createHttpsServer({ cert, key }));
+        const before = countProcesses();
+        const ports = Array.from({ length: 200 }, (_, index) => (index % 100 === 7 ? closed : port));
+        const probes = ports.map((one) =>
+            probeClient.isHealthy({ kind: "nodeExporter", port: one }, "127.0.0.1", gate.route),
+        );
+        const readValidity = (one: number) => fetchCertificateValidity(`https://127.0.0.1:${one}`, 30_000, gate.route);
+        const [validity, failure] = await Promise.all([readValidity(secure), readValidity(closed).catch(String)]);
+        expect(await Promise.all(probes)).toEqual(ports.map((one) => one === port));
+        expect(validity.until.getTime()).toBeGreaterThan(Date.now());
+        expect(failure).toContain("the bastion gate cannot connect");
+        expect(countProcesses() - before).toBeLessThan(20);
+        expect([await echo("127.0.0.1", port, gate.route), gate.countConnections()]).toEqual(["hello", 1]);
+    });
+
+    test("may be silent behind the bastion's proxy, and the others still answer", async () => {
+        const [gate, port, silent] = [await startBastion(), await startApi(), await startSilentPort()];
+        const open = (one: number): Tunnel =>
+            new Tunnel("127.0.0.1", one, listWays("127.0.0.1", one, gate.route), true);
+        const ask = async (): Promise<string> => {
+            const stream = open(port);
+            stream.write("GET / HTTP/1.0\r\n\r\n");
+            return String(await buffer(stream));
+        };
+        const waiting = open(silent);
+        expect(await ask()).toContain("200 OK");
+        const before = countProcesses();
+        waiting.destroy();
+        expect(await ask()).toContain("200 OK");
+        expect([gate.countConnections(), countProcesses()]).toEqual([1, before]);
+    });
+
+    test("get their ways from a few calls of ssh, with every exception in its configuration", async () => {
+        const included = join(homes, "racks");
+        writeFileSync(included, "Host n?00.invalid !n300.invalid\nProxyJump rack\n", { mode: 0o600 });
+        appendFileSync(
+            configFile,
+            `Host n777.invalid\nProxyJump own\nHost n88?.invalid\nHostName %h.invalid\nHost n*\nInclude ${included}\nHost n8*\nProxyJump eight\n`,
+        );
+        const before = countProcesses();
+        const names = Array.from({ length: 2000 }, (_, index) => `n${index}.invalid`);
+        await Promise.all(names.map((name) => prepareWays(name, {})));
+        const ways = names.flatMap((name) => listWays(name, 9100, {})[0] ?? []);
+        const texts = ways.map((way) => (way.kind === "bastion" ? `${way.bastion.name} ${way.host}` : way.kind));
+        expect([200, 300, 777, 778, 800, 850, 885].map((index) => texts[index])).toEqual([
+            "rack n200.invalid",
+            "direct",
+            "own n777.invalid",
+            "direct",
+            "rack n800.invalid",
+            "eight n850.invalid",
+            "eight n885.invalid.invalid",
+        ]);
+        expect(countProcesses() - before).toBeLessThan(60);
     });
 });

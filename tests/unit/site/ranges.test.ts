@@ -30,3 +30,12 @@ test.each([
 ])("refuses %s", (range, fault) => {
     expect(expandRange(range)).toEqual({ items: [], span: 0, fault });
 });
+
+test.each([
+    ["w[20260101120000001-20260101120000006]", "too long"],
+    ["w[9007199254740992]", "too long"],
+    [`w[${"9".repeat(400)}]`, "too long"],
+    ["w[1-60000,60001-120000]", "at most 100000 hosts"],
+])("a range that cannot be counted is refused: %#", (text, fault) => {
+    expect(expandRange(text).fault).toContain(fault);
+});

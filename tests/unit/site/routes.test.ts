@@ -1,4 +1,6 @@
-import { planSite } from "../../../site";
+import { routeOf } from "../../../clients/ssh/connection";
+import { listWays } from "../../../clients/ssh/route";
+import { planSite, type SitePlan } from "../../../site";
 import { routeTo, routeToScheduler } from "../../../site/plan/routes";
 
 function plan(ssh: object, marathon: object = { members: ["m1", "m2"] }) {
@@ -42,5 +44,25 @@ test("so is a server that the site does not run", () => {
         proxyJump: "gate",
         privateKeyFile: "/k",
         tryDirect: true,
+    });
+});
+
+describe("a bastion with a floating IP", () => {
+    test("has its private address reached through SSH only", () => {
+        const connection = { address: "192.0.2.7", isBastion: true, hostKeys: ["ssh-ed25519 AAAA"] };
+        for (const route of [connection, routeOf(connection)]) {
+            expect(listWays("10.0.0.1", 2181, route)).toMatchObject([{ kind: "bastion", host: "10.0.0.1" }]);
+            expect(listWays("192.0.2.7", 2181, route)).toContainEqual({ kind: "direct" });
+        }
+    });
+
+    test("is the only way to servers that run on it, but not to those of others", () => {
+        const openstack = { instances: [{ host: "m1", floatingIpPool: "provider" }] };
+        const findRoute = (marathon: object): object => {
+            const site = plan({ bastion: "m1" }, marathon);
+            return routeToScheduler({ ...site, plan: { ...site.plan, openstack } as unknown as SitePlan }, "marathon");
+        };
+        expect(findRoute({ members: ["m1"] })).toEqual({ jump: m1 });
+        expect(findRoute(existing)).toEqual({ jump: m1, tryDirect: true });
     });
 });

@@ -73,10 +73,10 @@ test("the previous credential is used only with masters that do not accept the c
     expect(await new HttpMesosClient([master], credential("new"), { route: {} }).getHealth(master)).toBeUndefined();
 });
 
-test("masters that reject the credential still report the leader, but receive no calls", async () => {
+test.each([401, 403, 500])("masters that answer %i still report the leader, but receive no calls", async (status) => {
     server = createServer((request, response) => {
         const isOpen = request.url === "/redirect";
-        response.writeHead(isOpen ? 307 : 401, isOpen ? { Location: "//m2:5050" } : {}).end();
+        response.writeHead(isOpen ? 307 : status, isOpen ? { Location: "//m2:5050" } : {}).end();
     });
     const port = await listen(server);
     const [m1, m2] = ["m1", "m2"].map((name) => ({ name, address: "127.0.0.1", port }));
@@ -85,7 +85,7 @@ test("masters that reject the credential still report the leader, but receive no
     const unknown = { recovered: true, activeAgents: 0, rejectsCredential: true };
     expect(await client.getHealth(m1)).toEqual({ ...unknown, elected: false });
     expect(await client.getHealth(m2)).toEqual({ ...unknown, elected: true });
-    await expect(client.listAgents()).rejects.toThrow(/no Mesos master leads .*HTTP 401/);
+    await expect(client.listAgents()).rejects.toThrow(new RegExp(`no Mesos master leads .*HTTP ${status}`));
 });
 
 test("other error responses are reported at once, with the master's name", async () => {

@@ -22,7 +22,7 @@ test("sixty calls at the same time look for the leader once", async () => {
     const client = connect();
     const answers = await Promise.all(Array.from({ length: 60 }, () => client.listAgents()));
     expect(answers).toHaveLength(60);
-    expect(countCalls("GET_AGENTS on m2")).toBe(60);
+    expect(countCalls("GET_AGENTS on m2")).toBe(1);
     expect(countCalls("GET_VERSION on m2")).toBe(1);
 });
 

@@ -1,0 +1,32 @@
+/** The tasks of a few agents. A master cannot select tasks by agent or by app, and its whole list has 2 kB for each. */
+import { asNumber, asObject, asString, objectsIn } from "../../common/json";
+import type { AgentClient } from "./agent";
+import type { HttpMesosClient } from "./client";
+import type { TaskListing } from "./tasks";
+
+/** Up to this size, the master's whole list is read: it also has the tasks of agents that are gone. */
+export const MAX_AGENTS_OF_SMALL_SITE = 200;
+
+export type ListedAgent = TaskListing["agents"][number];
+
+/** Agents that are not registered, or do not answer, are left out. */
+export async function readAgentTasks(
+    masters: Pick<HttpMesosClient, "readPath">,
+    agentIds: readonly string[],
+    connect: (agent: ListedAgent) => Pick<AgentClient, "listTasks">,
+): Promise<TaskListing> {
+    const read = async (id: string): Promise<TaskListing[]> => {
+        const { slaves } = asObject(await masters.readPath(`/slaves?slave_id=${encodeURIComponent(id)}`));
+        const { hostname, pid, port } = objectsIn(slaves).find((one) => one["id"] === id) ?? {};
+        const address = /@(.*):\d+$/.exec(asString(pid))?.[1];
+        if (address === undefined) return [];
+        const agent = { id, hostname: asString(hostname), address, port: asNumber(port) };
+        return [{ ...(await connect(agent).listTasks()), agents: [agent] }];
+    };
+    const listings = (await Promise.all(agentIds.map((id) => read(id).catch(() => [])))).flat();
+    return {
+        tasks: listings.flatMap(({ tasks }) => tasks),
+        frameworks: new Map(listings.flatMap(({ frameworks }) => [...frameworks])),
+        agents: listings.flatMap(({ agents }) => agents),
+    };
+}

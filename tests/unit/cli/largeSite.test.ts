@@ -1,0 +1,169 @@
+/** What the verbs ask on a site with many agents. One server on the loopback address stands for all agents. */
+import { withProgressLine } from "../../../cli/progressLine";
+import { runPython } from "../../../cli/rescue/hosts";
+import type { KeptProgram } from "../../../cli/rescue/manifest";
+import { surveyChanges } from "../../../cli/rescue/programs/keep";
+import type { RescueContext } from "../../../cli/rescue/site";
+import { readStatus } from "../../../cli/status/readStatus";
+import { readRestarts } from "../../../cli/status/restarts";
+import { SAMPLE_SIZE, sweepHosts } from "../../../cli/sweep";
+import { readTaskList } from "../../../cli/tasks/taskList";
+import { makeAnswer } from "../../../cli/why/answer";
+import { addCheckFailures } from "../../../cli/why/sandboxes";
+import { type SiteAccess, SiteServers } from "../../../cli/why/servers";
+import { explainChecks } from "../../../provider/resources/marathonChecks";
+import type { SitePlan } from "../../../site";
+import { AnsweringServer } from "../../fakes/answers";
+
+jest.mock("../../../cli/rescue/hosts", () => ({
+    ...jest.requireActual<object>("../../../cli/rescue/hosts"),
+    runPython: jest.fn(),
+}));
+jest.setTimeout(120_000);
+
+const address = "127.0.0.1";
+const names = Array.from({ length: 1000 }, (_, index) => `w${index}`);
+const [master, agent, marathon] = [new AnsweringServer({}), new AnsweringServer({}), new AnsweringServer({})];
+const id = "web.instance-0a1b2c3d-0000-0000-0000-000000000000._app.1";
+const tasks = [
+    { task_id: { value: id }, framework_id: { value: "F" }, agent_id: { value: "S7" }, state: "TASK_RUNNING" },
+];
+const log = `W0101 10:00:00.0 1 health_checker.cpp:1] HTTP health check for task '${id}' failed: status 500`;
+let plan: SitePlan;
+let servers: SiteServers;
+
+beforeAll(async () => {
+    const [masterPort, port] = [await master.start(), await agent.start()].map((url) => Number(new URL(url).port));
+    const spec = (host: string, service: object): object => ({
+        host,
+        connection: { address },
+        service,
+        artifacts: [],
+        packages: [{ name: "mesos" }],
+    });
+    plan = {
+        ...{ cluster: "big", zookeeper: { members: [] }, schedulers: [], frameworks: [], workloads: { campaigns: [] } },
+        ...{ nameServers: [], backups: [] },
+        masters: {
+            members: [spec("m1", { kind: "mesosMaster", port: masterPort })],
+            endpoints: [{ name: "m1", address, port: masterPort }],
+        },
+        pools: [
+            { name: "work", agents: names.map((name) => spec(name, { kind: "mesosAgent", hostname: name, port })) },
+        ],
+        loadBalancers: names.map((name) => spec(name, { kind: "loadBalancer", port })),
+    } as unknown as SitePlan;
+    const access = { plan, site: { ssh: {} }, passwords: new Map() } as unknown as SiteAccess;
+    servers = new SiteServers(access, { marathon: { urls: [await marathon.start()] }, metronome: undefined });
+    const pid = `slave(1)@${address}:${String(port)}`;
+    master.answers = {
+        GET_VERSION: {},
+        GET_STATE: {
+            get_state: {
+                get_tasks: { tasks },
+                get_agents: { agents: [{ agent_info: { id: { value: "S7" }, hostname: "w7" } }] },
+            },
+        },
+        "/metrics/snapshot": { "master/elected": 1, "master/slaves_active": names.length },
+        "/slaves": { slaves: names.map((hostname, index) => ({ id: `S${index}`, hostname, pid, port, active: true })) },
+        "/tasks": {
+            tasks: ["TASK_FAILED", "TASK_RUNNING"].map((state, index) => ({
+                id: `${id}${index}`,
+                state,
+                statuses: [{ timestamp: Date.now() / 1000 }],
+            })),
+        },
+    };
+    marathon.answers = {
+        "/v2/info": { frameworkId: "F" },
+        "/v2/apps": { apps: [{ id: "/web" }, { id: "/w8" }] },
+        "/v2/pods": [],
+        "/v2/apps/web": { app: { tasks: [{ id, slaveId: "S7", healthCheckResults: [{ alive: false }] }] } },
+    };
+});
+beforeEach(() => {
+    master.requests.length = 0;
+    agent.answers = {
+        "/healthy": {},
+        GET_STATE: { get_state: { get_tasks: { launched_tasks: tasks } } },
+        READ_FILE: { read_file: { size: log.length, data: Buffer.from(log).toString("base64") } },
+    };
+});
+afterAll(() => Promise.all([master, agent, marathon].map((server) => server.stop())));
+
+test("the status finds every healthy host at the first reading", async () => {
+    const { problems, zones } = await readStatus({ stack: "big", plan, urls: [] });
+    const states = zones.flatMap(({ hosts }) => hosts).flatMap(({ services }) => services.map(({ state }) => state));
+    expect([problems, states.length, new Set(states)]).toEqual([[], 2001, new Set(["leader", "active", "serving"])]);
+});
+
+test("restarts are counted among the latest tasks", async () => {
+    expect((await readRestarts(servers))?.get("/web")?.count).toBe(1);
+    expect(master.requests.at(-1)).toBe("/tasks?framework_id=F&limit=5000");
+});
+
+describe("the tasks of a host", () => {
+    const expected = { tasks: [{ id, host: "w7", health: "unhealthy" }], warnings: [] };
+
+    test("come from its agent", async () => {
+        expect(await readTaskList(servers, { name: "w7" })).toMatchObject(expected);
+        expect(master.requests).toEqual([]);
+    });
+
+    test("come from the master if the agent does not list them", async () => {
+        agent.answers = { GET_STATE: {} };
+        expect(await readTaskList(servers, { name: "w7" })).toMatchObject(expected);
+    });
+
+    test("are not shown in place of an app with the same name", async () => {
+        await expect(readTaskList(servers, { name: "w8" })).rejects.toThrow("can be app /w8, host w8");
+    });
+});
+
+test("failed health checks are explained without the list of all tasks", async () => {
+    const answer = makeAnswer({ kind: "app", name: "/web", state: "wrong", summary: "", reasons: [] });
+    const failure = "HTTP health check failed: status 500";
+    expect((await addCheckFailures(servers, answer, 0)).reasons).toMatchObject([{ evidence: [failure] }]);
+    const masters = { masters: plan.masters.endpoints, operator: { principal: "operator", secret: "s" } };
+    expect(await explainChecks(masters, "/web", 60, () => Promise.resolve(["S7", "gone"]))).toContain(failure);
+    expect(master.requests).not.toContain("GET_STATE");
+});
+
+test.each([
+    ["a sample, the master and a new host", "1.11.0", 52],
+    ["all hosts once after an upgrade", "1.12.0", 1001],
+])("a backup of programs asks %s", async (_, version, most) => {
+    const release = { name: "mesos", package: "mesos", system: "debian-12" };
+    const answer = Buffer.from(JSON.stringify([{ ...release, version, isInstalled: true }]));
+    jest.mocked(runPython).mockClear().mockResolvedValue(answer);
+    const context = { site: { plan, site: {} }, progress: { log: jest.fn() } } as unknown as RescueContext;
+    const found = await surveyChanges(context, [
+        { ...release, version: "1.11.0", hosts: names.slice(1) } as KeptProgram,
+    ]);
+    const known = found.filter(({ state }) => state !== undefined).map(({ host }) => host);
+    expect(known).toEqual(expect.arrayContaining(["m1", "w0"]));
+    expect([most - 1, most]).toContain(known.length);
+    expect(runPython).toHaveBeenCalledTimes(known.length);
+});
+
+describe("a sweep", () => {
+    const numbers = [...Array(3 * 10 * SAMPLE_SIZE).keys()];
+    const sweep = (isUp: (host: number) => boolean | Promise<boolean>) =>
+        sweepHosts("agents", numbers, async (host) => isUp(host), Boolean);
+
+    test("ends early when nothing is reached, but not when two of three zones are down", async () => {
+        expect((await sweep(() => false)).size).toBe(SAMPLE_SIZE);
+        expect((await sweep((host) => host % 3 === 1)).size).toBe(numbers.length);
+    });
+
+    test("shows its progress on a terminal, and leaves no trace", async () => {
+        jest.useFakeTimers();
+        const write = jest.fn();
+        const late = new Promise<boolean>((resolve) => setTimeout(resolve, 1500, true));
+        const done = withProgressLine(() => sweep((host) => host > 0 || late), { isTTY: true, columns: 80, write });
+        await jest.advanceTimersByTimeAsync(1500);
+        jest.useRealTimers();
+        await done;
+        expect(write.mock.calls).toEqual([["\r\u001b[Kreading the site: 1919 of 1920 agents"], ["\r\u001b[K"]]);
+    });
+});
