@@ -1,4 +1,5 @@
 /** Describes how far a deployment has come, and why it takes so long. */
+import { objectsIn } from "../../common/json";
 import type { MarathonClient } from "./client";
 import type { AppStatus } from "./status";
 
@@ -33,6 +34,16 @@ const describeStandstill = (running: number, old: number): string =>
         ? "Marathon has not started a new instance: `upgradeStrategy` may leave no room for one"
         : "no instance has failed or waits for an agent";
 
+/** Marathon 1.11 can apply the answer of a reconciliation after a newer update. It does not check the health of such a task. */
+function describeSetBack({ definition }: AppStatus): string[] {
+    const isSetBack = objectsIn(definition["tasks"]).some(
+        ({ state, startedAt }) => state === "TASK_STARTING" && typeof startedAt === "string",
+    );
+    return isSetBack
+        ? ["Marathon lists a running task as starting until its next reconciliation, so run up again"]
+        : [];
+}
+
 function describeFailure(failure: AppStatus["lastFailure"]): string[] {
     if (failure === undefined) return [];
     const { state, host, message } = failure;
@@ -65,7 +76,7 @@ export async function explainDelay(
         const causes = queue.reasons.join(", ") || "Mesos has made no offer yet";
         reasons.push(`${queue.waiting} wait for an agent: ${causes}`);
     }
-    reasons.push(...describeFailure(lastFailure));
+    reasons.push(...describeSetBack(status), ...describeFailure(lastFailure));
     if (reasons.length === 0) reasons.push(describeStandstill(running, old));
     if (old > 0) reasons.push(describeOld(old));
     const subject = `${old > 0 ? "new " : ""}instance${instances === 1 ? " is" : "s are"}`;

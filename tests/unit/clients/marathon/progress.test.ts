@@ -83,6 +83,11 @@ test.each<[string, JsonObject, string]>([
         "2 of 3 instances are healthy after 60 s; no instance has failed or waits for an agent",
     ],
     [
+        "a task that a reconciliation has set back",
+        { tasks: [{ state: "TASK_STARTING", version: NEW, startedAt: NEW }], tasksRunning: 0, instances: 1 },
+        "0 of 1 instance is healthy after 60 s; Marathon lists a running task as starting until its next reconciliation, so run up again",
+    ],
+    [
         "one instance",
         { tasks: [task(NEW, false, refused)], tasksRunning: 1, tasksHealthy: 0, instances: 1 },
         `0 of 1 instance is healthy after 60 s; 1 runs, but fails its health check: ${refused}`,
