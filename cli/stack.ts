@@ -13,7 +13,8 @@ import { PROJECT_DIR } from "../common/project";
 import { formatIssues, planSite, type PlanResult, type SitePlan } from "../site";
 import type { SiteRecord } from "../site/deployed/record";
 import type { ReadResources } from "../site/deployed/state";
-import { type LoadedStack, loadStack } from "../site/load";
+import { mergeHostFiles } from "../site/hostFiles/merge";
+import { expandHome, type LoadedStack, loadStack } from "../site/load";
 import type { SiteConfig } from "../site/schema";
 import { UsageError } from "./commandLine";
 import "../workloads";
@@ -83,8 +84,12 @@ export function planStackFile(
     return { stack, result: "issues" in result ? { issues: stack.locate(result.issues, file) } : result };
 }
 
-export const planLocation = ({ file, recorded }: StackLocation, readResources?: ReadResources): PlanResult =>
-    recorded === undefined ? planStackFile(file, readResources).result : planSite(recorded.config, readResources);
+export function planLocation({ file, folder, recorded }: StackLocation, readResources?: ReadResources): PlanResult {
+    if (recorded === undefined) return planStackFile(file, readResources).result;
+    const { config, issues, locate } = mergeHostFiles(recorded.config, folder);
+    const result = issues.length > 0 ? { issues } : planSite(expandHome(config), readResources);
+    return "issues" in result ? { issues: locate(result.issues) } : result;
+}
 
 /**
  * @param readResources the state, for the defaults that a deployed site keeps. @default - those of a new site

@@ -11,6 +11,8 @@ import { readSourceText } from "../common/source/sourceFile";
 import { normalizeText } from "../common/source/text";
 import { findStackPlaceholders } from "./checks/placeholders";
 import { formatPath, parsePath } from "./fieldPath";
+import { mergeHostFiles } from "./hostFiles/merge";
+import { checkConfigSize } from "./stackFile/configSize";
 import { EngineReader, type Respelling } from "./stackFile/engineReader";
 import { toIssue } from "./stackFile/faults";
 import { checkRespelling } from "./stackFile/respellings";
@@ -45,11 +47,15 @@ export function expandHome(config: unknown, home = homedir()): unknown {
 }
 
 export interface LoadedStack {
-    /** The value of the site's key; undefined if there are issues. */
+    /** The value of the site's key, with the hosts of `hostFiles` if they can be read; undefined if the stack file cannot. */
     readonly config: unknown;
     readonly issues: readonly Issue[];
     /** About values that the engine reads in another way than they were probably meant. */
     readonly warnings: readonly Issue[];
+    /** Why Pulumi cannot run the stack's program. Verbs that only read the site still work. */
+    readonly sizeError?: Issue;
+    /** The texts of the files from which hosts were read, by path. */
+    readonly hostFiles: ReadonlyMap<string, string>;
     readonly values: StackValues;
     /**
      * Adds file and line to the issues of the site.
@@ -149,8 +155,9 @@ function listWarnings({ respellings, slips, ignoredLine: line }: EngineReader, k
  * Reads the text of a stack file as the engine does.
  * @param home replaces `~`
  * @param project name of the Pulumi project
+ * @param root the folder to which the paths of `hostFiles` refer
  */
-export function parseStack(text: string, home = homedir(), project = PACKAGE): LoadedStack {
+export function parseStack(text: string, home = homedir(), project = PACKAGE, root = "."): LoadedStack {
     const reader = new EngineReader(normalizeText(text));
     const config = asObject(asObject(reader.readFile())["config"]);
     const keyOfSite = listConfigKeys("site", project).find((key) => Object.hasOwn(config, key)) ?? siteKey;
@@ -158,13 +165,21 @@ export function parseStack(text: string, home = homedir(), project = PACKAGE): L
         reader.positions.find(config, [keyOfSite, ...parsePath(path)]);
     const issues =
         reader.faults.length > 0 ? reader.faults.map(toIssue) : checkKeys(reader, config, project, keyOfSite);
+    const merged = mergeHostFiles(issues.length > 0 ? undefined : config[keyOfSite], root);
+    const size = checkConfigSize(config);
     return {
-        config: issues.length > 0 ? undefined : expandHome(config[keyOfSite], home),
-        issues,
-        warnings: listWarnings(reader, keyOfSite),
+        config: expandHome(merged.config, home),
+        issues: [...issues, ...merged.issues],
+        warnings: [...listWarnings(reader, keyOfSite), ...merged.warnings, ...(size === undefined ? [] : [size.issue])],
+        sizeError: size?.isFatal === true ? size.issue : undefined,
+        hostFiles: merged.texts,
         values: readValues(project, config, reader.respellings),
         locate: (found, file) =>
-            locateIssues(found, (path) => ({ file, position: positionOf(path), key: parsePath(path).at(-1) })),
+            locateIssues(merged.locate(found), (path) => ({
+                file,
+                position: positionOf(path),
+                key: parsePath(path).at(-1),
+            })),
         findPlaceholders: () =>
             findStackPlaceholders(config).map(({ keys, ...issue }) => ({
                 ...issue,
@@ -178,5 +193,7 @@ export function parseStack(text: string, home = homedir(), project = PACKAGE): L
 export function loadStack(path: string): LoadedStack {
     const text = readSourceText(path);
     if (typeof text !== "string") return { ...parseStack(""), issues: [toIssue(text)] };
-    return parseStack(text, homedir(), findPulumiProject(dirname(resolve(path)))?.name);
+    const folder = dirname(resolve(path));
+    const project = findPulumiProject(folder);
+    return parseStack(text, homedir(), project?.name, project?.folder ?? folder);
 }

@@ -5,6 +5,7 @@ import { backupSchema } from "./schema/backup";
 import { certificatesSchema } from "./schema/certificates";
 import { discoverySchema, loadBalancerSchema } from "./schema/discovery";
 import { distributionSchema, pythonSchema, releaseArchive } from "./schema/distribution";
+import { hostFilesSchema } from "./schema/hostFiles";
 import { hostsSchema, sshSchema } from "./schema/hosts";
 import { mastersSchema } from "./schema/masters";
 import { monitoringSchema } from "./schema/monitoring";
@@ -115,6 +116,7 @@ const fieldsBeforeWorkloads = {
     secrets: secretsSchema.optional(),
     openstack: openstackSchema.optional(),
     hosts: hostsSchema,
+    hostFiles: hostFilesSchema,
     zookeeper: zookeeperSchema,
     masters: mastersSchema,
     pools: z.record(z.string(), poolSchema).default({}).describe("Agent pools by name."),

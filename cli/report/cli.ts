@@ -2,9 +2,10 @@
 import { appendFileSync, writeFileSync } from "node:fs";
 import { shortStackName } from "../../clients/pulumiProject";
 import { openSsh } from "../../clients/ssh/ssh";
+import { mergeHostFiles } from "../../site/hostFiles/merge";
 import { prepareCloudVariables } from "../cloudVariables";
 import { UsageError, warnOfUnusedOptions } from "../commandLine";
-import { locateStack } from "../stack";
+import { findProject, locateStack } from "../stack";
 import { formatNames } from "../text";
 import { readDeclaredBackups } from "./backups";
 import { findDeviations } from "./deviations";
@@ -85,7 +86,12 @@ async function commentOnFailure(stack: string, work: () => Promise<number>): Pro
 
 async function runReport(values: ReportOptions): Promise<number> {
     const settings = readSettings(values);
-    const result = await preview(values, settings);
+    const previewed = await preview(values, settings);
+    // The engine's events have the site as the stack file declares it.
+    const result = {
+        ...previewed,
+        site: mergeHostFiles(previewed.site, findProject(values.cwd)?.folder ?? ".").config,
+    };
     // A recorded preview is reported as it was then.
     const backups =
         values.events === undefined

@@ -55,12 +55,16 @@ function findRootFolder(file: string): string {
     return realpathSync(folder) === PROJECT_DIR ? PROJECT_DIR : (findPulumiProject(folder)?.folder ?? PROJECT_DIR);
 }
 
-/** @returns undefined when the file has errors, which are printed */
-function planOrPrintIssues(file: string, isJson: boolean): PrintedPlan | undefined {
+/**
+ * @param mustRun whether a configuration that is too large for Pulumi is an error
+ * @returns undefined when the file has errors, which are printed
+ */
+function planOrPrintIssues(file: string, isJson: boolean, mustRun = false): PrintedPlan | undefined {
     const root = findRootFolder(file);
     const { stack, result } = planStackFile(file, undefined, root);
-    if ("issues" in result) {
-        printIssues(file, stack, result.issues, isJson);
+    const sizeErrors = mustRun && stack.sizeError !== undefined ? [stack.sizeError] : [];
+    if ("issues" in result || sizeErrors.length > 0) {
+        printIssues(file, stack, [...("issues" in result ? result.issues : []), ...sizeErrors], isJson);
         return undefined;
     }
     const { plan, site } = result;
@@ -130,7 +134,7 @@ export function showStackFile(
     { json = false, ...options }: { readonly stack?: string; readonly cwd?: string; readonly json?: boolean },
 ): number {
     const file = findStackFile(options);
-    const plan = planOrPrintIssues(file, json);
+    const plan = planOrPrintIssues(file, json, verb === "check");
     if (plan === undefined) return 1;
     if (verb === "picture") warnOfUnusedOptions({ json }, "on a picture");
     if (verb === "picture") printText(drawSite(plan));

@@ -16,6 +16,7 @@ import { checkGivenSecrets } from "../../site/checks/givenSecrets";
 import { describeJobDeletions } from "../../site/deployed/deletedJobs";
 import type { StackState } from "../../site/deployed/state";
 import { formatPath } from "../../site/fieldPath";
+import { mergeHostFiles } from "../../site/hostFiles/merge";
 import { expandHome } from "../../site/load";
 import { fitMesosLaunchers } from "../../site/plan/launchers";
 import { zookeeperSecret } from "../../site/plan/principals";
@@ -62,18 +63,18 @@ function readDeclaration(): unknown {
 
 /** @throws {pulumi.RunError} with every error in the declaration */
 export function readSite({ declaration, secrets, state, locate: locateInProgram }: SiteSource): PlannedSite {
-    const result = planSite(
-        expandHome(declaration ?? readDeclaration(), homedir()),
-        state.resources,
-        pulumi.getRootDirectory(),
-    );
+    const root = pulumi.getRootDirectory();
+    const merged = mergeHostFiles(declaration ?? readDeclaration(), root);
     const inFile = declaration === undefined ? readStackSource() : undefined;
     const source = inFile?.stack.config === undefined ? undefined : inFile;
-    const locate = locateInProgram ?? ((issues) => source?.stack.locate(issues, source.file) ?? issues);
+    const locate = (issues: readonly Issue[]): readonly Issue[] =>
+        locateInProgram?.(merged.locate(issues)) ?? source?.stack.locate(issues, source.file) ?? merged.locate(issues);
+    if (merged.issues.length > 0) throw makeError(locate(merged.issues));
+    const result = planSite(expandHome(merged.config, homedir()), state.resources, root);
     if ("issues" in result) throw makeError(locate(result.issues));
     const secretIssues = checkGivenSecrets(result.plan.secrets, secrets.text);
     if (secretIssues.length > 0) throw makeError(secretIssues);
-    logWarnings(locate([...(source?.stack.warnings ?? []), ...result.plan.warnings]));
+    logWarnings(locate([...(source?.stack.warnings ?? merged.warnings), ...result.plan.warnings]));
     const plan = fitMesosLaunchers(result.plan, secrets.text(zookeeperSecret));
     return { site: result.site, plan, source, secrets, state, locate };
 }

@@ -153,10 +153,15 @@ function assignDistributions(site: SiteConfig, hosts: Map<string, Host>): void {
             hosts.set(host.name, { ...host, distribution: host.distribution ?? distribution });
 }
 
-/** One registered name for each entry of `hosts` with agents: the others of a range are resolved alike. */
+const MAX_SAMPLED_NAMES = 100;
+
+/** One registered name for each entry of `hosts` with agents: the others of a range are resolved alike. Of many entries, one for each domain. */
 export function sampleAgentNames(site: SiteConfig, hosts: ReadonlyMap<string, Host>): string[] {
     const agents = Object.values(site.pools).flatMap((pool) => resolveHosts(pool.hosts, hosts));
-    return [...new Map(agents.reverse().map(({ path, hostname }) => [path, hostname])).values()].sort();
+    const names = [...new Map(agents.reverse().map(({ path, hostname }) => [path, hostname])).values()].sort();
+    if (names.length <= MAX_SAMPLED_NAMES) return names;
+    const byDomain = new Map(names.reverse().map((name) => [name.replace(/^[^.]*|\d+/g, ""), name]));
+    return [...byDomain.values()].sort();
 }
 
 function checkRanges(range: string, { address, protect, offline }: HostConfigEntry, path: string): Issue[] {

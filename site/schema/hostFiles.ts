@@ -1,0 +1,49 @@
+/** `hostFiles`: hosts that are listed outside the stack file. */
+import * as z from "zod";
+import { nonEmptyText } from "./values";
+
+const variable = (field: string, otherwise = "none") =>
+    nonEmptyText(`Variable with a host's \`${field}\`. Default: ${otherwise}.`).optional();
+
+const hostFileSchema = z
+    .discriminatedUnion("kind", [
+        z.strictObject({
+            kind: z.literal("hosts").describe("A YAML or JSON file with the same entries as `hosts`."),
+            path: nonEmptyText("The file, relative to the project's folder."),
+            group: nonEmptyText('A name for all its hosts: `"@NAME"` in a list of hosts. Default: none.').optional(),
+        }),
+        z.strictObject({
+            kind: z
+                .literal("ansible")
+                .describe(
+                    'An Ansible inventory of machines that already exist. Its groups are `"@NAME"` in a list of hosts.',
+                ),
+            path: nonEmptyText("The file, relative to the project's folder."),
+            groups: z
+                .array(z.string().min(1))
+                .min(1)
+                .optional()
+                .describe("Only the hosts of these groups belong to the site. Default: all."),
+            variables: z
+                .strictObject({
+                    address: variable("address", "`ansible_host`, or else the host's name"),
+                    zone: variable("zone"),
+                    region: variable("region"),
+                    hostname: variable("hostname"),
+                    protect: variable("protect"),
+                    offline: variable("offline"),
+                })
+                .optional()
+                .describe("Which variables of the inventory hold the fields of a host."),
+        }),
+    ])
+    .describe("A file of hosts.");
+
+export const hostFilesSchema = z
+    .array(hostFileSchema)
+    .optional()
+    .describe(
+        "Files with further hosts. Pulumi's limit of 128 KiB for the configuration does not apply to them. Default: none.",
+    );
+
+export type HostFile = z.output<typeof hostFileSchema>;
