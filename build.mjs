@@ -85,6 +85,7 @@ export const bundles = {
     "bin/verbs/exec.js": { entry: "cli/exec/command.ts", ...lean },
     "bin/verbs/export.js": { entry: "cli/export/cli.ts", ...lean },
     "bin/verbs/init.js": { entry: "cli/init/cli.ts", ...lean },
+    "bin/verbs/lock.js": { entry: "cli/lock/command.ts", ...lean },
     "bin/verbs/logs.js": { entry: "cli/logs/command.ts", ...lean },
     "bin/verbs/pin.js": { entry: "cli/pin/command.ts", ...lean },
     "bin/verbs/pulumiProject.js": { entry: "clients/pulumiProject.ts", ...lean },

@@ -13,7 +13,7 @@ import { locateStack, type RecordedSite, type StackLocation } from "./stack";
 const declaresSite = (file: string): boolean =>
     existsSync(file) && !loadStack(file).issues.some(({ code }) => code === "SITE_MISSING");
 
-async function readRecordedSites({ stack, folder }: StackLocation): Promise<RecordedSite[]> {
+export async function readRecordedSites({ stack, folder }: StackLocation): Promise<RecordedSite[]> {
     // A mistyped stack must not start the engine.
     if (runsPackageProgram(folder)) return [];
     const state = new PulumiStack(folder, stack).readOnly();

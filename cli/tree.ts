@@ -9,6 +9,7 @@ import { execVerb } from "./exec/verb";
 import { exportVerb } from "./export/verb";
 import { initVerb } from "./init/verb";
 import { labVerb } from "./lab/verb";
+import { unlockVerb } from "./lock/verb";
 import { logsVerb } from "./logs/verb";
 import { packagesVerb } from "./packages";
 import { pinVerb } from "./pin/verb";
@@ -67,6 +68,7 @@ export function createTree(): Verb {
             backupVerb(),
             restoreVerb(),
             adoptVerb(),
+            unlockVerb(),
             exportVerb(),
         ],
         "Pulumi's own commands": pulumiVerbs(),

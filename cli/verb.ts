@@ -9,6 +9,7 @@ import {
 } from "@commander-js/extra-typings";
 import { suggestName } from "../common/nearest";
 import { isUsageError, setColors, warnOfUnusedOptions } from "./commandLine";
+import type { FindChange } from "./lock/change";
 
 export type ExitStatuses = Readonly<Record<number, string>>;
 
@@ -19,6 +20,8 @@ export interface VerbDetails {
     readonly description?: string;
     /** What each status means. 2 is wrong usage, unless it is given here. */
     readonly exitStatuses: ExitStatuses;
+    /** A command line for which this finds a change runs under the site's lock. Required for a verb on a stack. @default false */
+    readonly changesSite?: FindChange | false;
     /** The status when the action throws anything but a usage error. @default 3 */
     readonly errorStatus?: number;
     /** Flags that released versions accepted, as for `option`. They have no effect but a warning, and the help omits them. */
@@ -71,6 +74,11 @@ export class Verb extends Command {
     /** The words that call this verb, from `pulumi-mesos` on. */
     public get path(): readonly string[] {
         return [...(this.parent instanceof Verb ? this.parent.path : []), this.name()];
+    }
+
+    /** Whether some command line of this verb takes the site's lock. */
+    public get canChangeSite(): boolean {
+        return Boolean(this.details.changesSite);
     }
 
     public findSubverb(name: string | undefined): Verb | undefined {
@@ -168,13 +176,21 @@ export class Verb extends Command {
             try {
                 if (hasColors) setColors(this.getOptionValue("color"));
                 this.warnOfIgnored();
-                await run.apply(this, args);
+                await this.runUnderLock(async () => run.apply(this, args));
             } catch (error) {
                 if (isUsageError(error)) this.error(error.message);
                 process.stderr.write(`error: ${(error as Error).message.replace(homedir(), "~")}\n`);
                 process.exitCode = this.details.errorStatus ?? 3;
             }
         });
+    }
+
+    private async runUnderLock(action: () => Promise<void>): Promise<void> {
+        const { changesSite } = this.details;
+        const change = changesSite && changesSite(this.opts(), this.args);
+        if (!change) return action();
+        const { runLocked } = await import("./lock/command");
+        await runLocked(this.path.slice(1).join(" "), change, action);
     }
 
     private warnOfIgnored(): void {
@@ -192,8 +208,13 @@ export class Verb extends Command {
 /** A verb whose action gets all arguments as they are, also `--`, `--help` and unknown options. */
 export class PassingVerb extends Verb {
     /** @param summary "" for a verb that completion does not offer */
-    public constructor(name: string, summary: string, run: (args: readonly string[]) => Promise<void>) {
-        super(name, { summary, exitStatuses: {} });
+    public constructor(
+        name: string,
+        summary: string,
+        run: (args: readonly string[]) => Promise<void>,
+        changesSite?: FindChange,
+    ) {
+        super(name, { summary, exitStatuses: {}, changesSite });
         this.allowExcessArguments().action(() => run(this.args));
     }
 
@@ -211,7 +232,7 @@ export const stackOption = () =>
 export const cwdOption = () => new Option("-C, --cwd <DIR>", "a folder of the project; default: the current one");
 
 /** A verb that works on a stack. */
-export const stackVerb = (name: string, details: VerbDetails) =>
+export const stackVerb = (name: string, details: VerbDetails & Required<Pick<VerbDetails, "changesSite">>) =>
     new Verb(name, details).addOption(stackOption()).addOption(cwdOption());
 
 /** The parser of an option that can be repeated. */

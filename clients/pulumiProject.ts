@@ -117,3 +117,7 @@ export function findSelectedStack({ name, file }: PulumiProject, env = process.e
     // With different stacks on different backends, only Pulumi knows which one is meant.
     return all.size === 1 ? [...all][0] : undefined;
 }
+
+/** Pulumi writes one of these into the file of a stack that it encrypts itself, when it creates the stack. */
+export const hasOwnKey = (stackFileText: string): boolean =>
+    /^(encryptionsalt|secretsprovider|encryptedkey):/m.test(stackFileText);

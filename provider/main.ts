@@ -8,6 +8,7 @@ import { rootClient } from "../clients/zookeeper/root";
 import { checkCloud, serverFault } from "./functions/checkCloud";
 import { checkVolumes } from "./functions/checkVolumes";
 import { clearLeftovers } from "./functions/clearLeftovers";
+import { createPluginLock, lockChanges } from "./lock/lockedTypes";
 import { certificateType } from "./resources/certificate";
 import { certificateAuthorityType } from "./resources/certificateAuthority";
 import { cloudProjectType } from "./resources/cloudProject";
@@ -46,18 +47,21 @@ async function startPlugin(): Promise<void> {
     const dependencies = hostDependencies(clients);
     const server = new ProviderServer({
         version: PULUMI_MESOS_VERSION,
-        types: {
-            HostConfig: hostConfigType(dependencies),
-            Certificate: certificateType(),
-            CertificateAuthority: certificateAuthorityType(),
-            GeneratedSecret: generatedSecretType(sessionSsh),
-            Lookup: lookupType(openSession),
-            CloudProject: cloudProjectType(openSession),
-            Machine: machineType({ ssh: sessionSsh, openstack: openSession }),
-            ZooKeeperOwner: zookeeperOwnerType(zookeeperClient),
-            ZooKeeperRoot: zookeeperRootType(rootClient),
-            ...createServiceTypes(connections),
-        },
+        types: lockChanges(
+            createPluginLock(() => dependencies.stop()),
+            {
+                HostConfig: hostConfigType(dependencies),
+                Certificate: certificateType(),
+                CertificateAuthority: certificateAuthorityType(),
+                GeneratedSecret: generatedSecretType(sessionSsh),
+                Lookup: lookupType(openSession),
+                CloudProject: cloudProjectType(openSession),
+                Machine: machineType({ ssh: sessionSsh, openstack: openSession }),
+                ZooKeeperOwner: zookeeperOwnerType(zookeeperClient),
+                ZooKeeperRoot: zookeeperRootType(rootClient),
+                ...createServiceTypes(connections),
+            },
+        ),
         functions: {
             checkCloud: checkCloud(openSession),
             checkVolumes: checkVolumes(liveVolumeSources),

@@ -14,6 +14,7 @@ const suites = [
     "unit/provider/hostImage",
     "unit/provider/hostLibrary",
     "unit/provider/schedulerDriver",
+    "unit/provider/siteLock",
 ];
 
 module.exports = {

@@ -24,10 +24,10 @@ def progress_path() -> str:
     return "%s/reboot.json" % STATE
 
 
-def read_phase(run_id: str) -> Optional[str]:
+def read_progress(run_id: str) -> Optional[Json]:
     """None before the run has begun."""
-    record = json.loads(read_bytes(progress_path()) or b"{}")
-    return record["phase"] if record.get("run") == run_id and time.time() - record["time"] < RESUME_SEC else None
+    record: Json = json.loads(read_bytes(progress_path()) or b"{}")
+    return record if record.get("run") == run_id and time.time() - record["time"] < RESUME_SEC else None
 
 
 def write_phase(run_id: str, phase: str) -> None:

@@ -1,5 +1,6 @@
 /** The rounds of the autoscaler: read, decide, and make at most one change. */
 import { firstLine } from "../../common/errors";
+import { SiteLocked } from "../../provider/lock/siteLock";
 import type { SitePlan } from "../../site";
 import { type ElasticPool, findRecordedHosts, listElasticPools } from "../../site/plan/elastic";
 import type { PoolCloud } from "./cloud";
@@ -14,6 +15,8 @@ export interface AutoscalerParts {
     readonly readCloud: (plan: SitePlan, pool: ElasticPool) => Promise<PoolCloud>;
     readonly engine: Pick<ResizeEngine, "readState" | "clearPendingCreates" | "apply">;
     readonly updateCheckout: () => Promise<void>;
+    /** @throws {SiteLocked} when another command has the site's lock */
+    readonly holdLock: (work: () => Promise<void>) => Promise<void>;
     readonly journal: Journal;
     readonly saveJournal: () => void;
     readonly log: (line: string) => void;
@@ -115,7 +118,7 @@ export class Autoscaler {
             const change = journal.running ?? due;
             // An interrupted change comes first, but repeated attempts also keep the cooldown.
             if (change !== undefined && now() >= changedAt(change) + this.cooldownMs(change))
-                await this.change(change, await this.readSnapshot());
+                await this.changeUnderLock(change, await this.readSnapshot());
             saveJournal();
         } catch (error) {
             // Credentials may have been renewed, and agents may have been busy unseen.
@@ -128,6 +131,21 @@ export class Autoscaler {
 
     private cooldownMs({ pool }: PoolChange): number {
         return (this.status.pools.find(({ name }) => name === pool)?.cooldownSec ?? 0) * 1000;
+    }
+
+    private async changeUnderLock(change: PoolChange, snapshot: Snapshot): Promise<void> {
+        const { holdLock, journal, now } = this.parts;
+        const { pool } = change;
+        try {
+            await holdLock(() => this.change(change, snapshot));
+        } catch (error) {
+            if (!(error instanceof SiteLocked)) throw error;
+            const { verb, user } = error.holder;
+            this.failures.set(pool, `pool ${pool}: ${describeResize(change)} waits for "${verb}" of ${user}`);
+            // That command may change the pool.
+            this.snapshot = undefined;
+            journal.changedAt[pool] = now();
+        }
     }
 
     private async change(change: PoolChange, { plan, observer }: Snapshot): Promise<void> {

@@ -4,8 +4,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { findStateFolder } from "../../clients/pulumiProject";
 import { startHttpServer } from "../../programs/service/httpServer";
 import { answerStatus } from "../../programs/service/statusServer";
+import { createHolder } from "../../provider/lock/holder";
 import { prepareCloudVariables } from "../cloudVariables";
 import { UsageError } from "../commandLine";
+import { holdLock } from "../lock/hold";
+import { findLockHosts } from "../lock/hosts";
 import { locateStack, planStack, type StackLocation } from "../stack";
 import { Autoscaler } from "./autoscaler";
 import { updateCheckout } from "./checkout";
@@ -33,6 +36,8 @@ function createAutoscaler(location: StackLocation, bundle?: string): Autoscaler 
         readCloud: (plan, pool) => PoolCloud.read(plan, pool),
         engine: new ResizeEngine(location, log),
         updateCheckout: () => updateCheckout(location, log, bundle),
+        holdLock: async (work) =>
+            holdLock(await findLockHosts(location, log), createHolder("autoscale", true), work, 0),
         journal,
         saveJournal: () => writeJournal(file, journal),
         log,

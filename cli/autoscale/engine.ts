@@ -7,6 +7,7 @@ import { PROJECT_DIR } from "../../common/project";
 import { nameOf } from "../../provider/urn";
 import type { SitePlan } from "../../site";
 import { type Resize, RESIZE_VARIABLE } from "../../site/plan/elastic";
+import { RESIZE_MESSAGE } from "../engine/lastDeployment";
 import { readRecordedPreview } from "../report/runPreview";
 import type { StackLocation } from "../stack";
 import { belongsToHosts, findForbiddenSteps, listTargets } from "./guard";
@@ -152,7 +153,10 @@ export class ResizeEngine {
             const forbidden = findForbiddenSteps(readRecordedPreview(events).steps, plan, resize);
             if (forbidden.length > 0) throw new Error(`the plan is refused: ${forbidden.join("; ")}`);
             if (!(await confirm())) return false;
-            await this.runLocking(["up", ...UNATTENDED, "--suppress-progress", "--plan", saved, ...targets], resize);
+            await this.runLocking(
+                ["up", ...UNATTENDED, "--suppress-progress", "--message", RESIZE_MESSAGE, "--plan", saved, ...targets],
+                resize,
+            );
             return true;
         } finally {
             rmSync(folder, { recursive: true, force: true });

@@ -5,6 +5,8 @@ const declareAutoscale = () =>
         summary: "show what waits, and how elastic pools would change",
         description:
             "Shows the work that waits, and what the autoscaler would do with each elastic pool. Changes nothing without --serve.",
+        // The service takes the lock for each resize.
+        changesSite: false,
         exitStatuses: {
             0: "success",
             1: "there are problems",

@@ -6,6 +6,8 @@ const declareBuild = () =>
         description: `Runs a declared release build now, and follows it to the end. Ctrl-C stops the build. If Metronome asks for a password, set METRONOME_PASSWORD.
 
 A build that differs from the declared one is called RELEASE.now.BUILDER. It publishes its packages, but is not the release's latest.`,
+        // It only starts work, as the site's schedules do at any time.
+        changesSite: false,
         exitStatuses: {
             0: "the build is published, or with --no-wait has started",
             1: "it is not published; the output says why",

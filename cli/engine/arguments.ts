@@ -16,6 +16,8 @@ export const WRITING_COMMANDS: readonly string[] = ["up", "update", "destroy", "
 export const PREVIEW_COMMANDS: readonly string[] = ["preview", "pre"];
 /** Subcommands that start plugins for a stack. */
 export const DEPLOYING_COMMANDS: readonly string[] = [...WRITING_COMMANDS, ...PREVIEW_COMMANDS, "import", "watch"];
+/** The names of `pulumi stack rm`. */
+export const STACK_REMOVALS: readonly string[] = ["rm", "remove", "delete"];
 
 /** Short options without a value may share their dash with the next one, as in `-ys prod`. */
 const STACK = /^(?:--stack(?:=|$)|-[defjryQ]*s=?)(.*)/;
@@ -47,3 +49,11 @@ export function readArguments(args: readonly string[]): EngineArguments {
     const [command = "", ...others] = [...words, ...operands.slice(1)];
     return { command, words: others, options, stack, cwd };
 }
+
+/** Whether an option without a value is switched on. @param letter its short form */
+export const hasFlag = ({ options }: EngineArguments, name: string, letter?: string): boolean =>
+    options.some(
+        (option) =>
+            [name, `${name}=true`].includes(option) ||
+            (letter !== undefined && new RegExp(`^-[defjryQ]*${letter}`).test(option)),
+    );

@@ -6,7 +6,7 @@ import { spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { findPulumiProject, findSelectedStack, shortStackName } from "../../clients/pulumiProject";
+import { findPulumiProject, findSelectedStack, hasOwnKey, shortStackName } from "../../clients/pulumiProject";
 import { UserError } from "../../common/errors";
 import { PROJECT_DIR } from "../../common/project";
 import { prepareCloudVariables } from "../cloudVariables";
@@ -15,15 +15,14 @@ import { importSteps } from "../importModule";
 import { locateStack, type StackLocation } from "../stack";
 import { PREVIEW_COMMANDS, readArguments, splitAtDashes } from "./arguments";
 import { runPulumi } from "./run";
+import { runWithSafeguards } from "./safeguards";
 
 const ENGINE = join(PROJECT_DIR, "toolchain", "pulumi.mjs");
 /** For these, a stack that was never created is created first. */
 const CREATING_COMMANDS = ["preview", "pre", "up", "update", "refresh", "import", "config"];
 const STACK_COMMANDS = [...CREATING_COMMANDS, "destroy", "logs", "watch"];
 
-/** Pulumi writes one of these into the file of a stack that it encrypts itself, when it creates the stack. */
-const wasCreated = (file: string): boolean =>
-    /^(encryptionsalt|secretsprovider|encryptedkey):/m.test(readFileSync(file, "utf8"));
+const wasCreated = (file: string): boolean => hasOwnKey(readFileSync(file, "utf8"));
 
 /** @returns undefined when Pulumi has to find the stack itself, or to say why it cannot */
 function tryLocateStack(options: { readonly stack?: string; readonly cwd?: string }): StackLocation | undefined {
@@ -80,7 +79,7 @@ async function prepareArguments([command = "", ...rest]: readonly string[]): Pro
 export async function runPulumiVerb(args: readonly string[]): Promise<void> {
     try {
         const prepared = await prepareArguments(args);
-        await (await importSteps()).main(() => runPulumi(prepared));
+        await (await importSteps()).main(() => runPulumi(prepared, { runOnStack: runWithSafeguards }));
     } catch (error) {
         process.stderr.write(`error: ${(error as Error).message}\n`);
         process.exitCode = error instanceof DestroyRefused ? 1 : 3;

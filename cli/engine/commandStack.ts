@@ -11,7 +11,7 @@ import {
 } from "../../clients/pulumiProject";
 import { firstLine } from "../../common/errors";
 import { runsPackageProgram } from "../packageProgram";
-import { DEPLOYING_COMMANDS, type EngineArguments, readArguments } from "./arguments";
+import { DEPLOYING_COMMANDS, type EngineArguments, readArguments, STACK_REMOVALS } from "./arguments";
 import { type CommandStack, findStateFile, type QueryEngine, readRecord } from "./backends";
 
 /**
@@ -39,7 +39,7 @@ const NO_ACQUISITION = "PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION";
 /** Subcommands of `pulumi stack` that need no existing stack. */
 const STACKLESS = ["init", "new", "ls", "list", "unselect", "migrate"];
 /** Subcommands of `pulumi stack` that name the stack without an option. */
-const NAMING = ["init", "select", "rm"];
+const NAMING = ["init", "select", ...STACK_REMOVALS];
 /** The plugins of Pulumi's that a site may need, with what calls for them in a stack file. */
 const PLUGINS = { openstack: /\bopenstack\b/, command: /\bsetup\b/ };
 

@@ -10,6 +10,7 @@ import { checkpointEnv, previewEnv } from "./checkpoints";
 import { type FindBackend, findCommandProject, findNeededPlugins, findStack, offerPlugins } from "./commandStack";
 import { pruneHistory } from "./history";
 import { clearKilledRuns } from "./killedRuns";
+import { forwardSignals } from "./signals";
 import { explainSize, explainSyntax } from "./stackFileFaults";
 
 export { checkpointEnv, clearKilledRuns, previewEnv };
@@ -28,6 +29,22 @@ export interface PrepareOptions {
     readonly cwd?: string;
     /** Names of the plugins to prepare. @default - all */
     readonly needed?: readonly string[];
+}
+
+/** The engine, ready for a command on a stack. */
+export interface StackRun {
+    readonly stack: CommandStack;
+    /** Runs another command on the same stack. */
+    readonly query: QueryEngine;
+    /** Runs the command with this process's terminal. @returns its exit status */
+    readonly run: (args: readonly string[]) => Promise<number>;
+}
+
+interface RunOptions {
+    readonly prepared?: PreparedEngine;
+    readonly cwd?: string;
+    /** Runs the command, if its stack is known. @default - it runs as it is */
+    readonly runOnStack?: (args: readonly string[], engine: StackRun) => Promise<number>;
 }
 
 interface EngineModule {
@@ -90,18 +107,12 @@ export async function chooseBackend(
     return { env: { ...env, ...chosen, PATH: env["PATH"] }, stack: { ...stack, backend: choice.backend } };
 }
 
-const FORWARDED_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
-
 function runInForeground({ pulumi, env }: PreparedEngine, args: readonly string[], cwd?: string): Promise<number> {
     const child = spawn(pulumi, args, { stdio: "inherit", cwd, env });
-    const forward = (signal: NodeJS.Signals): void => {
-        // A terminal's Ctrl-C reaches the engine directly; a second one would mean "at once".
-        if (signal !== "SIGINT" || !process.stdin.isTTY) child.kill(signal);
-    };
-    for (const name of FORWARDED_SIGNALS) process.on(name, forward);
+    const stopForwarding = forwardSignals(child);
     return new Promise((resolve, reject) => {
         child.on("error", reject).on("close", (code, signal) => {
-            for (const name of FORWARDED_SIGNALS) process.off(name, forward);
+            stopForwarding();
             if (signal !== null) process.kill(process.pid, signal);
             resolve(code ?? 1);
         });
@@ -115,7 +126,7 @@ function runInForeground({ pulumi, env }: PreparedEngine, args: readonly string[
  */
 export async function runPulumi(
     args: readonly string[],
-    { prepared, cwd }: { readonly prepared?: PreparedEngine; readonly cwd?: string } = {},
+    { prepared, cwd, runOnStack }: RunOptions = {},
 ): Promise<number> {
     const engine = prepared ?? (await preparePulumi({ args, cwd, needed: [] }));
     const { env, stack } = await chooseBackend(args, { ...engine, cwd });
@@ -125,7 +136,11 @@ export async function runPulumi(
     await ensurePlugins(plugins);
     if (isDeployment) await offerPlugins(stack, plugins, { env: process.env, prepare: ensurePlugins, say });
     const commandEnv = { ...env, ...previewEnv(args), ...checkpointEnv(args, cwd) };
-    const code = await runInForeground({ ...engine, env: commandEnv }, args, cwd);
+    const run: StackRun["run"] = (all) => runInForeground({ ...engine, env: commandEnv }, all, cwd);
+    const named = readArguments(args).stack;
+    const selection = ["-C", stack?.folder ?? ".", "--non-interactive", ...(named === undefined ? [] : ["-s", named])];
+    const query: QueryEngine = (words, timeoutMs) => queryOf({ ...engine, env })([...words, ...selection], timeoutMs);
+    const code = await (stack && runOnStack ? runOnStack(args, { stack, query, run }) : run(args));
     if (code !== 0 && stack !== undefined) process.stderr.write(explainSyntax(stack.file));
     if (isDeployment && (code === 0 || findStateFile(stack.backend, stack) !== undefined)) writeRecord(stack, plugins);
     // After a failure, somebody may need any of the earlier states.

@@ -1,5 +1,7 @@
 /** Pulumi's own commands in the command tree. */
+import type { FindChange } from "../lock/change";
 import { cwdOption, PassingVerb, stackOption } from "../verb";
+import { hasFlag, readArguments, STACK_REMOVALS, WRITING_COMMANDS } from "./arguments";
 
 const SUMMARIES = {
     preview: "show the changes to a stack's resources",
@@ -38,12 +40,32 @@ const OTHERS = [
     "whoami",
 ];
 
+/** `cancel` is not among them: it frees Pulumi's own lock. */
+const CHANGING_COMMANDS = [...WRITING_COMMANDS, "import", "watch", "state", "stack"];
+const STACK_CHANGES = [...STACK_REMOVALS, "import", "rename", "change-secrets-provider"];
+
+const findChangeOf =
+    (name: string): FindChange =>
+    (_, args) => {
+        const given = readArguments([name, ...args]);
+        const [verb = "", operand] = given.words;
+        if (hasFlag(given, "--help", "h") || hasFlag(given, "--preview-only")) return undefined;
+        if (name === "stack" && !STACK_CHANGES.includes(verb)) return undefined;
+        const named = name === "stack" && STACK_REMOVALS.includes(verb) ? operand : undefined;
+        return { stack: given.stack ?? named, cwd: given.cwd };
+    };
+
 /** Pulumi reads the options. Those declared here are only for completion. */
 const pulumiVerb = (name: string, summary: string) =>
-    new PassingVerb(name, summary, async (args) => {
-        const { runPulumiVerb } = await import("./cli");
-        await runPulumiVerb([name, ...args]);
-    })
+    new PassingVerb(
+        name,
+        summary,
+        async (args) => {
+            const { runPulumiVerb } = await import("./cli");
+            await runPulumiVerb([name, ...args]);
+        },
+        CHANGING_COMMANDS.includes(name) ? findChangeOf(name) : undefined,
+    )
         .addOption(stackOption())
         .addOption(cwdOption());
 

@@ -7,6 +7,7 @@ const declareAnsible = () =>
         summary: "write an inventory, the hosts' files and a playbook",
         description:
             "Writes an inventory, the files of all hosts and a playbook that repairs them, as the last up has left them.",
+        changesSite: false,
         exitStatuses,
         errorStatus: 1,
     })

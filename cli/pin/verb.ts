@@ -5,6 +5,7 @@ const declarePin = () =>
         summary: "add the missing checksums of images, archives and package files",
         description:
             "Reads each `source` in the stack file that has no `sha256`, and writes its checksum beside it. Hosts then install exactly what the source has now. Existing checksums are not changed: remove one to pin its source again.",
+        changesSite: false,
         exitStatuses: {
             0: "every source has a checksum",
             1: "some sources could not be read; the others were pinned",

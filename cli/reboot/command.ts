@@ -17,13 +17,22 @@ import { Rebooter } from "./rebooter";
 import { type HostResult, isSuccess, RebootRun } from "./run";
 import type { RebootOptions } from "./verb";
 
-function readSettings(names: readonly string[], { all, run, ifNeeded, timeout }: RebootOptions): RebootSettings {
+function readSettings(
+    names: readonly string[],
+    { all, run, ifNeeded, timeout, afresh }: RebootOptions,
+): RebootSettings {
     if (names.length > 0 && all) throw new UsageError("give either names or --all, not both");
     if (names.length === 0 && !all) throw new UsageError("say which hosts: a pool, a host, or --all");
     if (run?.trim() === "") throw new UsageError("--run is empty: give a command, or leave the option out");
     if (!/^[1-9]\d{0,5}$/.test(timeout))
         throw new UsageError(`--timeout is "${timeout}": it must be a whole number of seconds, from 1 to 999999`);
-    return { command: run, onlyIfNeeded: ifNeeded === true, timeoutSec: Number(timeout) };
+    return {
+        targets: [...new Set(names)].sort(),
+        isAfresh: afresh === true,
+        command: run,
+        onlyIfNeeded: ifNeeded === true,
+        timeoutSec: Number(timeout),
+    };
 }
 
 /** The state has the services as they run, with the passwords for their health checks. */
@@ -44,6 +53,8 @@ function summarize(results: readonly HostResult[]): string {
     );
     if (results.some(({ result }) => result === "failed"))
         lines.push("An agent that has failed stays drained. To give up and let it take tasks again, run up --refresh.");
+    if (results.some(({ result }) => result === "done before"))
+        lines.push("This run has resumed an earlier one. To reboot its hosts again, add --afresh.");
     if (!results.every(isSuccess))
         lines.push("Run the same command again to resume: hosts that are done are left out.");
     return `\n${lines.join("\n")}\n`;
@@ -56,8 +67,10 @@ export async function runReboot(names: readonly string[], options: RebootOptions
     const hosts = options.all ? site : selectHosts(site, names);
     const progress = options.json ? process.stderr : process.stdout;
     const log = (host: string, line: string): void => void progress.write(`${host}: ${line}\n`);
-    const printResult = ({ host, result, reason }: HostResult): void =>
-        reason === undefined ? log(host, result) : void process.stderr.write(`${reason}\n`);
+    const printResult = ({ host, result, reason, at }: HostResult): void =>
+        reason === undefined
+            ? log(host, at === undefined ? result : `${result}, at ${at}`)
+            : void process.stderr.write(`${reason}\n`);
     const print = (data: object, text: string): void =>
         void process.stdout.write(options.json ? `${JSON.stringify(data, undefined, 2)}\n` : text);
     const dependencies = hostDependencies(createLiveClients(openSsh, new Connections()));

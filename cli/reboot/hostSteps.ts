@@ -8,6 +8,10 @@ import { runOnHost, toPython } from "../../provider/host/library";
 import type { DeployedHost } from "./hosts";
 
 export interface RebootSettings {
+    /** The names on the command line, sorted; none for `--all`. */
+    readonly targets: readonly string[];
+    /** Hosts that an earlier run has done are done again. */
+    readonly isAfresh: boolean;
     /** @default - none */
     readonly command?: string | undefined;
     readonly onlyIfNeeded: boolean;
@@ -18,13 +22,19 @@ export interface RebootSettings {
 /** `ran`: the command has succeeded. */
 export type Phase = "begun" | "ran" | "rebooting" | "done";
 
+export interface HostProgress {
+    readonly phase: Phase;
+    /** When the phase began, in seconds since 1970. */
+    readonly time: number;
+}
+
 /** Includes the time to wait for the package manager's lock. */
 const CALL_SEC = 400;
 /** For the connection, and for a command that must be killed. */
 const MARGIN_SEC = 60;
 
 export class HostSteps {
-    /** Runs with the same settings continue each other. */
+    /** Runs with the same targets and settings continue each other. */
     private readonly runId: string;
 
     public constructor(
@@ -32,7 +42,7 @@ export class HostSteps {
         private readonly host: DeployedHost,
         private readonly settings: RebootSettings,
     ) {
-        const identity = JSON.stringify([settings.command, settings.onlyIfNeeded]);
+        const identity = JSON.stringify([settings.targets, settings.command, settings.onlyIfNeeded]);
         this.runId = toPython(createHash("sha256").update(identity).digest("hex"));
     }
 
@@ -52,8 +62,9 @@ export class HostSteps {
     }
 
     /** @returns undefined if no earlier run with these settings has reached the host */
-    public async readPhase(): Promise<Phase | undefined> {
-        return ((await this.call(`read_phase(${this.runId})`, "preflight")) ?? undefined) as Phase | undefined;
+    public async readProgress(): Promise<HostProgress | undefined> {
+        const progress = (await this.call(`read_progress(${this.runId})`, "preflight")) as HostProgress | null;
+        return progress === null || (this.settings.isAfresh && progress.phase === "done") ? undefined : progress;
     }
 
     public async begin(): Promise<void> {
@@ -83,9 +94,8 @@ export class HostSteps {
         await this.call(`start_reboot(${this.runId})`);
     }
 
-    /** False while the host does not answer. */
     public async hasRebooted(): Promise<boolean> {
-        return (await this.call("has_rebooted()").catch(() => false)) === true;
+        return (await this.call("has_rebooted()")) === true;
     }
 
     public async recordRestarts(): Promise<void> {

@@ -59,7 +59,9 @@ export class Rebooter {
     private async checkServers(services: readonly PreparedHost[]): Promise<void> {
         for (const prepared of services.filter(({ config }) => isServer(config))) {
             const { host, config } = prepared;
-            const roles = await this.readTierRoles(config);
+            const seen = await this.readTierRoles(config);
+            // One lost answer must not make the last server pass for a dead one.
+            const roles = [...seen.values()].some(isUp) ? seen : await this.readTierRoles(config);
             const others = [...roles.keys()].filter((name) => name !== host);
             if (isUp(roles.get(host)) && others.length > 0 && !others.some((name) => isUp(roles.get(name))))
                 throw new HostError(
@@ -76,7 +78,7 @@ export class Rebooter {
         const { timeoutSec } = this.settings;
         const hasBooted = async (): Promise<true | undefined> => {
             await this.clock.sleep(BOOT_POLL_MS);
-            return (await steps.hasRebooted()) || undefined;
+            return (await steps.hasRebooted().catch(() => false)) || undefined;
         };
         const reason = `it has not come back within ${timeoutSec} s`;
         await waitFor(
@@ -106,7 +108,8 @@ export class Rebooter {
         }
         const reason = onlyIfNeeded ? await steps.findRebootReason() : "";
         if (reason === undefined) return false;
-        // The command may have taken long.
+        // The command may have taken long, and the agent may have been reactivated meanwhile.
+        for (const agent of agents) await this.dependencies.strategy(agent.config).drainAgent?.(agent);
         await this.checkServers(services);
         for (const agent of agents) await this.dependencies.strategy(agent.config).prepareChange?.(agent);
         this.log(host.name, reason === "" ? "reboots" : `reboots: ${reason}`);

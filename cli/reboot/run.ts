@@ -12,6 +12,8 @@ export interface HostResult {
     readonly result: Outcome | "done before" | "offline" | "unreachable" | "failed" | "not begun";
     /** Of `unreachable` and `failed`. */
     readonly reason?: string;
+    /** Of `done before`: when, ISO 8601. */
+    readonly at?: string;
 }
 
 const MAX_CONNECTIONS = 32;
@@ -50,13 +52,15 @@ export class RebootRun {
         const { name, services } = host;
         if (services[0].offline === true) return this.finish({ host: name, result: "offline" });
         try {
-            this.phases.set(name, await this.rebooter.stepsOf(host).readPhase());
+            const progress = await this.rebooter.stepsOf(host).readProgress();
+            this.phases.set(name, progress?.phase);
+            if (progress?.phase === "done")
+                this.finish({ host: name, result: "done before", at: new Date(progress.time * 1000).toISOString() });
         } catch (error) {
             if (!(error instanceof HostUnreachableError)) throw error;
             for (const config of services) this.dependencies.tier(config).unreachable.tolerate(config, error);
             this.finish({ host: name, result: "unreachable", reason: error.message });
         }
-        if (this.phases.get(name) === "done") this.finish({ host: name, result: "done before" });
     }
 
     private get remaining(): DeployedHost[] {

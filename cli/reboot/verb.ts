@@ -1,3 +1,4 @@
+import { changesStack } from "../lock/change";
 import { clusterOption, type OptionsOf, stackVerb } from "../verb";
 
 const declareReboot = () =>
@@ -5,6 +6,7 @@ const declareReboot = () =>
         summary: "reboot hosts in turn, for example after an upgrade of their system",
         description:
             "Drains a host, runs a command on it, reboots it and waits until its services are healthy, then goes on to the next one. Servers go first, one at a time and leaders last; then agents, maxUnavailable of a pool at a time. Stops at the first failure; the same command resumes there within 24 hours.",
+        changesSite: changesStack({ unless: "dryRun" }),
         exitStatuses: {
             0: "all hosts are done",
             1: "a host has failed, or could not be reached",
@@ -17,6 +19,7 @@ const declareReboot = () =>
         .option("--run <COMMAND>", "a shell command to run as root on each drained host, before its reboot")
         .option("--if-needed", "reboot only hosts whose system asks for it, or whose services have new packages")
         .option("--timeout <SECONDS>", "time limit for the command, and for a boot", "1800")
+        .option("--afresh", "also reboot the hosts that an unfinished run of the same command has done")
         .option("--dry-run", "print the order of the hosts, and change nothing")
         .addOption(clusterOption())
         .option("--json", "print the results as JSON, and the progress to standard error");

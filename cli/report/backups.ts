@@ -12,8 +12,9 @@ import { connectMachines, openSiteStore } from "../rescue/siteStore";
 import type { StackLocation } from "../stack";
 
 export interface BackupStatus {
-    /** "pulumi" only for a site that runs neither ZooKeeper nor masters. */
     readonly part: Part;
+    /** Its age is shown, but is no problem: no timer backs up Pulumi's state beside the hosts' parts. @default false */
+    readonly isOptional?: boolean;
     /** ISO 8601; undefined when there is no backup, or none could be read. */
     readonly at?: string;
     readonly ageHours?: number;
@@ -53,14 +54,15 @@ export async function readBackups(
     const errors = results.flatMap((result) => (result.status === "rejected" ? [firstLine(result.reason)] : []));
     const isUnknown = errors.length > 0 && ofHosts.every(({ status }) => status === "rejected");
     const trouble = isUnknown ? `not checked: ${errors[0] ?? ""}` : ["no backup yet", ...errors].join("; ");
-    const parts: Part[] = hosts.size === 0 ? ["pulumi"] : hostParts.filter((part) => members[part].length > 0);
-    return parts.map((part) => {
+    const describe = (part: Part): BackupStatus => {
         const times = records.filter((record) => record.part === part).map(({ time }) => Math.round(time * 1000));
         if (times.length === 0) return { part, trouble };
         const latest = Math.max(...times);
         const ageHours = Math.round(((now.getTime() - latest) / hourMs) * 10) / 10;
         return { part, at: new Date(latest).toISOString(), ageHours };
-    });
+    };
+    const parts = hostParts.filter((part) => members[part].length > 0);
+    return [...parts.map(describe), { ...describe("pulumi"), isOptional: parts.length > 0 }];
 }
 
 export type BackupReader = (now: Date) => Promise<BackupStatus[]>;
@@ -120,5 +122,6 @@ export async function readDeclaredBackups(
     if (site.backup === undefined) return { parts: [], trouble: "none is declared (`backup`)" };
     const maxHours = site.backup.maxAgeHours;
     if (!canConnect) return { parts: [], maxHours, trouble: "not checked (--look no)" };
-    return { parts: await createBackupReader({ ...location, site, plan }, ssh)(now), maxHours };
+    const parts = await createBackupReader({ ...location, site, plan }, ssh)(now);
+    return { parts: parts.filter(({ isOptional }) => isOptional !== true), maxHours };
 }

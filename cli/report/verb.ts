@@ -8,6 +8,7 @@ import { policyWords } from "./policy";
 const declareReport = () =>
     stackVerb("report", {
         summary: "write a page for reviewers: what the next up would do",
+        changesSite: false,
         exitStatuses: {
             0: "the report found nothing that --fail-on names",
             1: "it did, or something differs from --reviewed",

@@ -7,24 +7,33 @@ import { UserError } from "../../common/errors";
 import { adoptedCertificatesKey, formerAuthoritiesKey } from "../../site/plan/certificates";
 import { listServices } from "../../site/plan/services";
 import { UsageError } from "../commandLine";
+import { holdMachines } from "../lock/hold";
 import { adoptMachines } from "./cloud/adoptMachines";
 import { collectCertificates, type FoundSecrets, readHostSecrets, selectSecrets } from "./hostSecrets";
 import { sharePaths } from "./owners";
+import type { StackState } from "./pulumiStack";
 import type { RescueContext, RescueSite } from "./site";
 
 /**
  * @param preferredHosts decide where hosts have different secrets; the first that has one counts
+ * @param canDiscard replaces a state that the stack has
  * @throws {UserError} when the stack has a state, or not everything can be found; nothing is changed then
  */
-export async function adoptSite(context: RescueContext, preferredHosts: readonly string[]): Promise<void> {
+export async function adoptSite(
+    context: RescueContext,
+    preferredHosts: readonly string[],
+    canDiscard = false,
+): Promise<void> {
     const { site, stack, progress } = context;
-    await requireAdoptable(context, preferredHosts);
+    const former = await requireAdoptable(context, preferredHosts, canDiscard);
+    if (former !== undefined) await stack.discardState();
     try {
         const connectedSite = await adoptMachines(context, (cloud) => new HttpOpenStack(cloud));
-        await adoptSecrets({ ...context, site: connectedSite }, preferredHosts);
+        await holdMachines(connectedSite.plan, () => adoptSecrets({ ...context, site: connectedSite }, preferredHosts));
     } catch (error) {
         // The next run finds the machines again.
-        if ((await stack.exportState()) !== undefined) await stack.removeStack();
+        if (former !== undefined) await stack.importState(former.text);
+        else if ((await stack.exportState()) !== undefined) await stack.discardState();
         throw error;
     }
     progress.log(
@@ -33,13 +42,18 @@ export async function adoptSite(context: RescueContext, preferredHosts: readonly
 }
 
 /** Reports what {@link adoptSite} would do, or fails as it would. */
-export async function checkAdoption(context: RescueContext, preferredHosts: readonly string[]): Promise<void> {
+export async function checkAdoption(
+    context: RescueContext,
+    preferredHosts: readonly string[],
+    canDiscard = false,
+): Promise<void> {
     const { site, progress } = context;
     if (site.plan.openstack !== undefined)
         throw new UsageError(
             "nothing was changed: adopt --check cannot inspect virtual machines, whose host keys are known only once a stack records them",
         );
-    await requireAdoptable(context, preferredHosts);
+    const former = await requireAdoptable(context, preferredHosts, canDiscard);
+    if (former !== undefined) progress.log(`would discard a state with ${former.resources.length} resources`);
     const { found, secrets, outdatedHosts } = await findSecrets(context, preferredHosts);
     progress.log(`would create the stack ${site.stack}, and save ${secrets.size} secrets in ${site.file}, encrypted`);
     if (outdatedHosts.length > 0)
@@ -51,12 +65,19 @@ export async function checkAdoption(context: RescueContext, preferredHosts: read
     progress.log("nothing was changed: --check");
 }
 
-async function requireAdoptable({ site, stack }: RescueContext, preferredHosts: readonly string[]): Promise<void> {
+/** @returns the state to discard, if there is one */
+async function requireAdoptable(
+    { site, stack }: RescueContext,
+    preferredHosts: readonly string[],
+    canDiscard: boolean,
+): Promise<StackState | undefined> {
     requireSecretsOn(preferredHosts, site);
-    if ((await stack.exportState()) !== undefined)
+    const state = await stack.exportState();
+    if (state !== undefined && !canDiscard)
         throw new UserError(
-            `the stack ${site.stack} has a state: there is nothing to adopt, pulumi up continues from it\n  fix: if the state was only created after the loss, remove it and run this again; that changes neither hosts nor clouds: pulumi-mesos stack rm -s ${site.stack} --force --preserve-config`,
+            `the stack ${site.stack} has a state: there is nothing to adopt, pulumi up continues from it\n  fix: if the state was only created after the loss, replace it, which changes neither hosts nor clouds: pulumi-mesos adopt -s ${site.stack} --discard-state`,
         );
+    return state;
 }
 
 function requireSecretsOn(preferredHosts: readonly string[], { plan }: RescueSite): void {

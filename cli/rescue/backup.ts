@@ -4,6 +4,7 @@ import { gzipSync } from "node:zlib";
 import { encryptFor } from "../../clients/age";
 import type { BackupStore } from "../../clients/backups/backupStore";
 import { manifestName } from "../../clients/backups/location";
+import { hasOwnKey } from "../../clients/pulumiProject";
 import { openSsh } from "../../clients/ssh/ssh";
 import { firstLine, UserError } from "../../common/errors";
 import { readFacts } from "./archive";
@@ -11,6 +12,7 @@ import { writeHostRecord } from "./backupRecords";
 import { inspectMembers, packPart } from "./hosts";
 import {
     backupName,
+    backupParts,
     describeFacts,
     type Facts,
     findExpired,
@@ -26,6 +28,7 @@ import {
 import { keepPrograms, removeUnusedPrograms } from "./programs/keep";
 import { listIds, type StateResource } from "./pulumiStack";
 import { type Member, requireBackup, type RescueContext, type RescueSite } from "./site";
+import { revealStack } from "./stackKey";
 
 interface EncryptedPart {
     readonly part: Part;
@@ -55,9 +58,19 @@ async function backUpHostPart(part: HostPart, site: RescueSite, recipients: read
 export const listVolumes = (resources: readonly StateResource[]): { name: string; id: string }[] =>
     listIds(resources, "openstack:blockstorage/volume:Volume");
 
-async function backUpState({ site, stack }: RescueContext, recipients: readonly string[]): Promise<EncryptedPart> {
+async function backUpState(
+    { site, stack, progress }: RescueContext,
+    recipients: readonly string[],
+): Promise<EncryptedPart> {
     const state = await stack.exportState();
     if (state === undefined) throw new UserError(`the stack ${site.stack} has no resources yet: run pulumi up first`);
+    const stackFile = existsSync(site.file) ? readFileSync(site.file, "utf8") : "";
+    // A scheduled job may not have the passphrase, and its backup is far better than none.
+    const revealed = await revealStack(stack, stackFile).catch((error: unknown) => {
+        if (!hasOwnKey(stackFile)) throw error;
+        progress.log(`warning: this backup can only be restored with the stack's own key: ${firstLine(error)}`);
+        return undefined;
+    });
     const content: PulumiPart = {
         facts: {
             part: "pulumi",
@@ -68,7 +81,8 @@ async function backUpState({ site, stack }: RescueContext, recipients: readonly 
             volumes: listVolumes(state.resources),
         },
         state: state.text,
-        stackFile: existsSync(site.file) ? readFileSync(site.file, "utf8") : "",
+        stackFile,
+        revealed,
     };
     const file = await encryptFor(recipients, gzipSync(JSON.stringify(content)));
     return { part: "pulumi", file, facts: content.facts };
@@ -110,12 +124,15 @@ async function checkStore({ progress }: RescueContext, store: BackupStore, isDry
     }
 }
 
-/** Records each part on the host that it came from. The backup is good even if this fails. */
+/** Records each part on the host that it came from, and the state on one of these. The backup is good even if this fails. */
 async function recordBackup({ site, progress }: RescueContext, folder: string, manifest: Manifest): Promise<void> {
     const time = Math.floor(Date.parse(manifest.time) / 1000);
-    for (const part of hostParts) {
+    for (const part of backupParts) {
         const copy = manifest.parts[part];
-        const source = site.members[part].find(({ host }) => host === copy?.host);
+        const from = copy?.host ?? (manifest.parts.registry ?? manifest.parts.zookeeper)?.host;
+        const source = Object.values(site.members)
+            .flat()
+            .find(({ host }) => host === from);
         if (copy === undefined || source === undefined) continue;
         await writeHostRecord(source, { part, time, folder, bytes: copy.bytes }, openSsh).catch((error: unknown) =>
             progress.log(`warning: alerts will not count this backup of ${part}: ${firstLine(error)}`),

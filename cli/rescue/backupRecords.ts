@@ -5,7 +5,7 @@ import { manifestName } from "../../clients/backups/location";
 import type { Ssh } from "../../clients/ssh/ssh";
 import { quoteForShell } from "../../common/formats/shell";
 import { lastBackupFile } from "../../site/plan/backup";
-import { backupParts, findLatest, hostParts, parseManifest } from "./manifest";
+import { backupParts, findLatest, parseManifest } from "./manifest";
 import type { Member } from "./site";
 
 export interface BackupRecord {
@@ -24,7 +24,7 @@ const isRecord = (value: unknown): value is BackupRecord =>
     typeof value === "object" && value !== null && "part" in value && typeof (value as BackupRecord).time === "number";
 
 export async function readHostRecords({ host, connection }: Host, ssh: Ssh): Promise<BackupRecord[]> {
-    const command = `cat ${hostParts.map(lastBackupFile).join(" ")} 2>/dev/null || true`;
+    const command = `cat ${backupParts.map(lastBackupFile).join(" ")} 2>/dev/null || true`;
     const text = await ssh.runCommand(host, connection, command, { step: "backups", stdin: "", timeoutSec: SSH_SEC });
     return text
         .split("\n")
@@ -45,10 +45,15 @@ export async function writeHostRecord(
 ): Promise<void> {
     const { part, time } = record;
     const sample = `# TYPE ${METRIC} gauge\n${METRIC}{part="${part}"} ${time}`;
+    // No timer backs up the state, so its age raises no alert.
+    const metrics =
+        part === "pulumi"
+            ? ""
+            : `if test -d ${METRICS_FOLDER}; then ${replaceFile(`${METRICS_FOLDER}/mesos_backup_${part}.prom`, sample)}; fi`;
     const script = `umask 022
 mkdir -p ${dirname(lastBackupFile(part))}
 ${replaceFile(lastBackupFile(part), JSON.stringify(record))}
-if test -d ${METRICS_FOLDER}; then ${replaceFile(`${METRICS_FOLDER}/mesos_backup_${part}.prom`, sample)}; fi
+${metrics}
 `;
     await ssh.runCommand(host, connection, "sh -e", {
         step: "record of the backup",

@@ -10,11 +10,12 @@ import { locateStack } from "../stack";
 import { adoptSite, checkAdoption } from "./adopt";
 import { checkBackup, createBackup } from "./backup";
 import { describeFacts, findFaults, findLatest, formatAge, hostParts, parseBackupName, type Part } from "./manifest";
-import { findSources, openBackups, type OpenedBackup, readEncrypted } from "./openBackup";
+import { findSources, openBackups, type OpenedBackup, type OpenParts, readEncrypted } from "./openBackup";
 import { describeProgram, readEncryptedProgram, readProgram } from "./programs/store";
 import { Progress } from "./progress";
 import { PulumiStack } from "./pulumiStack";
 import { restoreSite } from "./restore";
+import { RestoredStack } from "./restoredStack";
 import { readSite, requireBackup, requirementsFor, type RescueContext, type RescueSite } from "./site";
 import { connectMachines, openSiteStore } from "./siteStore";
 import { locateSite } from "../recordedSite";
@@ -34,6 +35,7 @@ export interface RescueOptions {
     readonly replace?: string;
     readonly asOn?: readonly string[];
     readonly acceptOld?: boolean;
+    readonly discardState?: boolean;
     readonly check?: boolean;
 }
 
@@ -43,7 +45,10 @@ interface Call extends RescueContext {
 }
 
 const openDeclaredStore = (call: Call): Promise<BackupStore> =>
-    openSiteStore(call, call.options.to ?? call.options.from ?? requireBackup(call.site).to);
+    openSiteStore(
+        { ...call, stack: call.stack.readOnly() },
+        call.options.to ?? call.options.from ?? requireBackup(call.site).to,
+    );
 
 async function openParts(call: Call, parts: readonly Part[]): Promise<OpenedBackup> {
     const { site, options } = call;
@@ -79,8 +84,10 @@ async function inspectBackups(call: Call): Promise<boolean> {
             : (Object.keys((await readEncrypted(store, options.backup)).manifest.parts) as Part[]);
     const sources = await findSources(store, site.plan.cluster, options.backup, parts);
     const requirements = requirementsFor(site, options.acceptOld === true);
-    if (options.identity !== undefined)
-        await openBackups(store, sources, resolve(options.identity), { ...requirements, acceptOld: true });
+    const opened =
+        options.identity === undefined
+            ? undefined
+            : await openBackups(store, sources, resolve(options.identity), { ...requirements, acceptOld: true });
     const faults: string[] = [];
     for (const name of new Set(sources.values())) {
         const { manifest } = await readEncrypted(store, name);
@@ -99,9 +106,19 @@ async function inspectBackups(call: Call): Promise<boolean> {
         faults.push(...findFaults(manifest, wanted, requirements).map((fault) => `${name}: ${fault}`));
     }
     if (options.identity !== undefined) printLine("decrypted with the key; the contents match the manifest");
+    if (opened?.pulumi !== undefined && opened.pulumi.revealed === undefined)
+        printLine("the state in this backup also needs the stack's own key; make a new backup while you have that");
     for (const fault of faults) printLine(`CANNOT BE USED: ${fault}`);
     return faults.length === 0;
 }
+
+const restoreInto = ({ site, options, progress }: Call, open: () => Promise<OpenedBackup>): PulumiStack =>
+    new RestoredStack(
+        site,
+        async () => (await open()).pulumi?.revealed,
+        (line) => progress.log(line),
+        options.check === true,
+    );
 
 async function runRestore(call: Call): Promise<boolean> {
     const { site, options, progress } = call;
@@ -115,29 +132,39 @@ async function runRestore(call: Call): Promise<boolean> {
         identityFile: options.identity && resolve(options.identity),
         backup: options.backup,
     };
-    const isHealthy = await restoreSite(call, {
-        programs: site.site.backup?.programs === true ? programs : undefined,
-        survivor: options.survivor,
-        replace: options.replace === cluster,
-        check: options.check === true,
-        openParts: (parts) => {
-            const key = parts.join();
-            const backup = opened.get(key) ?? openParts(call, parts);
-            opened.set(key, backup);
-            return backup;
+    const openOnce: OpenParts = (parts) => {
+        const key = parts.join();
+        const backup = opened.get(key) ?? openParts(call, parts);
+        opened.set(key, backup);
+        backup.catch(() => opened.delete(key));
+        return backup;
+    };
+    const openState = () => [...opened].find(([key]) => key.includes("pulumi"))?.[1] ?? openOnce(["pulumi"]);
+    const stack = restoreInto(call, openState);
+    const isHealthy = await restoreSite(
+        { ...call, stack },
+        {
+            programs: site.site.backup?.programs === true ? programs : undefined,
+            survivor: options.survivor,
+            replace: options.replace === cluster,
+            check: options.check === true,
+            openParts: openOnce,
         },
-    });
+    );
     printLine(progress.formatTimes());
     return isHealthy;
 }
 
 async function restoreState(call: Call): Promise<void> {
     const { site, stack } = call;
-    if ((await stack.exportState()) !== undefined)
-        throw new UserError(`the stack ${site.stack} has a state: nothing was changed`);
-    const { pulumi, sources } = await openParts(call, ["pulumi"]);
+    if (!call.options.discardState && (await stack.exportState()) !== undefined)
+        throw new UserError(
+            `the stack ${site.stack} has a state: nothing was changed\n  fix: to replace it with the older one of the backup, add --discard-state`,
+        );
+    const opened = openParts(call, ["pulumi"]);
+    const { pulumi, sources } = await opened;
     if (pulumi === undefined) throw new UserError("the backup has no pulumi part");
-    if (!call.options.check) await stack.importState(pulumi.state);
+    if (!call.options.check) await restoreInto(call, () => opened).importState(pulumi.state);
     printLine(`${sources.get("pulumi") ?? ""}: ${describeFacts(pulumi.facts)}`);
     if (call.options.check) call.progress.log("nothing was changed: --check. A restore imports this state");
 }
@@ -150,8 +177,8 @@ async function runBackup(call: Call): Promise<void> {
 }
 
 function runAdopt(call: Call): Promise<void> {
-    const { check, asOn = [] } = call.options;
-    return check ? checkAdoption(call, asOn) : adoptSite(call, asOn);
+    const { check, asOn = [], discardState } = call.options;
+    return check ? checkAdoption(call, asOn, discardState) : adoptSite(call, asOn, discardState);
 }
 
 export type RescueCommand = "backup" | "list" | "inspect" | "restore" | "state" | "adopt";

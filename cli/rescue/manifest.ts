@@ -6,6 +6,7 @@
 import { createHash } from "node:crypto";
 import * as z from "zod";
 import { UserError } from "../../common/errors";
+import type { RevealedStack } from "./stackKey";
 
 export const backupParts = ["zookeeper", "registry", "pulumi"] as const;
 export type Part = (typeof backupParts)[number];
@@ -61,6 +62,8 @@ export interface PulumiPart {
     /** Output of `pulumi stack export`: secrets are encrypted for the stack's own passphrase or key service. */
     readonly state: string;
     readonly stackFile: string;
+    /** @default - the backup is of version 1.0 or older, or was made without the stack's key */
+    readonly revealed?: RevealedStack;
 }
 
 export const programNames = ["mesos", "marathon", "metronome"] as const;

@@ -35,7 +35,7 @@ export interface Copy {
 export interface OpenedBackup {
     readonly sources: PartSources;
     readonly copies: ReadonlyMap<HostPart, Copy>;
-    readonly pulumi?: { readonly facts: Facts; readonly state: string };
+    readonly pulumi?: { readonly facts: Facts } & Pick<PulumiPart, "state" | "revealed">;
 }
 
 export type OpenParts = (parts: readonly Part[]) => Promise<OpenedBackup>;
@@ -103,7 +103,7 @@ export async function openBackups(
             const content = part === "pulumi" ? (JSON.parse(gunzipSync(archive).toString()) as PulumiPart) : undefined;
             const facts = verifyFacts(manifest, part, content?.facts ?? readFacts(archive, part));
             if (!wanted.includes(part)) continue;
-            if (part === "pulumi") pulumi = { facts, state: content?.state ?? "" };
+            if (part === "pulumi") pulumi = { facts, state: content?.state ?? "", revealed: content?.revealed };
             else copies.set(part, { id: name, archive, facts });
         }
     }

@@ -2,9 +2,11 @@
 import { copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { parse } from "yaml";
 import { findPulumiProject, stackFileOf } from "../../clients/pulumiProject";
 import { parseExport, type RecordedResource } from "../../clients/pulumiState";
 import { UserError } from "../../common/errors";
+import { asObject, asString, type Json } from "../../common/json";
 import { type ProcessOptions, type ProcessResult, runProcess } from "../../common/process";
 import { PROJECT_DIR } from "../../common/project";
 import { ADOPTING } from "../../provider/functions/clearLeftovers";
@@ -36,7 +38,7 @@ export interface StackOutputs {
 /** The resources of the OpenStack projects, and their providers. */
 const MACHINE_TARGETS = ["--target", "**:openstack:Project**"];
 const UNATTENDED = ["--yes", "--non-interactive", "--skip-preview", "--suppress-outputs"];
-const READING_COMMANDS = ["pulumi stack export", "pulumi stack output", "pulumi config get"];
+const READING_COMMANDS = ["pulumi stack export", "pulumi stack output", "pulumi config", "pulumi config get"];
 /** These runs change no app and no agent, so the check of persistent volumes is left to the last one. */
 const REPAIR = { showOutput: true, env: { [REPAIR_VARIABLE]: "true" } };
 const COMMAND_SEC = 120;
@@ -88,7 +90,7 @@ const titleOf = (args: readonly string[]): string =>
 type CommandOptions = Partial<Pick<ProcessOptions, "input" | "env" | "timeoutSec" | "showOutput">>;
 
 export class PulumiStack {
-    private isReadOnly = false;
+    protected isReadOnly = false;
 
     /**
      * @param folder of Pulumi.yaml
@@ -101,6 +103,10 @@ export class PulumiStack {
         private readonly toolchain = join(PROJECT_DIR, "toolchain"),
     ) {}
 
+    public get projectName(): string {
+        return findPulumiProject(this.folder)?.name ?? "";
+    }
+
     /** The same stack for dry runs and queries: it is never created, and commands that write are refused. */
     public readOnly(): PulumiStack {
         const stack = new PulumiStack(this.folder, this.name, this.toolchain);
@@ -108,7 +114,7 @@ export class PulumiStack {
         return stack;
     }
 
-    private tryCommand(args: readonly string[], options: CommandOptions = {}): Promise<ProcessResult> {
+    protected tryCommand(args: readonly string[], options: CommandOptions = {}): Promise<ProcessResult> {
         if (this.isReadOnly && !READING_COMMANDS.includes(titleOf(args)))
             throw new Error(`${titleOf(args)} was not run: this command must not change the stack`);
         const all = [join(this.toolchain, "pulumi.mjs"), ...args, "--stack", this.name, "--color", "never"];
@@ -121,11 +127,11 @@ export class PulumiStack {
     }
 
     /** @returns standard output */
-    private async runCommand(args: readonly string[], options: CommandOptions = {}): Promise<string> {
+    public async runCommand(args: readonly string[], options: CommandOptions = {}): Promise<string> {
         const { code, stdout, stderr } = await this.tryCommand(args, options);
         if (code === 0) return stdout.toString();
-        const output =
-            options.showOutput === true ? "see the messages above" : `${stdout.toString()}\n${stderr}`.trim();
+        const printed = args.includes("--show-secrets") ? "" : stdout.toString();
+        const output = options.showOutput === true ? "see the messages above" : `${printed}\n${stderr}`.trim();
         throw new UserError(`${titleOf(args)}: exit status ${code}: ${output}`);
     }
 
@@ -139,9 +145,14 @@ export class PulumiStack {
         return resources.length === 0 ? undefined : { text, resources };
     }
 
-    /** Creates the stack if it does not exist. */
+    /** Creates the stack if it does not exist. Unless it is told the provider, the engine replaces the key in the stack file. */
     public async selectOrCreate(): Promise<void> {
-        await this.runCommand(["stack", "select", "--create", "--non-interactive"]);
+        const project = findPulumiProject(this.folder);
+        const file = project === undefined ? "" : stackFileOf(project, this.name);
+        const settings = existsSync(file) ? asObject(parse(readFileSync(file, "utf8")) as Json) : {};
+        const provider =
+            asString(settings["secretsprovider"]) || ("encryptionsalt" in settings ? "passphrase" : "default");
+        await this.runCommand(["stack", "select", "--create", "--non-interactive", "--secrets-provider", provider]);
     }
 
     public async importState(text: string): Promise<void> {
@@ -149,9 +160,9 @@ export class PulumiStack {
         await this.runCommand(["stack", "import"], { input: text });
     }
 
-    /** Removes the stack with its state, but not the stack file. */
-    public async removeStack(): Promise<void> {
-        await this.runCommand(["stack", "rm", "--force", "--yes", "--preserve-config", "--non-interactive"]);
+    /** Empties the state. The stack stays: in Pulumi Cloud, the key of its secrets would end with it. */
+    public async discardState(): Promise<void> {
+        await this.runCommand(["stack", "import"], { input: JSON.stringify({ version: 3, deployment: {} }) });
     }
 
     public async refreshResources(urns: readonly string[]): Promise<void> {
@@ -253,6 +264,8 @@ export class PulumiStack {
     /**
      * A secret from the stack's configuration. The engine reads the stack file only of an existing stack, so a lost stack is created
      * again, empty; a read-only one only in a temporary backend.
+     *
+     * @throws {UserError} when it cannot be read or decrypted
      */
     public async readConfigSecret(name: string, env = process.env): Promise<string | undefined> {
         // Without a namespace, Pulumi takes the project's.
@@ -265,6 +278,8 @@ export class PulumiStack {
                 result = await this.tryCommand(args, { env });
             }
             if (result.code === 0) return result.stdout.toString().trim();
+            if (!/configuration key .* not found/.test(result.stderr))
+                throw new UserError(`cannot read the secret ${name}: ${result.stderr.trim()}`);
         }
         return undefined;
     }

@@ -4,6 +4,7 @@
  */
 import { HttpOpenStack } from "../../clients/openstack/client";
 import { firstLine, UserError } from "../../common/errors";
+import { holdMachines } from "../lock/hold";
 import { type Comparison, compareWithSite } from "./catchUp/compare";
 import { controlHolds } from "./catchUp/holds";
 import { type MissingMachines, recoverMachines } from "./cloud/recoverMachines";
@@ -22,11 +23,16 @@ import { verifySite } from "./verify";
 export async function restoreSite(declared: RescueContext, options: RestoreOptions): Promise<boolean> {
     const machines = await recoverMachines(declared, options, (cloud) => new HttpOpenStack(cloud));
     const context = { ...declared, site: machines.site };
-    const { site, progress } = context;
     if (machines.missing !== undefined) {
         await checkWithoutMachines(context, options, machines.missing);
         return true;
     }
+    return holdMachines(machines.site.plan, () => restoreHosts(context, options, machines.isImported));
+}
+
+/** @param isImported the state has just come from the backup */
+async function restoreHosts(context: RescueContext, options: RestoreOptions, isImported: boolean): Promise<boolean> {
+    const { site, progress } = context;
     const plan = await planRestore(context, options);
     logPlan(plan, progress);
     const comparison = needsHolds(plan) ? await comparePlan(context, options, plan) : undefined;
@@ -39,7 +45,7 @@ export async function restoreSite(declared: RescueContext, options: RestoreOptio
     }
     const state = plan.state ?? (await importState(plan.savedState ?? "", context));
     const isRunning = [...plan.parts.values()].every(({ decision }) => decision.action === "leave");
-    if (isRunning && (machines.isImported || plan.state === undefined)) await requireCurrentSecrets(context);
+    if (isRunning && (isImported || plan.state === undefined)) await requireCurrentSecrets(context);
     const members = hostParts.flatMap((part) => site.members[part]);
     // The marks of an earlier restore would make this cluster's data pass for the copy.
     if (plan.isOtherCluster) await Promise.all(members.map(finishRestore));
@@ -102,7 +108,7 @@ async function requireCurrentSecrets({ site, stack }: RescueContext): Promise<vo
     const saved = await stack.readSecrets(plan.secrets.map((secret) => secret.name));
     const changed = findChangedSecrets((await readHostSecrets(plan)).found, saved);
     if (changed.length === 0) return;
-    await stack.removeStack();
+    await stack.discardState();
     throw new UserError(
         `Pulumi's state in the backup was not used: the site is running, and these secrets have been rotated since the backup: ${changed.join(", ")}\n  fix: pulumi-mesos adopt -s ${site.stack}`,
     );

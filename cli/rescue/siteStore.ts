@@ -5,11 +5,14 @@ import type { S3Access } from "../../clients/backups/s3Store";
 import { parseSshLocation } from "../../clients/backups/sshLogin";
 import { openStore } from "../../clients/backups/store";
 import type { Connection } from "../../clients/ssh/connection";
-import { UserError } from "../../common/errors";
+import { firstLine, UserError } from "../../common/errors";
 import { s3Secrets } from "../../site/plan/backup";
 import { expandHosts, type Host } from "../../site/plan/hosts";
 import { addMachineConnections } from "./cloud/connections";
 import { requireBackup, type RescueContext, type RescueSite } from "./site";
+
+const ACCESS_KEY_VARIABLE = "PULUMI_MESOS_S3_ACCESS_KEY";
+const SECRET_KEY_VARIABLE = "PULUMI_MESOS_S3_SECRET_KEY";
 
 type SiteAndStack = Pick<RescueContext, "site" | "stack">;
 type PlannedSite = Pick<RescueSite, "site" | "plan">;
@@ -63,8 +66,15 @@ export function listStoreConnections(site: PlannedSite, location: string): Conne
  */
 async function readS3Access({ site, stack }: SiteAndStack): Promise<S3Access> {
     const { s3 } = requireBackup(site);
-    const accessKey = await stack.readConfigSecret(s3Secrets.accessKey);
-    const secretKey = await stack.readConfigSecret(s3Secrets.secretKey);
+    const readKey = async (variable: string, secret: string): Promise<string | undefined> =>
+        process.env[variable] ||
+        stack.readConfigSecret(secret).catch((error: unknown) => {
+            throw new UserError(
+                `${firstLine(error)}\n  fix: if the stack's key is lost, set ${ACCESS_KEY_VARIABLE} and ${SECRET_KEY_VARIABLE}`,
+            );
+        });
+    const accessKey = await readKey(ACCESS_KEY_VARIABLE, s3Secrets.accessKey);
+    const secretKey = await readKey(SECRET_KEY_VARIABLE, s3Secrets.secretKey);
     if (s3 !== undefined && accessKey !== undefined && secretKey !== undefined) return { ...s3, accessKey, secretKey };
     const faults = [
         ...(s3 === undefined ? [`${site.file} has no backup.s3: { endpoint: https://HOST }`] : []),

@@ -1,5 +1,6 @@
 /** The verbs for backups and for recovery. */
 import { Option } from "@commander-js/extra-typings";
+import { changesStack, type FindChange } from "../lock/change";
 import { clusterOption, collect, type ExitStatuses, stackVerb, Verb } from "../verb";
 import type { RescueCommand, RescueOptions } from "./cli";
 
@@ -14,6 +15,8 @@ const survivorOption = () =>
     new Option("--survivor <HOST>", "restore from the data of the only host that still has it");
 const replaceOption = () =>
     new Option("--replace <CLUSTER>", "rename existing data that is in the way; the value is the name of the cluster");
+const discardOption = () =>
+    new Option("--discard-state", "replace the state that the stack has; the stack keeps its key");
 const asOnOption = () =>
     new Option(
         "--as-on <HOST>",
@@ -24,6 +27,16 @@ const readOptions = () => [identityOption(), fromOption(), backupOption(), accep
 
 /** Released versions accepted each of these on all verbs here. */
 const RELEASED_FLAGS = [...readOptions(), survivorOption(), replaceOption(), asOnOption()].map(({ flags }) => flags);
+
+const CHANGES: Readonly<Record<RescueCommand, FindChange | false>> = {
+    // It must not copy half a change, nor remove programs that another backup has just stored.
+    backup: changesStack({ unless: "check", isRoutine: true }),
+    list: false,
+    inspect: false,
+    restore: changesStack({ unless: "check" }),
+    state: changesStack({ unless: "check" }),
+    adopt: changesStack({ unless: "check" }),
+};
 
 interface Declaration {
     /** As the user types it. */
@@ -36,6 +49,7 @@ interface Declaration {
 function declareVerb(command: RescueCommand, { title, summary, options, exitStatuses }: Declaration) {
     const verb = stackVerb(command, {
         summary,
+        changesSite: CHANGES[command],
         exitStatuses,
         errorStatus: 1,
         ignoredOptions: RELEASED_FLAGS.filter((flags) => !options.some((option) => option.flags === flags)),
@@ -93,7 +107,7 @@ const stateVerb = () =>
     declareVerb("state", {
         title: "restore state",
         summary: "restore Pulumi's state and nothing else",
-        options: [...readOptions(), checkOption()],
+        options: [...readOptions(), discardOption(), checkOption()],
         exitStatuses: {
             0: "success",
             1: "the stack has a state, or the restore has failed",
@@ -105,7 +119,7 @@ export const adoptVerb = () =>
     declareVerb("adopt", {
         title: "adopt",
         summary: "create a stack for a running site whose state is lost",
-        options: [asOnOption(), checkOption()],
+        options: [asOnOption(), discardOption(), checkOption()],
         exitStatuses: { 0: "success", 1: "it was refused, or has failed" },
     });
 

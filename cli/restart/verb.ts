@@ -1,3 +1,4 @@
+import { changesStack } from "../lock/change";
 import { clusterOption, type OptionsOf, stackVerb } from "../verb";
 
 const declareRestart = () =>
@@ -5,6 +6,7 @@ const declareRestart = () =>
         summary: "replace the instances of an app or pod, keeping it available",
         description:
             "Replaces all instances of an app as its `upgradeStrategy` allows, and waits until the new ones are healthy. The instances of a pod, or of an app that has no room for an additional one, end one at a time. The definition does not change.",
+        changesSite: changesStack({ isRoutine: true }),
         exitStatuses: {
             0: "all instances are new and healthy",
             1: "the restart was refused or has not finished; the output says why",

@@ -5,6 +5,8 @@ const declareRun = () =>
         summary: "start a job now",
         description:
             "Starts a run of a job now, whatever its schedule says. With --wait, it shows the run's output and ends with its result, and Ctrl-C stops the run.",
+        // It only starts work, as the site's schedules do at any time.
+        changesSite: false,
         exitStatuses: {
             0: "the run has started, or with --wait has succeeded",
             1: "the run has failed, or was not started; the output says why",

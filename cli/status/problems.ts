@@ -165,7 +165,9 @@ export function problemsOf(status: Omit<SiteStatus, "problems">): string[] {
         ...workProblems(status.work ?? []),
         ...(tasks !== undefined && tasks.staging > 2 ? [`${tasks.staging} tasks are staging`] : []),
         ...expiries.flatMap(expiryProblems),
-        ...backups.flatMap((backup) => backupProblems(backup, maxBackupHours)),
+        ...backups
+            .filter(({ isOptional }) => isOptional !== true)
+            .flatMap((backup) => backupProblems(backup, maxBackupHours)),
         ...drift.map((line) => `drift: ${line}`),
     ];
 }

@@ -136,7 +136,9 @@ const elasticFacts = ({ autoscaler }: SiteStatus): Fact[] =>
 function backupFacts({ backups, maxBackupHours = Infinity }: SiteStatus): Fact[] {
     if (backups.length === 0) return [];
     const text = backups.map(({ part, ageHours, trouble }) => `${part} ${trouble ?? `${ageHours ?? "?"} h old`}`);
-    const isWell = backups.every(({ ageHours = Infinity }) => ageHours <= maxBackupHours);
+    const isWell = backups.every(
+        ({ ageHours = Infinity, isOptional }) => isOptional === true || ageHours <= maxBackupHours,
+    );
     return [{ name: "backup", text: text.join(", "), state: isWell ? "well" : "bad" }];
 }
 

@@ -5,6 +5,7 @@ import { clusterOption, type OptionsOf, stackVerb } from "../verb";
 const declareStatus = () =>
     stackVerb("status", {
         summary: "show hosts, services, work and problems",
+        changesSite: false,
         exitStatuses: {
             0: "the site is healthy, or --serve was stopped",
             1: "there are problems",

@@ -5,6 +5,7 @@ const declareTasks = () =>
         summary: "list what runs where, with health and use",
         description:
             "Lists tasks with their hosts, health, age, and use against their limits. For an app, pod or job, the list includes the last five that have ended.",
+        changesSite: false,
         exitStatuses: {
             0: "the list is complete",
             1: "some servers did not answer; warnings name them",

@@ -5,6 +5,7 @@ const declareWhy = () =>
     stackVerb("why", {
         summary: "explain why an app, a job or an agent does not run",
         description: "Says why something does not run as declared, and what would help.",
+        changesSite: false,
         exitStatuses: {
             0: "it runs as declared",
             1: "something is wrong",

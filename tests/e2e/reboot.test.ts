@@ -1,11 +1,12 @@
 /** Patch day: `pulumi-mesos reboot` on a site with work. The tests go on from each other. */
 import type { HostResult } from "../../cli/reboot/run";
 import { ChangingSite } from "./support/changingSite";
-import { agentIds, agents } from "./support/endpoints";
+import { agentIds, agents, operatorCall } from "./support/endpoints";
 import { History } from "./support/history";
 import { AGENTS, HOSTS, lab, on, powerOn, QUORUM, tryOn } from "./support/hosts";
 import { healthy, restore, tellName } from "./support/site";
 import { declare, failingUp, up } from "./support/stack";
+import { eventually } from "./support/steps";
 import { tryVerb } from "./support/verbs";
 
 const [FIRST, SECOND, THIRD] = AGENTS;
@@ -109,6 +110,58 @@ test("it stops at a command that fails, and resumes there", async () => {
     const counts = await Promise.all(AGENTS.map((host) => on(host, "wc -l </var/tmp/runs; rm /var/tmp/runs")));
     expect(counts.map(Number)).toEqual([1, 2, 1]);
     await up("--refresh", "--expect-no-changes");
+});
+
+test("a run with other names does not resume an unfinished one", async () => {
+    const command = ["--if-needed", "--run", "test ! -e /var/tmp/broken"];
+    await on(SECOND, "touch /var/tmp/broken");
+    expect(await reboot("build", ...command)).toMatchObject({ code: 1 });
+    expect((await reboot("build", ...command)).text).toMatch(/done before, at \d{4}-/);
+    expect((await reboot("build", "--afresh", ...command)).results[FIRST]).toBe("no reboot needed");
+    expect((await reboot(FIRST, ...command)).results[FIRST]).toBe("no reboot needed");
+    await on(SECOND, "rm /var/tmp/broken");
+    expect(await reboot("build", ...command)).toMatchObject({ code: 0 });
+});
+
+test("of two reboots that start together, one is refused", async () => {
+    const runs = await Promise.all([reboot(QUORUM[0], "--run", "sleep 15"), reboot(QUORUM[1], "--run", "sleep 15")]);
+    expect(runs.map(({ code }) => code).sort()).toEqual([0, 1]);
+    expect(runs.find(({ code }) => code === 1)?.text).toContain('locked by "reboot"');
+    expect(await listRebooted()).toHaveLength(1);
+});
+
+/** @returns once the command runs on the drained host, where it waits until /run/waiting is removed */
+async function startWaitingReboot(): Promise<{ ended: ReturnType<typeof reboot> }> {
+    const ended = reboot(FIRST, "--run", "touch /run/waiting; while test -e /run/waiting; do sleep 1; done");
+    await eventually(
+        "the command runs",
+        async () => (await tryOn(FIRST, "test -e /run/waiting")).code === 0 || undefined,
+        { timeoutSec: 300, everyMs: 1000 },
+    );
+    return { ended };
+}
+
+test("up is refused during a reboot, also in plain Pulumi, until the lock is taken away", async () => {
+    const { ended } = await startWaitingReboot();
+    expect((await tryVerb("up", "--refresh", "--yes")).text).toContain('locked by "reboot"');
+    expect(await failingUp("--refresh")).toContain('locked by "reboot"');
+    expect((await agents())?.find(({ hostname }) => hostname === FIRST)?.active).toBe(false);
+    expect(await tryVerb("unlock")).toMatchObject({ code: 1 });
+    expect(await tryVerb("unlock", "--force")).toMatchObject({ code: 0 });
+    expect((await ended).text).toContain('was taken by "unlock --force"');
+    await on(FIRST, "rm /run/waiting");
+    expect(await tryVerb("up", "--refresh", "--yes", "--skip-preview")).toMatchObject({ code: 0 });
+    expect(await listRebooted()).toEqual([]);
+});
+
+test("an agent that is reactivated during the command is drained again", async () => {
+    const { ended } = await startWaitingReboot();
+    const id = (await agents())?.find(({ hostname }) => hostname === FIRST)?.id;
+    await operatorCall("REACTIVATE_AGENT", { reactivate_agent: { agent_id: { value: id } } });
+    await on(FIRST, "rm /run/waiting");
+    const { code, text } = await ended;
+    expect(text).toMatch(/runs the command[^]*drained[^]*: reboots/);
+    expect(code).toBe(0);
 });
 
 test("--if-needed reboots only the hosts that ask for it, or whose services have new packages", async () => {

@@ -242,7 +242,7 @@ test("each part is backed up by the host that leads it, once, and status tells i
         cwd: copyDir(),
     });
     const { backups, problems } = JSON.parse(stdout) as { backups: { ageHours: number }[]; problems: string[] };
-    expect(backups.map(({ ageHours }) => Math.round(ageHours))).toEqual([0, 0]);
+    expect(backups.map(({ ageHours }) => Math.round(ageHours))).toEqual([0, 0, 0]);
     expect(problems).toEqual([]);
 });
 

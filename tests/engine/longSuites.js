@@ -5,5 +5,6 @@ module.exports = {
     killed: "a disaster: the engine is killed in the middle of a run",
     laggingHosts: "the authority is renewed once in several years",
     languages: "compiles packages for Go and Python",
+    lostKeys: "a disaster: the key of the secrets is lost, with each kind of provider",
     production: "reports on a large site; `report` has a small one",
 };

@@ -25,6 +25,9 @@ jest.mock("../../../cli/build/cli", () => mockModule());
 jest.mock("../../../cli/engine/cli", () => mockModule());
 jest.mock("../../../cli/export/cli", () => mockModule());
 jest.mock("../../../cli/init/cli", () => mockModule());
+jest.mock("../../../cli/lock/command", () => ({
+    runLocked: (_verb: string, _change: object, action: () => Promise<void>) => action(),
+}));
 jest.mock("../../../cli/logs/command", () => mockModule());
 jest.mock("../../../cli/report/cli", () => mockModule());
 jest.mock("../../../cli/report/comment", () => mockModule());

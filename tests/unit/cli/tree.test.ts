@@ -27,6 +27,7 @@ test("the help of a verb has only the options that have an effect on it", async 
         "--stack",
         "--cwd",
         "--as-on",
+        "--discard-state",
         "--check",
         "--color",
         "--help",

@@ -5,6 +5,8 @@ import { findWaitingInstances } from "../../../../cli/autoscale/demand";
 import { RunKilled, StackLocked, UpdateFailed } from "../../../../cli/autoscale/engine";
 import type { Journal } from "../../../../cli/autoscale/journal";
 import { parseMesosState } from "../../../../cli/why/mesosState";
+import { createHolder } from "../../../../provider/lock/holder";
+import { SiteLocked } from "../../../../provider/lock/siteLock";
 import { planSite } from "../../../../site";
 import { elasticSite } from "../../site/elasticSite";
 import type { Tree } from "../../site/sites";
@@ -58,6 +60,7 @@ class Simulation {
                 apply: async (_plan, { add, remove }, confirm) => (await confirm()) && this.apply(add, remove),
             },
             updateCheckout: () => Promise.resolve(),
+            holdLock: (work) => (this.failure instanceof SiteLocked ? Promise.reject(this.failure) : work()),
             journal: this.journal,
             saveJournal: () => undefined,
             log: () => undefined,
@@ -204,6 +207,15 @@ test("finishes a killed change, even if its work is gone and the stack is locked
     expect(site.autoscaler.status.troubles).toEqual([expect.stringContaining("lock, held by ann@laptop")]);
     expect(await site.runAfter(120)).toEqual(["clear", "add vm1"]);
     expect(site.journal.running).toBeUndefined();
+});
+
+test("changes nothing while another command has the site's lock, and names it", async () => {
+    const site = new Simulation().enqueue(1);
+    site.failure = new SiteLocked({ ...createHolder("reboot"), user: "ann@laptop" });
+    expect(await site.runAfter(0, 60, 1)).toEqual([]);
+    expect(site.autoscaler.status.troubles).toEqual(['pool burst: adding vm1 waits for "reboot" of ann@laptop']);
+    site.failure = undefined;
+    expect(await site.runAfter(120)).toEqual(["add vm1"]);
 });
 
 test("counts the core-days of the last 24 hours", async () => {

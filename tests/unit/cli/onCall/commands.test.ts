@@ -11,6 +11,7 @@ jest.mock("../../../../cli/stackSecrets", () => ({
     readStackSecrets: (_location: unknown, plan: SitePlan) => mockSecrets(plan),
 }));
 // The signals of this process belong to jest.
+jest.mock("../../../../cli/lock/hosts", () => ({ findLockHosts: () => Promise.resolve([]) }));
 jest.mock("../../../../cli/interruption", () => ({ watchInterruption: () => new AbortController().signal }));
 
 const site = new FakeSite();

@@ -198,6 +198,7 @@ test("the newest backup of a part counts; unreachable hosts are named only when 
     expect(backups.map(({ part, ageHours }) => [part, ageHours])).toEqual([
         ["zookeeper", 50],
         ["registry", 3],
+        ["pulumi", undefined],
     ]);
     expect(
         await readBackups(
@@ -205,13 +206,15 @@ test("the newest backup of a part counts; unreachable hosts are named only when 
             ssh,
             now,
         ),
-    ).toEqual([{ part: "zookeeper", trouble: "not checked: m3: cannot reach it" }]);
+    ).toMatchObject([{ part: "zookeeper", trouble: "not checked: m3: cannot reach it" }, { part: "pulumi" }]);
     const base = { ...(await read([slave("w1")])), zones: [], backups };
     expect(problemsOf({ ...base, maxBackupHours: 48 })).toEqual([
         "backup of zookeeper is 50 h old (2026-11-24 10:00:00 UTC); the limit is 48 h",
     ]);
     expect(problemsOf({ ...base, maxBackupHours: 60 })).toEqual([]);
-    expect(formatTable({ ...base, problems: [] })).toContain("backup: zookeeper 50 h old, registry 3 h old");
+    expect(formatTable({ ...base, problems: [] })).toContain(
+        "backup: zookeeper 50 h old, registry 3 h old, pulumi no backup yet",
+    );
     expect(renderPage({ ...base, problems: [] })).toContain('<th scope="row">registry</th><td>3 h old');
 });
 

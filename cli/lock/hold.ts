@@ -1,0 +1,43 @@
+/** Runs the work of a verb under the site's lock. */
+import { type Holder, HOLDER_VARIABLE, readInheritedHolder } from "../../provider/lock/holder";
+import type { LockHost } from "../../provider/lock/share";
+import { SiteLock } from "../../provider/lock/siteLock";
+import type { SitePlan } from "../../site/plan/types";
+import { listLockHosts } from "./hosts";
+
+export const warn = (line: string): void => void process.stderr.write(`warning: ${line}\n`);
+
+/** Every verb can be interrupted at any point, and an engine in the foreground then ends its current steps. */
+function stopProcess({ message }: Error): void {
+    process.stderr.write(`error: ${message}\n`);
+    process.kill(process.pid, "SIGTERM");
+}
+
+/**
+ * Programs that `work` starts share the lock. If it is lost, this process gets SIGTERM.
+ *
+ * @throws {SiteLocked} when another command has the lock; `work` has not begun then
+ */
+export async function holdLock<T>(
+    hosts: readonly LockHost[],
+    holder: Holder,
+    work: () => Promise<T>,
+    waitSec?: number,
+): Promise<T> {
+    const inherited = readInheritedHolder();
+    const lock = new SiteLock(inherited ?? holder, { onLost: stopProcess, waitSec });
+    await lock.acquire(hosts, warn);
+    process.env[HOLDER_VARIABLE] = JSON.stringify(inherited ?? holder);
+    try {
+        return await work();
+    } finally {
+        if (inherited === undefined) Reflect.deleteProperty(process.env, HOLDER_VARIABLE);
+        await lock.release();
+    }
+}
+
+/** Extends the verb's lock to virtual machines that it has only now found or created. A dry run has none to extend. */
+export function holdMachines<T>(plan: SitePlan, work: () => Promise<T>): Promise<T> {
+    const holder = readInheritedHolder();
+    return holder === undefined || plan.instances.length === 0 ? work() : holdLock(listLockHosts(plan), holder, work);
+}

@@ -1,0 +1,111 @@
+/** One run of programs/lock/mesos_lock.py on a host. */
+import type { ChildProcessWithoutNullStreams } from "node:child_process";
+import { createInterface } from "node:readline";
+import type { Connection } from "../../clients/ssh/connection";
+import { pythonCommand, RUN_FIRST_LINE } from "../../clients/ssh/python";
+import { commandArguments, startSsh } from "../../clients/ssh/ssh";
+import { firstLine } from "../../common/errors";
+import { asObject, type Json } from "../../common/json";
+import { endGroup } from "../../common/process";
+import program from "../../programs/lock/mesos_lock.py";
+import { toPython } from "../host/library";
+import { type Holder, parseHolder } from "./holder";
+
+export interface LockHost {
+    readonly host: string;
+    readonly connection: Connection;
+}
+
+/** `owner` is the last holder that has gone on to change the site, since the host's boot. */
+export type ShareState =
+    | { readonly kind: "connecting" }
+    | { readonly kind: "granted"; readonly owner: Holder | undefined }
+    | { readonly kind: "busy"; readonly owner: Holder | undefined; readonly rival: Holder }
+    | { readonly kind: "unknown"; readonly reason: string };
+
+type Action = "take" | "read" | "revoke";
+
+/** A host frees its share after this much silence. */
+export const LEASE_SEC = 60;
+const ANSWER_SEC = 30;
+const CLOSE_MS = 2000;
+const ANSWER = "pulumi-mesos lock: ";
+
+function parseAnswer(text: string): ShareState {
+    try {
+        const answer = asObject(JSON.parse(text) as Json);
+        const [owner, rival] = [parseHolder(answer["owner"]), parseHolder(answer["rival"])];
+        return rival === undefined ? { kind: "granted", owner } : { kind: "busy", owner, rival };
+    } catch {
+        return { kind: "unknown", reason: "its answer is not valid JSON" };
+    }
+}
+
+export class Share {
+    public state: ShareState = { kind: "connecting" };
+    public readonly startedMs = Date.now();
+    /** Never rejects. */
+    public readonly ended: Promise<void>;
+    private child: ChildProcessWithoutNullStreams | undefined;
+    private isClosed = false;
+    private isOwned = false;
+
+    public constructor(
+        public readonly target: LockHost,
+        action: Action,
+        holder: Holder,
+        leaseSec = LEASE_SEC,
+    ) {
+        this.ended = this.run(`serve("${action}", ${toPython(holder)}, ${leaseSec})`)
+            .catch(firstLine)
+            .then((reason) => {
+                const { kind } = this.state;
+                if (kind === "connecting" || (kind === "granted" && action === "take"))
+                    this.state = { kind: "unknown", reason };
+            });
+    }
+
+    /** @returns why it has ended */
+    private async run(call: string): Promise<string> {
+        const { host, connection } = this.target;
+        const args = await commandArguments(host, connection, `${pythonCommand} ${RUN_FIRST_LINE}`, "lock");
+        if (this.isClosed) return "closed";
+        const child = startSsh(args);
+        this.child = child;
+        const timer = setTimeout(() => endGroup(child.pid), ANSWER_SEC * 1000);
+        let stderr = "";
+        child.stderr.setEncoding("utf8").on("data", (text: string) => (stderr += text));
+        child.on("error", ({ message }) => (stderr += message));
+        createInterface({ input: child.stdout }).on("line", (line) => {
+            if (!line.startsWith(ANSWER)) return;
+            clearTimeout(timer);
+            this.state = parseAnswer(line.slice(ANSWER.length));
+        });
+        child.stdin.write(`${JSON.stringify(`${program}\n${call}\n`)}\n`);
+        await new Promise((resolve) => child.on("close", resolve));
+        clearTimeout(timer);
+        return stderr.trim().split("\n").at(-1) || "no answer";
+    }
+
+    public renew(): void {
+        if (this.state.kind === "granted") this.child?.stdin.write("\n");
+    }
+
+    /** Tells the host that its holder goes on to change the site. */
+    public own(holder: Holder): void {
+        if (!this.isOwned) this.child?.stdin.write("own\n");
+        this.isOwned = true;
+        this.state = { kind: "granted", owner: holder };
+    }
+
+    /** Waits for the host, so that the next command finds the share free. */
+    public async close(): Promise<void> {
+        this.isClosed = true;
+        const { child } = this;
+        if (child === undefined) return;
+        child.stdin.end();
+        const timer = setTimeout(() => endGroup(child.pid), this.state.kind === "granted" ? CLOSE_MS : 0);
+        await this.ended;
+        clearTimeout(timer);
+    }
+}

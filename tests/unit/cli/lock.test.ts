@@ -1,0 +1,58 @@
+/** Which command lines take the site's lock, and on which hosts. */
+import { listLockHosts } from "../../../cli/lock/hosts";
+import { completeConnections } from "../../../cli/rescue/cloud/connections";
+import { planStack } from "../../../cli/stack";
+import { PROJECT_DIR } from "../../../common/project";
+import { elasticSite } from "../site/elasticSite";
+import { planOf } from "../site/sites";
+import type { SitePlan } from "../../../site";
+import { pulumiMesos } from "./runCommandLine";
+
+const mockLocked = jest.fn<undefined, [string, { stack?: string }]>();
+jest.mock("../../../cli/lock/command", () => ({ runLocked: mockLocked }));
+jest.mock("../../../cli/engine/cli", () => ({ runPulumiVerb: jest.fn() }));
+jest.mock("../../../cli/reboot/command", () => ({ runReboot: () => 0 }));
+jest.mock("../../../cli/rescue/cli", () => ({ runRescue: () => 0 }));
+
+test.each([
+    ["up -ys prod", ["prod"]],
+    ["stack rm prod --force", ["prod"]],
+    ["stack -s prod import", ["prod"]],
+    ["restore -s prod state", ["prod"]],
+    ["up --help", []],
+    ["destroy --preview-only", []],
+    ["preview", []],
+    ["cancel", []],
+    ["stack export", []],
+    ["reboot --all --dry-run", []],
+    ["restore --check", []],
+    ["backup list", []],
+])("%s locks %j", async (line, stacks) => {
+    mockLocked.mockClear();
+    expect(await pulumiMesos(...line.split(" "))).toMatchObject({ status: 0 });
+    expect(mockLocked.mock.calls.map(([, { stack }]) => stack)).toEqual(stacks);
+});
+
+const listNames = (plan: SitePlan): string[] => listLockHosts(plan).map(({ host }) => host);
+
+function withRecordedMachines(plan: SitePlan): SitePlan {
+    const machines = plan.instances.map(({ host, connection }) => ({
+        urn: host,
+        type: "mesos:index:Machine",
+        inputs: { host, connection },
+        outputs: { hostKeys: ["ssh-ed25519 AAAA"] },
+    }));
+    return completeConnections(plan, machines);
+}
+
+test("the servers and two other hosts keep the lock; virtual machines only once their keys are known", () => {
+    const { plan } = planStack("prod", PROJECT_DIR);
+    const servers = new Set([...plan.zookeeper.members, ...plan.masters.members].map(({ host }) => host));
+    const names = listNames(withRecordedMachines(plan));
+    expect(new Set(names.slice(0, -2))).toEqual(servers);
+    expect(plan.instances.filter(({ host }) => listNames(plan).includes(host))).toEqual([]);
+});
+
+test("hosts of elastic pools never keep it", () => {
+    expect(listNames(withRecordedMachines(planOf(elasticSite())))).not.toContain("vm1");
+});

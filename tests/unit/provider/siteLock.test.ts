@@ -1,0 +1,149 @@
+/** The site's lock, with the hosts' real program. */
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { createHolder, type Holder } from "../../../provider/lock/holder";
+import { lockChanges } from "../../../provider/lock/lockedTypes";
+import { Share } from "../../../provider/lock/share";
+import { SiteLock } from "../../../provider/lock/siteLock";
+import type { Context, ResourceType } from "../../../provider/resources/resource";
+import { writeLockSsh } from "../../fakes/lockHosts";
+import { hostTest } from "../../support/hostTest";
+
+jest.setTimeout(120_000);
+const lockTest = hostTest("python3", "bash");
+const toHost = (host: string) => ({ host, connection: { address: `${host}.invalid` } });
+const hosts = ["m1", "m2", "m3"].map(toHost);
+const locks: SiteLock[] = [];
+let folder: string;
+let lines: string[];
+
+beforeEach(() => {
+    folder = mkdtempSync(join(tmpdir(), "pulumi-mesos-lock-"));
+    lines = [];
+    writeLockSsh(folder);
+    jest.replaceProperty(process, "env", { ...process.env, PATH: `${folder}:${process.env["PATH"] ?? ""}` });
+});
+afterEach(async () => {
+    await Promise.all(locks.splice(0).map((lock) => lock.release()));
+    jest.restoreAllMocks();
+    rmSync(folder, { recursive: true, maxRetries: 3 });
+});
+
+const pathOf = (host: string, ending = ""): string => join(folder, `${host}.invalid${ending}`);
+
+function createLock(holder: Holder): SiteLock {
+    const waitSec = holder.isRoutine ? undefined : 0;
+    const lock = new SiteLock(holder, { tickMs: 50, waitSec, onLost: ({ message }) => void lines.push(message) });
+    locks.push(lock);
+    return lock;
+}
+
+async function take(who: string | Holder, on = hosts): Promise<SiteLock> {
+    const lock = createLock(typeof who === "string" ? createHolder(who) : who);
+    await lock.acquire(on, (line) => void lines.push(line));
+    return lock;
+}
+
+async function waitUntil(isDone: () => boolean): Promise<void> {
+    for (let round = 0; round < 3000 && !isDone(); round++) await sleep(20);
+    expect(isDone()).toBe(true);
+}
+
+const waitForLine = (text: string): Promise<void> => waitUntil(() => lines.some((line) => line.includes(text)));
+
+async function cutOff(host: string): Promise<void> {
+    await waitUntil(() => existsSync(pathOf(host, "/owner")));
+    writeFileSync(pathOf(host, ".down"), "");
+    process.kill(Number(readFileSync(pathOf(host, ".pid"), "utf8")), "SIGKILL");
+}
+
+lockTest("a refusal names holder, verb and age; the holder's own runs share the lock", async () => {
+    const holder = { ...createHolder("restore"), user: "ann@laptop", pid: 7, sinceMs: Date.now() - 600_000 };
+    const first = await take(holder);
+    await (await take(holder)).release();
+    await expect(take("up")).rejects.toThrow(/locked by "restore" of ann@laptop \(process 7, started 1\d min ago\)/);
+    await first.release();
+    await take("up");
+    expect(lines).toEqual([]);
+});
+
+lockTest("of commands that start together, exactly one goes on", async () => {
+    const results = await Promise.allSettled(["a", "b", "c"].map((verb) => take(verb)));
+    expect(results.map(({ status }) => status).sort()).toEqual(["fulfilled", "rejected", "rejected"]);
+});
+
+lockTest("a routine command waits", async () => {
+    const first = await take("up");
+    const second = take(createHolder("backup", true));
+    await waitForLine('waiting up to 1800 s for "up"');
+    await first.release();
+    await second;
+});
+
+lockTest("one host is enough, and one that has rebooted is locked again", async () => {
+    await take("reboot");
+    await cutOff("m1");
+    await cutOff("m2");
+    await expect(take("up")).rejects.toThrow('"reboot"');
+    for (const ending of ["", ".down"]) rmSync(pathOf("m1", ending), { recursive: true });
+    await waitUntil(() => existsSync(pathOf("m1", "/owner")));
+    await expect(take("up", [toHost("m1")])).rejects.toThrow('"reboot"');
+    expect(lines).toEqual([]);
+});
+
+lockTest("without any host a command goes on, and stops when it meets another", async () => {
+    await take("up", [toHost("m1")]);
+    writeFileSync(pathOf("m1", ".down"), "");
+    await take("restore", [toHost("m1")]);
+    expect(lines).toEqual([expect.stringMatching(/not locked until one of m1 answers.*Connection refused/)]);
+    rmSync(pathOf("m1", ".down"));
+    await waitForLine('was taken by "up"');
+});
+
+lockTest("a holder that was cut off stops, even if the other command has ended since", async () => {
+    await take("reboot", [toHost("m1")]);
+    await cutOff("m1");
+    writeFileSync(pathOf("m1", "/owner"), JSON.stringify(createHolder("up")));
+    rmSync(pathOf("m1", ".down"));
+    await waitForLine('was taken by "up"');
+});
+
+lockTest("a host frees the share of a silent holder", async () => {
+    await new Share(toHost("m1"), "take", createHolder("asleep"), 1).ended;
+    await expect(take("restore")).resolves.toBeDefined();
+});
+
+lockTest("a holder that wakes up after its lease changes nothing more", async () => {
+    const lock = await take("up");
+    jest.spyOn(Date, "now").mockReturnValue(Date.now() + 3_600_000);
+    await expect(lock.acquire(hosts, () => undefined)).rejects.toThrow("was suspended");
+});
+
+lockTest("a revoked holder stops", async () => {
+    await take("up", [toHost("m1")]);
+    await new Share(toHost("m1"), "revoke", createHolder("unlock --force")).ended;
+    await waitForLine('was taken by "unlock --force"');
+    await take("restore");
+});
+
+lockTest("the plugin previews beside another command, but changes nothing", async () => {
+    await take("reboot");
+    const change = jest.fn();
+    const type = { check: () => [], create: change, update: change, delete: change } as unknown as ResourceType;
+    const types = lockChanges(createLock(createHolder("pulumi")), { HostConfig: type, MarathonApp: type });
+    const context: Context = { urn: "", name: "", log: () => undefined };
+    await types["HostConfig"]?.check({ ...toHost("m1"), service: { kind: "zookeeper" } }, undefined, context);
+    const app = types["MarathonApp"];
+    await app?.create({}, true, context);
+    await expect(app?.create({}, false, context)).rejects.toThrow('"reboot"');
+    await expect(app?.update("", {}, {}, false, context)).rejects.toThrow('"reboot"');
+    await expect(app?.delete("", {}, {}, context)).rejects.toThrow('"reboot"');
+    expect(change).toHaveBeenCalledTimes(1);
+});
+
+test("a time to wait that is no number is refused", async () => {
+    process.env["PULUMI_MESOS_LOCK_WAIT"] = "10m";
+    await expect(take(createHolder("backup", true))).rejects.toThrow('PULUMI_MESOS_LOCK_WAIT is "10m"');
+});
