@@ -30,6 +30,7 @@ export function checkpointEnv(args: readonly string[], folder = process.cwd(), e
     if (env["PULUMI_SKIP_CHECKPOINTS"] !== undefined || !WRITING_COMMANDS.includes(command) || !existsSync(file))
         return {};
     const text = readFileSync(file, "utf8");
-    const isWithoutHosts = /^ *pulumi-mesos:site:/m.test(text) && !/\b(hosts|openstack|pools|members)\b/.test(text);
+    const isWithoutHosts =
+        /^ *pulumi-mesos:site:/m.test(text) && !/\b(hosts|hostFiles|openstack|pools|members)\b/.test(text);
     return isWithoutHosts ? { PULUMI_SKIP_CHECKPOINTS: "true" } : {};
 }

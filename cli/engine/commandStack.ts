@@ -40,8 +40,8 @@ const NO_ACQUISITION = "PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION";
 const STACKLESS = ["init", "new", "ls", "list", "unselect", "migrate"];
 /** Subcommands of `pulumi stack` that name the stack without an option. */
 const NAMING = ["init", "select", ...STACK_REMOVALS];
-/** The plugins of Pulumi's that a site may need, with what calls for them in a stack file. */
-const PLUGINS = { openstack: /\bopenstack\b/, command: /\bsetup\b/ };
+/** The plugins of Pulumi's that a site may need, with what calls for them in a stack file. A file of hosts may have `setup` too. */
+const PLUGINS = { openstack: /\bopenstack\b/, command: /\b(setup|kind\W+hosts)\b/ };
 
 /** @returns the Pulumi project that a command is called for, or undefined */
 export const findCommandProject = (args: readonly string[], cwd = "."): PulumiProject | undefined =>

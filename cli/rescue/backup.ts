@@ -7,6 +7,7 @@ import { manifestName } from "../../clients/backups/location";
 import { hasOwnKey } from "../../clients/pulumiProject";
 import { openSsh } from "../../clients/ssh/ssh";
 import { firstLine, UserError } from "../../common/errors";
+import { loadStack } from "../../site/load";
 import { readFacts } from "./archive";
 import { writeHostRecord } from "./backupRecords";
 import { inspectMembers, packPart } from "./hosts";
@@ -81,6 +82,7 @@ async function backUpState(
             volumes: listVolumes(state.resources),
         },
         state: state.text,
+        hostFiles: existsSync(site.file) ? Object.fromEntries(loadStack(site.file).hostFiles) : {},
         stackFile,
         revealed,
     };

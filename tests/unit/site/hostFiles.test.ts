@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { stringify } from "yaml";
+import { explainSyntax } from "../../../cli/engine/stackFileFaults";
 import { showStackFile } from "../../../cli/site/cli";
 import { planLocation, planStackFile, type RecordedSite } from "../../../cli/stack";
 import type { Issue } from "../../../common/issue";
@@ -198,6 +199,7 @@ test("a configuration that Pulumi cannot pass on is named, and its hosts fit int
     write.mockRestore();
     const isLimited = process.platform === "linux" && process.arch === "x64";
     expect(status).toBe(Number(isLimited));
+    expect(explainSyntax(file).includes("128 KiB")).toBe(isLimited);
     expect(output).toMatch(/128 KiB.*\n.*hostFiles/);
     expect(loadStack(writeProject({ "racks.yaml": stringify(hosts) }, { hostFiles: [plain] }))).toMatchObject({
         issues: [],
