@@ -1,0 +1,137 @@
+/** Takes the place of SSH, HTTP and ZooKeeper's sessions, counts the requests, and fails one. The test must mock the modules below. */
+import type { IncomingMessage } from "node:http";
+import { PassThrough, Readable } from "node:stream";
+import { RequestError, sendRequest } from "../../../clients/http/request";
+import { requestMesos } from "../../../clients/mesos/request";
+import { dialPort, timeoutVia } from "../../../clients/ssh/dial";
+import { loginArguments } from "../../../clients/ssh/ssh";
+import { ERROR_CODE, ZooKeeperError } from "../../../clients/zookeeper/errors";
+import { ZooKeeperSession } from "../../../clients/zookeeper/session";
+import { UserError } from "../../../common/errors";
+import { asObject, asString } from "../../../common/json";
+import { type ProcessResult, runProcess } from "../../../common/process";
+import {
+    type Answer,
+    answerAsMarathon,
+    answerAsMaster,
+    answerOnHost,
+    type HostSettings,
+    zookeeperOperations,
+} from "./answers";
+import { AGENTS, type FakeSite, SERVERS } from "./site";
+
+export const FAULTS = ["time-out", "time-out after its effect", 403, 500] as const;
+export type Fault = (typeof FAULTS)[number];
+
+const READING = /: (get|read|greeting|inspect|inventory|held)/i;
+
+const hostAt = (address: string): string => [...SERVERS, ...AGENTS][Number(address.split(".").at(-1)) - 1] ?? address;
+
+function throwFault(fault: Fault): never {
+    throw new UserError(String(fault));
+}
+
+function failHttp(fault: Fault): Answer {
+    if (typeof fault === "number") return [fault, { message: "a fault" }];
+    throw new RequestError("no answer in time", fault !== "time-out");
+}
+
+function failSsh(fault: Fault): ProcessResult {
+    if (fault === "time-out after its effect") return throwFault(fault);
+    const stderr = {
+        "time-out": "ssh: connect to host it port 22: Connection timed out",
+        403: "sudo: a password is required",
+        500: "[Errno 5] Input/output error",
+    }[fault];
+    return { code: fault === "time-out" ? 255 : 1, stdout: Buffer.alloc(0), stderr };
+}
+
+function failZooKeeper(fault: Fault): never {
+    throw fault === 403 ? new ZooKeeperError(ERROR_CODE.noAuth) : new Error("the connection was lost");
+}
+
+export class FaultyNetwork {
+    /** Titles of the requests so far. */
+    public readonly requests: string[] = [];
+
+    /** @param onEffect called whenever the site may have changed */
+    public constructor(
+        private readonly site: FakeSite,
+        private readonly onEffect: () => void,
+        private readonly failing?: { readonly index: number; readonly fault: Fault },
+    ) {}
+
+    public async send<T>(title: string, serve: () => T, fail: (fault: Fault) => T = throwFault): Promise<T> {
+        const fault = this.requests.push(title) - 1 === this.failing?.index ? this.failing.fault : undefined;
+        await Promise.resolve();
+        if (fault !== undefined && fault !== "time-out after its effect") return fail(fault);
+        const answer = serve();
+        if (!READING.test(title)) this.onEffect();
+        return fault === undefined ? answer : fail(fault);
+    }
+
+    /** Makes a request of each call. */
+    public wrap(
+        server: string,
+        methods: Record<string, (...args: never[]) => unknown>,
+        fail?: (fault: Fault) => never,
+    ): object {
+        return Object.fromEntries(
+            Object.entries(methods).map(([name, method]) => [
+                name,
+                (...args: never[]) => this.send(`${server}: ${name}`, () => method(...args), fail),
+            ]),
+        );
+    }
+
+    public connect(): void {
+        this.connectHosts();
+        const { site } = this;
+        jest.mocked(requestMesos).mockImplementation(async ({ address }, request) => {
+            const title = `master ${hostAt(address)}: ${asString(asObject(request.body)["type"]) || request.path}`;
+            const [status, body] = await this.send(
+                title,
+                () => answerAsMaster(site, hostAt(address), request),
+                failHttp,
+            );
+            return { status, body: JSON.stringify(body), location: "" };
+        });
+        jest.mocked(sendRequest).mockImplementation(async (url, { method = "GET", body }) => {
+            const { hostname, pathname } = new URL(url);
+            const serve = (): Answer => answerAsMarathon(site, hostAt(hostname), method, pathname, body);
+            const [statusCode, answer] = await this.send(`Marathon: ${method} ${pathname}`, serve, failHttp);
+            const headers = { "content-type": "application/json" };
+            return Object.assign(Readable.from([Buffer.from(JSON.stringify(answer))]), {
+                statusCode,
+                headers,
+            }) as IncomingMessage;
+        });
+        jest.spyOn(ZooKeeperSession, "open").mockImplementation(async () => {
+            await this.send("ZooKeeper: open", () => site.served("zookeeper"), failZooKeeper);
+            const operations = this.wrap("ZooKeeper", zookeeperOperations(site), failZooKeeper);
+            return { ...operations, close: () => Promise.resolve() } as ZooKeeperSession;
+        });
+    }
+
+    private connectHosts(): void {
+        jest.mocked(loginArguments).mockImplementation((host) => Promise.resolve([host]));
+        jest.mocked(timeoutVia).mockReturnValue(60_000);
+        jest.mocked(dialPort).mockImplementation((address) => {
+            const stream = new PassThrough();
+            this.send(`${hostAt(address)}: greeting`, () => "SSH-2.0").then(
+                (greeting) => stream.emit("data", greeting),
+                (error: unknown) => stream.emit("error", error),
+            );
+            return stream;
+        });
+        jest.mocked(runProcess).mockImplementation((_, [host = "", command = ""], { input }) => {
+            const [verb = "", argument = ""] = command.split(" ").slice(-2);
+            const settings = JSON.parse(Buffer.from(argument, "base64").toString()) as HostSettings;
+            const serve = (): ProcessResult => {
+                const answer = answerOnHost(this.site, host, verb, settings, input);
+                return { code: 0, stdout: Buffer.from(JSON.stringify(answer)), stderr: "" };
+            };
+            return this.send(`${host}: ${verb}`, serve, failSsh);
+        });
+    }
+}
