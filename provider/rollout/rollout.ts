@@ -16,7 +16,6 @@ import {
     surveyHost,
 } from "../host/inspect";
 import { lastLogLines } from "../host/journal";
-import { isStateLost, lostStateError } from "../host/lostState";
 import { findPreflightFaults, findPreflightWarnings } from "../host/preflight";
 import { refuseCollisions } from "../host/takeOver";
 import { type PendingRequest, runJobs, type Tools } from "./batch";
@@ -85,10 +84,6 @@ export class Rollout {
             return;
         }
         const ready = await this.prepareHosts(batch);
-        if (this.strategy.isQuorum && isStateLost(ready)) {
-            ready.forEach(({ config, reject }) => reject(lostStateError(config)));
-            return;
-        }
         ready.forEach((request) => this.requests.set(request.config.host, request));
         await this.changeInWaves(ready.map(({ prepared }) => prepared));
     }

@@ -104,12 +104,12 @@ export class FaultyNetwork {
             return Object.assign(Readable.from([Buffer.from(JSON.stringify(answer))]), {
                 statusCode,
                 headers,
-            }) as IncomingMessage;
+            }) as unknown as IncomingMessage;
         });
         jest.spyOn(ZooKeeperSession, "open").mockImplementation(async () => {
             await this.send("ZooKeeper: open", () => site.served("zookeeper"), failZooKeeper);
             const operations = this.wrap("ZooKeeper", zookeeperOperations(site), failZooKeeper);
-            return { ...operations, close: () => Promise.resolve() } as ZooKeeperSession;
+            return { ...operations, close: () => Promise.resolve() } as unknown as ZooKeeperSession;
         });
     }
 

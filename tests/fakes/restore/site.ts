@@ -56,6 +56,7 @@ export function putNode(nodes: Data, path: string, data: Buffer): void {
 export class FakeSite {
     public readonly hosts = new Map([...SERVERS, ...AGENTS].map((name) => [name, new FakeHost()]));
     public readonly instances: Instance[] = [];
+    private readonly lastServed = new Map<HostPart, Data>();
     private sequence = 0;
 
     public host(name: string): FakeHost {
@@ -75,11 +76,15 @@ export class FakeSite {
     public served(part: HostPart): Data {
         const members = this.quorum(part).map((name) => this.host(name));
         if (members.length === 0) throw new Error("ECONNREFUSED");
-        // Any other data is newer than a copy, and wins the election.
+        // The newest data wins the election: what was served last, or anything but a copy.
         const holders = members.filter(({ data }) => data.has(part));
-        const winner = holders.find(({ markers }) => !markers.has(part)) ?? holders[0];
+        const winner =
+            holders.find(({ data }) => data.get(part) === this.lastServed.get(part)) ??
+            holders.find(({ markers }) => !markers.has(part)) ??
+            holders[0];
         const served = winner?.data.get(part) ?? new Map<string, Buffer>();
         for (const { data } of members) data.set(part, served);
+        this.lastServed.set(part, served);
         return served;
     }
 
