@@ -1,7 +1,8 @@
 /** Takes the place of SSH, HTTP and ZooKeeper's sessions, counts the requests, and fails one. The test must mock the modules below. */
 import type { IncomingMessage } from "node:http";
-import { PassThrough, Readable } from "node:stream";
-import { RequestError, sendRequest } from "../../../clients/http/request";
+import { Socket } from "node:net";
+import { PassThrough } from "node:stream";
+import { RequestError, requestText } from "../../../clients/http/request";
 import { requestMesos } from "../../../clients/mesos/request";
 import { dialPort, timeoutVia } from "../../../clients/ssh/dial";
 import { loginArguments } from "../../../clients/ssh/ssh";
@@ -85,6 +86,10 @@ export class FaultyNetwork {
     }
 
     public connect(): void {
+        // A client that gets past the mocks must not reach a real address.
+        jest.spyOn(Socket.prototype, "connect").mockImplementation(() => {
+            throw new Error("the fake network lacks this client");
+        });
         this.connectHosts();
         const { site } = this;
         jest.mocked(requestMesos).mockImplementation(async ({ address }, request) => {
@@ -96,15 +101,12 @@ export class FaultyNetwork {
             );
             return { status, body: JSON.stringify(body), location: "" };
         });
-        jest.mocked(sendRequest).mockImplementation(async (url, { method = "GET", body }) => {
+        jest.mocked(requestText).mockImplementation(async (url, { method = "GET", body }) => {
             const { hostname, pathname } = new URL(url);
             const serve = (): Answer => answerAsMarathon(site, hostAt(hostname), method, pathname, body);
             const [statusCode, answer] = await this.send(`Marathon: ${method} ${pathname}`, serve, failHttp);
             const headers = { "content-type": "application/json" };
-            return Object.assign(Readable.from([Buffer.from(JSON.stringify(answer))]), {
-                statusCode,
-                headers,
-            }) as unknown as IncomingMessage;
+            return { response: { statusCode, headers } as unknown as IncomingMessage, text: JSON.stringify(answer) };
         });
         jest.spyOn(ZooKeeperSession, "open").mockImplementation(async () => {
             await this.send("ZooKeeper: open", () => site.served("zookeeper"), failZooKeeper);

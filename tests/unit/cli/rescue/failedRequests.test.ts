@@ -26,7 +26,7 @@ function mockOnly(path: string, name: string): object {
 
 jest.mock("../../../../cli/rescue/archive", () => ({ readFacts: jest.fn(), readNodes: jest.fn() }));
 jest.mock("../../../../cli/rescue/site", () => mockOnly("cli/rescue/site", "readSite"));
-jest.mock("../../../../clients/http/request", () => mockOnly("clients/http/request", "sendRequest"));
+jest.mock("../../../../clients/http/request", () => mockOnly("clients/http/request", "requestText"));
 jest.mock("../../../../clients/mesos/request", () => mockOnly("clients/mesos/request", "requestMesos"));
 jest.mock("../../../../clients/ssh/dial");
 jest.mock("../../../../clients/ssh/ssh", () => mockOnly("clients/ssh/ssh", "loginArguments"));
@@ -82,7 +82,10 @@ beforeAll(() => {
     jest.useFakeTimers({ doNotFake: ["nextTick", "setImmediate", "queueMicrotask", "hrtime", "performance"] });
 });
 
-afterAll(() => rmSync(folder, { recursive: true }));
+afterAll(() => {
+    jest.restoreAllMocks();
+    rmSync(folder, { recursive: true });
+});
 
 interface Disaster {
     readonly title: string;
