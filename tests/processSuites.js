@@ -44,6 +44,7 @@ module.exports = [
     "unit/cli/rescue/pulumiStack",
     "unit/cli/rescue/siteStore",
     "unit/cli/site",
+    "unit/provider/siteLock",
     "unit/cli/status/browser",
     "unit/cli/status/servedPage",
 ];

@@ -39,8 +39,9 @@ export function listLockHosts(plan: SitePlan): LockHost[] {
 
 /** Reads the state only if the stack file does not tell enough. A restore must work without it, so a failure is only logged. */
 export async function findLockHosts(location: StackLocation, log: (line: string) => void): Promise<LockHost[]> {
-    const warn = (error: unknown): undefined =>
-        void log(`hosts that only the state knows are not locked: ${firstLine(error)}`);
+    const warn = (error: unknown): undefined => {
+        log(`hosts that only the state knows are not locked: ${firstLine(error)}`);
+    };
     // A first use may build the engine, which takes longer than a query or a lease. The verb reports a failure itself.
     await preparePulumi({ cwd: location.folder, needed: [] }).catch(() => undefined);
     // The engine may still ask for the passphrase. Without it, the recorded services name the hosts.

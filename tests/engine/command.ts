@@ -5,7 +5,7 @@ import type { AddressInfo, Server } from "node:net";
 import { join } from "node:path";
 import { endGroup } from "../../common/process";
 
-const PROGRAM = join(__dirname, "..", "..", "cli", "pulumi-mesos.mjs");
+export const COMMAND_FILE = join(__dirname, "..", "..", "cli", "pulumi-mesos.mjs");
 
 /** A site that needs no host, once the stack has {@link GIVEN_SECRETS}. */
 export const HOSTLESS_SITE = {
@@ -33,7 +33,7 @@ export class Command {
     public text = "";
 
     public constructor(args: readonly string[], cwd: string, env: NodeJS.ProcessEnv) {
-        const child = spawn(process.execPath, [PROGRAM, ...args, "-s", "test"], {
+        const child = spawn(process.execPath, [COMMAND_FILE, ...args, "-s", "test"], {
             cwd,
             env,
             detached: true,

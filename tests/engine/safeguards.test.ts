@@ -1,8 +1,10 @@
 /** What `pulumi-mesos up` adds to the real engine. */
+import { spawnSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Command, HOSTLESS_SITE } from "./command";
+import { hostTest } from "../support/hostTest";
+import { Command, COMMAND_FILE, HOSTLESS_SITE } from "./command";
 import { Stack } from "./stack";
 
 /** With each kind of value, which the history must give back as it is. */
@@ -41,6 +43,14 @@ test("an unattended up from another folder warns and goes on, and clears a pendi
     expect(text).toMatch(/may undo it\n +last deployed at .* by \S+@\S+ in .*\n.*\n +change cluster\n +fix/);
     expect(text).toContain("cleared the pending creation of word");
     expect(readFileSync(file, "utf8")).not.toContain("pending_operations");
+});
+
+hostTest("script")("in a terminal, the first folder is now asked", () => {
+    const line = `"${process.execPath}" "${COMMAND_FILE}" up -s test`;
+    const options = { cwd: stack.dir, env: stack.env(), input: "n\n", encoding: "utf8", timeout: 120_000 } as const;
+    const { status, stdout } = spawnSync("script", ["-qec", line, "/dev/null"], options);
+    expect(stdout).toMatch(/Continue with this checkout\?[^]*nothing was changed/);
+    expect(status).toBe(1);
 });
 
 test.each([
