@@ -37,7 +37,7 @@ export function writeWeb(instances = 4): void {
         labels: { HAPROXY_GROUP: "external", HAPROXY_0_VHOST: "web.example.org" },
         healthChecks: [{ protocol: "HTTP", path: "/", gracePeriodSeconds: 10, intervalSeconds: 2, timeoutSeconds: 2 }],
     });
-    write("jobs", "tick", { id: "e2e-tick", run: { cmd: "true", cpus: 0.1, mem: 32, disk: 0, user: "nobody" } });
+    write("jobs", "tick", { id: "e2e-tick", run: { cmd: "echo tick", cpus: 0.1, mem: 32, disk: 0, user: "nobody" } });
 }
 
 const targets: readonly Target[] = SERVERS.map((host) => ({
