@@ -112,7 +112,8 @@ export class MasterQuorum implements QuorumService {
         const [leader, leaderHealth] = findLeader(healths) ?? [];
         if (health?.recovered !== true || health.rejectsCredential === true || leaderHealth === undefined)
             return undefined;
-        if (leaderHealth.rejectsCredential === true)
+        // A leader that has reported its agents before must do so again.
+        if (leaderHealth.rejectsCredential === true && (baseline === 0 || config.previous?.operator !== undefined))
             return `stands by, registry recovered; ${leader ?? ""} leads, with another password until its turn`;
         const { activeAgents } = leaderHealth;
         if (activeAgents < baseline) return undefined;
