@@ -143,8 +143,9 @@ function checkPrivateNetwork(
     const network = config.networks[name];
     if (network === undefined || network.id !== undefined || network.name !== undefined) return;
     const { floatingIp } = entry;
+    // Only a warning: a deployed site may have a router that was attached by hand.
     if (floatingIp !== undefined && network.router === undefined)
-        report.addError(
+        report.addWarning(
             "FLOATING_IP_ROUTER",
             `${path}.floatingIp`,
             `needs a router, and the network ${name} has none`,

@@ -57,7 +57,7 @@ test("one up installs them with the site's certificate, and every client of ours
         instances: 2,
         user: "nobody",
     });
-    write("jobs", "tock", { id: "e2e-tock", run: { cmd: "true", cpus: 0.1, mem: 32, disk: 0, user: "nobody" } });
+    write("jobs", "tock", { id: "e2e-tock", run: { cmd: "echo tock", cpus: 0.1, mem: 32, disk: 0, user: "nobody" } });
     const signed = sign();
     await declareSecure(signed, sign().key);
     const { code, text } = await pulumi(["preview", "--non-interactive"]);

@@ -1,4 +1,4 @@
-import { changed, faultsOf, openstackSection, warningsOf } from "./sites";
+import { changed, openstackSection, warningsOf } from "./sites";
 
 const vm = { kind: "openstack", flavor: "f", zone: "a" };
 
@@ -14,16 +14,11 @@ const site = (changes: Record<string, unknown>) =>
         }),
     );
 
-test("a floating IP needs a router", () => {
-    expect(faultsOf(site({ "openstack networks n router": undefined }))).toMatchObject([
-        { code: "FLOATING_IP_ROUTER", path: "hosts.gate.floatingIp" },
-    ]);
-});
-
 const lastIsGateway = { "openstack networks n gateway": "10.62.0.254" };
 
 test.each<[string, Record<string, unknown>, string[]]>([
     ["behind a bastion", {}, []],
+    ["with a floating IP but no router", { "openstack networks n router": undefined }, ["FLOATING_IP_ROUTER"]],
     ["behind a proxy", { "hosts work ssh": { proxyJump: "other" } }, []],
     ["without a way in", { "hosts work ssh": undefined }, ["NETWORK_UNREACHABLE"]],
     ["in an existing network", { "hosts work ssh": undefined, "openstack networks n": { name: "lan" } }, []],
