@@ -5,7 +5,7 @@
 import type { Agent } from "../../clients/mesos/client";
 import type { PersistentVolume } from "../../clients/mesos/volumes";
 import type { Ssh } from "../../clients/ssh/ssh";
-import { HostError } from "../../common/errors";
+import { HostError, HostUnreachableError } from "../../common/errors";
 import { type Lookup, lookUp } from "../../common/lookup";
 import type { HostConfigInputs } from "../host/config";
 import { type Context, isLossConfirmed } from "../resources/resource";
@@ -28,6 +28,11 @@ export const isRemovalConfirmed = (config: HostConfigInputs): boolean =>
     isLossConfirmed(config) && mayDeleteVolumes(config);
 
 const keyOf = ({ cluster, host }: HostConfigInputs): string => `${cluster} ${host}`;
+
+function ignoreDeadHost(error: unknown): PersistentVolume[] {
+    if (error instanceof HostUnreachableError || (error instanceof HostError && error.hasOtherHostKey)) return [];
+    throw error;
+}
 
 export class Gate {
     public readonly budget = new AgentBudget();
@@ -77,11 +82,12 @@ export class Gate {
         if (before === undefined) return;
         const service = { ...before, confirmed: config.confirmed };
         this.checkMachine(service, context);
-        if (isLossConfirmed(config)) return;
-        const loss = await this.previewVolumeLoss(service, `the machine of ${config.host} is replaced`, context);
+        const loss = isLossConfirmed(config)
+            ? undefined
+            : await this.previewVolumeLoss(service, `the machine of ${config.host} is replaced`, context);
         if (loss !== undefined) throw loss;
         // Not an error: the run may repair the other members first.
-        const refusal = await this.sources.findQuorumRefusal(service);
+        const refusal = isRemovalConfirmed(before) ? undefined : await this.sources.findQuorumRefusal(service);
         if (refusal instanceof HostError)
             context.log(
                 "warning",
@@ -136,8 +142,8 @@ export class Gate {
         if (own.length > 0 || offline === true) return { kind: "known", value: listVolumes(own) };
         // The masters do not list an agent that is stopped. A host that twice fails to answer is dead too, and must stay replaceable.
         const access = { host, hostname, workDir, disks: resources.disks, connection };
-        const disk = await lookUp(readDisk(this.sources, access).catch(() => readDisk(this.sources, access)));
-        return disk.kind === "known" ? disk : { kind: "known", value: [] };
+        const read = (): Promise<PersistentVolume[]> => readDisk(this.sources, access);
+        return lookUp(read().catch(read).catch(ignoreDeadHost));
     }
 
     /** An agent that is down already costs its pool nothing. */

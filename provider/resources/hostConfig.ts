@@ -95,6 +95,8 @@ function isMachineReplaced(before: Properties, after: Properties): boolean {
 
 export function hostConfigType(dependencies: HostConfigDependencies): ResourceType {
     const { gate } = dependencies;
+    /** Ids of the services that this run has created, by URN. */
+    const created = new Map<string, string>();
 
     const createRequest = (config: HostConfigInputs, context: Context): Omit<Request, "kind"> => ({
         config,
@@ -267,6 +269,7 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
                 await previewStart(config, undefined, context);
                 return { id, outputs: outputsBefore(config, true) };
             }
+            created.set(context.urn, id);
             try {
                 const request = { kind: "converge" as const, ...createRequest(config, context) };
                 return { id, outputs: outputsAfter(config, await dependencies.tier(config).submit(request)) };
@@ -311,7 +314,9 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
             };
         },
 
-        async delete(_id, inputs, _outputs, context): Promise<void> {
+        async delete(id, inputs, _outputs, context): Promise<void> {
+            // After `--replace`, the old resource is the same service as the new one.
+            if (created.get(context.urn) === id) return;
             const config = parseHostConfig(inputs);
             await gate.admitRemoval(config, context);
             await dependencies.tier(config).submit({

@@ -147,8 +147,10 @@ export class AgentStrategy implements Strategy {
             const hasLeftWithMachine = this.gate
                 .listReplaced(host.config)
                 .some(({ service }) => service.kind === "marathon");
-            if (!hasLeftWithMachine && !isLossConfirmed(host.config))
+            if (!hasLeftWithMachine && !isLossConfirmed(host.config)) {
+                host.warn("takes no new tasks until this change is finished, or undone with up --refresh");
                 throw unknownError(host.config, "whether Marathon's tasks can start elsewhere", firstLine(error));
+            }
             host.warn(`services are not started elsewhere first: ${firstLine(error)}`);
         }
     }

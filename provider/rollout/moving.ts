@@ -4,7 +4,7 @@
  * A drain ends an agent's tasks, and only then does Marathon start others. So the same number is started elsewhere first, as in one of
  * Marathon's own updates, and the old tasks end when the new ones serve.
  */
-import type { Endpoint } from "../../clients/http/group";
+import { type Endpoint, HttpError } from "../../clients/http/group";
 import type { Accepted } from "../../clients/marathon/changes";
 import { maxExtraInstances } from "../../clients/marathon/definitions";
 import { explainDelay } from "../../clients/marathon/progress";
@@ -209,7 +209,12 @@ export class MarathonServiceMover implements ServiceMover {
     }
 
     private moveInTurn(connection: MoverConnection, placed: TasksOnAgent, agent: DepartingAgent): Promise<void> {
-        const move = (): Promise<void> => new Move(connection, placed, agent, this.times).moveTasks();
+        const move = (): Promise<void> =>
+            new Move(connection, placed, agent, this.times).moveTasks().catch((error: unknown) => {
+                // An app whose deployment is stuck cannot be scaled, and must not block the work on its agents.
+                if (!(error instanceof HttpError && error.status === 409)) throw error;
+                agent.warn(`${placed.id} is not started elsewhere first: ${error.message}`);
+            });
         const turn = (this.turns.get(placed.id) ?? Promise.resolve()).then(move, move);
         this.turns.set(placed.id, turn);
         return turn;

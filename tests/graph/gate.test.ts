@@ -145,6 +145,19 @@ describe("data", () => {
         },
     );
 
+    test("--replace of services themselves removes none of them", async () => {
+        const replaces = ["zookeeper-m1", "zookeeper-m2", "zookeeper-m3", "agent-w1"];
+        const outcome = await simulation.up(site, { replaces });
+        expect(outcome).toMatchObject({ errors: [], fewest: { zookeeper: 3, mesosAgent: 3 } });
+        expect(outcome.steps).toHaveLength(2 * replaces.length);
+    });
+
+    test("a stopped agent's machine stays while its disk cannot be read", async () => {
+        simulation.world.agents["w1"] = undefined;
+        const outcome = await simulation.up(site, instancesOf("w1"), failing(/w1: persistent volumes/));
+        expect(outcome).toMatchObject(refused(/unknown whether the agent has persistent volumes/));
+    });
+
     test("an agent stays while the masters cannot list its volumes", async () => {
         const outcome = await simulation.up(
             declareSite({ pool: { hosts: ["w[1-2]"] } }),

@@ -42,6 +42,7 @@ export class Engine {
     public readonly steps: string[] = [];
     public running = 0;
     private readonly declared = new Set<string>();
+    private readonly superseded: Recorded[] = [];
 
     public constructor(
         private readonly state: Map<string, Recorded>,
@@ -100,9 +101,13 @@ export class Engine {
         const [failure] = Array.isArray(checked) ? checked : checked.failures;
         if (failure !== undefined) throw new Error(failure.reason);
         if (old === undefined) return this.apply(goal);
-        const { changes, replaces = [] } = type.diff(old.inputs, inputs, this.contextOf(urn));
+        const { changes, replaces = [], deleteBeforeReplace } = type.diff(old.inputs, inputs, this.contextOf(urn));
         const isTriggered = goal.trigger !== null && old.trigger !== null && goal.trigger !== old.trigger;
         if (replaces.length > 0 || isTriggered || this.options.replaces?.includes(nameOf(urn))) {
+            if (!deleteBeforeReplace && !request.getDeletebeforereplace()) {
+                this.superseded.push(old);
+                return this.apply(goal);
+            }
             for (const resource of this.listCondemned(old).reverse()) {
                 await this.delete(resource);
                 this.state.set(resource.urn, { ...resource, pendingReplacement: true });
@@ -114,6 +119,7 @@ export class Engine {
     }
 
     public async deleteUndeclared(): Promise<void> {
+        await Promise.all(this.superseded.map((resource) => this.delete(resource)));
         for (const resource of [...this.state.values()].reverse().filter(({ urn }) => !this.declared.has(urn))) {
             await this.delete(resource);
             this.state.delete(resource.urn);

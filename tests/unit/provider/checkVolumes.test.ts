@@ -121,6 +121,12 @@ describe("destroy", () => {
         );
     });
 
+    test("leaves it to the engine to ask for the passphrase", async () => {
+        const engine = join(folder, "asking.js");
+        writeFileSync(engine, 'console.error("error: passphrase must be set with"); process.exitCode = 255');
+        expect(await checkDestroy(engine, { stack: "s", folder, file: "" })).toEqual({});
+    });
+
     test("is refused when only the last run was confirmed", async () => {
         await expect(destroy(held)).rejects.toThrow(
             `because the stack is destroyed:\n    - ${VOLUME}\n  nothing was changed`,

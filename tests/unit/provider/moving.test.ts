@@ -191,6 +191,11 @@ describe("while Marathon's leader changes", () => {
         expect(declared("/web")).toBe(3);
     });
 
+    test("an app that Marathon refuses to scale for a conflict is left for the drain", async () => {
+        interrupt(({ method }) => method === "PUT", { status: 409, body: { message: "App is locked" } });
+        expect(await move("a")).toEqual([expect.stringMatching(/^warning: \/web is not started elsewhere first/)]);
+    });
+
     test("instances that cannot be removed are named, with the fix", async () => {
         interrupt(isEnding, failure, Infinity);
         expect(await move("a")).toEqual([
