@@ -93,7 +93,7 @@ export function describeExamples(shown: readonly Example[], standIns: readonly s
     ].filter((lines) => lines.length > 1);
     if (standIns.length > 0)
         sections.push([
-            `The lab has stand-ins for ${new Intl.ListFormat("en-GB").format(standIns)}. All other servers are real.`,
+            `The lab has stand-ins for ${new Intl.ListFormat("en-GB").format(standIns)}. docs/tested.md says what else is not the real thing.`,
         ]);
     return sections.map((lines) => `${lines.join("\n")}\n\n`).join("");
 }

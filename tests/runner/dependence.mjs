@@ -78,7 +78,15 @@ export const needs = [
     },
     {
         path: "tests/unit/docs/docs.test.ts",
-        needs: ["README.md", "CONTRIBUTING.md", "CHANGELOG.md", "docs/", "examples/", "lab/README.md"],
+        needs: [
+            "README.md",
+            "CONTRIBUTING.md",
+            "CHANGELOG.md",
+            "docs/",
+            "examples/",
+            "lab/README.md",
+            "lab/internals.md",
+        ],
         why: "it reads every document",
     },
 ];
