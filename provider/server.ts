@@ -197,7 +197,9 @@ export class ProviderServer {
         const serve = token.startsWith(PREFIX) ? this.options.functions[token.slice(PREFIX.length)] : undefined;
         if (serve === undefined) throw new UserError(`the mesos plugin has no function ${token}`);
         const response = new rpc.InvokeResponse();
-        response.setReturn(encodeStruct(await serve(decodeStruct(request.getArgs()).value), []));
+        const result = await serve(decodeStruct(request.getArgs()).value);
+        // The protocol has no `undefined`, which optional fields may be.
+        response.setReturn(encodeStruct(JSON.parse(JSON.stringify(result)) as Properties, []));
         return response;
     }
 

@@ -62,8 +62,10 @@ export function createVirtualMachines(
     );
     const images = findImages(plan, projects);
     const networks = createNetworks(plan, projects);
+    // The gate reports a refusal. In an input, the SDK would put the names of properties before its message.
+    const accepted = clouds.catch(() => new Promise<never>(() => undefined));
     const turns = new Turns(
-        clouds.then((state) => listParticipants(plan.instances, state, machines, conditions)),
+        accepted.then((state) => listParticipants(plan.instances, state, machines, conditions)),
         new Set(conditions.keys()),
     );
     const hosts = new Map<string, VirtualMachine>();
@@ -80,7 +82,7 @@ export function createVirtualMachines(
             networks,
             image: getPlanned(images, instance.image),
             extraGroups: plan.extraGroups,
-            turn: Promise.all([clouds, turns.waitForTurn(host)]).then(([state]) => ({
+            turn: Promise.all([accepted, turns.waitForTurn(host)]).then(([state]) => ({
                 trigger: replacementTrigger(instance, state),
                 flavor: state.servers.get(host)?.flavor ?? machines.get(host)?.flavor,
             })),

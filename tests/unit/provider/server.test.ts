@@ -34,7 +34,9 @@ beforeAll(async () => {
     server = new ProviderServer({
         version: "0.0.0",
         types: { MesosQuota: type },
-        functions: {},
+        functions: {
+            look: () => Promise.resolve({ servers: [{ id: "1", flavor: undefined }] } as unknown as Properties),
+        },
         onCancel: () => undefined,
     });
     client = new ResourceProviderClient(`127.0.0.1:${await server.listen()}`, grpc.credentials.createInsecure());
@@ -195,4 +197,15 @@ test.each([false, true])("secret inputs reach neither the error nor the state (b
     const failure = await update(recordedOutputs, false, news);
     expect(failure).toMatchObject({ message: "bm1: health: tried [secret] and admin:[secret]" });
     expect(JSON.stringify(failure)).not.toContain("hunter2");
+});
+
+test("a function's result may have optional fields that are undefined", async () => {
+    const request = new rpc.InvokeRequest();
+    request.setTok("mesos:index:look");
+    const result = await new Promise((resolve, reject) =>
+        client.invoke(request, (error, response) =>
+            error ? reject(error) : resolve(response.getReturn()?.toJavaScript()),
+        ),
+    );
+    expect(result).toEqual({ servers: [{ id: "1" }] });
 });

@@ -80,7 +80,7 @@ sys.path.insert(0, "programs/backup")
 import mesos_rescue as m
 m.ADMINISTRATOR = ${JSON.stringify(place)}
 commands = []
-m.subprocess.run = lambda command, **_: commands.append(" ".join(command)) or type("Result", (), {"returncode": 0})
+m.subprocess.run = lambda command, **_: commands.append(" ".join(command)) or type("Result", (), {"returncode": 0, "stdout": b""})
 m.set_administrator({"part": "zookeeper", "digest": ${JSON.stringify(digest)}})
 print(commands[0], commands[-1], sep="; ")`,
             ],
