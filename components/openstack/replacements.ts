@@ -29,9 +29,9 @@ export function listParticipants(
         const isLost = server === undefined ? !unreachable.has(project) : server.status === "ERROR";
         const isDown = id === undefined || isLost || conditions.get(host) === "unfinished";
         const isInUse = conditions.has(host) || (!isDown && (!isStateKnown || (isBastion && conditions.size > 0)));
-        if (!isInUse) return [];
+        if (!isInUse && isDown) return [];
         const declared = machine?.change === undefined ? "current" : "outdated";
-        return [{ host, tier, maxUnavailable, isBastion, id, condition: isDown ? "down" : declared }];
+        return [{ host, tier, maxUnavailable, isBastion, isIdle: !isInUse, id, condition: isDown ? "down" : declared }];
     });
     const outdated = sortByTurn(participants).filter(({ condition }) => condition === "outdated");
     if (outdated.length > 1)

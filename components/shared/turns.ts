@@ -22,6 +22,8 @@ export interface Participant {
     /** Machines of the tier that may be replaced at the same time. */
     readonly maxUnavailable: number;
     readonly isBastion: boolean;
+    /** It has no services yet. They may need the other machines, so its turn ends with its instance. @default false */
+    readonly isIdle?: boolean;
     /** `down`: lost, failed or half replaced. `outdated`: its declaration needs another instance. */
     readonly condition: "down" | "outdated" | "current";
     /** Nova's id before this run. */
@@ -142,7 +144,8 @@ export class Turns {
             for (const machine of running) {
                 const isOutdated = machine.condition === "outdated";
                 // Members that are down may need the others, and the bastion, to become healthy.
-                const before: Promise<unknown>[] = !isQuorum || (isOutdated && !machine.isBastion) ? [repaired] : [];
+                const before: Promise<unknown>[] =
+                    !isQuorum || (isOutdated && !machine.isBastion && !machine.isIdle) ? [repaired] : [];
                 if (!isQuorum && isOutdated) before.push(...quorumEnds);
                 const start = new Promise((resolve) => {
                     const end = limit.run(async () => {
@@ -151,7 +154,7 @@ export class Turns {
                     });
                     if (isQuorum) quorumEnds.push(end);
                 });
-                const isAwaited = isQuorum && (hasOutdatedPool || machine !== running.at(-1));
+                const isAwaited = isQuorum && !machine.isIdle && (hasOutdatedPool || machine !== running.at(-1));
                 turns.set(machine.host, { ...machine, start, isAwaited });
             }
         }
@@ -172,7 +175,7 @@ export class Turns {
         machine: Participant,
         part: "all" | "agents" = machine.tier === QUORUM ? "all" : "agents",
     ): Promise<void> {
-        if (await this.isRenewed(machine))
+        if ((await this.isRenewed(machine)) && !machine.isIdle)
             await Promise.all(this.resourcesOf(machine.host)[part].map(waitForRegistration));
     }
 

@@ -62,6 +62,16 @@ describe("turns", () => {
         expect(outcome).toMatchObject({ errors: [], fewest: { zookeeper: 2, mesosMaster: 2 } });
     });
 
+    test("machines that have no services yet take turns too, and then form their quorum", async () => {
+        const unfinished = new Simulation();
+        expect((await unfinished.up(site, {}, failing(/preflight/))).errors).not.toEqual([]);
+        const { errors, steps } = await unfinished.up(declareSite({ heads: large }));
+        expect(errors).toEqual([]);
+        expect(steps.filter((step) => step.endsWith("-instance"))).toEqual(
+            ["m1", "m2", "m3"].flatMap((host) => [`delete ${host}-instance`, `create ${host}-instance`]),
+        );
+    });
+
     test("failed workers are replaced together", async () => {
         simulation.world.dead = ["w1", "w2"];
         for (const host of simulation.world.dead) changeServer(host, { status: "ERROR" });

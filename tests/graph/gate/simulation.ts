@@ -121,13 +121,13 @@ async function runProgram(site: object, engine: Engine, plugins: Plugins, isPrev
 }
 
 export class Simulation {
-    private constructor(
-        public readonly world: World,
-        private readonly state: Map<string, Recorded>,
+    public constructor(
+        public readonly world: World = createWorld(),
+        private readonly state = new Map<string, Recorded>(),
     ) {}
 
     public static async deploy(site: object): Promise<Simulation> {
-        const simulation = new Simulation(createWorld(), new Map());
+        const simulation = new Simulation();
         expect((await simulation.up(site)).errors).toEqual([]);
         return simulation;
     }
