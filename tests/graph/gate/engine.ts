@@ -58,10 +58,10 @@ export class Engine {
         } catch (error) {
             if (!(error instanceof Cancelled))
                 this.errors.push(error instanceof TypeError ? `bug: ${error.stack}` : (error as Error).message);
-            return new Promise(() => undefined);
         } finally {
             this.running--;
         }
+        return new Promise(() => undefined);
     }
 
     public async refresh(): Promise<void> {
