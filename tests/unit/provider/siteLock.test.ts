@@ -1,5 +1,6 @@
 /** The site's lock, with the hosts' real program. */
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -28,7 +29,8 @@ beforeEach(() => {
 afterEach(async () => {
     await Promise.all(locks.splice(0).map((lock) => lock.release()));
     jest.restoreAllMocks();
-    rmSync(folder, { recursive: true, maxRetries: 3 });
+    // A session that has just been ended may still write a file. Only this form lists the folder again.
+    await rm(folder, { recursive: true, maxRetries: 10 });
 });
 
 const pathOf = (host: string, ending = ""): string => join(folder, `${host}.invalid${ending}`);
