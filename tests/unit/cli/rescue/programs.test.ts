@@ -31,6 +31,9 @@ let log: string;
 let day = 0;
 const pathTo = (...names: string[]): string => join(dir, ...names);
 
+// The store behind SSH takes dozens of logins.
+jest.setTimeout(180_000);
+
 beforeEach(() => {
     dir = mkdtempSync(join(tmpdir(), "programs-"));
     store = openStore("store", dir);
