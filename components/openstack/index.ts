@@ -28,6 +28,8 @@ export interface VirtualMachinesOptions {
     readonly confirmed: boolean;
     /** Those of all pools. */
     readonly agents: readonly HostSpec[];
+    /** The bastion on the way to Marathon. Every agent's inputs name it, so it gets the first turn. @default - none */
+    readonly marathonBastion?: string;
     /** The site's part of the state. */
     readonly recorded: readonly RecordedResource[];
     /** Becomes part of the gate. @default - none */
@@ -41,7 +43,7 @@ export interface VirtualMachinesOptions {
 /** Registers all virtual machines of a site, each in its project. */
 export function createVirtualMachines(
     plan: OpenStackPlan,
-    { confirmed, agents, recorded, checkVolumes, options, parentOf }: VirtualMachinesOptions,
+    { confirmed, agents, marathonBastion, recorded, checkVolumes, options, parentOf }: VirtualMachinesOptions,
 ): VirtualMachines {
     if (plan.serverGroups.length > 0) warnOfRecordedLists();
     const machines = readMachines(recorded, plan);
@@ -64,12 +66,13 @@ export function createVirtualMachines(
     const networks = createNetworks(plan, projects);
     // The gate reports a refusal. In an input, the SDK would put the names of properties before its message.
     const accepted = clouds.catch(() => new Promise<never>(() => undefined));
+    const instances = sortBastionsFirst(plan.instances, marathonBastion);
     const turns = new Turns(
-        accepted.then((state) => listParticipants(plan.instances, state, machines, conditions)),
+        accepted.then((state) => listParticipants(instances, state, machines, conditions)),
         new Set(conditions.keys()),
     );
     const hosts = new Map<string, VirtualMachine>();
-    for (const instance of sortBastionsFirst(plan.instances)) {
+    for (const instance of instances) {
         const { host } = instance;
         const project = getPlanned(projects, instance.project);
         const machine = new VirtualMachine({
@@ -127,9 +130,10 @@ function createNetworks({ networks, cluster }: OpenStackPlan, projects: Projects
 }
 
 /** The plugin reaches the machines behind a bastion through it, so their connections need its address. */
-function sortBastionsFirst(instances: readonly InstancePlan[]): InstancePlan[] {
+function sortBastionsFirst(instances: readonly InstancePlan[], first: string | undefined): InstancePlan[] {
+    const isFirst = ({ host }: InstancePlan): number => Number(host === first);
     const countJumps = ({ connection }: InstancePlan): number => (connection.jump === undefined ? 0 : 1);
-    return [...instances].sort((a, b) => countJumps(a) - countJumps(b));
+    return [...instances].sort((a, b) => countJumps(a) - countJumps(b) || isFirst(b) - isFirst(a));
 }
 
 /** @returns see `trigger` of `PresentInstance` */

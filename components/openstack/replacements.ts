@@ -3,7 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { RecordedMachine } from "../../site/deployed/machines";
 import type { InstancePlan } from "../../site/plan/types";
 import { readOwnResources } from "../shared/ownState";
-import { type Participant, sortByTurn } from "../shared/turns";
+import { type Participant, QUORUM, sortByTurn } from "../shared/turns";
 import type { CloudState } from "./clouds";
 
 /**
@@ -20,12 +20,17 @@ export function listParticipants(
     conditions: ReadonlyMap<string, "complete" | "unfinished">,
 ): Participant[] {
     const bastions = new Set(instances.map(({ connection }) => connection.jump?.host));
+    // The services of one bastion may need hosts behind another one. Only the quorum's turns allow for such dependencies.
+    const bastionTerms =
+        instances.filter(({ host }) => bastions.has(host)).length > 1 ? { tier: QUORUM, maxUnavailable: 1 } : undefined;
     const isStateKnown = !(readOwnResources() instanceof Error);
-    const participants = instances.flatMap(({ host, project, tier, maxUnavailable }): Participant[] => {
+    const participants = instances.flatMap((instance): Participant[] => {
+        const { host, project } = instance;
         const [machine, server] = [machines.get(host), servers.get(host)];
         // Where the state cannot be read, the cloud tells which machines exist.
         const id = isStateKnown ? machine?.id : server?.id;
         const isBastion = bastions.has(host);
+        const { tier, maxUnavailable } = isBastion ? (bastionTerms ?? instance) : instance;
         const isLost = server === undefined ? !unreachable.has(project) : server.status === "ERROR";
         const isDown = id === undefined || isLost || conditions.get(host) === "unfinished";
         const isInUse = conditions.has(host) || (!isDown && (!isStateKnown || (isBastion && conditions.size > 0)));

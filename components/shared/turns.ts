@@ -46,13 +46,14 @@ interface Turn extends Participant {
     readonly isAwaited: boolean;
 }
 
-/** Bastions first, because the plugin reaches other machines through them; then those that will probably pass their turn on. */
+/** Bastions first, in the given order: other machines are reached through them. Then those that will probably pass their turn on. */
 export function sortByTurn(machines: readonly Participant[]): Participant[] {
     const isQuorum = ({ tier }: Participant): number => Number(tier === QUORUM);
     const isOutdated = ({ condition }: Participant): number => Number(condition === "outdated");
-    return [...machines].sort(
-        (a, b) =>
-            Number(b.isBastion) - Number(a.isBastion) || isQuorum(b) - isQuorum(a) || isOutdated(a) - isOutdated(b),
+    return [...machines].sort((a, b) =>
+        a.isBastion || b.isBastion
+            ? Number(b.isBastion) - Number(a.isBastion)
+            : isQuorum(b) - isQuorum(a) || isOutdated(a) - isOutdated(b),
     );
 }
 

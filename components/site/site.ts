@@ -60,6 +60,7 @@ function createHosts(
     plan: SitePlan,
     layout: Layout<Pool>,
     checkVolumes: VolumeCheck | undefined,
+    marathonBastion: string | undefined,
 ): Pick<SiteContext, "hosts" | "gate" | "turns"> {
     const hosts = new Map<string, IHost>(
         listServices(plan).map(({ host: name }) => [name, layout.hosts?.get(name) ?? { name, dependsOn: [] }]),
@@ -71,6 +72,7 @@ function createHosts(
     const machines = createVirtualMachines(plan.openstack, {
         confirmed: plan.confirm === plan.cluster,
         agents: plan.pools.flatMap(({ agents }) => agents),
+        marathonBastion,
         recorded: readRecorded(findScope(layout.owner)),
         checkVolumes,
         options: layout.optionsFor("site"),
@@ -132,7 +134,8 @@ export class Site<P extends Pool = Pool> {
         requireOwnKeys(site);
 
         const checkVolumes = guardVolumes(plan, layout.owner);
-        const machines = createHosts(plan, layout, checkVolumes);
+        const marathonRoute = routeToScheduler(site, "marathon");
+        const machines = createHosts(plan, layout, checkVolumes, marathonRoute.jump?.host);
         this.gate = checkVolumes && (machines.gate ?? checkVolumes([]));
 
         const { options, scoped } = this;
@@ -152,7 +155,7 @@ export class Site<P extends Pool = Pool> {
         this.context = { ...hosts, ...(declaredSetup.length > 0 && { setup: this.createSetup(setup, hosts) }) };
         this.routes = {
             masters: routeArgs(routeTo(site, plan.masters.members), machines.hosts),
-            marathon: routeArgs(routeToScheduler(site, "marathon"), machines.hosts),
+            marathon: routeArgs(marathonRoute, machines.hosts),
             metronome: routeArgs(routeToScheduler(site, "metronome"), machines.hosts),
         };
         this.zookeeper = this.createZooKeeper();
