@@ -93,10 +93,12 @@ function isMachineReplaced(before: Properties, after: Properties): boolean {
     return old !== undefined && old !== UNKNOWN && instanceOf(after) === UNKNOWN;
 }
 
+const idOf = ({ rollout, host }: HostConfigInputs): string => `${rollout.tier}/${host}`;
+
 export function hostConfigType(dependencies: HostConfigDependencies): ResourceType {
     const { gate } = dependencies;
-    /** Ids of the services that this run has created, by URN. */
-    const created = new Map<string, string>();
+    /** Ids of the services that the program declares, by URN. The engine checks no resource in a `destroy`. */
+    const declared = new Map<string, string>();
 
     const createRequest = (config: HostConfigInputs, context: Context): Omit<Request, "kind"> => ({
         config,
@@ -227,10 +229,12 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
 
     return {
         async check(inputs, previous, context) {
-            dependencies.tier(parseHostConfig(inputs)).noteDeclared(parseHostConfig(inputs));
-            dependencies.startGate(parseHostConfig(inputs)).noteDeclared(parseHostConfig(inputs));
+            const config = parseHostConfig(inputs);
+            declared.set(context.urn, idOf(config));
+            dependencies.tier(config).noteDeclared(config);
+            dependencies.startGate(config).noteDeclared(config);
             if (previous === undefined) return [];
-            const [before, config] = [parseHostConfig(previous), parseHostConfig(inputs)];
+            const before = parseHostConfig(previous);
             const issues = checkChange(before, config);
             if (issues.length === 0 && !isLossConfirmed(config))
                 issues.push(...((await dependencies.strategy(config).findObjections?.(config, before)) ?? []));
@@ -261,7 +265,7 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
 
         async create(inputs, preview, context): Promise<State> {
             const config = parseHostConfig(inputs);
-            const id = `${config.rollout.tier}/${config.host}`;
+            const id = idOf(config);
             if (preview) {
                 // A new server has no turn among those that restart.
                 noteUnchanged(config);
@@ -269,7 +273,6 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
                 await previewStart(config, undefined, context);
                 return { id, outputs: outputsBefore(config, true) };
             }
-            created.set(context.urn, id);
             try {
                 const request = { kind: "converge" as const, ...createRequest(config, context) };
                 return { id, outputs: outputsAfter(config, await dependencies.tier(config).submit(request)) };
@@ -315,8 +318,8 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
         },
 
         async delete(id, inputs, _outputs, context): Promise<void> {
-            // After `--replace`, the old resource is the same service as the new one.
-            if (created.get(context.urn) === id) return;
+            // After `--replace`, the old resource is the same service as the new one, even if a later run deletes it.
+            if (declared.get(context.urn) === id) return;
             const config = parseHostConfig(inputs);
             await gate.admitRemoval(config, context);
             await dependencies.tier(config).submit({

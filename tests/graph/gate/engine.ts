@@ -42,10 +42,11 @@ export class Engine {
     public readonly steps: string[] = [];
     public running = 0;
     private readonly declared = new Set<string>();
-    private readonly superseded: Recorded[] = [];
 
     public constructor(
         private readonly state: Map<string, Recorded>,
+        /** Replaced resources, which the next run that gets to its end deletes. */
+        private readonly superseded: Recorded[],
         private readonly plugins: Plugins,
         private readonly options: RunOptions,
     ) {}
@@ -105,8 +106,9 @@ export class Engine {
         const isTriggered = goal.trigger !== null && old.trigger !== null && goal.trigger !== old.trigger;
         if (replaces.length > 0 || isTriggered || this.options.replaces?.includes(nameOf(urn))) {
             if (!deleteBeforeReplace && !request.getDeletebeforereplace()) {
+                const successor = await this.apply(goal);
                 this.superseded.push(old);
-                return this.apply(goal);
+                return successor;
             }
             for (const resource of this.listCondemned(old).reverse()) {
                 await this.delete(resource);
@@ -119,7 +121,7 @@ export class Engine {
     }
 
     public async deleteUndeclared(): Promise<void> {
-        await Promise.all(this.superseded.map((resource) => this.delete(resource)));
+        await Promise.all(this.superseded.splice(0).map((resource) => this.delete(resource)));
         for (const resource of [...this.state.values()].reverse().filter(({ urn }) => !this.declared.has(urn))) {
             await this.delete(resource);
             this.state.delete(resource.urn);

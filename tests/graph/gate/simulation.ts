@@ -124,6 +124,7 @@ export class Simulation {
     public constructor(
         public readonly world: World = createWorld(),
         private readonly state = new Map<string, Recorded>(),
+        private readonly superseded: Recorded[] = [],
     ) {}
 
     public static async deploy(site: object): Promise<Simulation> {
@@ -133,13 +134,14 @@ export class Simulation {
     }
 
     public fork(): Simulation {
-        return new Simulation(copy(this.world), new Map(this.state));
+        return new Simulation(copy(this.world), new Map(this.state), [...this.superseded]);
     }
 
     public async up(site: object, options: RunOptions = {}, requests = new Requests()): Promise<Outcome> {
         const { isPreview = false } = options;
         const plugins = startPlugins(this.world, requests);
-        const engine = new Engine(isPreview ? new Map(this.state) : this.state, plugins, options);
+        const { state, superseded } = isPreview ? this.fork() : this;
+        const engine = new Engine(state, superseded, plugins, options);
         const progress = { isDone: false };
         // The SDK takes a stack trace for each promise.
         const { stackTraceLimit } = Error;
