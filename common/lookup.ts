@@ -12,3 +12,6 @@ export async function lookUp<T>(answer: Promise<T>): Promise<Lookup<T>> {
         return { kind: "unknown", reason: firstLine(error) };
     }
 }
+
+/** For steps that go on without a server that does not answer: one lost request must not be enough for that. */
+export const askTwice = <T>(ask: () => Promise<T>): Promise<T> => ask().catch(ask);

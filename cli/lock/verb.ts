@@ -7,7 +7,7 @@ const declareUnlock = () =>
             "Shows which command has the site's lock. Changes nothing without --force. The lock of a command that was killed or cut off ends by itself within a minute.",
         changesSite: false,
         exitStatuses: {
-            0: "the site is not locked, or no longer",
+            0: "the site is not locked, or the lock was removed",
             1: "it is locked",
             3: "none of the hosts that keep the lock answers",
         },

@@ -1,7 +1,7 @@
 /** Tells the site's own quorum from one that has formed on emptied hosts. The latter has other framework ids, or none. */
 import type { NodeTree } from "../../clients/zookeeper/tree";
 import { UserError } from "../../common/errors";
-import { type Lookup, lookUp } from "../../common/lookup";
+import { askTwice, type Lookup, lookUp } from "../../common/lookup";
 import { isLossConfirmed } from "../../provider/resources/resource";
 import { formatCount } from "../text";
 import { readNodes } from "./archive";
@@ -9,7 +9,7 @@ import { surveyAgents } from "./catchUp/agents";
 import type { AgentSurvey } from "./catchUp/evidence";
 import { findFootprints, type Framework, listFrameworks, readStoredId } from "./catchUp/frameworks";
 import type { HostState } from "./decide";
-import { askTwice, COPY_SEC, runOnHost } from "./hosts";
+import { COPY_SEC, runOnHost } from "./hosts";
 import type { OpenParts } from "./openBackup";
 import type { Member, RescueContext } from "./site";
 

@@ -6,6 +6,7 @@ import { firstLine } from "../../common/errors";
 import { unescapeJson } from "../../common/formats/json";
 import { escapePattern } from "../../common/formats/pattern";
 import { unescapeVariable } from "../../common/formats/systemd";
+import { askTwice } from "../../common/lookup";
 import { findKeyFault } from "../../site/checks/certificates";
 import {
     type AdoptedCertificates,
@@ -17,7 +18,7 @@ import { repeatsSecrets } from "../../site/plan/launchers";
 import { markPattern } from "../../site/plan/secrets";
 import { listServices } from "../../site/plan/services";
 import type { HostSpec, SitePlan } from "../../site/plan/types";
-import { askTwice, readFiles } from "./hosts";
+import { readFiles } from "./hosts";
 
 /** Characters around a mark that must be the same on the host. The rest of the file may have changed since. */
 const BEFORE = 48;

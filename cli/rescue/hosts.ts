@@ -6,6 +6,7 @@ import { pythonCommand } from "../../clients/ssh/python";
 import { loginArguments } from "../../clients/ssh/ssh";
 import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { UserError } from "../../common/errors";
+import { askTwice } from "../../common/lookup";
 import { failureReason, runProcess } from "../../common/process";
 import copies from "../../programs/backup/mesos_copies.py";
 import holds from "../../programs/backup/mesos_holds.py";
@@ -83,9 +84,6 @@ export async function runPython(
     }
     throw new UserError(`${host}: ${verb}: ${failureReason(result)}`);
 }
-
-/** A restore goes on without what does not answer. One lost request must not be enough for that. */
-export const askTwice = <T>(ask: () => Promise<T>): Promise<T> => ask().catch(ask);
 
 /** Works on many hosts, a few at a time. */
 export function runOnEach<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> {

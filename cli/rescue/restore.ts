@@ -4,11 +4,12 @@
  */
 import { HttpOpenStack } from "../../clients/openstack/client";
 import { firstLine, UserError } from "../../common/errors";
+import { askTwice } from "../../common/lookup";
 import { holdMachines } from "../lock/hold";
 import { type Comparison, compareWithSite } from "./catchUp/compare";
 import { controlHolds } from "./catchUp/holds";
 import { type MissingMachines, recoverMachines } from "./cloud/recoverMachines";
-import { askTwice, controlService, finishRestore, HostDownError, installCopy } from "./hosts";
+import { controlService, finishRestore, HostDownError, installCopy } from "./hosts";
 import { findChangedSecrets, readHostSecrets } from "./hostSecrets";
 import { describeFacts, hostParts } from "./manifest";
 import { supplyPrograms } from "./programs/supply";

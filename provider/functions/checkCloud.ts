@@ -196,7 +196,7 @@ function noteTerms({ machines, acceptsDoubt }: CheckCloudArgs, doubt: string | u
         const reason = doubt ?? (lacksVolumeQuota ? "the quota of volumes could not be read" : undefined);
         if (reason === undefined || acceptsDoubt === true) return undefined;
         return {
-            reason: `it is unknown whether the cloud can create its successor: ${reason}`,
+            reason: `could not check whether the cloud can create its successor: ${reason}`,
             fix: "run again when that is resolved; to take the risk, set `confirm` to the cluster's name for this run",
         };
     }

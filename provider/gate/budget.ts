@@ -1,9 +1,9 @@
-/** Counts the agents that this run has taken out of service, whether by a restart, a drain or the replacement of their machine. */
+/** Counts the agents that this run has taken out of service, to restart them or to replace their machines. */
 import { HostError } from "../../common/errors";
 import type { HostConfigInputs } from "../host/config";
 import { replacementTerms } from "./machines";
 
-const keyOf = ({ cluster, host }: HostConfigInputs): string => `${cluster} ${host}`;
+export const keyOf = ({ cluster, host }: HostConfigInputs): string => `${cluster} ${host}`;
 
 export class AgentBudget {
     private readonly absent = new Map<string, HostConfigInputs>();

@@ -6,12 +6,12 @@ import type { Agent } from "../../clients/mesos/client";
 import type { PersistentVolume } from "../../clients/mesos/volumes";
 import type { Ssh } from "../../clients/ssh/ssh";
 import { HostError, HostUnreachableError } from "../../common/errors";
-import { type Lookup, lookUp } from "../../common/lookup";
+import { askTwice, type Lookup, lookUp } from "../../common/lookup";
 import type { HostConfigInputs } from "../host/config";
 import { type Context, isLossConfirmed } from "../resources/resource";
-import { mayDeleteVolumes, refuseLoss, type VolumeLossError } from "../volumes/consent";
+import { mayLoseData, refuseLoss, type VolumeLossError } from "../volumes/consent";
 import { listVolumes, readDisk } from "../volumes/inventory";
-import { AgentBudget } from "./budget";
+import { AgentBudget, keyOf } from "./budget";
 import { findOnlyCopy, requireSuccessor } from "./machines";
 import { requireKnown } from "./unknown";
 
@@ -24,10 +24,7 @@ export interface GateSources {
 }
 
 /** A confirmation in the inputs of the last run counts only while the stack file still has it. */
-export const isRemovalConfirmed = (config: HostConfigInputs): boolean =>
-    isLossConfirmed(config) && mayDeleteVolumes(config);
-
-const keyOf = ({ cluster, host }: HostConfigInputs): string => `${cluster} ${host}`;
+export const isRemovalConfirmed = (config: HostConfigInputs): boolean => isLossConfirmed(config) && mayLoseData(config);
 
 function ignoreDeadHost(error: unknown): PersistentVolume[] {
     if (error instanceof HostUnreachableError || (error instanceof HostError && error.hasOtherHostKey)) return [];
@@ -114,7 +111,7 @@ export class Gate {
         const data = findOnlyCopy(config);
         if (data === undefined) return;
         const loss = `the only copy of ${data} is deleted with the machine`;
-        const isConfirmed = mayDeleteVolumes(config);
+        const isConfirmed = mayLoseData(config);
         context.log(isConfirmed ? "warning" : "debug", `${host}: ${loss}`, { kind: "dataLoss" });
         if (isConfirmed) return;
         const fix = `first add members (docs/runbooks/masters.md); to lose the data, set \`confirm: ${cluster}\` for this run`;
@@ -122,7 +119,7 @@ export class Gate {
     }
 
     private async keepVolumes(config: HostConfigInputs, cause: string): Promise<void> {
-        if (mayDeleteVolumes(config)) return;
+        if (mayLoseData(config)) return;
         const volumes = requireKnown(
             await this.findVolumes(config),
             config,
@@ -142,8 +139,7 @@ export class Gate {
         if (own.length > 0 || offline === true) return { kind: "known", value: listVolumes(own) };
         // The masters do not list an agent that is stopped. A host that twice fails to answer is dead too, and must stay replaceable.
         const access = { host, hostname, workDir, disks: resources.disks, connection };
-        const read = (): Promise<PersistentVolume[]> => readDisk(this.sources, access);
-        return lookUp(read().catch(read).catch(ignoreDeadHost));
+        return lookUp(askTwice(() => readDisk(this.sources, access)).catch(ignoreDeadHost));
     }
 
     /** An agent that is down already costs its pool nothing. */

@@ -8,8 +8,8 @@ export const unknownError = ({ host, cluster }: HostConfigInputs, question: stri
     new HostError(
         host,
         "preflight",
-        `stopped, because it is unknown ${question}: ${reason}`,
-        `run again when the server answers; to go on without knowing, run with PULUMI_MESOS_CONFIRM=${cluster}`,
+        `could not check ${question}: ${reason}`,
+        `run again when the server answers; to skip this check, run with PULUMI_MESOS_CONFIRM=${cluster}`,
     );
 
 /** @throws {HostError} when the lookup has failed */

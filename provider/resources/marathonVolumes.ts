@@ -8,7 +8,7 @@ import { asObject, asString, formatValue, objectsIn } from "../../common/json";
 import { lookUp } from "../../common/lookup";
 import { listItemVolumes } from "../../site/change/volumes/deployment";
 import { explainOrphanedVolumes } from "../gate/emptyQuorum";
-import { isEmptyApp, mayDeleteVolumes, refuseLoss } from "../volumes/consent";
+import { isEmptyApp, mayLoseData, refuseLoss } from "../volumes/consent";
 import { findDifferences, type Properties } from "../wire";
 import { type CheckFailure, checkThat, type Context, isLossConfirmed, type ResourceType } from "./resource";
 
@@ -44,7 +44,7 @@ export function withDeletionCheck(type: ResourceType): ResourceType {
             if (
                 typeof cluster === "string" &&
                 !isEmptyApp(id, cluster) &&
-                !mayDeleteVolumes({ cluster, confirmed: confirmed === true })
+                !mayLoseData({ cluster, confirmed: confirmed === true })
             ) {
                 const refusal = refuseLoss(`${id} is deleted`, listItemVolumes(asObject(definition)), cluster);
                 if (refusal !== undefined) throw refusal;

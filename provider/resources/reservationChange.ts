@@ -4,7 +4,7 @@ import { realClock } from "../../common/clock";
 import { UserError } from "../../common/errors";
 import { type JsonObject, omitUndefined } from "../../common/json";
 import { mergeRanges, type NumberRange } from "../../common/ranges";
-import { mayDeleteVolumes } from "../volumes/consent";
+import { mayLoseData } from "../volumes/consent";
 import {
     type Amounts,
     findReservation,
@@ -185,7 +185,7 @@ export class ReservationChange {
         const { hostname, cluster } = this.wanted;
         const found = await this.waitForAgent(0);
         const ids = Object.keys(found.volumes);
-        if (ids.length > 0 && !mayDeleteVolumes(this.wanted))
+        if (ids.length > 0 && !mayLoseData(this.wanted))
             throw new UserError(
                 `${describeLoss(ids, hostname)}\n  fix: put the reservation back into the stack file; to lose the data all the same, run with PULUMI_MESOS_CONFIRM=${cluster}`,
             );

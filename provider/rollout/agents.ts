@@ -4,7 +4,7 @@ import { type Clock, realClock } from "../../common/clock";
 import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { firstLine, HostError } from "../../common/errors";
 import { type Issue, makeIssue } from "../../common/issue";
-import { lookUp } from "../../common/lookup";
+import { askTwice, lookUp } from "../../common/lookup";
 import { isRefusedByMasters } from "../../site/change/secretChange";
 import { isOlderVersion } from "../../site/checks/versions";
 import type { Gate } from "../gate/gate";
@@ -83,7 +83,7 @@ export class AgentStrategy implements Strategy {
         if (first === undefined) return new Map();
         // Without an answer only the order is lost: `prepareChange` restarts no running agent that it cannot look up.
         const client = this.connect(first);
-        const listed = await lookUp(client.listAgents().catch(() => client.listAgents()));
+        const listed = await lookUp(askTwice(() => client.listAgents()));
         if (listed.kind === "unknown") return new Map(configs.map(({ host }) => [host, "down"]));
         const agents = listed.value;
         const active = new Set(agents.filter((agent) => agent.active).map(({ hostname }) => hostname));

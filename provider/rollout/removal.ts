@@ -1,5 +1,6 @@
 /** Removes the services of one batch from their hosts. */
 import { firstLine, HostError, HostUnreachableError, UserError } from "../../common/errors";
+import { askTwice } from "../../common/lookup";
 import type { HostJob } from "../host/change";
 import type { HostConfigInputs } from "../host/config";
 import { inspectHost, type Observation } from "../host/inspect";
@@ -62,9 +63,7 @@ async function inspectDeparture(removal: Removal, request: PendingRequest): Prom
     const { config, confirmed, comesBack, info, warn, reject } = request;
     const inspect = (): Promise<Observation> => inspectHost(tools.ssh, config, "preflight");
     // One lost connection must not leave a service running that the state forgets.
-    const seen = await inspect()
-        .catch(inspect)
-        .catch((error: unknown) => error as Error);
+    const seen = await askTwice(inspect).catch((error: unknown) => error as Error);
     const [successor] = comesBack === true ? [] : successors;
     // Also for a host that has come back meanwhile: the password is renewed already.
     const isLockedOut = successor === undefined || ((await strategy.lockOut?.(successor)) ?? true);

@@ -12,7 +12,7 @@ import { titleInSentence } from "../../site/serviceKinds";
 import type { EmptyQuorumGate } from "../gate/emptyQuorum";
 import { requireKnown } from "../gate/unknown";
 import type { HostConfigInputs } from "../host/config";
-import { mayDeleteVolumes, refuseLoss } from "../volumes/consent";
+import { mayLoseData, refuseLoss } from "../volumes/consent";
 import { listVolumes } from "../volumes/inventory";
 import { planQuorumWaves, type Role } from "./order";
 import { describeRestarts, healthError, joinPreview, type PreparedHost, type Strategy, waitForHost } from "./strategy";
@@ -138,7 +138,7 @@ export class SchedulerStrategy implements Strategy {
     /** Suspended apps have no tasks, but keep their volumes. */
     private async refuseTeardown(config: HostConfigInputs): Promise<Error | undefined> {
         const { kind, principal } = serviceOf(config);
-        if (kind !== "marathon" || mayDeleteVolumes(config)) return undefined;
+        if (kind !== "marathon" || mayLoseData(config)) return undefined;
         const agents = requireKnown(
             await lookUp(this.mesos(config).listAgents()),
             config,

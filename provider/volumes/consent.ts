@@ -1,5 +1,5 @@
 /**
- * Whether this run may lose volumes. A deletion gets only the inputs of the last run, whose `confirmed` may be out of date either
+ * Whether this run may lose data. A deletion gets only the inputs of the last run, whose `confirmed` may be out of date either
  * way, so the program's check leaves its verdict here.
  */
 import { formatVolume, type PersistentVolume } from "../../clients/mesos/volumes";
@@ -28,7 +28,7 @@ interface Confirmation {
 }
 
 /** For a resource that is being deleted. @param recorded its inputs of the last run */
-export const mayDeleteVolumes = (recorded: Confirmation): boolean =>
+export const mayLoseData = (recorded: Confirmation): boolean =>
     findVerdict(recorded.cluster)?.isConfirmed ?? isLossConfirmed(recorded);
 
 export const isEmptyApp = (id: string, cluster: string): boolean =>

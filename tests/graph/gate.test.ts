@@ -55,6 +55,30 @@ describe("turns", () => {
         expect(outcome).toMatchObject({ errors: [], fewest: { mesosMaster: 2, mesosAgent: 5 } });
     });
 
+    test.each([
+        ["m3", "m1"],
+        ["w3", "w1"],
+        ["w1", "m1"],
+        ["m1", "w1"],
+    ])("bastions take turns, with Marathon behind %s and a worker behind %s", async (main, other) => {
+        const declare = (flavor: string) => {
+            const names = ["m1", "m2", "m3", "w1", "w2", "w3"];
+            const bastions = { [other]: "none", w2: other };
+            const hosts = names.map((name, index) => [
+                name,
+                { kind: "openstack", flavor, address: `192.0.2.1${index}`, ssh: { bastion: bastions[name] ?? main } },
+            ]);
+            const marathon = { existing: { urls: ["http://marathon.example.org:8080"] } };
+            return declareSite({
+                pool: { hosts: names },
+                site: { hosts: Object.fromEntries(hosts) as object, marathon },
+            });
+        };
+        const outcome = await (await Simulation.deploy(declare("small"))).up(declare("large"));
+        expect(outcome).toMatchObject({ errors: [], fewest: { zookeeper: 2, mesosMaster: 2, mesosAgent: 5 } });
+        expect(listDeleted(outcome)).toHaveLength(6);
+    });
+
     test("a lost member is created before another one is replaced", async () => {
         const { world } = simulation;
         deleteServer(world, world.servers.find(({ name }) => name === "m3")?.id ?? "");
@@ -126,7 +150,7 @@ describe("the cloud", () => {
     test("unknown quotas stop a replacement unless it is confirmed, but neither previews nor other changes", async () => {
         const change = declareSite({ workers: large });
         expect(await simulation.up(change, {}, failing(/quotas/))).toMatchObject(
-            refused(/unknown whether the cloud can create/),
+            refused(/could not check whether the cloud can create/),
         );
         expect((await simulation.up(change, { isPreview: true }, failing(/./))).errors).toEqual([]);
         expect(
@@ -162,10 +186,20 @@ describe("data", () => {
         expect(outcome.steps).toHaveLength(2 * replaces.length);
     });
 
+    test("nor does the run that follows an interrupted --replace", async () => {
+        const replaces = ["zookeeper-m1", "agent-w1"];
+        expect((await simulation.up(site, { replaces }, failing(/w1: preflight/))).errors).not.toEqual([]);
+        expect(await simulation.up(site)).toMatchObject({
+            errors: [],
+            steps: expect.arrayContaining(["delete zookeeper-m1"]) as string[],
+            fewest: { zookeeper: 3 },
+        });
+    });
+
     test("a stopped agent's machine stays while its disk cannot be read", async () => {
         simulation.world.agents["w1"] = undefined;
         const outcome = await simulation.up(site, instancesOf("w1"), failing(/w1: persistent volumes/));
-        expect(outcome).toMatchObject(refused(/unknown whether the agent has persistent volumes/));
+        expect(outcome).toMatchObject(refused(/could not check whether the agent has persistent volumes/));
     });
 
     test("an agent stays while the masters cannot list its volumes", async () => {
@@ -174,7 +208,7 @@ describe("data", () => {
             {},
             failing(/masters: agents/),
         );
-        expect(outcome).toMatchObject(refused(/w3.*unknown whether the agent has persistent volumes: 403/));
+        expect(outcome).toMatchObject(refused(/w3.*could not check whether the agent has persistent volumes: 403/));
     });
 
     test("a machine keeps all its services when one quorum cannot spare it, also after an earlier confirmation", async () => {

@@ -2,11 +2,12 @@
 import type { HttpMesosClient } from "../../../clients/mesos/client";
 import { type Inventory, parseAgentState, parseMasterState } from "../../../clients/mesos/inventory";
 import { asObject, isObject } from "../../../common/json";
+import { askTwice } from "../../../common/lookup";
 import { expandHosts } from "../../../site/plan/hosts";
 import { agentPaths } from "../../../site/plan/paths";
 import { operatorPrincipal } from "../../../site/plan/principals";
 import type { HostSpec } from "../../../site/plan/types";
-import { askTwice, runOnEach, runOnHost } from "../hosts";
+import { runOnEach, runOnHost } from "../hosts";
 import { readAgents } from "../masters";
 import { pollUntil } from "../poll";
 import type { RescueSite } from "../site";

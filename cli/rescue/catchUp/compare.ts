@@ -2,13 +2,12 @@
 import { parseExport, type RecordedResource } from "../../../clients/pulumiState";
 import { nodesBelow, type NodeTree } from "../../../clients/zookeeper/tree";
 import { UserError } from "../../../common/errors";
-import { lookUp } from "../../../common/lookup";
+import { askTwice, lookUp } from "../../../common/lookup";
 import { isLossConfirmed } from "../../../provider/resources/resource";
 import { formatIssues, planSiteWork, type WorkPlan } from "../../../site";
 import { loadStack } from "../../../site/load";
 import { formatNames } from "../../text";
 import { readNodes } from "../archive";
-import { askTwice } from "../hosts";
 import type { HostPart } from "../manifest";
 import type { Copy } from "../openBackup";
 import type { Progress } from "../progress";

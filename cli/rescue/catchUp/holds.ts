@@ -1,8 +1,9 @@
 /** Keeps schedulers, and the programs that follow Marathon, from acting on the state of a backup. */
 import { UserError } from "../../../common/errors";
+import { askTwice } from "../../../common/lookup";
 import { followerPaths } from "../../../site/plan/discovery";
 import type { HostSpec, SitePlan } from "../../../site/plan/types";
-import { askTwice, HostDownError, runOnEach, runOnHost } from "../hosts";
+import { HostDownError, runOnEach, runOnHost } from "../hosts";
 import { listFrameworks } from "./frameworks";
 
 export interface Hold {

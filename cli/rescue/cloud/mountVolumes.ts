@@ -1,10 +1,10 @@
 /** Mounts the data volumes of virtual machines. The volume of a recreated machine is attached, but not mounted yet. */
 import { openSsh } from "../../../clients/ssh/ssh";
 import { firstLine, HostUnreachableError, UserError } from "../../../common/errors";
+import { askTwice } from "../../../common/lookup";
 import type { DataVolume } from "../../../provider/host/config";
 import { mountVolume } from "../../../provider/host/volume";
 import type { InstancePlan } from "../../../site/plan/types";
-import { askTwice } from "../hosts";
 import { findResource, type StateResource } from "../pulumiStack";
 import type { RescueSite } from "../site";
 

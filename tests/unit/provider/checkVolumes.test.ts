@@ -8,7 +8,7 @@ import type { Agent } from "../../../clients/mesos/client";
 import type { JsonObject } from "../../../common/json";
 import { checkVolumes, type CheckVolumesResult } from "../../../provider/functions/checkVolumes";
 import { readVolumeAccess } from "../../../provider/volumes/access";
-import { isEmptyApp, mayDeleteVolumes, setVerdict } from "../../../provider/volumes/consent";
+import { isEmptyApp, mayLoseData, setVerdict } from "../../../provider/volumes/consent";
 import type { VolumeSources } from "../../../provider/volumes/inventory";
 import type { Properties } from "../../../provider/wire";
 import { listExpectedVolumes, readDeployment } from "../../../site/change/volumes/deployment";
@@ -102,7 +102,7 @@ test("an app is known to have no volumes only when all agents were checked", asy
 
 test.each([true, false])("deletions follow this run's confirmation, %s, not the last one's", async (isConfirmed) => {
     await findVolumes(sourcesOf({}), { hostname: "a2" }, isConfirmed);
-    expect(mayDeleteVolumes({ cluster: "small", confirmed: !isConfirmed })).toBe(isConfirmed);
+    expect(mayLoseData({ cluster: "small", confirmed: !isConfirmed })).toBe(isConfirmed);
 });
 
 describe("destroy", () => {
@@ -148,7 +148,7 @@ describe("destroy", () => {
 test("a confirmation for one site of a program does not hold for another", () => {
     setVerdict({ isConfirmed: true, emptyApps: ["/db"] }, "test");
     setVerdict({ isConfirmed: false, emptyApps: [] }, "production");
-    expect(mayDeleteVolumes({ cluster: "test", confirmed: false })).toBe(true);
-    expect(mayDeleteVolumes({ cluster: "production", confirmed: true })).toBe(false);
+    expect(mayLoseData({ cluster: "test", confirmed: false })).toBe(true);
+    expect(mayLoseData({ cluster: "production", confirmed: true })).toBe(false);
     expect([isEmptyApp("/db", "test"), isEmptyApp("/db", "production")]).toEqual([true, false]);
 });
