@@ -160,7 +160,7 @@ export class EmptyQuorumGate {
             this.clients.zookeeper.nodeExists(zookeeper.servers, zookeeper.path, config.connection),
         );
         if (isKept.kind === "unknown") {
-            const reason = `it is not known whether ZooKeeper still has the framework id of ${title}: ${isKept.reason}`;
+            const reason = `could not check whether ZooKeeper still has the framework id of ${title}: ${isKept.reason}`;
             return { reason, fix: "bring the ensemble back, then run again", isCertain: false };
         }
         if (isKept.value) return undefined;

@@ -19,10 +19,10 @@ const repairFix = (host: string): string =>
 
 function describeUnit(unit: UnitState): string {
     const { name, active, since, restarts } = unit;
-    if (active === "failed") return `The service ${name} is failed since ${since}${formatExit(unit)}.`;
-    if (active === "inactive") return `The service ${name} is stopped since ${since}${formatExit(unit)}.`;
+    if (active === "failed") return `The service ${name} failed at ${since}${formatExit(unit)}.`;
+    if (active === "inactive") return `The service ${name} has been stopped since ${since}${formatExit(unit)}.`;
     if (isCrashing(unit)) return `The service ${name} is in a crash loop: systemd has restarted it ${restarts} times.`;
-    return `The service ${name} runs since ${since}.`;
+    return `The service ${name} has been running since ${since}.`;
 }
 
 const isBroken = (unit: UnitState): boolean => unit.active !== "active" || isCrashing(unit);

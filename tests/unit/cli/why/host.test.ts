@@ -36,7 +36,7 @@ test("an agent that is not registered, with the state of its unit and its log", 
     expect(answer.reasons).toEqual([
         {
             code: "service",
-            text: "The agent on bm4 is down: not registered. The service mesos-agent is failed since 2026-12-19 03:12:01 UTC, exit status 1.",
+            text: "The agent on bm4 is down: not registered. The service mesos-agent failed at 2026-12-19 03:12:01 UTC, exit status 1.",
             evidence: ["Incompatible agent info detected."],
             fix: "the log shows the cause; then `up` starts it again",
         },
@@ -57,7 +57,7 @@ test("without a leading master, the state of an agent is unknown", () => {
     const answer = explainHost("bm4", [facts("mesosAgent", status, parseUnits(unitText("active")))], undefined, now);
     expect(answer.state).toBe("unknown");
     expect(answer.reasons[0]?.text).toBe(
-        "The state of the agent on bm4 is unknown: no leading master answers. The service mesos-agent runs since 2026-12-19 03:12:01 UTC.",
+        "The state of the agent on bm4 is unknown: no leading master answers. The service mesos-agent has been running since 2026-12-19 03:12:01 UTC.",
     );
 });
 
@@ -184,7 +184,7 @@ test("a framework that is disconnected, or has never registered", () => {
 
 test.each([
     [2, /crash loop.*No snapshot found.*runbooks\/zookeeper\.md/],
-    [3600, /runs since.*INFO.*pulumi-mesos logs/],
+    [3600, /has been running since.*INFO.*pulumi-mesos logs/],
 ])("a ZooKeeper that was restarted often, and last %d s ago", (ageSec, expected) => {
     const report = parseUnits(`Id=zookeeper.service
 ActiveState=active
