@@ -1,10 +1,9 @@
 /** The sections of the page about hosts: changes and restarts. */
-import { escapeHtml } from "../../common/html";
 import { formatNames, summarizeNames } from "../text";
 import type { Piece } from "./fitSections";
 import type { FileChange } from "./hostChanges";
 import type { HostGroup } from "./hostGroups";
-import { escapeMarkdown, limitLines, renderCode, renderTable, toPieces } from "./markdownText";
+import { escapeMarkdown, limitLines, renderCode, renderFold, renderName, renderTable, toPieces } from "./markdownText";
 import type { Report } from "./report";
 import { formatDuration, isDrained, isNewAgent, type RolloutStep } from "./rollout";
 import { describeSetup } from "./setupChanges";
@@ -42,12 +41,12 @@ function titleOf(group: HostGroup): string {
 
 /** @param shown groups that already show a long difference, by the difference */
 function renderFile({ path, change, lines }: FileChange, group: HostGroup, shown: Map<string, string>): string[] {
-    if (change !== "changed") return [`\`${path}\` ${change === "new" ? "is new" : "is removed"}`];
+    if (change !== "changed") return [`${renderName(path)} ${change === "new" ? "is new" : "is removed"}`];
     const key = JSON.stringify([path, lines]);
     const sameAs = shown.get(key);
-    if (sameAs !== undefined) return [`\`${path}\` changes as on ${escapeMarkdown(sameAs)}`];
+    if (sameAs !== undefined) return [`${renderName(path)} changes as on ${escapeMarkdown(sameAs)}`];
     if (lines.length > maxRepeatedLines) shown.set(key, `${group.tier}, ${formatNames(group.hosts)}`);
-    return [`\`${path}\``, "", ...renderCode(limitLines(lines, maxDiffLines), "diff")];
+    return [renderName(path), "", ...renderCode(limitLines(lines, maxDiffLines), "diff")];
 }
 
 function renderDetails(group: HostGroup, shown: Map<string, string>): string[] {
@@ -56,7 +55,7 @@ function renderDetails(group: HostGroup, shown: Map<string, string>): string[] {
     const paragraphs = [
         ...(reasons.length > 0 ? [[`Agent: ${reasons.join("; ")}`]] : []),
         ...files.map((file) => renderFile(file, group, shown)),
-        ...(others.length > 0 ? [[`Other properties: ${others.map((path) => `\`${path}\``).join(", ")}`]] : []),
+        ...(others.length > 0 ? [[`Other properties: ${others.map(renderName).join(", ")}`]] : []),
     ];
     return paragraphs.flatMap((lines) => ["", ...lines]);
 }
@@ -68,8 +67,7 @@ export function renderHosts({ hosts }: Report): Piece[] {
         const details = renderDetails(group, shown);
         const short = `- ${escapeMarkdown(title)}`;
         if (details.length === 0) return { text: short };
-        const summary = `<summary>${escapeHtml(title)}</summary>`;
-        return { text: ["<details>", summary, ...details, "", "</details>"].join("\n"), short };
+        return { text: renderFold(title, details), short };
     });
 }
 
@@ -78,9 +76,8 @@ export function renderSetup({ setup = [] }: Report): Piece[] {
         const title = describeSetup(change);
         const short = `- ${escapeMarkdown(title)}`;
         if (change.lines.length === 0) return { text: short };
-        const summary = `<summary>${escapeHtml(title)}</summary>`;
         const lines = renderCode(limitLines(change.lines, maxDiffLines), "diff");
-        return { text: ["<details>", summary, "", ...lines, "", "</details>"].join("\n"), short };
+        return { text: renderFold(title, ["", ...lines]), short };
     });
 }
 

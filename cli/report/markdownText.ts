@@ -1,12 +1,20 @@
 /** Texts and tables in Markdown. */
+import { escapeHtml } from "../../common/html";
 import type { Piece } from "./fitSections";
+
+/** Forges find mentions in the rendered text, so escaping does not stop them. */
+const toPlainLine = (text: string): string => text.replace(/\s+/g, " ").replace(/@(?=\w)/g, "@\u200b");
 
 /** Escapes Markdown, and mentions of people. The text becomes one line. */
 export const escapeMarkdown = (text: string): string =>
-    text
-        .replace(/\s+/g, " ")
-        .replace(/[\\`*_{}[\]<>|#~]/g, (character) => `\\${character}`)
-        .replace(/@(?=\w)/g, "@\u200b");
+    toPlainLine(text).replace(/[\\`*_{}[\]<>|#~]|&(?=\w+;)/g, "\\$&");
+
+/** A name as code, or as text if it could end the code span. */
+export const renderName = (name: string): string => (/^[^`\s]+$/.test(name) ? `\`${name}\`` : escapeMarkdown(name));
+
+/** A part that the reader can unfold. @param lines in Markdown, after an empty one */
+export const renderFold = (title: string, lines: readonly string[]): string =>
+    ["<details>", `<summary>${escapeHtml(toPlainLine(title))}</summary>`, ...lines, "", "</details>"].join("\n");
 
 /** Lines without the end of a long text. */
 export function limitLines(lines: readonly string[], maxLines: number): string[] {

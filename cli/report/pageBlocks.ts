@@ -18,7 +18,12 @@ export type Block =
 const unescapeMarkdown = (text: string): string => text.replace(/\\(.)/g, "$1").replaceAll("\u200b", "");
 
 const unescapeHtml = (text: string): string =>
-    text.replaceAll("&lt;", "<").replaceAll("&gt;", ">").replaceAll("&quot;", '"').replaceAll("&amp;", "&");
+    text
+        .replaceAll("\u200b", "")
+        .replaceAll("&lt;", "<")
+        .replaceAll("&gt;", ">")
+        .replaceAll("&quot;", '"')
+        .replaceAll("&amp;", "&");
 
 function readSpans(line: string): Spans {
     return Array.from(

@@ -8,7 +8,7 @@ import { securityRule } from "./cloudChanges";
 import type { DangerKind } from "./dangers";
 import { fitSections, type Piece, type Section } from "./fitSections";
 import { formatTimes, renderHosts, renderRestarts, renderSetup } from "./hostSections";
-import { escapeMarkdown, limitLines, renderCode, renderTable, toPieces } from "./markdownText";
+import { escapeMarkdown, limitLines, renderCode, renderName, renderTable, toPieces } from "./markdownText";
 import { defaultMaxBytes } from "./pageSize";
 import type { CloudGroup, Report } from "./report";
 
@@ -49,9 +49,9 @@ const renderWork = ({ work }: Report): Piece[] =>
     toPieces(
         work.map(({ what, id, verdict, fields }) => {
             const isNamed = fields.some((field) => verdict.includes(field));
-            const names = fields.slice(0, 8).map((field) => `\`${field}\``);
+            const names = fields.slice(0, 8).map(renderName);
             const details = isNamed || names.length === 0 ? "" : ` (${names.join(", ")})`;
-            return `- ${what} **${escapeMarkdown(id)}** ${escapeMarkdown(verdict)}${details}`;
+            return `- ${escapeMarkdown(what)} **${escapeMarkdown(id)}** ${escapeMarkdown(verdict)}${details}`;
         }),
     );
 
@@ -97,7 +97,7 @@ function renderResources(report: Report): Piece[] {
             .map(({ what, names, change, because, retained }) => {
                 const verb = change === "delete" && retained ? "left in OpenStack" : participles[change];
                 const reasons = because.length > 0 ? ` (${because.map(escapeMarkdown).join(", ")})` : "";
-                return `- ${what} ${verb}: ${nameResources(names)}${reasons}`;
+                return `- ${escapeMarkdown(what)} ${verb}: ${nameResources(names)}${reasons}`;
             }),
         ...renderAccess(report),
         ...others.map(({ type, names, change }) => {
