@@ -4,7 +4,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { basename, dirname, extname, join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
-import { asObject, type JsonObject } from "../common/json";
+import { asObject, isObject, type JsonObject } from "../common/json";
 import { parseYamlSettings, readSourceFile } from "../common/source/sourceFile";
 
 export interface PulumiProject {
@@ -26,6 +26,17 @@ const PROJECT_FILES = ["Pulumi.yaml", "Pulumi.yml", "Pulumi.json"];
 
 /** @throws {UserError} when the file is too large, or is not valid YAML */
 export const readProjectSettings = (file: string): JsonObject => parseYamlSettings(file, readSourceFile(file));
+
+/** The values that a stack has unless it sets them itself, by `NAMESPACE:NAME` (`mergeConfig` in sdk/go/common/workspace/config.go). */
+export function readProjectDefaults({ file, name }: PulumiProject): JsonObject {
+    const entries = Object.entries(asObject(readProjectSettings(file)["config"])).flatMap(([key, entry]) => {
+        const value = isObject(entry) ? (entry["default"] ?? entry["value"]) : entry;
+        return value === undefined || value === null
+            ? []
+            : [[key.includes(":") ? key : `${name}:${key}`, value] as const];
+    });
+    return Object.fromEntries(entries);
+}
 
 function readProject(file: string): PulumiProject {
     const folder = dirname(file);

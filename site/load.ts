@@ -2,7 +2,7 @@
 import { homedir } from "node:os";
 import { dirname, resolve } from "node:path";
 import { stableText } from "../clients/definitions/compare";
-import { findPulumiProject } from "../clients/pulumiProject";
+import { findPulumiProject, readProjectDefaults } from "../clients/pulumiProject";
 import { type Issue, makeIssue } from "../common/issue";
 import { asObject, isObject, type Json, type JsonObject } from "../common/json";
 import { findNearest } from "../common/nearest";
@@ -15,7 +15,7 @@ import { mergeHostFiles } from "./hostFiles/merge";
 import { checkConfigSize } from "./stackFile/configSize";
 import { EngineReader, type Respelling } from "./stackFile/engineReader";
 import { toIssue } from "./stackFile/faults";
-import { checkRespelling } from "./stackFile/respellings";
+import { checkRespelling, explainTime } from "./stackFile/respellings";
 
 const PACKAGE = "pulumi-mesos";
 
@@ -82,6 +82,12 @@ export interface StackValues {
 function hasSecure(value: Json): boolean {
     if (Array.isArray(value)) return value.some(hasSecure);
     return isObject(value) && (typeof value["secure"] === "string" || Object.values(value).some(hasSecure));
+}
+
+/** A stack may also set the project's own keys without the project's name. */
+function addDefaults(project: string, config: JsonObject, defaults: JsonObject): JsonObject {
+    const own = new Set(Object.keys(config).map((key) => `${project}:${key}`));
+    return { ...Object.fromEntries(Object.entries(defaults).filter(([key]) => !own.has(key))), ...config };
 }
 
 function readValues(project: string, config: JsonObject, respellings: readonly Respelling[]): StackValues {
@@ -156,8 +162,15 @@ function listWarnings({ respellings, slips, ignoredLine: line }: EngineReader, k
  * @param home replaces `~`
  * @param project name of the Pulumi project
  * @param root the folder to which the paths of `hostFiles` refer
+ * @param defaults the values in Pulumi.yaml
  */
-export function parseStack(text: string, home = homedir(), project = PACKAGE, root = "."): LoadedStack {
+export function parseStack(
+    text: string,
+    home = homedir(),
+    project = PACKAGE,
+    root = ".",
+    defaults: JsonObject = {},
+): LoadedStack {
     const reader = new EngineReader(normalizeText(text));
     const config = asObject(asObject(reader.readFile())["config"]);
     const keyOfSite = listConfigKeys("site", project).find((key) => Object.hasOwn(config, key)) ?? siteKey;
@@ -173,13 +186,16 @@ export function parseStack(text: string, home = homedir(), project = PACKAGE, ro
         warnings: [...listWarnings(reader, keyOfSite), ...merged.warnings, ...(size === undefined ? [] : [size.issue])],
         sizeError: size?.isFatal === true ? size.issue : undefined,
         hostFiles: merged.texts,
-        values: readValues(project, config, reader.respellings),
+        values: readValues(project, addDefaults(project, config, defaults), reader.respellings),
         locate: (found, file) =>
-            locateIssues(merged.locate(found), (path) => ({
-                file,
-                position: positionOf(path),
-                key: parsePath(path).at(-1),
-            })),
+            locateIssues(
+                merged.locate(found).map((issue) => explainTime(issue, reader.respellings)),
+                (path) => ({
+                    file,
+                    position: positionOf(path),
+                    key: parsePath(path).at(-1),
+                }),
+            ),
         findPlaceholders: () =>
             findStackPlaceholders(config).map(({ keys, ...issue }) => ({
                 ...issue,
@@ -195,5 +211,11 @@ export function loadStack(path: string): LoadedStack {
     if (typeof text !== "string") return { ...parseStack(""), issues: [toIssue(text)] };
     const folder = dirname(resolve(path));
     const project = findPulumiProject(folder);
-    return parseStack(text, homedir(), project?.name, project?.folder ?? folder);
+    return parseStack(
+        text,
+        homedir(),
+        project?.name,
+        project?.folder ?? folder,
+        project && readProjectDefaults(project),
+    );
 }

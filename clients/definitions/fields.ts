@@ -96,6 +96,8 @@ function suggestQuotes(type: Field["type"], value: Json): string | undefined {
         const isNumber = typeof value === "string" && value.trim() !== "" && Number.isFinite(Number(value));
         return isNumber ? "write it without quotation marks" : undefined;
     }
+    if (type === "boolean" && (value === "true" || value === "false"))
+        return "write it without quotation marks, or ${boolean:NAME} for a value of the stack";
     return type === "text" || type === "textOrObject" ? suggestQuoting(value) : undefined;
 }
 

@@ -23,6 +23,10 @@ export const referenceFormats: readonly string[] = ["raw", "escaped", "url", "js
 export const REFERENCE = /\$\{(config|secret|number):([\w.-]+)(?::([a-z]+))?\}/g;
 /** A text that stands for a number. */
 export const NUMBER_REFERENCE = /^\$\{number:([\w.-]+)\}$/;
+/** A text that stands for true or false. */
+export const BOOLEAN_REFERENCE = /^\$\{boolean:([\w.-]+)\}$/;
+/** What was probably meant as a reference. A shell's `${secret:?}` and `${number:0:2}` were not. */
+export const LIKELY_REFERENCE = /\$\{\s*(?:config|secrets?|number|bool|boolean)\s*:\s*[a-z/][^}\s]*\s*\}?/i;
 /** Only so many characters around a reference are searched for a URL. */
 const URL_CHARS = 2048;
 

@@ -13,18 +13,20 @@ import {
     type Reading,
 } from "./readings";
 import {
+    BOOLEAN_REFERENCE,
     escapePrefix,
     escapeValue,
     findReferences,
     isShellArgument,
     isShellField,
+    LIKELY_REFERENCE,
     NUMBER_REFERENCE,
     referenceFormats,
     replaceReferences,
     splitAtReferences,
 } from "./references";
 
-/** Values that replace `${config:NAME}`, `${number:NAME}` and `${secret:NAME}`. */
+/** Values that replace `${config:NAME}`, `${number:NAME}`, `${boolean:NAME}` and `${secret:NAME}`. */
 export interface StackValues {
     config(name: string): string | undefined;
     /** The text of a number in the stack file that is written in another way than its value, e.g. 1.10. */
@@ -51,6 +53,9 @@ interface Place {
     readonly isCommand: boolean;
 }
 
+const REFERENCE_SYNTAX =
+    "write ${config:NAME} or ${secret:NAME}, with only letters, digits and _ . - in NAME; ${number:NAME} and ${boolean:NAME} must be the whole value";
+
 export class ValueFiller {
     public constructor(
         private readonly values: StackValues,
@@ -71,6 +76,11 @@ export class ValueFiller {
         const owner = this.findOwner(object, place);
         return Object.fromEntries(
             Object.entries(object).map(([field, item]) => {
+                this.warnOfUnfilled(
+                    field,
+                    `${place.source}/${field}`,
+                    "references work only in values: write the name out",
+                );
                 const isCommand = isShellField(field, place.field);
                 return [field, this.fillValue(item, { source: `${place.source}/${field}`, owner, field, isCommand })];
             }),
@@ -89,13 +99,23 @@ export class ValueFiller {
             );
         if (isObject(value)) return this.fillObject(value, place);
         if (typeof value !== "string") return value;
+        const flag = BOOLEAN_REFERENCE.exec(value)?.[1];
+        if (flag !== undefined) return this.readBoolean(flag, source);
         const number = NUMBER_REFERENCE.exec(value)?.[1];
         return number === undefined ? this.fillText(value, place) : this.readNumber(number, source);
+    }
+
+    /** Only a warning: the app may expand such a text itself. */
+    private warnOfUnfilled(text: string, source: string, fix: string): void {
+        const reference = LIKELY_REFERENCE.exec(text)?.[0];
+        if (reference !== undefined)
+            this.findings.warn("FILE_VALUE_UNFILLED", source, `${reference} is not filled in`, { fix });
     }
 
     private fillText(text: string, { source, owner, field, isCommand }: Place): string {
         const { deployed } = this.values;
         const pieces = splitAtReferences(text);
+        for (const piece of pieces) this.warnOfUnfilled(piece, source, REFERENCE_SYNTAX);
         const insertions = findReferences(text, isCommand).map((reference, index): Insertion => {
             const value =
                 reference.kind === "secret" ? deployed?.secret(reference.name) : this.values.config(reference.name);
@@ -173,6 +193,18 @@ export class ValueFiller {
         this.findings.refuse("FILE_VALUE_MISSING", source, `the stack has no ${kind} "${name}"`, { fix });
         // Most fields accept this text, so that the error has no consequences.
         return "missing";
+    }
+
+    private readBoolean(name: string, source: string): boolean {
+        const text = this.values.config(name);
+        if (text === undefined) this.refuseMissing("value", name, source);
+        else if (text !== "true" && text !== "false")
+            this.findings.refuse("FILE_NOT_A_BOOLEAN", source, `the stack's value "${name}" is not a boolean`, {
+                value: text,
+                allowed: "true or false",
+                fix: `pulumi config set ${name} false`,
+            });
+        return text === "true";
     }
 
     private readNumber(name: string, source: string): number {

@@ -4,7 +4,7 @@
  */
 import type { Dialect, Field, Fields } from "../../clients/definitions/fields";
 import { appKeys } from "../../clients/definitions/files";
-import { NUMBER_REFERENCE, REFERENCE } from "../../clients/definitions/references";
+import { BOOLEAN_REFERENCE, NUMBER_REFERENCE, REFERENCE } from "../../clients/definitions/references";
 import { appDialect, appFields } from "../../clients/marathon/definitions/appFields";
 import { groupDialect, groupFields } from "../../clients/marathon/definitions/group";
 import { podDialect, podFields } from "../../clients/marathon/definitions/podFields";
@@ -42,7 +42,7 @@ function listForms(field: Field, dialect: Dialect): Schema[] {
         case "integer":
             return [{ type: field.type, minimum: field.min, maximum: field.max }, refer("numberReference")];
         case "boolean":
-            return [{ type: "boolean" }];
+            return [{ type: "boolean" }, refer("booleanReference")];
         case "enum":
             return [
                 { enum: field.values },
@@ -159,6 +159,7 @@ export function renderDefinitionSchema(): string {
             job: describeObject(jobFields, jobDialect, { schedules: "schedule" }),
             schedule: describeObject(scheduleFields, scheduleDialect),
             textReference: { type: "string", pattern: REFERENCE.source },
+            booleanReference: { type: "string", pattern: BOOLEAN_REFERENCE.source },
             numberReference: { type: "string", pattern: NUMBER_REFERENCE.source },
             // The checks accept an unknown field whose value is null.
             unknownField: { type: "null", errorMessage: "There is no such setting." },

@@ -23,3 +23,20 @@ export function checkRespelling({ path, written, value, isName }: Respelling): I
         );
     return [];
 }
+
+/** A check sees an unquoted date as the engine passes it on, which is not what the file says. @param respellings of the whole file */
+export function explainTime(issue: Issue, respellings: readonly Respelling[]): Issue {
+    const time = respellings.find(
+        ({ path, value }) =>
+            typeof value === "string" &&
+            JSON.stringify(value) === issue.value &&
+            formatPath(path.slice(2)) === issue.path,
+    );
+    if (time === undefined || schemasAt(time.path.slice(2)).some(({ format }) => format === "date-time")) return issue;
+    return {
+        ...issue,
+        message: `${issue.message}; Pulumi reads it as the time ${String(time.value)}`,
+        value: time.written,
+        fix: `put it in quotation marks: "${time.written}"`,
+    };
+}
