@@ -77,6 +77,15 @@ function renderRestrictions(backend: Backend, { tls }: BalancerSettings): string
     return lines;
 }
 
+/** The exact path comes first: after the other rule, it would also match /shop/shop. The query stays. */
+function renderPathRules({ strippedPath }: Backend): string[] {
+    if (strippedPath === undefined) return [];
+    return [
+        `    http-request set-path / if { path -i ${strippedPath} }`,
+        `    http-request set-path %[path,bytes(${strippedPath.length})] if { path_beg -i ${strippedPath}/ }`,
+    ];
+}
+
 const hashText = (text: string): string => createHash("sha256").update(text).digest("hex").slice(0, 12);
 
 /** HAProxy refuses a whole configuration for one timeout of more than 24 days. */
@@ -103,6 +112,7 @@ function renderBackend(backend: Backend, settings: BalancerSettings): string[] {
         `    mode ${mode}`,
         `    balance ${balance}`,
         ...renderRestrictions(backend, settings),
+        ...renderPathRules(backend),
         ...(usesHsts ? [`    http-response set-header Strict-Transport-Security max-age=${HSTS_SEC}`] : []),
         // Apps that share a host name must not share the cookie.
         ...(isSticky ? [`    cookie task_${hashText(name)} insert indirect nocache httponly`] : []),

@@ -133,7 +133,7 @@ export interface QuorumMember {
 }
 
 export interface ZooKeeperMember extends QuorumMember {
-    /** Server id, 1..255, from the stack file. Never reused. */
+    /** Server id, 0..255, from the stack file. Never reused. */
     readonly id: number;
 }
 

@@ -18,7 +18,9 @@ const pollingMeaning = "Interval at which Marathon is polled, in addition to its
 export const loadBalancerSchema = z
     .strictObject({
         hosts: hostList("Hosts that run HAProxy. Each of them serves all apps"),
-        group: nonEmptyText("Serve the apps whose label `HAPROXY_GROUP` has this value.").default("external"),
+        group: nonEmptyText(
+            "Serve the apps whose label `HAPROXY_GROUP` has this value; `*` stands for every group.",
+        ).default("external"),
         httpPort: tcpPort("for apps with a host name (label `HAPROXY_0_VHOST`)", 80),
         tls: balancerTlsSchema.optional(),
         servicePorts: z

@@ -4,7 +4,8 @@ import { releaseArchive } from "./distribution";
 import { setupSteps } from "./setup";
 import { absolutePath, booleanField, integerField, nonEmptyText, rolloutFields, sizeMiB, tcpPort } from "./values";
 
-const serverId = z.int().min(1).max(255);
+/** ZooKeeper's manual starts at 1, but the server also runs with 0, and existing sites use it. */
+const serverId = z.int().min(0).max(255);
 
 const existingSchema = z.strictObject({
     servers: z

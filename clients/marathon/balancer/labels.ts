@@ -20,6 +20,8 @@ export interface BalancedPort extends Restrictions {
     /** Served at the host names, without a final slash; an empty one stands for all paths. */
     readonly paths: readonly string[];
     readonly ignoresPathCase: boolean;
+    /** Removed from the start of each request's path; without a final slash. @default - none */
+    readonly strippedPath?: string;
     readonly balance: string;
     readonly isSticky: boolean;
     readonly usesHsts: boolean;
@@ -32,9 +34,14 @@ export interface BalancerFacts {
     readonly certificates: readonly string[];
 }
 
+/** The group of load balancers that serve all others. */
+export const ALL_GROUPS = "*";
+const STRIPPED_PATH = "HTTP_BACKEND_PROXYPASS_PATH";
+const URL_PATH = /^\/[\w./~%@:+=-]*$/;
+
 export const SUPPORTED_LABELS = [
     ...["GROUP", "ENABLED", "VHOST", "PATH", "PORT", "MODE", "BALANCE", "STICKY", "USE_HSTS"],
-    ...["AUTH", "BACKEND_NETWORK_ALLOWED_ACL", "SSL_CERT", "REDIRECT_TO_HTTPS"],
+    ...["AUTH", "BACKEND_NETWORK_ALLOWED_ACL", "SSL_CERT", "REDIRECT_TO_HTTPS", STRIPPED_PATH],
 ];
 const PORT_LABELS = [...SUPPORTED_LABELS, ...UNSUPPORTED_LABELS];
 const APP_GROUP = "HAPROXY_GROUP";
@@ -69,12 +76,24 @@ function readPaths(reader: LabelReader, hasHostNames: boolean): Pick<BalancedPor
     const words = splitList(reader.nonEmptyText("PATH"), /\s+/);
     const ignoresPathCase = words[0] === "-i" && words.length > 1;
     const paths = words.slice(Number(ignoresPathCase));
-    if (!paths.every((path) => /^\/[\w./~%@:+=-]*$/.test(path)))
+    if (!paths.every((path) => URL_PATH.test(path)))
         reader.reject("PATH", "this is not a list of paths", { allowed: "e.g. /shop, /api /static, or -i /shop" });
     else if (paths.length > 0 && !hasHostNames)
         reader.ignore("PATH", "paths apply to host names only", { fix: `set ${reader.fullName("VHOST")}` });
     const trimmed = new Set(paths.map((path) => path.replace(/\/+$/, "")));
     return { paths: paths.length === 0 ? [""] : [...trimmed], ignoresPathCase };
+}
+
+function readStrippedPath(reader: LabelReader, isHttp: boolean): string | undefined {
+    const path = reader.nonEmptyText(STRIPPED_PATH);
+    if (path === undefined) return undefined;
+    const template = "HTTP_BACKEND_PROXYPASS_GLUE";
+    if (!isHttp) reader.ignore(STRIPPED_PATH, "it needs HTTP", { fix: `set ${reader.fullName("MODE")} to http` });
+    else if (!URL_PATH.test(path)) reader.ignore(STRIPPED_PATH, "this is not a path", { allowed: "e.g. /shop" });
+    else if (reader.text(template) !== undefined)
+        reader.ignore(STRIPPED_PATH, "its template is replaced", { fix: `remove ${reader.fullName(template)}` });
+    else return path.replace(/\/+$/, "") || undefined;
+    return undefined;
 }
 
 function readOwnPort(reader: LabelReader, servicePort: number, hasHostNames: boolean): number | undefined {
@@ -123,6 +142,7 @@ function readPort(reader: LabelReader, app: LabelledApp, { certificates }: Balan
         hosts,
         port: readOwnPort(reader, app.servicePorts[index] ?? 0, hasHostNames),
         ...readPaths(reader, hasHostNames),
+        strippedPath: readStrippedPath(reader, isHttp),
         balance: readBalance(reader, isHttp),
         isSticky: readHttpFlag(reader, "STICKY", isHttp),
         usesHsts: readHttpFlag(reader, "USE_HSTS", isHttp),
@@ -161,14 +181,15 @@ export function readBalancerLabels(
     balancer: BalancerFacts,
 ): { readonly ports: BalancedPort[]; readonly findings: LabelFinding[] } {
     const groups = listGroups(app);
-    if (groups.length > 0 && !groups.includes(balancer.group)) return { ports: [], findings: [] };
+    const isServed = (group: string): boolean => balancer.group === ALL_GROUPS || balancer.group === group;
+    if (groups.length > 0 && !groups.some(isServed)) return { ports: [], findings: [] };
     const findings = listBalancerLabels(app.labels).flatMap((label): LabelFinding[] => {
         const unread = explainUnread(label, app);
         if (unread === undefined) return [];
         return [{ kind: "ignored", label, message: `the label has no effect: ${unread.reason}`, fix: unread.fix }];
     });
     const ports = app.servicePorts.flatMap((_, index) => {
-        if (!groupsOf(app.labels, index).includes(balancer.group)) return [];
+        if (!groupsOf(app.labels, index).some(isServed)) return [];
         const reader = new LabelReader(app.labels, index);
         const port = reader.flag("ENABLED", true) ? readPort(reader, app, balancer) : undefined;
         findings.push(...reader.findings);

@@ -1,6 +1,7 @@
 /** Networks and ports of apps, in the current and the deprecated fields. */
 import { asString, isObject, type Json, type JsonObject, asObject, objectsIn, formatValue } from "../../../common/json";
 import type { Findings } from "../../definitions/finding";
+import { portMappingsOf } from "../balancer/ports";
 import { checkNetworkModes, checkNetworkNames } from "./commonRules";
 import type { Rule } from "./rule";
 
@@ -70,6 +71,20 @@ function findDuplicates(values: readonly (Json | undefined)[]): string[] {
     return [...new Set(given.filter((value, index) => given.indexOf(value) !== index))].map(formatValue);
 }
 
+/** Marathon before 1.5 lists the service ports of the mappings a second time, so its exports have them too. */
+function repeatsServicePorts(list: Json | undefined, read: JsonObject): boolean {
+    const mappings = portMappingsOf(read);
+    const isRepeated = (item: Json, index: number): boolean => {
+        const { port = item, labels } = asObject(item);
+        const { servicePort, labels: kept } = mappings[index] ?? {};
+        return (
+            port === servicePort &&
+            Object.entries(asObject(labels)).every(([key, value]) => asObject(kept)[key] === value)
+        );
+    };
+    return Array.isArray(list) && list.every(isRepeated);
+}
+
 /** Ports that the server silently drops because they belong to another kind of network. */
 function checkDroppedPorts(read: JsonObject, isHost: boolean, findings: Findings): void {
     const { container, requirePorts } = read;
@@ -86,7 +101,14 @@ function checkDroppedPorts(read: JsonObject, isHost: boolean, findings: Findings
         return;
     }
     for (const name of ["portDefinitions", "ports"])
-        refuseList("APP_PORTS_DROPPED", read[name], `/${name}`, "a container network", "use container.portMappings");
+        if (!repeatsServicePorts(read[name], read))
+            refuseList(
+                "APP_PORTS_DROPPED",
+                read[name],
+                `/${name}`,
+                "a container network",
+                "use container.portMappings",
+            );
     if (requirePorts === true)
         findings.warn("APP_REQUIRE_PORTS", "/requirePorts", "has no effect in a container network");
 }

@@ -2,6 +2,8 @@
 import type { Issue } from "../../../common/issue";
 import { workloads } from "../../workloads/workload";
 import { checkBalancerLabels } from "./balancerLabels";
+import { checkDcosFeatures } from "./dcos";
+import { checkGpuAgents } from "./gpuAgents";
 import { checkPodChecks } from "./podChecks";
 import { checkQuotaFit } from "./quotas";
 import { checkReach } from "./reach";
@@ -19,6 +21,8 @@ export function checkDefinitions(
     checkQuotaFit(work, report);
     checkBalancerLabels(work, report);
     checkPodChecks(work, report);
+    checkDcosFeatures(work, report);
+    checkGpuAgents(work, report);
     checkReach(work, report);
     checkRequiredPorts(work, report);
 }

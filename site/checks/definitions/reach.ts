@@ -1,5 +1,6 @@
 /** Ports, host names and DNS names of apps against each other, and against the services on the load balancers' hosts. */
 import {
+    ALL_GROUPS,
     type BalancedPort,
     listGroups,
     NO_PORT,
@@ -39,7 +40,8 @@ function listServedPorts({ site, items }: DeclaredWork): ServedPort[] {
                 ? `/container/portMappings(${index})/servicePort`
                 : `/portDefinitions(${index})/port`;
         };
-        return listGroups(app).flatMap((group) =>
+        const groups = site.loadBalancer?.group === ALL_GROUPS ? [ALL_GROUPS] : listGroups(app);
+        return groups.flatMap((group) =>
             readBalancerLabels(app, { group, certificates }).ports.map((port) => ({
                 ...port,
                 app: definition.id,

@@ -13,7 +13,8 @@ export interface DeclaredJob {
 
 export interface DeclaredWork {
     readonly site: SiteConfig;
-    readonly items: readonly DeclaredApp[];
+    /** `pools`: those on which it fits. */
+    readonly items: readonly (DeclaredApp & { readonly pools?: readonly string[] })[];
     readonly jobs: readonly DeclaredJob[];
 }
 

@@ -28,8 +28,11 @@ const [NEAR, FAR] = ["127.0.0.1", "127.0.0.77"];
 
 const listen = (name: string): Promise<Server> =>
     new Promise((resolve) => {
-        const server = createServer(({ headers }, response) =>
-            response.setHeader("seen-protocol", headers["x-forwarded-proto"] ?? "").end(name),
+        const server = createServer(({ headers, url = "" }, response) =>
+            response
+                .setHeader("seen-protocol", headers["x-forwarded-proto"] ?? "")
+                .setHeader("seen-url", url)
+                .end(name),
         );
         server.listen(0, NEAR, () => resolve(server));
     });
@@ -159,6 +162,21 @@ describeWithHaproxy("a load balancer that faces the network", () => {
         await new Promise((resolve) => haproxy.once("exit", resolve).kill("SIGTERM"));
         tasks.forEach((server) => server.close());
         rmSync(folder, { recursive: true });
+    });
+
+    test("a path is removed once, as a whole segment, and the query stays", async () => {
+        await serve({ VHOST: host, HTTP_BACKEND_PROXYPASS_PATH: "/cart/" });
+        const seen = {
+            "/cart": "/",
+            "/cart/": "/",
+            "/cart?a=1": "/?a=1",
+            "/Cart/a%20b?c": "/a%20b?c",
+            "/cart/cart": "/cart",
+            "/carts": "/carts",
+        };
+        for (const [path, url] of Object.entries(seen))
+            expect((await get(ports.http, { path })).headers["seen-url"]).toBe(url);
+        expect(lines.join()).not.toContain("PROXYPASS");
     });
 
     test("AUTH asks for the password on every way to the app, and others cannot read its hash", async () => {
