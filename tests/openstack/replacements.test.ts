@@ -93,8 +93,8 @@ test("somebody else's failed server with a worker's name replaces nothing", asyn
         async () =>
             (await tenant.askNova<{ server: { status: string } }>("GET", path)).server.status === "ERROR" || undefined,
     );
-    expect(await stack.preview("--expect-no-changes").finally(() => tenant.askNova("DELETE", path))).not.toContain(
-        "replace",
+    expect(await stack.preview("--expect-no-changes").finally(() => tenant.askNova("DELETE", path))).toMatch(
+        /Resources:\s+\d+ unchanged/,
     );
 });
 
