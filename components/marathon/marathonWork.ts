@@ -11,6 +11,7 @@ import {
     type MastersArgs,
 } from "../../provider/sdk";
 import type { WorkPlan } from "../../site/plan/work";
+import { adoptImported } from "../shared/imported";
 import { protectIf } from "../shared/protection";
 import type { IScheduler } from "../shared/schedulerService";
 import { areVolumesGuarded, declaredDeployment } from "../shared/volumeGuard";
@@ -103,7 +104,7 @@ export function createMarathonItem(
 /** The site's groups, apps and pods on one Marathon. An app is deployed after those in its `dependencies`. */
 export class MarathonWork extends pulumi.ComponentResource {
     public constructor(name: string, args: MarathonWorkArgs, opts?: pulumi.ComponentResourceOptions) {
-        super("pulumi-mesos:marathon:MarathonWork", name, {}, opts);
+        super("pulumi-mesos:marathon:MarathonWork", name, {}, adoptImported(opts));
         const { service, items } = args;
         const { server } = deploymentArgs(args);
         const groups = args.groups.map(

@@ -2,6 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { formatRanges } from "../../common/ranges";
 import { type MastersArgs, MesosMaintenance, MesosQuota, MesosReservation, MesosWeight } from "../../provider/sdk";
 import type { WorkPlan } from "../../site/plan/work";
+import { adoptImported } from "../shared/imported";
 import { protectIf } from "../shared/protection";
 import { areVolumesGuarded, declaredDeployment } from "../shared/volumeGuard";
 import { scopedName } from "../shared/scope";
@@ -21,7 +22,7 @@ export interface OperatorSettingsArgs extends Pick<WorkPlan, "quotas" | "weights
 /** Quotas, weights, maintenance windows and reservations of the cluster. */
 export class OperatorSettings extends pulumi.ComponentResource {
     public constructor(name: string, args: OperatorSettingsArgs, opts?: pulumi.ComponentResourceOptions) {
-        super("pulumi-mesos:mesos:OperatorSettings", name, {}, opts);
+        super("pulumi-mesos:mesos:OperatorSettings", name, {}, adoptImported(opts));
         const { masters, quotas, weights, maintenance, reservations, after } = args;
         const options = { parent: this, dependsOn: [...after] };
         // Mesos refuses guarantees for more than its agents have.

@@ -1,6 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { MetronomeJob, MetronomeSchedule } from "../../provider/sdk";
 import type { JobItem } from "../../site/plan/workItems";
+import { adoptImported } from "../shared/imported";
 import type { IScheduler } from "../shared/schedulerService";
 import {
     afterPools,
@@ -43,7 +44,7 @@ export function createMetronomeJob(
 /** The site's jobs on one Metronome, with their schedules. A job is created after those that it depends on. */
 export class MetronomeWork extends pulumi.ComponentResource {
     public constructor(name: string, args: MetronomeWorkArgs, opts?: pulumi.ComponentResourceOptions) {
-        super("pulumi-mesos:metronome:MetronomeWork", name, {}, opts);
+        super("pulumi-mesos:metronome:MetronomeWork", name, {}, adoptImported(opts));
         const { jobs, service } = args;
         createInOrder(jobs, (job, dependencies) =>
             createMetronomeJob(job, args, {

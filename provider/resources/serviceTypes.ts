@@ -1,4 +1,6 @@
 /** The resource types of what runs above the hosts, by the name that programs use. */
+import { asObject } from "../../common/json";
+import type { Properties } from "../wire";
 import type { Connections, ServerName } from "./connections";
 import { marathonDefinitionType } from "./marathonDefinition";
 import { marathonGroupType } from "./marathonGroup";
@@ -25,9 +27,28 @@ function withConfiguredServer(connections: Connections, server: ServerName, type
     };
 }
 
+/** With `--replace`, the new resource takes over what the server has, and then the engine deletes the old one, which is the same thing. */
+function keepTakenOver(type: ResourceType): ResourceType {
+    const created = new Set<string>();
+    const identify = (urn: string, id: string, { server, masters }: Properties): string =>
+        JSON.stringify([urn, id, asObject(server)["urls"], masters]);
+    return {
+        ...type,
+        async create(properties, isPreview, context) {
+            const state = await type.create(properties, isPreview, context);
+            created.add(identify(context.urn, state.id, properties));
+            return state;
+        },
+        async delete(id, properties, outputs, context) {
+            if (!created.has(identify(context.urn, id, properties)))
+                await type.delete(id, properties, outputs, context);
+        },
+    };
+}
+
 export function createServiceTypes(connections: Connections): Readonly<Record<string, ResourceType>> {
     const importableType = (server: ServerName, type: ResourceType): ResourceType =>
-        withConfiguredServer(connections, server, type);
+        withConfiguredServer(connections, server, keepTakenOver(type));
     return {
         MarathonApp: importableType("marathon", withDeletionCheck(marathonDefinitionType("app", connections))),
         MarathonPod: importableType("marathon", withDeletionCheck(marathonDefinitionType("pod", connections))),

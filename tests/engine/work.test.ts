@@ -118,20 +118,6 @@ test("a running app is taken over: the next preview is empty", () => {
     expect(stack.pulumi("state", "delete", "-s", "test", "--yes", urn ?? "").ok).toBe(true);
     process.env["PULUMI_MESOS_MARATHON"] = services.marathon;
     process.env["PULUMI_MESOS_MARATHON_CREDENTIALS"] = "importer:streng-geheim";
-    const parent =
-        /urn:\S+MarathonWork::marathon/
-            .exec(stack.pulumi("stack", "export", "-s", "test").text)?.[0]
-            .replace(/",?$/, "") ?? "";
-    const file = join(stack.dir, "import.json");
-    writeFileSync(
-        file,
-        JSON.stringify({
-            nameTable: { work: parent },
-            resources: [
-                { type: "mesos:index:MarathonApp", name: "shop/stranger", id: "/shop/stranger", parent: "work" },
-            ],
-        }),
-    );
     const imported = stack.pulumi(
         "import",
         "-s",
@@ -139,9 +125,9 @@ test("a running app is taken over: the next preview is empty", () => {
         "--yes",
         "--skip-preview",
         "--generate-code=false",
-        "--protect=false",
-        "-f",
-        file,
+        "mesos:index:MarathonApp",
+        "shop/stranger",
+        "/shop/stranger",
     );
     expect(imported.text).toMatch(/1 imported/);
     // From then on the state knows where it is, and keeps the password as a secret.
@@ -152,7 +138,13 @@ test("a running app is taken over: the next preview is empty", () => {
     expect(state).not.toContain("streng-geheim");
     const refreshed = stack.up("--refresh", "--expect-no-changes");
     expect(refreshed.text).not.toContain("does not know where");
-    expect(refreshed.ok).toBe(true);
+    expect(refreshed).toMatchObject({ ok: true, text: expect.not.stringContaining("error") as string });
+});
+
+test("--replace removes nothing from the servers", async () => {
+    expect(stack.up("--replace", "**App::shop/stranger", "--replace", "**Job::backup")).toMatchObject({ ok: true });
+    expect((await live("/shop/stranger"))["cmd"]).toBe("mine");
+    expect(await (await fetch(`${services.metronome}/v1/jobs/backup/schedules`, fresh)).json()).toHaveLength(1);
 });
 
 test("bad definitions are refused before anything is touched", () => {
