@@ -25,7 +25,7 @@ export type Fact =
     | { readonly kind: "pending" }
     /** The members of a quorum restart together. */
     | { readonly kind: "outage" }
-    /** The effect on an app or pod. `text` is for display only. */
+    /** The effect on an app, pod, job or schedule. `text` is for display only. */
     | { readonly kind: "workEffect"; readonly restartedTasks: number; readonly text: string }
     /** The change of one job or schedule makes other jobs miss a run. */
     | { readonly kind: "missedRun" }

@@ -69,9 +69,9 @@ export function workChange(step: Step): WorkChange | undefined {
     if (what === undefined || change === "same") return undefined;
     const id = idOf(step);
     const work = { what, id, change, fields: paths.map((path) => path.replace(/^definition\./, "")) };
-    if (what !== "app" && what !== "pod")
-        return { ...work, verdict: defaultVerdicts[change], tasks: 0, losesVolumes: false };
     const effect = facts.find((fact) => fact.kind === "workEffect");
+    if (what !== "app" && what !== "pod")
+        return { ...work, verdict: effect?.text ?? defaultVerdicts[change], tasks: 0, losesVolumes: false };
     const definition = definitionOf(step, "before");
     const isRemoved = change === "delete" || change === "replace";
     const running = countInstances(definition);

@@ -63,12 +63,16 @@ export class MetronomeClient {
 
     /** Asks each server once. @returns no jobs if none answers */
     public async tryListJobs(timeoutMs: number): Promise<JsonObject[]> {
-        return objectsIn(await this.http.tryGet("/v1/jobs", timeoutMs));
+        return objectsIn(await this.http.tryGet("/v1/jobs?embed=schedules", timeoutMs));
     }
 
     /** Asks each server once. @returns an empty object if none answers */
     public async tryGetInfo(timeoutMs: number): Promise<JsonObject> {
         return asObject(await this.http.tryGet("/info", timeoutMs));
+    }
+
+    public async listJobsWithSchedules(): Promise<JsonObject[]> {
+        return objectsIn(await this.request("reading the jobs", "GET", "/v1/jobs?embed=schedules"));
     }
 
     public async listJobsWithRuns(): Promise<JsonObject[]> {

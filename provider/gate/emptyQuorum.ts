@@ -39,8 +39,8 @@ interface Objection {
 
 const restoreFix = (flags: string): string => `pulumi-mesos restore ${flags} (docs/runbooks/rescue.md)`;
 
-const startAnew = (cluster: string): string =>
-    `to start anew without the data, set \`confirm: ${cluster}\` or run with PULUMI_MESOS_CONFIRM=${cluster}`;
+const startOver = (cluster: string): string =>
+    `to start over without the data, set \`confirm: ${cluster}\` or run with PULUMI_MESOS_CONFIRM=${cluster}`;
 
 const quorumOf = ({ service }: HostConfigInputs): Quorum | undefined =>
     service.kind === "zookeeper" || service.kind === "mesosMaster" ? service : undefined;
@@ -109,7 +109,7 @@ export class EmptyQuorumGate {
 
     private refuse({ config, warn }: Start, { reason, fix }: Objection): void {
         if (!isLossConfirmed(config))
-            throw new HostError(config.host, "not started", reason, `${fix}; ${startAnew(config.cluster)}`);
+            throw new HostError(config.host, "not started", reason, `${fix}; ${startOver(config.cluster)}`);
         warn(`starts, because that is confirmed, although ${reason}`);
     }
 
@@ -191,7 +191,7 @@ export function explainOrphanedVolumes(
     return [
         `${id} would start on empty volumes: Marathon has a new framework id, and cannot use those of its old one`,
         ...old.map(formatVolume),
-        `fix: ${restoreFix(`-i KEYFILE --replace ${cluster}`)}; ${startAnew(cluster)}`,
+        `fix: ${restoreFix(`-i KEYFILE --replace ${cluster}`)}; ${startOver(cluster)}`,
     ].join("\n  ");
 }
 

@@ -11,6 +11,7 @@ import {
     demandOfPod,
     factsFromFlags,
     type Finding,
+    forgetChosenPorts,
     inspectApp,
     inspectPod,
     instancesOf,
@@ -20,11 +21,12 @@ import {
     normalizePod,
     unorderedAppFields,
 } from "../../clients/marathon/definitions";
+import { isResident } from "../../clients/marathon/definitions/defaults";
 import { findReservationChanges } from "../../clients/marathon/definitions/reservation";
 import { isHealthy, type Outcome } from "../../clients/marathon/deploymentWatch";
 import { isMarkedAsRestored } from "../../clients/marathon/restoredLabel";
 import { UserError } from "../../common/errors";
-import { isObject, type Json, type JsonObject, asObject, omitUndefined, UNKNOWN, formatValue } from "../../common/json";
+import { isObject, type JsonObject, asObject, UNKNOWN, formatValue } from "../../common/json";
 import { findDifferences, type Properties } from "../wire";
 import { capacitiesFor } from "./liveAgents";
 import { type LiveDefinition, MarathonDeployer, readOwnDeployments, recordDeployments } from "./marathonDeployer";
@@ -74,29 +76,6 @@ function createState(definition: App, version = ""): State {
 
 /** Sorts the lists whose order has no meaning, so that a preview does not show them as changed. */
 const sortUnordered = (app: App): App => sortLists(app, unorderedAppFields) as App;
-
-/** Live ports with 0 where the declaration lets the server choose. */
-const zeroChosenPorts = (live: Json | undefined, declared: Json | undefined, key: string): Json | undefined =>
-    Array.isArray(live) && Array.isArray(declared)
-        ? live.map((port, index) =>
-              isObject(port) && asObject(declared[index])[key] === 0 ? { ...port, [key]: 0 } : port,
-          )
-        : live;
-
-function forgetChosenPorts(live: App, declared: JsonObject): App {
-    const { container, portDefinitions } = live;
-    const mappings = asObject(declared["container"])["portMappings"];
-    return omitUndefined({
-        ...live,
-        portDefinitions: zeroChosenPorts(portDefinitions, declared["portDefinitions"], "port"),
-        container: isObject(container)
-            ? omitUndefined({
-                  ...container,
-                  portMappings: zeroChosenPorts(container["portMappings"], mappings, "servicePort"),
-              })
-            : container,
-    });
-}
 
 /** Whether the server already has this definition. */
 const isDeployed = (definition: App, live: App): boolean =>
@@ -226,6 +205,13 @@ class DefinitionStep {
         });
     }
 
+    /** Whether a creation would only take over what runs. False if the server does not answer: it may not exist yet. */
+    public async isRunningAsDeclared(): Promise<boolean> {
+        const { definition } = this.inputs;
+        const live = (await this.connection.client.getFacts()) && (await this.readLive(definition.id));
+        return live !== undefined && isDeployed(definition, live.definition);
+    }
+
     public async create(): Promise<State> {
         const { client } = this.connection;
         const { definition } = this.inputs;
@@ -347,6 +333,14 @@ class DefinitionStep {
     }
 }
 
+function describeCreation(definition: App, isRunning: boolean): string {
+    // The engine does not tell the plugin about that option.
+    if (isRunning)
+        return `is taken over: nothing restarts${isResident(definition) ? ", unless --replace names it" : ""}`;
+    const count = instancesOf(definition);
+    return `starts ${Number.isNaN(count) ? "its" : count} task${count === 1 ? "" : "s"}`;
+}
+
 export function marathonDefinitionType(kind: DefinitionKind, dependencies: MarathonDependencies): ResourceType {
     const openStep = (properties: Properties, context: Context): DefinitionStep =>
         new DefinitionStep(kind, dependencies, properties, context);
@@ -362,8 +356,12 @@ export function marathonDefinitionType(kind: DefinitionKind, dependencies: Marat
         async create(properties, preview, context): Promise<State> {
             if (!preview) return openStep(properties, context).inTurn((step) => step.create());
             const { definition } = parseInputs(properties);
-            const count = instancesOf(definition);
-            const text = `starts ${Number.isNaN(count) ? "its" : count} task${count === 1 ? "" : "s"}`;
+            const isRunning =
+                properties["definition"] !== UNKNOWN &&
+                (await openStep(properties, context)
+                    .isRunningAsDeclared()
+                    .catch(() => false));
+            const text = describeCreation(definition, isRunning);
             context.log("info", `${definition.id}: ${text}`, { kind: "workEffect", restartedTasks: 0, text });
             return createState(definition, UNKNOWN);
         },

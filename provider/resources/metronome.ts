@@ -104,6 +104,11 @@ function warnOfWrongStarts(dependents: DependentJobs | undefined, context: Conte
     if (warning !== undefined) context.log("warning", warning, { kind: "missedRun" });
 }
 
+function logTakeOver(subject: string, context: Context): void {
+    const text = "is taken over unchanged";
+    context.log("info", `${subject} ${text}`, { kind: "workEffect", restartedTasks: 0, text });
+}
+
 export function metronomeJobType(dependencies: MetronomeDependencies): ResourceType {
     return {
         check(properties, _previous, context) {
@@ -129,7 +134,11 @@ export function metronomeJobType(dependencies: MetronomeDependencies): ResourceT
             const state = { id, outputs: { jobId: id } };
             await refuseMissingFeatures(dependencies, properties);
             if (preview) {
-                await openPreview(dependencies, properties).createJob(job, context);
+                const previewed = openPreview(dependencies, properties);
+                const running = await previewed.findJob(id);
+                if (running && changedFields(normalizeJob(running), job).length === 0)
+                    logTakeOver(`job ${id}`, context);
+                else await previewed.createJob(job, context);
                 return state;
             }
             const client = openClient(dependencies, properties);
@@ -139,7 +148,7 @@ export function metronomeJobType(dependencies: MetronomeDependencies): ResourceT
                 await client.createJob(job);
             } else if (changedFields(normalizeJob(present), job).length > 0) {
                 throw new UserError(
-                    `job ${id} exists already, with another definition; it was not changed\n  fix: import it first: pulumi import mesos:index:MetronomeJob NAME ${id}, or delete it`,
+                    `job ${id} exists already, with another definition; it was not changed\n  fix: import it first: pulumi import mesos:index:MetronomeJob ${context.name} ${id}, or delete it`,
                 );
             }
             return state;
@@ -198,6 +207,9 @@ async function findSchedule(client: MetronomeClient, id: string): Promise<JsonOb
     return (await client.listSchedules(jobId))?.find((schedule) => schedule["id"] === scheduleId);
 }
 
+const isSameSchedule = (live: JsonObject, declared: JsonObject): boolean =>
+    live["id"] === declared["id"] && changedFields(scheduleToSend(live), declared).length === 0;
+
 export function metronomeScheduleType(dependencies: MetronomeDependencies): ResourceType {
     return {
         check(properties, _previous, context) {
@@ -228,7 +240,15 @@ export function metronomeScheduleType(dependencies: MetronomeDependencies): Reso
             const [jobId, scheduleId] = [formatValue(properties["jobId"]), formatValue(schedule["id"])];
             const state = { id: `${jobId}/${scheduleId}`, outputs: { scheduleId } };
             if (preview) {
-                await openPreview(dependencies, properties).noteUpdate(jobId, context);
+                const previewed = openPreview(dependencies, properties);
+                const [running] = objectsIn((await previewed.findJob(jobId))?.["schedules"]);
+                if (
+                    running &&
+                    isSameSchedule(running, schedule) &&
+                    runsAsDeclared(formatValue(running["cron"]), formatValue(schedule["cron"]))
+                )
+                    logTakeOver(`the schedule of job ${jobId}`, context);
+                else await previewed.noteUpdate(jobId, context);
                 return state;
             }
             const client = openClient(dependencies, properties);
@@ -237,13 +257,10 @@ export function metronomeScheduleType(dependencies: MetronomeDependencies): Reso
             const [present] = schedules;
             if (present === undefined) {
                 warnOfWrongStarts(await client.createSchedule(jobId, schedule), context);
-            } else if (
-                present["id"] !== schedule["id"] ||
-                changedFields(scheduleToSend(present), schedule).length > 0
-            ) {
+            } else if (!isSameSchedule(present, schedule)) {
                 const presentId = formatValue(present["id"]);
                 throw new UserError(
-                    `job ${jobId} has the schedule ${presentId} already, and a job has only one; nothing was changed\n  fix: import it first: pulumi import mesos:index:MetronomeSchedule NAME ${jobId}/${presentId}, or delete it`,
+                    `job ${jobId} has the schedule ${presentId} already, and a job has only one; nothing was changed\n  fix: import it first: pulumi import mesos:index:MetronomeSchedule ${context.name} ${jobId}/${presentId}, or delete it`,
                 );
             } else if (!runsAsDeclared(formatValue(present["cron"]), formatValue(schedule["cron"]))) {
                 warnOfWrongStarts(await client.updateSchedule(jobId, schedule), context);

@@ -10,9 +10,15 @@ export class MetronomePreview {
     private readonly reported = new Set<string>();
     /** Read at the first update of an existing job: until then, the server may not exist either. */
     private deployed: Promise<readonly JsonObject[]> | undefined;
+    private present: Promise<readonly JsonObject[]> | undefined;
     private hasUpdate = false;
 
     public constructor(private readonly listJobs: () => Promise<readonly JsonObject[]>) {}
+
+    /** A job that the server has although the stack does not, with its schedules. */
+    public async findJob(id: string): Promise<JsonObject | undefined> {
+        return (await (this.present ??= this.listJobs().catch(() => []))).find((job) => job["id"] === id);
+    }
 
     /** A new job is affected by the updates that follow it, and their order is not known yet. */
     public createJob(job: JsonObject, context: Context): Promise<void> {

@@ -1,5 +1,5 @@
 /** Ports that the server assigns where an app declares 0. */
-import { isObject, type Json, type JsonObject, asObject, objectsIn } from "../../../common/json";
+import { isObject, type Json, type JsonObject, asObject, objectsIn, omitUndefined } from "../../../common/json";
 import type { App } from "./normalizeApp";
 
 function keepPorts(declared: Json[], live: Json | undefined, key: "port" | "servicePort"): JsonObject[] {
@@ -34,4 +34,28 @@ export function keepAssignedPorts(declared: App, live: JsonObject | undefined): 
         };
     }
     return kept;
+}
+
+/** Live ports with 0 where the declaration lets the server choose. */
+const zeroChosenPorts = (live: Json | undefined, declared: Json | undefined, key: string): Json | undefined =>
+    Array.isArray(live) && Array.isArray(declared)
+        ? live.map((port, index) =>
+              isObject(port) && asObject(declared[index])[key] === 0 ? { ...port, [key]: 0 } : port,
+          )
+        : live;
+
+/** The reverse of {@link keepAssignedPorts}. */
+export function forgetChosenPorts(live: App, declared: JsonObject): App {
+    const { container, portDefinitions } = live;
+    const mappings = asObject(declared["container"])["portMappings"];
+    return omitUndefined({
+        ...live,
+        portDefinitions: zeroChosenPorts(portDefinitions, declared["portDefinitions"], "port"),
+        container: isObject(container)
+            ? omitUndefined({
+                  ...container,
+                  portMappings: zeroChosenPorts(container["portMappings"], mappings, "servicePort"),
+              })
+            : container,
+    });
 }

@@ -1,5 +1,5 @@
 /** Marathon's apps, pods and groups as data: checks, normal forms, and the effect of changes. */
-export { keepAssignedPorts } from "./assignedPorts";
+export { forgetChosenPorts, keepAssignedPorts } from "./assignedPorts";
 export { classifyChange, instancesOf, unorderedAppFields } from "./change";
 export { checkApp, inspectApp } from "./checkApp";
 export { checkConflicts, type DeclaredApp } from "./conflicts";
