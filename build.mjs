@@ -79,6 +79,7 @@ export const bundles = {
     "bin/pulumi-mesos.js": { entry: "cli/main.ts", ...lean, plugins: [lazyVerbs] },
     "bin/verbs/autoscale.js": { entry: "cli/autoscale/cli.ts", ...lean },
     "bin/verbs/build.js": { entry: "cli/build/cli.ts", ...lean },
+    "bin/verbs/capture.js": { entry: "cli/capture/command.ts", ...lean },
     "bin/verbs/comment.js": { entry: "cli/report/comment.ts", ...lean },
     "bin/verbs/demo.js": { entry: "cli/demo/cli.ts", ...lean },
     "bin/verbs/engine.js": { entry: "cli/engine/cli.ts", ...lean },

@@ -2,6 +2,7 @@
 import type { CommandUnknownOpts } from "@commander-js/extra-typings";
 import { autoscaleVerb } from "./autoscale/verb";
 import { buildVerb } from "./build/verb";
+import { captureVerb } from "./capture/verb";
 import { completionVerb } from "./completion";
 import { demoVerb } from "./demo/verb";
 import { otherPulumiVerbs, pulumiVerbs } from "./engine/verb";
@@ -52,7 +53,15 @@ export function createTree(): Verb {
     });
     const printVersion = (): Promise<void> => createTree().run(["--version"]);
     const groups: Record<string, CommandUnknownOpts[]> = {
-        "Write and check a site": [initVerb(), pinVerb(), checkVerb(), planVerb(), pictureVerb(), reportVerb()],
+        "Write and check a site": [
+            initVerb(),
+            captureVerb(),
+            pinVerb(),
+            checkVerb(),
+            planVerb(),
+            pictureVerb(),
+            reportVerb(),
+        ],
         "Run a site": [
             statusVerb(),
             whyVerb(),

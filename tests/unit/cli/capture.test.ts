@@ -1,0 +1,103 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import fc from "fast-check";
+import { formatDefinition } from "../../../cli/capture/command";
+import { extractPasswords } from "../../../cli/capture/passwords";
+import { tidyItem, tidyJob } from "../../../cli/capture/tidy";
+import { readDefinitions } from "../../../clients/definitions/files";
+import { normalizeApp, plainMarathon } from "../../../clients/marathon/definitions";
+import { normalizeJob } from "../../../clients/metronome/definitions";
+import { applyEscapes } from "../../../common/formats/escapes";
+import type { JsonObject } from "../../../common/json";
+
+/** Also checks that the file means the same as the definition. */
+function capture(fields: JsonObject): { text: string; values: string[] } {
+    const live = { id: "/a", cpus: 1, ...fields };
+    const { definition, secrets } = extractPasswords(live, "app-a", () => false);
+    const text = formatDefinition(definition);
+    const read = readDefinitions(
+        [{ path: "a.yaml", text }],
+        {
+            config: () => undefined,
+            hasSecret: (name) => secrets.has(name),
+            secretMark: (name, escapes) => applyEscapes(secrets.get(name) ?? "", escapes),
+        },
+        plainMarathon,
+    );
+    expect(read.definitions[0]?.definition).toEqual(live);
+    return { text, values: [...secrets.values()] };
+}
+
+test("the real Marathon's answers lose their defaults, and keep their service ports", () => {
+    const [first = ""] = readFileSync(join(__dirname, "../../contract/facts/marathon-1.11.jsonl"), "utf8").split("\n");
+    const { app, pod } = JSON.parse(first) as Record<"app" | "pod", JsonObject>;
+    const { definition, unknown } = tidyItem("app", { ...app, ofAFork: 1 }, plainMarathon);
+    expect(formatDefinition(definition)).toBe(
+        "id: /onechar\ncmd: xy\ninstances: 1\ncpus: 1\nmem: 128\nportDefinitions:\n  - port: 10000\n    name: default\n",
+    );
+    expect(unknown).toEqual(["/ofAFork"]);
+    expect(Object.keys(tidyItem("pod", pod, plainMarathon).definition)).toEqual(["id", "containers"]);
+});
+
+test("a role that a group enforces stays", () => {
+    const facts = { ...plainMarathon, enforcedGroups: ["dev"] };
+    expect(tidyItem("app", normalizeApp({ id: "/dev/a", cmd: "ls" }, facts), facts).definition["role"]).toBe("dev");
+});
+
+test("a job keeps its schedule", () => {
+    const job = { id: "a", run: { cmd: "ls", cpus: 1, mem: 32, disk: 0 } };
+    const schedule = { id: "daily", cron: "0 4 * * *", enabled: false };
+    const live = { ...normalizeJob(job), schedules: [{ ...schedule, timezone: "UTC", nextRunAt: "2030-01-01" }] };
+    expect(tidyJob(live).definition).toEqual({ ...job, schedules: [schedule] });
+});
+
+test.each<JsonObject>([
+    { env: { DB_PASSWORD: "s3%40t", PGPASSWORD: "s3%40t", apiKey: "s3%40t", SECRET_KEY_BASE: "s3%40t" } },
+    { labels: { HAPROXY_0_AUTH: "s3%40t" } },
+    { fetch: [{ uri: "https://ann:s3%40t@example.org/a?token=s3%40t&b" }] },
+    { cmd: "TOKEN='s3%40t' serve --db-password s3%40t -Dpass=s3%40t; curl -H 'Authorization: Bearer s3%40t'" },
+    { args: ["--password", "s3%40t"], env: { CONFIG: '{"password": "s3%40t"}' } },
+])("the password leaves %j", (fields) => {
+    expect(capture(fields)).toEqual({ text: expect.not.stringContaining("s3%40t") as string, values: ["s3%40t"] });
+});
+
+test("what only points to a password stays", () => {
+    const env = { PASSWORD_FILE: "/run/a", PASSENGERS: "3", TOKEN: { secret: "a" }, USE_AUTH: "true" };
+    expect(capture({ env, cmd: 'serve --password "$PASSWORD" http://a:80/b@c' }).values).toEqual([]);
+});
+
+test("a secret of the stack is never overwritten", () => {
+    const { secrets } = extractPasswords(
+        { env: { TOKEN: "a", token: "b" } },
+        "app-/x",
+        (name) => name === "app-x-token",
+    );
+    expect([...secrets.keys()]).toEqual(["app-x-token-2", "app-x-token-3"]);
+});
+
+test("any text survives", () => {
+    const unit = fc.constantFrom(
+        "token=",
+        "--pass ",
+        "://a:",
+        "@",
+        '"',
+        "'",
+        "\\",
+        "\n",
+        " ",
+        "$",
+        "{",
+        "#",
+        ": ",
+        "on",
+        "010",
+        "é",
+    );
+    fc.assert(
+        fc.property(fc.string({ unit, maxLength: 12 }), (text) => {
+            expect(capture({ cmd: text, env: { A: text, TOKEN: text } }).text).toContain("id: /a");
+        }),
+        { seed: 1 },
+    );
+});
