@@ -17,6 +17,7 @@
 //   bin/labSite.js                      writes the lab's stack file, and runs the examples
 //   bin/lab/*-stand-in.js               the lab's substitutes for Marathon and Metronome
 //   bin/plugin/pulumi-resource-mesos    the resource plugin, an executable (plugin.js starts the bundle provider.js)
+//   bin/plugin/demo.js                  the same over simulated servers, for the demo
 import { build } from "esbuild";
 import { chmodSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
@@ -119,6 +120,7 @@ export const bundles = {
     "bin/host/autoscaler.js": { entry: "cli/autoscale/service.ts", ...lean },
     "bin/host/discovery.js": { entry: "programs/discovery/main.ts", ...debian12 },
     "bin/host/exporter.js": { entry: "programs/exporter/main.ts", ...debian12 },
+    "bin/plugin/demo.js": { entry: "cli/demo/plugin.ts", ...lean },
     "bin/plugin/plugin.js": { entry: "toolchain/start/plugin.ts" },
     "bin/plugin/provider.js": { entry: "plugin.ts", ...lean },
 };

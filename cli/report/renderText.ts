@@ -59,7 +59,10 @@ function formatBlock(block: Block, columns: number): string[] {
         case "item":
             return wrapText(styledText(block.spans), columns, "- ");
         case "code":
-            return block.lines.map((line) => INDENT + (block.isDiff ? paintDiff(line) : line));
+            if (block.isDiff) return block.lines.map((line) => INDENT + paintDiff(line));
+            return block.lines.flatMap((line) =>
+                wrapText(line.trimStart(), columns, INDENT + line.replace(/\S.*/, "")),
+            );
         case "table":
             return formatTable(
                 block.rows.map((row) => row.map(plainText)),

@@ -20,6 +20,8 @@ export interface PreviewOptions {
     readonly saveEvents?: string;
     /** The folder of Pulumi.yaml. */
     readonly folder: string;
+    /** The engine's messages are not passed on. @default false */
+    readonly isQuiet?: boolean;
 }
 
 /** @param file an event log; `-` is standard input */
@@ -58,7 +60,7 @@ interface EngineResult {
 }
 
 /** Passes the engine's messages on to standard error, because standard output is for the report. */
-function runEngine(args: readonly string[], look: PreviewOptions["look"]): Promise<EngineResult> {
+function runEngine(args: readonly string[], { look, isQuiet = false }: PreviewOptions): Promise<EngineResult> {
     const env = {
         ...process.env,
         // `--event-log` is an option for developers of the engine.
@@ -71,7 +73,7 @@ function runEngine(args: readonly string[], look: PreviewOptions["look"]): Promi
     child.stdout.setEncoding("utf8").on("data", keepOutput);
     child.stderr.setEncoding("utf8").on("data", (text: string) => {
         keepOutput(text);
-        process.stderr.write(text);
+        if (!isQuiet) process.stderr.write(text);
     });
     return new Promise((done, fail) => {
         child.on("error", fail).on("close", (status) => done({ status, output }));
@@ -95,7 +97,7 @@ async function runOnce(
     const { stack, savePlan } = options;
     const result = await runEngine(
         [...engineArguments(options, refresh, log), ...excluded.flatMap((urn) => ["--exclude", urn])],
-        options.look,
+        options,
     );
     // Secrets in the plan are encrypted, but the site's configuration is not.
     if (savePlan !== undefined && existsSync(savePlan)) chmodSync(savePlan, 0o600);

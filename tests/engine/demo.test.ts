@@ -21,10 +21,10 @@ function makeFolder(name: string): string {
 const offline = ["unshare", "--net", "sh", "-ec", 'ip link set lo up; exec "$@"', "sh"];
 const canGoOffline = spawnSync("unshare", [...offline.slice(1), "true"]).status === 0;
 
-test("the demo reports the whole site, whatever the user's settings are, and leaves nothing behind", () => {
+test("the demo shows the site, a change and a refusal, whatever the user's settings are, and leaves nothing behind", () => {
     const [cwd = "", temporary = "", state = "", backend = ""] = ["cwd", "tmp", "state", "backend"].map(makeFolder);
     const before = readFileSync(join(root, "Pulumi.prod.yaml"), "utf8");
-    const args = [...(canGoOffline ? offline : []), ...command, "demo"];
+    const args = [...(canGoOffline ? offline : []), ...command, "demo", "--html", join(folder, "demo.html")];
     const { status, stdout, stderr } = spawnSync("env", args, {
         cwd,
         encoding: "utf8",
@@ -46,7 +46,11 @@ test("the demo reports the whole site, whatever the user's settings are, and lea
         stderr: expect.stringContaining("nothing was created") as string,
     });
     for (const name of ["alimesos", "/web/pages", "logs.curator", "builds.daily.slc9"]) expect(stdout).toContain(name);
-    expect(stdout).not.toMatch(/refused|failed|CHANGE-ME/i);
+    for (const text of [stdout, readFileSync(join(folder, "demo.html"), "utf8")]) {
+        expect(text).toContain("alimesos01 → alimesos03 → alimesos02");
+        expect(text).toMatch(/4 agents drained[^]*restarts 2 tasks[^]*MASTER_LOG_LOST/);
+        expect(text).not.toMatch(/\\\[|\*\*|CHANGE-ME|does not simulate/);
+    }
     expect([cwd, temporary, backend].flatMap((path) => listTree(path))).toEqual([]);
     expect(listTree(state).filter((path) => !/^pulumi-home($|\/plugins)/.test(path))).toEqual([]);
     expect(readFileSync(join(root, "Pulumi.prod.yaml"), "utf8")).toBe(before);

@@ -45,7 +45,7 @@ export const namesOnly = [
 /** Files that are needed at run time, although the text does not mention them. */
 export const needs = [
     { path: "cli/pulumi-mesos.mjs", needs: ["bin/pulumi-mesos.js"], why: "it may run any verb" },
-    { path: "cli/demo/project.ts", needs: ["Pulumi.prod.yaml"], why: "the site that it previews" },
+    { path: "cli/demo/project.ts", needs: ["Pulumi.prod.yaml", "bin/plugin/demo.js"], why: "its site and its plugin" },
     { path: "Pulumi.prod.yaml", needs: ["prod/"], why: "its apps, jobs and scripts" },
     { path: "lab/lab.mjs", needs: ["cli/lab/verb.ts", "examples/"], why: "its command line, and what it can run" },
     { path: "lab/hosts.mjs", needs: ["cli/lab/hostVerb.ts"], why: "its command line" },

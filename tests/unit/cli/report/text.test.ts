@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { escapeMarkdown, renderCode, renderTable } from "../../../../cli/report/markdownText";
+import { renderHtml } from "../../../../cli/report/renderHtml";
 import { renderText } from "../../../../cli/report/renderText";
 
 const plain = { columns: 200, hasColors: false };
@@ -20,5 +21,12 @@ test("lines of a file are not read as Markdown, and cannot control the terminal"
     const page = renderCode(["```", "</details>", "+**a**\u001b[2J"], "diff").join("\n");
     expect(renderText(page, { ...plain, hasColors: true })).toBe(
         "  ```\n  </details>\n  \u001b[32m+**a**[2J\u001b[0m\n",
+    );
+});
+
+test("a browser gets lists and diffs, but no tags from names or files", () => {
+    const page = [`- **${escapeMarkdown("<a>")}**`, "- b", ...renderCode(["+<script>"], "diff")].join("\n");
+    expect(renderHtml("title", page)).toContain(
+        "<ul><li><strong>&lt;a&gt;</strong></li>\n<li>b</li></ul>\n<pre><ins>+&lt;script&gt;</ins></pre>",
     );
 });
