@@ -13,13 +13,19 @@ fetch() {
   trap 'rm -rf "$work"' EXIT # at the script's end, when a local name would be gone
   mkdir -p "$work"/{lists/partial,cache,empty}
   mirror_lines >"$work/sources.list"
+  # Of this machine's configuration only the way to the network counts: not its hooks, pins or default release.
+  {
+    apt-config dump --no-empty Acquire::http Acquire::https
+    printf 'Dir::Etc::%s "%s";\n' parts "$work/empty" main /dev/null preferences /dev/null
+  } >"$work/apt.conf"
+  export APT_CONFIG=$work/apt.conf
   local options=(-q -y -o "Dir::State::status=$base/var/lib/dpkg/status" -o "Dir::State=$work" -o "Dir::State::Lists=$work/lists"
     -o "Dir::State::extended_states=$work/extended_states"
     -o "Dir::Cache=$work/cache" -o "Dir::Cache::archives=$to.part" -o "Dir::Etc::sourcelist=$work/sources.list"
     -o "Dir::Etc::sourceparts=$work/empty" -o "Dir::Etc::preferencesparts=$work/empty" -o APT::Sandbox::User=root
     -o Acquire::Check-Valid-Until=false -o Acquire::Check-Date=false -o Acquire::Languages=none
     -o APT::Install-Recommends=false -o Debug::NoLocking=true)
-  apt-get "${options[@]}" update
+  apt-get "${options[@]}" --error-on=any update
   # One at a time, each against the bare base: the set need not be installable together.
   for package in $LAB_REPOSITORY_PACKAGES; do
     apt-get "${options[@]}" --download-only --reinstall install "$package" </dev/null

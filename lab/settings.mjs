@@ -56,6 +56,15 @@ function readRealMesos({ PULUMI_MESOS_LAB_MESOS: file }) {
   return { file, isClusterd: /aventer|clusterd/.test(name), needs: [...dependencies, "docker.io", "apparmor", "procps"] };
 }
 
+/** Where the hosts' packages come from; "" leaves the choice to sources.sh. */
+function readArchive({ PULUMI_MESOS_LAB_MIRROR: mirror = "", PULUMI_MESOS_LAB_KEYRING: keyring = "" }) {
+  if (mirror && !/^https?:\/\/\S+$/.test(mirror))
+    throw new Failure(`PULUMI_MESOS_LAB_MIRROR is "${mirror}": must be the URL of a Debian mirror, like http://deb.debian.org/debian`);
+  if (keyring && !(/^\/\S+$/.test(keyring) && statSync(keyring, { throwIfNoEntry: false })?.isFile()))
+    throw new Failure(`PULUMI_MESOS_LAB_KEYRING is "${keyring}": must be the absolute path, without spaces, of a file with the mirror's keys`);
+  return { mirror, keyring };
+}
+
 export function readSettings(env = process.env) {
   const realMesos = readRealMesos(env);
   const dir = env.PULUMI_MESOS_LAB || defaults.dir;
@@ -77,6 +86,7 @@ export function readSettings(env = process.env) {
     gateway: `${net}.1`,
     port: Number(env.PULUMI_MESOS_LAB_PORT || defaults.port),
     suite: env.PULUMI_MESOS_LAB_SUITE || "bookworm",
+    ...readArchive(env),
     basePackages: [...basePackages, ...(env.PULUMI_MESOS_LAB_BAKE ?? "").split(" ").filter(Boolean)],
     repositoryPackages: [...repositoryPackages, ...(realMesos?.needs ?? []), ...(env.PULUMI_MESOS_LAB_PACKAGES ?? "").split(" ").filter(Boolean)],
     realMesos,
@@ -179,9 +189,10 @@ export function readOpenstackSettings(env = process.env) {
 export function scriptEnv(settings, more = {}) {
   return {
     ...process.env,
-    ...(settings.aptConfig && { APT_CONFIG: settings.aptConfig }),
     LAB_DIR: settings.dir,
     LAB_SUITE: settings.suite,
+    LAB_MIRROR: settings.mirror,
+    LAB_KEYRING: settings.keyring,
     LAB_BRIDGE: settings.bridge,
     LAB_BASE_PACKAGES: settings.basePackages.join(" "),
     LAB_REPOSITORY_PACKAGES: settings.repositoryPackages.join(" "),

@@ -1,14 +1,18 @@
-# Sourced by base.sh and repository.sh: the Debian mirrors that this machine itself uses, as
-# sources.list lines for the suite of the hosts.
+# Sourced by base.sh and repository.sh: the sources.list lines for the suite of the hosts. This machine's own
+# sources need not have that suite, nor Debian at all.
 set -euo pipefail
 mirror_lines() {
-  local lines keyring=/usr/share/keyrings/debian-archive-keyring.gpg
-  lines=$(apt-get indextargets --format '$(REPO_URI) $(RELEASE) $(COMPONENT)' 'Created-By: Packages' |
-    awk -v s="$LAB_SUITE" '($2 == s || $2 == s"-updates" || $2 == s"-security") && $3 == "main"' | sort -u)
-  if [ -z "$lines" ]; then
-    echo "apt on this machine knows no mirror of Debian $LAB_SUITE: add one to /etc/apt/sources.list.d" >&2
-    return 1
+  local known line lines mirror=${LAB_MIRROR:-} keyring=${LAB_KEYRING:-/usr/share/keyrings/debian-archive-keyring.gpg}
+  if [ -z "$mirror" ]; then
+    # Other publishers name their suites after Debian's, so the label decides.
+    known=$(apt-get indextargets --format '$(REPO_URI) $(RELEASE) $(COMPONENT) $(LABEL)' 'Created-By: Packages' |
+      awk 'NF == 4 && $3 == "main" && $4 ~ /^Debian(-Security)?$/' | sort -u)
+    if grep -q " $LAB_SUITE main " <<<"$known"; then
+      lines=$(awk -v s="$LAB_SUITE" '$2 == s || $2 == s"-updates" || $2 == s"-security" { print $1, $2, $3 }' <<<"$known")
+    fi
+    mirror=$(awk '$4 == "Debian" { print $1; exit }' <<<"$known")
   fi
-  [ -f "$keyring" ] && keyring="[signed-by=$keyring] " || keyring=
-  sed "s,^,deb $keyring," <<<"$lines"
+  while read -r line; do
+    echo "deb [signed-by=$keyring] $line"
+  done <<<"${lines:-${mirror:-http://deb.debian.org/debian} $LAB_SUITE main}"
 }

@@ -6,6 +6,9 @@ import { cacheDir, digest, projectDir } from "../toolchain/places.mjs";
 import { ensureVenv } from "../toolchain/python.mjs";
 import { run, say, step } from "../toolchain/steps.mjs";
 
+/** That of Debian 12, whatever this machine has. */
+const HOST_PYTHON = "3.11";
+
 /** @returns {Promise<string>} the folder in the cache */
 async function downloadWheels({ name, title, lockFile }, log) {
     const requirements = join(projectDir, lockFile);
@@ -15,7 +18,16 @@ async function downloadWheels({ name, title, lockFile }, log) {
     const download = async () => {
         if (existsSync(dir)) return;
         rmSync(`${dir}.part`, { recursive: true, force: true });
-        const locked = ["--only-binary", ":all:", "--no-deps", "--require-hashes", "-r", requirements];
+        const locked = [
+            "--python-version",
+            HOST_PYTHON,
+            "--only-binary",
+            ":all:",
+            "--no-deps",
+            "--require-hashes",
+            "-r",
+            requirements,
+        ];
         await run(pip, ["download", "--disable-pip-version-check", "--dest", `${dir}.part`, ...locked], {
             logFile: join(cacheDir(), "logs", `${name}-wheels.log`),
             label: "pip download",

@@ -16,8 +16,10 @@ import {
     readHybridSettings,
     readOpenstackSettings,
     readSettings,
+    scriptEnv,
 } from "../../../lab/settings.mjs";
 import { problemsOf, statusTable } from "../../../lab/status.mjs";
+import { projectDir } from "../../../toolchain/places.mjs";
 import { hostTest } from "./hostTest.mjs";
 
 describe("settings", () => {
@@ -31,7 +33,12 @@ describe("settings", () => {
             assert.throws(() => addressOf(readSettings({}), name), /is not a valid host name/));
     }
 
-    for (const env of [{ PULUMI_MESOS_LAB_NET: "10.9" }, { PULUMI_MESOS_LAB_PREFIX: "Host-1" }]) {
+    for (const env of [
+        { PULUMI_MESOS_LAB_NET: "10.9" },
+        { PULUMI_MESOS_LAB_PREFIX: "Host-1" },
+        { PULUMI_MESOS_LAB_MIRROR: "mirror" },
+        { PULUMI_MESOS_LAB_KEYRING: "/no/such" },
+    ]) {
         test(`${Object.keys(env)[0]}=${Object.values(env)[0]} is refused`, () =>
             assert.throws(() => readSettings(env), /is "/));
     }
@@ -161,4 +168,28 @@ hostTest("python3")("the package server speaks HTTP/1.1, and is found again", as
         process.kill(serverPid(settings));
         rmSync(dir, { recursive: true });
     }
+});
+
+describe("the sources of the hosts", () => {
+    const debian = (suite) => `http://a/ ${suite} main Debian\nhttp://s/ ${suite}-security main Debian-Security`;
+    const fallback = "http://deb.debian.org/debian bookworm main";
+    for (const [machine, targets, expected, env = {}] of [
+        [
+            "Debian 12",
+            `${debian("bookworm")}\nhttp://x/ bookworm main Other`,
+            "http://a/ bookworm main\nhttp://s/ bookworm-security main",
+        ],
+        ["Debian 13", debian("trixie"), "http://a/ bookworm main"],
+        ["Ubuntu", "http://u/ noble main Ubuntu", fallback],
+        ["no package lists", "", fallback],
+        ["a named mirror", debian("bookworm"), "http://m/ bookworm main", { PULUMI_MESOS_LAB_MIRROR: "http://m/" }],
+    ])
+        hostTest("bash", "awk")(`on a machine with ${machine}`, () => {
+            const script = 'apt-get() { echo "$TARGETS"; }; . "$0"; mirror_lines';
+            const { stdout } = spawnSync("bash", ["-c", script, join(projectDir, "lab/sources.sh")], {
+                encoding: "utf8",
+                env: scriptEnv(readSettings(env), { TARGETS: targets }),
+            });
+            assert.equal(stdout.replace(/^deb \[signed-by=\S+\] /gm, ""), `${expected}\n`);
+        });
 });
