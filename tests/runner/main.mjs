@@ -12,7 +12,7 @@ import { countResults, countSuites, describeGaps, describeResults, describeTier,
 import { describeReason } from "./select.mjs";
 import { selectSince } from "./since.mjs";
 import { joinOutcomes, outcome, withVariables } from "./suites.mjs";
-import { tiers as allTiers } from "./tiers.mjs";
+import { removeTestLab, tiers as allTiers } from "./tiers.mjs";
 import { countUnsteady } from "./unsteady.mjs";
 
 /**
@@ -173,6 +173,7 @@ export async function runTests(args) {
         console.log(describeUsage(allTiers));
         return 0;
     }
+    if (wish.clean) return (await removeTestLab(runWith())) ? 0 : 1;
     const tiers = Object.fromEntries(chooseTiers(wish, allTiers).map((name) => [name, allTiers[name]]));
     const limit = wish.limit ?? minutesFor(process.env);
     setLimit(limit, performance.timeOrigin);

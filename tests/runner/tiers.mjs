@@ -1,7 +1,6 @@
 // The table of tiers, the cheapest first.
-import { existsSync, readdirSync, renameSync, rmSync } from "node:fs";
-import { join } from "node:path";
-import { hostNames, initPid } from "../../lab/hosts/inventory.mjs";
+import { copyFileSync, existsSync, mkdirSync, readdirSync, rmSync, symlinkSync } from "node:fs";
+import { join, resolve } from "node:path";
 import { explainNoLab, hasCgroupV1 } from "../../lab/machine.mjs";
 import { readSettings } from "../../lab/settings.mjs";
 import { ensurePackages, javaPackages, missing } from "../../toolchain/debian.mjs";
@@ -12,7 +11,7 @@ import { loadEngineRunner } from "../../toolchain/pulumi.mjs";
 import { say } from "../../toolchain/steps.mjs";
 import { ensureSshd, explainNoPython36, preparePython36 } from "./conda.mjs";
 import { isUnderCi } from "./limit.js";
-import { commandSuite, jestSuites, nodeSuites, outcome } from "./suites.mjs";
+import { commandSuite, jestSuites, nodeSuites, outcome, withVariables } from "./suites.mjs";
 
 /**
  * @typedef {import("./suites.mjs").Outcome} Outcome
@@ -28,43 +27,77 @@ import { commandSuite, jestSuites, nodeSuites, outcome } from "./suites.mjs";
  * @property {string} [beside] another tier to run at the same time; the output of this one goes to a log file
  */
 
-/**
- * New hosts with the bare site: an interrupted run, or the user's own work, may have left the old ones in a state that the suites cannot
- * repair. Afterwards the lab is up again if it was before, as the user's stack file has it.
- */
-async function onFreshLab(run, work) {
-    const lab = (...args) => run(process.execPath, ["lab/lab.mjs", ...args]);
-    const wasUp = hostNames().some((name) => initPid(name) !== undefined);
-    if (!(await lab("down"))) return outcome({ failed: ["lab/lab.mjs down"] });
-    const stackFile = join(projectDir, "Pulumi.lab.yaml");
-    const kept = existsSync(stackFile) ? `${stackFile}.kept-${Date.now()}` : undefined;
-    if (kept !== undefined) {
-        renameSync(stackFile, kept);
-        say(`until this tier ends, your lab's stack file is ${kept}`);
-    }
+/** The tests' own lab. It shares the Debian tree and its packages with the user's, but no host, network, stack or stack file. */
+export function locateTestLab(env = process.env) {
+    const network = {
+        PULUMI_MESOS_LAB_NET: env.PULUMI_MESOS_TEST_NET || "10.215.0",
+        PULUMI_MESOS_LAB_NET_FROM: "PULUMI_MESOS_TEST_NET",
+    };
+    const { dir, images, net } = readSettings({ ...env, ...network });
+    const name = `test-${net.split(".").slice(1).join("-")}`;
+    const folder = join(cacheDir(env), `lab-${name}`);
+    const site = join(folder, "site");
+    const variables = {
+        ...network,
+        PULUMI_MESOS_LAB: `${resolve(dir)}-${name}`,
+        PULUMI_MESOS_LAB_BRIDGE: `br-${name}`,
+        PULUMI_MESOS_LAB_IMAGES: images,
+        // With a long prefix, the hosts' links would have the names of the user's.
+        PULUMI_MESOS_LAB_PREFIX: undefined,
+        PULUMI_MESOS_E2E_SITE: site,
+        PULUMI_MESOS_STATE: join(folder, "state"),
+        // These could lead to a backend that has the user's own stack "lab".
+        PULUMI_HOME: join(folder, "state", "pulumi-home"),
+        PULUMI_BACKEND_URL: undefined,
+        PULUMI_ACCESS_TOKEN: undefined,
+        PULUMI_CREDENTIALS_PATH: undefined,
+    };
+    return { folder, site, variables };
+}
+
+/** Its logs stay. @param {Run} run */
+export async function removeTestLab(run) {
+    const { folder, variables } = locateTestLab();
+    const isDown =
+        !existsSync(variables.PULUMI_MESOS_LAB) ||
+        (await withVariables(run, variables)(process.execPath, ["lab/hosts.mjs", "down", "--purge"]));
+    for (const path of [folder, join(variables.PULUMI_MESOS_LAB, "project.json")])
+        rmSync(path, { recursive: true, force: true });
+    return isDown;
+}
+
+/** An interrupted run may have left hosts in a state that the suites cannot repair. */
+async function inTestLab(run, work) {
+    if (!(await removeTestLab(run))) return outcome({ failed: ["the removal of the last run's lab"] });
     try {
-        return (await lab("up", "--bare")) ? await work() : outcome({ failed: ["lab/lab.mjs up --bare"] });
+        return await work(locateTestLab());
     } finally {
-        await lab("down");
-        if (kept === undefined) rmSync(stackFile, { force: true });
-        else renameSync(kept, stackFile);
-        if (wasUp) await lab("up");
+        await removeTestLab(run);
     }
 }
+
+/** New hosts with the bare site. */
+const onFreshLab = (run, work) =>
+    inTestLab(run, async ({ site, variables }) => {
+        mkdirSync(site, { recursive: true });
+        copyFileSync(join(projectDir, "Pulumi.yaml"), join(site, "Pulumi.yaml"));
+        for (const name of ["bin", "node_modules", "package.json"])
+            symlinkSync(join(projectDir, name), join(site, name));
+        const isUp = await withVariables(run, variables)(process.execPath, [
+            "lab/lab.mjs",
+            "up",
+            "--bare",
+            "--cwd",
+            site,
+        ]);
+        return isUp ? work(variables) : outcome({ failed: ["lab/lab.mjs up --bare"] });
+    });
 
 /** The suites make the lab themselves, where they can. */
 async function withoutLab(run, work) {
     if (needsLab() !== undefined) return work();
-    const lab = (verb) => run(process.execPath, ["lab/lab.mjs", verb]);
-    const wasUp = hostNames().some((name) => initPid(name) !== undefined);
-    if (!(await lab("down"))) return outcome({ failed: ["lab/lab.mjs down"] });
     await ensureBrowser();
-    try {
-        return await work();
-    } finally {
-        await lab("down");
-        if (wasUp) await lab("up");
-    }
+    return inTestLab(run, ({ variables }) => work(variables));
 }
 
 /** An idle cloud takes half a processor and 5 GiB of memory, so it is stopped again unless it was running before. */
@@ -184,7 +217,7 @@ function needsLab() {
     return reason && `the lab ${reason}`;
 }
 
-/** The suites on hosts test the limits of tasks, too. */
+/** The long tiers on hosts test limits and images of tasks, too. */
 const needsLimits = () =>
     needsLab() ?? (hasCgroupV1() ? undefined : "the lab's Mesos needs cgroup v1 for these suites");
 
@@ -247,7 +280,7 @@ export const tiers = {
     },
     e2e: {
         what: "a site's whole life on real hosts",
-        skip: needsLimits,
+        skip: needsLab,
         parts: [onHosts("tests/e2e/jest.config.js")],
         around: onFreshLab,
     },

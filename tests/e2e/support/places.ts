@@ -46,7 +46,7 @@ export async function ensureBundle(): Promise<void> {
 
 /** The salt of the stack's passphrase: without it the state's secrets cannot be read. */
 export function encryptionSalt(): string {
-    const file = join(ROOT, "Pulumi.lab.yaml");
+    const file = join(process.env["PULUMI_MESOS_E2E_SITE"] ?? ROOT, "Pulumi.lab.yaml");
     const salt = existsSync(file) ? /^encryptionsalt: (.*)$/m.exec(readFileSync(file, "utf8"))?.[1] : undefined;
     if (salt === undefined) {
         throw new Error(`${file} has no encryptionsalt: bring the lab up first (npm run lab)`);

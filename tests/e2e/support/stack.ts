@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
-import { declareDistribution } from "../../../lab/distribution";
+import { declareDistribution, mesosDistribution } from "../../../lab/distribution";
 import { checkAnnounced } from "./announced";
 import { PREFIX } from "./hosts";
 import { copyDir, encryptionSalt, LAB, ROOT } from "./places";
@@ -52,7 +52,15 @@ export function isChanged(): boolean {
     return existsSync(marker());
 }
 
+/** As the lab does for its own pools on a machine without cgroup v1. */
+function isolateWithoutCgroups({ pools = {} }: Partial<Site>): void {
+    if (existsSync("/sys/fs/cgroup/freezer") || mesosDistribution().flavour === "clusterd") return;
+    for (const pool of Object.values(pools))
+        Object.assign(pool, { launcher: "posix", isolation: ["posix/cpu", "posix/mem", "disk/du"] });
+}
+
 function writeStack(site: Site): void {
+    isolateWithoutCgroups(site);
     const text = stringify({ config: { "pulumi-mesos:site": site }, encryptionsalt: encryptionSalt() });
     writeFileSync(join(copyDir(), "Pulumi.lab.yaml"), text);
 }

@@ -6,13 +6,16 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { parse } from "yaml";
+import { linkOf } from "../../../lab/hosts/inventory.mjs";
+import { readSettings } from "../../../lab/settings.mjs";
+import { findBackend } from "../../../toolchain/engine.mjs";
 import { projectDir } from "../../../toolchain/places.mjs";
 import { chooseTiers, readCommandLine } from "../../runner/commandLine.mjs";
 import { runTiers } from "../../runner/main.mjs";
 import { identifyCode, takeShare } from "../../runner/parts.mjs";
 import { describeGaps, describeResults } from "../../runner/report.mjs";
 import { commandSuite, jestSuites, outcome } from "../../runner/suites.mjs";
-import { tiers as allTiers } from "../../runner/tiers.mjs";
+import { locateTestLab, tiers as allTiers } from "../../runner/tiers.mjs";
 
 const dir = mkdtempSync(join(tmpdir(), "pulumi-mesos-parts-"));
 process.env.PULUMI_MESOS_CACHE = join(dir, "cache");
@@ -101,4 +104,18 @@ test("a tier's set-up sets and unsets variables of its suites", async () => {
     const around = (_, work) => work({ OWN: "yes", PULUMI_MESOS_CACHE: undefined });
     const [{ state }] = await runTiers({ one: { parts, around } });
     assert.equal(state, "passed");
+});
+
+test("the tests' lab shares only its images with the user's", () => {
+    for (const user of [
+        {},
+        { PULUMI_MESOS_LAB: "/srv/lab", PULUMI_MESOS_LAB_PREFIX: "myhost", PULUMI_BACKEND_URL: "s3://mine" },
+    ]) {
+        const own = { ...user, ...locateTestLab(user).variables };
+        const [theirs, ours] = [user, own].map((env) => readSettings(env));
+        for (const key of ["dir", "net", "bridge"]) assert.notEqual(ours[key], theirs[key]);
+        assert.notEqual(linkOf(ours, `${ours.prefix}1`), linkOf(theirs, `${theirs.prefix}1`));
+        assert.notEqual(findBackend(own.PULUMI_HOME, own), findBackend(dir, user));
+        assert.equal(ours.images, theirs.images);
+    }
 });
