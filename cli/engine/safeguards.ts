@@ -7,6 +7,7 @@ import { nameOf, typeOf } from "../../provider/urn";
 import { type EngineArguments, hasFlag, PREVIEW_COMMANDS, readArguments, STACK_REMOVALS } from "./arguments";
 import type { CommandStack, QueryEngine } from "./backends";
 import { compareCheckout, composeMessage, findLastDeployment } from "./lastDeployment";
+import { runUp } from "./pipedUp";
 import type { StackRun } from "./run";
 
 const UP_COMMANDS = ["up", "update"];
@@ -83,7 +84,7 @@ export async function runWithSafeguards(args: readonly string[], engine: StackRu
     }
     if (!isUp) return run(args);
     // Of a repeated option the last one counts, so the user's own message stays.
-    const code = await run(args.toSpliced(1, 0, `--message=${await composeMessage(stack.folder)}`));
+    const code = await runUp(args.toSpliced(1, 0, `--message=${await composeMessage(stack.folder)}`), engine);
     if (code === 0) await clearFinishedCreations(query);
     return code;
 }

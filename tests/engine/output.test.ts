@@ -101,9 +101,11 @@ describe("a change that restarts servers and tasks", () => {
     });
 });
 
-test("each warning of a definition stays under Diagnostics, and is called a warning once", () => {
+test("a piped pulumi-mesos up keeps each warning under Diagnostics, and ends with what it has changed", () => {
     writeApp({ ...web, labels: { image: "{{ tag }}" } });
-    const { text } = stack.up();
+    const { stdout: text } = stack.tool("up", "--yes", "--skip-preview", "--color", "never");
+    expect(text).toMatch(/\nChanges:\n {4}1 updated: web\n$/);
+    expect(text).not.toContain("Outputs:");
     expect(readDiagnostics(text)).toContainEqual(expect.stringMatching(/^warning: APP_\w+ in app \/web at /));
     expect(text).not.toContain("warning: warning");
 });
