@@ -1,20 +1,13 @@
-/** `pulumi-mesos demo`: deploys the example site on simulated hosts, and previews two changes with the real engine. */
-import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+/** `pulumi-mesos demo`: a tour of the example site, or the report of its creation. */
+import { mkdtempSync, realpathSync, rmSync } from "node:fs";
 import { constants, tmpdir } from "node:os";
 import { join } from "node:path";
-import { pathToFileURL } from "node:url";
-import { UserError } from "../../common/errors";
-import { preparePulumi, previewEnv } from "../engine/run";
-import { importModule, importSteps } from "../importModule";
-import { renderHtml } from "../report/renderHtml";
-import { renderText } from "../report/renderText";
-import { createReport, type Report } from "../report/report";
-import { runPreview } from "../report/runPreview";
-import { refusedEdits, rollingEdits, withEdits } from "./edits";
-import { EXAMPLE_FILE, EXAMPLE_STACK, useOwnBackend, useOwnHome, writeExampleProject } from "./project";
-import { describeChange, describeRefusal, describeSite } from "./story";
+import { preparePulumi } from "../engine/run";
+import { writeReport } from "../report/cli";
+import { defaultMaxBytes } from "../report/pageSize";
+import { EXAMPLE_FILE, EXAMPLE_STACK, runEngine, useOwnBackend, useOwnHome, writeExampleProject } from "./project";
+import { runTour } from "./tour";
 import type { DemoOptions } from "./verb";
-import "../../workloads";
 
 /** A folder that is deleted when the process ends, also by a signal. */
 function makeTemporaryFolder(): string {
@@ -25,68 +18,41 @@ function makeTemporaryFolder(): string {
     return folder;
 }
 
-async function deploySite(project: string): Promise<void> {
-    const engine = await preparePulumi({ cwd: project, needed: [] });
-    // As in a preview, the state need not be written at every step.
-    const env = { ...engine.env, ...previewEnv(["preview"]) };
-    const { run } = await importSteps();
-    for (const command of [
-        ["stack", "init", EXAMPLE_STACK],
-        ["up", "--yes", "--skip-preview", "--suppress-outputs"],
-    ]) {
-        const { code, stdout, stderr } = await run(engine.pulumi, ["-C", project, ...command, "--non-interactive"], {
-            env,
-            allowFailure: true,
-        });
-        if (code !== 0) throw new UserError(`cannot deploy the example site\n${stdout.slice(-2000)}${stderr.trim()}`);
-    }
-}
-
-function write(file: string, text: string): void {
-    if (file === "-") process.stdout.write(text);
-    else writeFileSync(file, text, { mode: 0o600 });
-}
-
-async function findDefaultPage(): Promise<string> {
-    const { cacheDir } = await importModule<{ cacheDir: () => string }>("toolchain/places.mjs");
-    mkdirSync(cacheDir(), { recursive: true });
-    return join(cacheDir(), "demo.html");
-}
-
-const describeNextSteps = (
-    page: string,
-): string => `The previews were real and the hosts simulated: nothing was created, and no host or cloud was contacted. Next:
-  see this in a browser:    ${pathToFileURL(page).href}
+const nextSteps = `
+That was a preview: nothing was created, and no host or cloud was contacted. Next:
+  see changes of this site: pulumi-mesos demo --tour
   read the site:            ${EXAMPLE_FILE}
+  list its hosts and work:  pulumi-mesos plan -s ${EXAMPLE_FILE}
   begin a site of your own: pulumi-mesos init NAME
 `;
 
-/** @returns the exit status */
-export async function runDemo({ json, markdown, html }: DemoOptions): Promise<number> {
-    const parts: string[] = [];
-    const show = (part: string): void => {
-        parts.push(part);
-        if (markdown === undefined && json !== "-") process.stdout.write(`${renderText(part)}\n`);
-    };
-    show(describeSite());
-    const folder = makeTemporaryFolder();
+async function reportCreation(folder: string, { json, markdown }: DemoOptions): Promise<number> {
     const project = join(folder, "site");
     writeExampleProject(project);
+    const { env } = await preparePulumi({ cwd: project });
+    useOwnHome(join(folder, "home"), env["PULUMI_HOME"]);
+    process.stderr.write(`previewing ${EXAMPLE_FILE}\n`);
+    await runEngine(project, ["stack", "init", EXAMPLE_STACK, "--no-select"]);
+    const status = await writeReport({
+        stack: EXAMPLE_STACK,
+        cwd: project,
+        look: "no",
+        failOn: "refused",
+        maxBytes: String(defaultMaxBytes),
+        json,
+        markdown,
+    });
+    if (status === 0) process.stderr.write(nextSteps);
+    return status;
+}
+
+/** Scripts read the report from a pipe, or ask for one of its formats. */
+export const wantsTour = ({ tour, html, json, markdown }: DemoOptions, isTerminal: boolean): boolean =>
+    tour === true || html !== undefined || (isTerminal && json === undefined && markdown === undefined);
+
+/** @returns the exit status */
+export function runDemo(options: DemoOptions): Promise<number> {
+    const folder = makeTemporaryFolder();
     useOwnBackend(folder);
-    useOwnHome(join(folder, "home"));
-    process.stderr.write("deploying it on simulated hosts …\n\n");
-    await deploySite(project);
-    const preview = async (): Promise<Report> =>
-        createReport(await runPreview({ stack: EXAMPLE_STACK, folder: project, look: "no", isQuiet: true }));
-    const change = await withEdits(project, rollingEdits, preview);
-    show(describeChange(change.diff, change.result));
-    const refusal = await withEdits(project, refusedEdits, preview);
-    show(describeRefusal(refusal.diff, refusal.result));
-    if (json !== undefined) write(json, `${JSON.stringify(change.result, undefined, 2)}\n`);
-    if (markdown !== undefined) write(markdown, parts.join("\n"));
-    const page = html ?? (await findDefaultPage());
-    writeFileSync(page, renderHtml("pulumi-mesos demo", parts.join("\n")));
-    if (change.result.verdict === "refused") return 1;
-    process.stderr.write(describeNextSteps(page));
-    return 0;
+    return wantsTour(options, process.stdout.isTTY) ? runTour(folder, options.html) : reportCreation(folder, options);
 }

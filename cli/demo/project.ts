@@ -4,11 +4,14 @@ import { mkdirSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileS
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { isMap, parse, parseDocument, stringify, visit } from "yaml";
+import { UserError } from "../../common/errors";
 import { quoteForShell } from "../../common/formats/shell";
 import { asObject, type JsonObject, omitUndefined } from "../../common/json";
 import { listTree } from "../../common/listTree";
 import { PROJECT_DIR } from "../../common/project";
 import { readSourceFile } from "../../common/source/sourceFile";
+import { preparePulumi, previewEnv } from "../engine/run";
+import { importSteps } from "../importModule";
 import { renderProject } from "../init/files";
 
 export const EXAMPLE_STACK = "prod";
@@ -55,28 +58,48 @@ function copyDefinitions(to: string): void {
     }
 }
 
-/** Has its own stack file, definitions and plugin. Links lead to the rest of the package. */
-export function writeExampleProject(folder: string): void {
-    const plugin = join(folder, ".plugin");
-    mkdirSync(plugin, { recursive: true });
+/** Links let the stack file find the folders and scripts that it names. */
+export function writeExampleProject(folder: string, plugin = join(PROJECT_DIR, "bin", "plugin")): void {
+    mkdirSync(folder, { recursive: true });
     for (const name of readdirSync(PROJECT_DIR).filter(
         (entry) => !/^(\.|Pulumi\.)/.test(entry) && entry !== DEFINITIONS,
     ))
         symlinkSync(join(PROJECT_DIR, name), join(folder, name));
     copyDefinitions(join(folder, DEFINITIONS));
-    const command = [process.execPath, join(PROJECT_DIR, "bin", "plugin", "demo.js")].map(quoteForShell).join(" ");
-    writeFileSync(join(plugin, "pulumi-resource-mesos"), `#!/bin/sh\nexec ${command} "$@"\n`, { mode: 0o755 });
     const project = {
         ...(parse(renderProject("pulumi-mesos")) as JsonObject),
         main: join(PROJECT_DIR, "bin", "index.js"),
         plugins: { providers: [{ name: "mesos", path: plugin }] },
     };
     writeFileSync(join(folder, "Pulumi.yaml"), stringify(project));
-    writeFileSync(join(folder, STACK_FILE), simplifyHosts(removeEncryption(readSourceFile(EXAMPLE_FILE))));
+    writeFileSync(join(folder, STACK_FILE), removeEncryption(readSourceFile(EXAMPLE_FILE)));
 }
 
-/** These say where the engine comes from. */
-const engineVariables = /^PULUMI_MESOS_(CACHE|DOWNLOADS|ENGINE|PACKAGE)$/;
+/** The example with a plugin that only simulates hosts and servers, so that it can be deployed. */
+export function writeSimulatedProject(folder: string): void {
+    const plugin = join(folder, ".plugin");
+    writeExampleProject(folder, plugin);
+    mkdirSync(plugin);
+    const command = [process.execPath, join(PROJECT_DIR, "bin", "plugin", "demo.js")].map(quoteForShell).join(" ");
+    writeFileSync(join(plugin, "pulumi-resource-mesos"), `#!/bin/sh\nexec ${command} "$@"\n`, { mode: 0o755 });
+    const file = join(folder, STACK_FILE);
+    writeFileSync(file, simplifyHosts(readFileSync(file, "utf8")));
+}
+
+/** @throws {UserError} with the engine's output, which is not shown otherwise */
+export async function runEngine(project: string, command: readonly string[]): Promise<void> {
+    const engine = await preparePulumi({ cwd: project, needed: [] });
+    // As in a preview, the state need not be written at every step.
+    const env = { ...engine.env, ...previewEnv(["preview"]) };
+    const { run } = await importSteps();
+    const args = ["-C", project, ...command, "--non-interactive"];
+    const { code, stdout, stderr } = await run(engine.pulumi, args, { env, allowFailure: true });
+    if (code !== 0)
+        throw new UserError(`cannot create the stack of the example site\n${stdout.slice(-2000)}${stderr.trim()}`);
+}
+
+/** These say where the engine and its plugins come from. */
+const engineVariables = /^PULUMI_(HOME|MESOS_(CACHE|DOWNLOADS|ENGINE|PACKAGE|STATE))$/;
 
 /** Replaces the user's backend, passphrase and cloud in this process's environment. */
 export function useOwnBackend(folder: string): void {
@@ -85,11 +108,14 @@ export function useOwnBackend(folder: string): void {
         if (/^(PULUMI|OS)_/.test(name) && !engineVariables.test(name)) Reflect.deleteProperty(env, name);
     env["PULUMI_BACKEND_URL"] = pathToFileURL(folder).href;
     env["PULUMI_CONFIG_PASSPHRASE"] = randomBytes(16).toString("hex");
-    env["PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION"] = "true";
 }
 
-/** Keeps Pulumi's login, logs and selected stacks, and our own record of backends, out of the user's folders. */
-export function useOwnHome(folder: string): void {
+/**
+ * Keeps Pulumi's login, logs and selected stacks, and our own record of backends, out of the user's folders.
+ * @param pulumiHome the user's, if its plugins are needed
+ */
+export function useOwnHome(folder: string, pulumiHome?: string): void {
     mkdirSync(folder);
+    if (pulumiHome !== undefined) symlinkSync(join(pulumiHome, "plugins"), join(folder, "plugins"));
     Object.assign(process.env, { PULUMI_HOME: folder, PULUMI_MESOS_STATE: folder });
 }

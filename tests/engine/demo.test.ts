@@ -1,9 +1,9 @@
 /** `pulumi-mesos demo`, and what the commands say about a stack file that the engine cannot read. */
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { listTree } from "../../common/listTree";
+import { runDemo } from "./runDemo";
 import { siteOf, Stack } from "./stack";
 
 const root = join(__dirname, "..", "..");
@@ -12,48 +12,13 @@ const command = [process.execPath, join(root, "cli", "pulumi-mesos.mjs")];
 const folder = mkdtempSync(join(tmpdir(), "pulumi-mesos-test-"));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-function makeFolder(name: string): string {
-    mkdirSync(join(folder, name));
-    return join(folder, name);
-}
-
-/** Where it is allowed, a network with nothing but loopback. */
-const offline = ["unshare", "--net", "sh", "-ec", 'ip link set lo up; exec "$@"', "sh"];
-const canGoOffline = spawnSync("unshare", [...offline.slice(1), "true"]).status === 0;
-
-test("the demo shows the site, a change and a refusal, whatever the user's settings are, and leaves nothing behind", () => {
-    const [cwd = "", temporary = "", state = "", backend = ""] = ["cwd", "tmp", "state", "backend"].map(makeFolder);
-    const before = readFileSync(join(root, "Pulumi.prod.yaml"), "utf8");
-    const args = [...(canGoOffline ? offline : []), ...command, "demo", "--html", join(folder, "demo.html")];
-    const { status, stdout, stderr } = spawnSync("env", args, {
-        cwd,
-        encoding: "utf8",
-        timeout: 300_000,
-        env: {
-            PULUMI_MESOS_ENGINE: "build",
-            ...process.env,
-            TMPDIR: temporary,
-            PULUMI_MESOS_STATE: state,
-            PULUMI_HOME: "",
-            PULUMI_BACKEND_URL: `file://${backend}`,
-            PULUMI_CONFIG_PASSPHRASE_FILE: join(folder, "missing"),
-            PULUMI_STACK: "other",
-            OS_CLOUD: "missing",
-        },
-    });
-    expect({ status, stderr }).toMatchObject({
-        status: 0,
-        stderr: expect.stringContaining("nothing was created") as string,
-    });
-    for (const name of ["alimesos", "/web/pages", "logs.curator", "builds.daily.slc9"]) expect(stdout).toContain(name);
+test("the tour shows the site, a change and a refusal", () => {
+    const stdout = runDemo(folder, "--html", join(folder, "demo.html"));
     for (const text of [stdout, readFileSync(join(folder, "demo.html"), "utf8")]) {
         expect(text).toContain("alimesos01 → alimesos03 → alimesos02");
         expect(text).toMatch(/4 agents drained[^]*restarts 2 tasks[^]*MASTER_LOG_LOST/);
         expect(text).not.toMatch(/\\\[|\*\*|CHANGE-ME|does not simulate/);
     }
-    expect([cwd, temporary, backend].flatMap((path) => listTree(path))).toEqual([]);
-    expect(listTree(state).filter((path) => !/^pulumi-home($|\/plugins)/.test(path))).toEqual([]);
-    expect(readFileSync(join(root, "Pulumi.prod.yaml"), "utf8")).toBe(before);
 });
 
 describe("a file that the engine cannot read", () => {

@@ -3,6 +3,7 @@ module.exports = {
     capture: "a site is brought in once, with hundreds of apps",
     components: "several whole sites; the graph tests have the same components without an engine",
     deadHosts: "dozens of runs; `life` has a dead agent on real hosts",
+    demoReport: "previews a large site; `demo` has the tour",
     killed: "a disaster: the engine is killed in the middle of a run",
     laggingHosts: "the authority is renewed once in several years",
     languages: "compiles packages for Go and Python",

@@ -2,8 +2,9 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { wantsTour } from "../../cli/demo/cli";
 import { rollingEdits, withEdits } from "../../cli/demo/edits";
-import { STACK_FILE, writeExampleProject } from "../../cli/demo/project";
+import { STACK_FILE, writeSimulatedProject } from "../../cli/demo/project";
 import { describeSite } from "../../cli/demo/story";
 import { renderText } from "../../cli/report/renderText";
 import { planStackFile } from "../../cli/stack";
@@ -16,7 +17,7 @@ test("the site at a glance", () => {
 });
 
 test("the edited copy is a valid site without a cloud, and is restored", async () => {
-    writeExampleProject(project);
+    writeSimulatedProject(project);
     const file = join(project, STACK_FILE);
     const before = readFileSync(file, "utf8");
     const { result, diff } = await withEdits(project, rollingEdits, () =>
@@ -26,4 +27,15 @@ test("the edited copy is a valid site without a cloud, and is restored", async (
     expect(diff).toMatchSnapshot();
     expect(before).not.toMatch(/openstack|setup/);
     expect(readFileSync(file, "utf8")).toBe(before);
+});
+
+test.each([
+    [{}, true, true],
+    [{}, false, false],
+    [{ json: "-" }, true, false],
+    [{ markdown: "site.md" }, true, false],
+    [{ tour: true }, false, true],
+    [{ html: "site.html" }, false, true],
+] as const)("options %j, terminal %s: tour %s", (options, isTerminal, expected) => {
+    expect(wantsTour(options, isTerminal)).toBe(expected);
 });

@@ -1,0 +1,58 @@
+/** The demo's tour: deploys the example site on simulated hosts, and previews two changes with the real engine. */
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { importModule } from "../importModule";
+import { renderHtml } from "../report/renderHtml";
+import { renderText } from "../report/renderText";
+import { createReport, type Report } from "../report/report";
+import { runPreview } from "../report/runPreview";
+import { refusedEdits, rollingEdits, withEdits } from "./edits";
+import { EXAMPLE_FILE, EXAMPLE_STACK, runEngine, useOwnHome, writeSimulatedProject } from "./project";
+import { describeChange, describeRefusal, describeSite } from "./story";
+import "../../workloads";
+
+async function findDefaultPage(): Promise<string> {
+    const { cacheDir } = await importModule<{ cacheDir: () => string }>("toolchain/places.mjs");
+    mkdirSync(cacheDir(), { recursive: true });
+    return join(cacheDir(), "demo.html");
+}
+
+const describeNextSteps = (
+    page: string,
+): string => `The previews were real and the hosts simulated: nothing was created, and no host or cloud was contacted. Next:
+  see this in a browser:    ${pathToFileURL(page).href}
+  read the site:            ${EXAMPLE_FILE}
+  begin a site of your own: pulumi-mesos init NAME
+`;
+
+/**
+ * @param folder a temporary one, with the backend
+ * @returns the exit status
+ */
+export async function runTour(folder: string, html: string | undefined): Promise<number> {
+    const parts: string[] = [];
+    const show = (part: string): void => {
+        parts.push(part);
+        process.stdout.write(`${renderText(part)}\n`);
+    };
+    show(describeSite());
+    const project = join(folder, "site");
+    writeSimulatedProject(project);
+    useOwnHome(join(folder, "home"));
+    process.env["PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION"] = "true";
+    await runEngine(project, ["stack", "init", EXAMPLE_STACK]);
+    process.stderr.write("deploying it on simulated hosts …\n\n");
+    await runEngine(project, ["up", "--yes", "--skip-preview", "--suppress-outputs"]);
+    const preview = async (): Promise<Report> =>
+        createReport(await runPreview({ stack: EXAMPLE_STACK, folder: project, look: "no", isQuiet: true }));
+    const change = await withEdits(project, rollingEdits, preview);
+    show(describeChange(change.diff, change.result));
+    const refusal = await withEdits(project, refusedEdits, preview);
+    show(describeRefusal(refusal.diff, refusal.result));
+    const page = html ?? (await findDefaultPage());
+    writeFileSync(page, renderHtml("pulumi-mesos demo", parts.join("\n")));
+    if (change.result.verdict === "refused") return 1;
+    process.stderr.write(describeNextSteps(page));
+    return 0;
+}
