@@ -50,6 +50,7 @@ export const outerPackages = [
   { command: "ip", package: "iproute2" },
   { command: "ssh", package: "openssh-client" },
   { command: "unshare", package: "util-linux" },
+  { command: "kill", package: "procps" },
   { command: "gpg", package: "gpg" },
   { command: "gpg-agent", package: "gpg-agent" },
   { command: "mke2fs", package: "e2fsprogs" },

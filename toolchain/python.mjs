@@ -1,7 +1,7 @@
 // Python environments in the cache. Their names contain a digest of their packages.
 //   node toolchain/python.mjs      prepares Ansible and prints its path
-import { existsSync, mkdirSync, readFileSync, readlinkSync, rmSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { existsSync, mkdirSync, readFileSync, realpathSync, rmSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { ensurePackages } from "./debian.mjs";
 import { withLock } from "./lock.mjs";
@@ -46,16 +46,17 @@ export async function ensureVenv(name, pipArguments, { what = `Python environmen
 }
 
 /** Debian's python3 has the venv module, but pip for new environments is in python3-venv. */
-export function venvPackages() {
-  let version = "3.11";
-  try {
-    version = /python(\d+\.\d+)/.exec(readlinkSync("/usr/bin/python3"))[1]; // a link to python3.N
-  } catch {
-    // Not installed yet: Debian 12 has 3.11.
-  }
+export function venvPackages(prefix = "/usr") {
+  const link = join(prefix, "bin", "python3");
   return [
-    { file: "/usr/bin/python3", package: "python3" },
-    { file: `/usr/lib/python${version}/ensurepip/__init__.py`, package: "python3-venv" },
+    { file: link, package: "python3" },
+    {
+      // The version is known only once Python is installed: it is a link to python3.N.
+      get file() {
+        return join(prefix, "lib", basename(existsSync(link) ? realpathSync(link) : link), "ensurepip", "__init__.py");
+      },
+      package: "python3-venv",
+    },
   ];
 }
 

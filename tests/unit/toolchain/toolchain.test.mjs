@@ -1,14 +1,15 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync, mkdirSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, utimesSync, writeFileSync, mkdirSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
+import { missing } from "../../../toolchain/debian.mjs";
 import { compareVersions, environment } from "../../../toolchain/engine.mjs";
 import { packageVersion } from "../../../toolchain/places.mjs";
 import { checkNode, newestSource } from "../../../toolchain/project.mjs";
-import { venvDir } from "../../../toolchain/python.mjs";
+import { venvDir, venvPackages } from "../../../toolchain/python.mjs";
 import { hostTest } from "./hostTest.mjs";
 
 describe("versions", () => {
@@ -99,4 +100,15 @@ describe("the bundle", () => {
             rmSync(dir, { recursive: true });
         });
     }
+});
+
+test("venv is looked for in the version of Python that has just been installed", (context) => {
+    const prefix = mkdtempSync(join(tmpdir(), "pulumi-mesos-python-"));
+    context.after(() => rmSync(prefix, { recursive: true }));
+    const wants = venvPackages(prefix);
+    assert.equal(missing(wants).length, 2);
+    for (const folder of ["bin", "lib/python3.13/ensurepip"]) mkdirSync(join(prefix, folder), { recursive: true });
+    for (const file of ["bin/python3.13", "lib/python3.13/ensurepip/__init__.py"]) writeFileSync(join(prefix, file), "");
+    symlinkSync("python3.13", join(prefix, "bin", "python3"));
+    assert.deepEqual(missing(wants), []);
 });
