@@ -35,4 +35,10 @@ module.exports = class extends Runtime {
             }
         };
     }
+
+    teardown() {
+        // Pulumi's SDK makes one in each test file. Until it is disabled, it slows down every promise of this worker's later files.
+        this._environment.global?.asyncLocalStorage?.disable();
+        super.teardown();
+    }
 };

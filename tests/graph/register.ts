@@ -145,12 +145,16 @@ async function registerHere(
     };
     sdk.runtime.setAllConfig({ ...config, "pulumi-mesos:site": JSON.stringify(site) });
     const report = console.error;
+    // As index.ts does, for other programs too: the SDK takes a stack trace for each promise.
+    const { stackTraceLimit } = Error;
+    Error.stackTraceLimit = 0;
     try {
         run();
         await sdk.runtime.disconnect();
     } finally {
         // The program filters it.
         console.error = report;
+        Error.stackTraceLimit = stackTraceLimit;
     }
     return registered;
 }
