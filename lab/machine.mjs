@@ -45,7 +45,7 @@ export function explainNoLab(labDir) {
     if (process.platform !== "linux")
         return `needs Linux, and this is ${process.platform === "darwin" ? "macOS" : process.platform}`;
     if (process.arch !== "x64") return `needs an x86-64 processor for its Mesos, and this is ${process.arch}`;
-    if (!existsSync("/etc/debian_version")) return "needs Debian or Ubuntu, from whose packages it makes its hosts";
+    if (!existsSync("/etc/debian_version")) return "needs apt to install its tools, and is tested on Debian 12 and 13";
     if (process.getuid() !== 0) return "needs root, to create network bridges, mounts and cgroups";
     const privilege = findMissingPrivilege();
     if (privilege !== undefined) return `needs a machine or a privileged container: here, root ${privilege}`;

@@ -44,6 +44,8 @@ jobs:
         steps:
             - uses: actions/checkout@v7
               with:
+                  # One part compares with an earlier commit.
+                  fetch-depth: 0
                   persist-credentials: false
             - uses: actions/setup-node@v7
               with:

@@ -22,7 +22,7 @@ A build that differs from the declared one is called RELEASE.now.BUILDER. It pub
         .option("--package <NAME>", "other packages than the declared ones; can be repeated", collect)
         .option(
             "--env <NAME=VALUE>",
-            "a variable for build and QA, with which all packages are built anew; can be repeated",
+            "a variable for build and QA, with which all packages are rebuilt; can be repeated",
             collect,
         )
         .option("--no-wait", "return as soon as the build has started");
