@@ -235,7 +235,10 @@ export const tiers = {
         what: "unit, golden, graph and contract tests",
         parts: [
             nodeSuites("tests/unit/toolchain"),
-            jestSuites({ config: "jest.config.js", args: [`--cacheDirectory=${join(cacheDir(), "jest")}`] }),
+            jestSuites({
+                config: "jest.config.js",
+                args: ["--silent", `--cacheDirectory=${join(cacheDir(), "jest")}`],
+            }),
         ],
         around: withBundle,
         atOnce: true,
