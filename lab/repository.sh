@@ -14,6 +14,7 @@ fetch() {
   mkdir -p "$work"/{lists/partial,cache,empty}
   mirror_lines >"$work/sources.list"
   # Of this machine's configuration only the way to the network counts: not its hooks, pins or default release.
+  install -m 600 /dev/null "$work/apt.conf" # a proxy's URL may have a password
   {
     apt-config dump --no-empty Acquire::http Acquire::https
     printf 'Dir::Etc::%s "%s";\n' parts "$work/empty" main /dev/null preferences /dev/null
