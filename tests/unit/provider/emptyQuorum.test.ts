@@ -1,6 +1,7 @@
 /** The gate as the engine meets it: through the resource, its tier and the real strategies. */
 import type { RecordedResource } from "../../../clients/pulumiState";
 import { HostError, HostUnreachableError } from "../../../common/errors";
+import { explainOrphanedVolumes } from "../../../provider/gate/emptyQuorum";
 import type { HostJob } from "../../../provider/host/change";
 import type { HostConfigInputs } from "../../../provider/host/config";
 import { dataPaths, type Observation } from "../../../provider/host/inspect";
@@ -159,4 +160,30 @@ test("the state knows a quorum by its members or by its clients", () => {
     expect(knows(masterService, zookeeperService)).toBe(false);
     expect(knows(masterService, { ...agentService, masters: [] })).toBe(false);
     expect(knows(marathon, masterService)).toBe(false);
+});
+
+test("a scheduler may join others that serve", async () => {
+    expect(await up(marathon, { hosts: "empty serving serving", targets: ["m1"], tasks: 2 })).toBe(STARTED);
+});
+
+test("the refusal names the data that is missing", async () => {
+    expect(await up(zookeeperService, { hosts: EMPTY })).toContain("ZooKeeper's data is missing");
+    expect(await up(masterService, { hosts: EMPTY })).toContain("the masters' registry is missing");
+});
+
+test.each([
+    [[], false],
+    [["old"], true],
+    [["old", "new"], false],
+    [["other"], false],
+])("an app with volumes of the frameworks %j is refused: %s", (owners, isRefused) => {
+    const volumes = owners.map((frameworkId) => ({
+        app: "/db",
+        frameworkId,
+        id: "data",
+        hostname: "w1",
+        role: "services",
+    }));
+    const refusal = explainOrphanedVolumes({ id: "/db", cluster: "test", frameworkId: "new" }, volumes, ["old"]);
+    expect(refusal !== undefined).toBe(isRefused);
 });

@@ -124,6 +124,24 @@ describe("ZooKeeper", () => {
         expect(messages).toEqual(["serves as follower; m2 leads, 2 followers in sync"]);
     });
 
+    test.each<[string, Record<string, ServerMode>, number]>([
+        ["the member itself is down", { m2: "leader", m3: "follower" }, 2],
+        ["nobody leads", { m1: "follower", m2: "follower", m3: "follower" }, 3],
+        ["another member has stopped serving", { m1: "follower", m2: "leader" }, 3],
+    ])("is not healthy while %s", async (_, modes, baseline) => {
+        const ensemble = new ZooKeeperEnsemble(zookeeper(modes));
+        expect(await ensemble.describeHealth(prepared(member("m1")), baseline)).toBeUndefined();
+    });
+
+    test("replacing one of three members is an outage", () => {
+        const members = zookeeperService.members.map((one) =>
+            one.id === 3 ? { ...one, name: "m4", id: 4, address: "10.0.0.4" } : one,
+        );
+        const ensemble = new ZooKeeperEnsemble(zookeeper({}));
+        expect(ensemble.describeOutage(hostConfig("m1", { ...zookeeperService, members }), member("m1"))).toBeDefined();
+        expect(ensemble.describeOutage(member("m1"), member("m1"))).toBeUndefined();
+    });
+
     test("is not healthy while a follower is out of sync", async () => {
         const client = zookeeper({ m1: "follower", m2: "leader", m3: "follower" }, 1);
         const strategy = new QuorumStrategy(new ZooKeeperEnsemble(client), fakeClock());
@@ -162,7 +180,7 @@ describe("ZooKeeper", () => {
         const stay = await strategy.prepareRemoval(all.slice(1), false);
         expect([...stay.keys()]).toEqual(["m2", "m3"]);
         expect(stay.get("m2")?.message).toMatch(
-            /^m2: removal: refused for the sake of the ZooKeeper ensemble: of 3 members 1 would be left serving \(m1\), 2 are needed[^]*PULUMI_MESOS_CONFIRM=test/,
+            /^m2: removal: refused for the sake of the ZooKeeper ensemble: of 3 members 1 would be left serving \(m1\), 2 are needed[^]*put the host back.*PULUMI_MESOS_CONFIRM=test/,
         );
         expect((await strategy.prepareRemoval(all.slice(1), true)).size).toBe(0);
     });

@@ -57,3 +57,18 @@ test("the refusal of another ensemble shows no password", () => {
     expect(issues).toMatchObject([{ code: "MOVE_OUTAGE", path: "zookeeper", allowed: "10.0.0.1:2181" }]);
     expect(JSON.stringify(issues)).not.toContain("word");
 });
+
+test("masters follow an ensemble that keeps a member, but not to another path", () => {
+    const url = (second: string, path: string) =>
+        overwrite(plan("mesosMaster"), `zk://10.0.0.1:2181,${second}:2181/${path}`);
+    const before = url("10.0.0.2", "mesos");
+    expect(checkMoves(before, url("10.0.0.3", "mesos"), "small")).toEqual([]);
+    expect(checkMoves(before, url("10.0.0.3", "other"), "small")).toMatchObject([{ path: "masters.zkPath" }]);
+});
+
+test("without executors on TCP, an agent is drained to switch TLS off, but not to require it", () => {
+    const agent = plan("mesosAgent");
+    const withTls = (tlsMode?: string) => ({ ...agent, service: { ...agent.service, tlsMode } }) as HostSpec;
+    expect(classifyAgentUpdate(withTls("offered"), withTls(), false).kind).toBe("drains");
+    expect(classifyAgentUpdate(withTls("offered"), withTls("required"), false).kind).not.toBe("drains");
+});

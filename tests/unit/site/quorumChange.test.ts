@@ -89,6 +89,21 @@ describe("masters", () => {
         expect(codes(checkMasterChange(masters(before, oldQuorum), masters(after, quorum)))).toEqual(expected);
     });
 
+    test("the steps to fewer masters keep a quorum", () => {
+        expect(checkMasterChange(masters("abcdefg", 4), masters("abcd", 2))[0]?.fix).toContain(
+            "5 masters with masters.quorum: 4; then masters.quorum: 3; 4 masters with masters.quorum: 3",
+        );
+    });
+
+    test.each([
+        ["abc", 2, "a"],
+        ["a", 1, "b"],
+    ])("says how many of %s remain", (before, quorum, after) => {
+        expect(checkMasterChange(masters(before, quorum), masters(after, 1))[0]?.message).toMatch(
+            /^only \d of the present/,
+        );
+    });
+
     test("refuses 1 → 3, unless the loss of the registry is confirmed", () => {
         expect(checkMasterChange(masters("a", 1), masters("abc", 2))).toEqual([
             {

@@ -1,6 +1,15 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, utimesSync, writeFileSync, mkdirSync } from "node:fs";
+import {
+    mkdtempSync,
+    readFileSync,
+    rmSync,
+    statSync,
+    symlinkSync,
+    utimesSync,
+    writeFileSync,
+    mkdirSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test } from "node:test";
@@ -108,7 +117,8 @@ test("venv is looked for in the version of Python that has just been installed",
     const wants = venvPackages(prefix);
     assert.equal(missing(wants).length, 2);
     for (const folder of ["bin", "lib/python3.13/ensurepip"]) mkdirSync(join(prefix, folder), { recursive: true });
-    for (const file of ["bin/python3.13", "lib/python3.13/ensurepip/__init__.py"]) writeFileSync(join(prefix, file), "");
+    for (const file of ["bin/python3.13", "lib/python3.13/ensurepip/__init__.py"])
+        writeFileSync(join(prefix, file), "");
     symlinkSync("python3.13", join(prefix, "bin", "python3"));
     assert.deepEqual(missing(wants), []);
 });
