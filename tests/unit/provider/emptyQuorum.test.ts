@@ -135,7 +135,7 @@ test.each<[string, Partial<Run>, RegExp | string]>([
     ["a known one without its id", {}, /framework id of Marathon is lost.*\n.*restore -i KEYFILE --replace test/],
     ["the same in a preview", { preview: true }, /is lost/],
     ["a new one whose tasks still run", { isNew: true, tasks: 3 }, /3 tasks of F-1/],
-    ["ZooKeeper does not answer", { hasNode: new Error("timed out") }, /not known .* timed out/],
+    ["ZooKeeper does not answer", { hasNode: new Error("timed out") }, /could not check .* timed out/],
     ["a preview cannot reach ZooKeeper", { hasNode: new Error("timed out"), preview: true }, /^started/],
     ["a new one", { isNew: true }, /^started/],
     ["its id exists", { hasNode: true, tasks: 3 }, /^started/],
