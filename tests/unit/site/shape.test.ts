@@ -45,7 +45,7 @@ test.each([
             path: "zookeeper.members.bm3",
             message: "is out of range",
             value: "256",
-            allowed: "1..255",
+            allowed: "0..255",
         },
     ],
     [
