@@ -88,9 +88,13 @@ function readReport(file) {
  */
 export function jestSuites({ config, args = [], repeats = false }) {
     const list = async () => {
-        const { stdout } = await capture(process.execPath, [jest, "--config", config, "--listTests", "--json"], {
-            cwd: projectDir,
-        });
+        const { stdout } = await capture(
+            process.execPath,
+            [jest, "--config", config, ...args, "--listTests", "--json"],
+            {
+                cwd: projectDir,
+            },
+        );
         return JSON.parse(stdout).map(toName).sort();
     };
     const runOnce = async (run, suites) => {

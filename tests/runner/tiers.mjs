@@ -195,7 +195,10 @@ const onPython36 = (part) => ({
 /** Some suites start the command, which must not see the user's stacks. */
 async function withBundle(run, work) {
     await ensureBundle();
-    return work({ PULUMI_MESOS_STATE: join(cacheDir(), "test-state") });
+    return work({
+        PULUMI_MESOS_STATE: join(cacheDir(), "test-state"),
+        SWC_NATIVE_BINDING_CACHE: join(cacheDir(), "swc"),
+    });
 }
 
 async function withEngine(run, work) {
