@@ -3,18 +3,16 @@
 const { spawn } = require("node:child_process");
 const { once } = require("node:events");
 const { join } = require("node:path");
-const { createRequire } = require("node:module");
-const load = createRequire(join(__dirname, "..", "..", "node_modules", "@pulumi", "pulumi", "package.json"));
-const grpc = load("@grpc/grpc-js");
-const { ResourceProviderClient, ResourceProviderService } = load("./proto/provider_grpc_pb");
-const rpc = load("./proto/provider_pb");
-const { PluginInfo } = load("./proto/plugin_pb");
-const { Empty } = load("google-protobuf/google/protobuf/empty_pb");
-const { Struct, Value } = load("google-protobuf/google/protobuf/struct_pb");
+const grpc = require("@grpc/grpc-js");
+const { ResourceProviderClient, ResourceProviderService } = require("@pulumi/pulumi/proto/provider_grpc_pb");
+const rpc = require("@pulumi/pulumi/proto/provider_pb");
+const { PluginInfo } = require("@pulumi/pulumi/proto/plugin_pb");
+const { Empty } = require("google-protobuf/google/protobuf/empty_pb");
+const { Struct, Value } = require("google-protobuf/google/protobuf/struct_pb");
 
 const kind = process.argv[2];
-const manifests = { mesos: "../..", openstack: "@pulumi/openstack", command: "@pulumi/command", trivial: "../.." };
-const { version } = require(`${manifests[kind]}/package.json`);
+const manifests = { mesos: "../..", openstack: "@pulumi/openstack", command: "@pulumi/command" };
+const version = kind === "trivial" ? "1.0.0" : require(`${manifests[kind]}/package.json`).version;
 let made = 0;
 
 const typeOf = (request) => request.getUrn().split("::")[2].split("$").pop();

@@ -1,5 +1,6 @@
 // Measuring, and a place to measure in: a copy of what the engine runs, so that neither an edit nor a rebuild of the
 // checkout disturbs a run, with a state of its own.
+import { buildSync } from "esbuild";
 import { spawn } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -83,12 +84,42 @@ export async function best(n, run) {
     return { ...sorted[0], cpuMedian: sorted[sorted.length >> 1].cpu, cpuWorst: sorted.at(-1).cpu, n };
 }
 
+/**
+ * Runs the sides of a comparison in turns, so that other load on the machine affects all alike.
+ * @param sides {name: a function that measures one run}
+ * @returns {name: the run with the least of `by`}
+ */
+export async function takeTurns(rounds, sides, by = "cpu") {
+    const result = {};
+    for (let i = 1; i <= rounds; i++) {
+        for (const [name, run] of Object.entries(sides)) {
+            const measured = { ...(await run()), output: undefined };
+            note(`round ${i} of ${rounds}, ${name}: ${measured.cpu} CPU s, ${measured.wall} s, ${measured.peakMiB} MiB`);
+            if (measured[by] < (result[name]?.[by] ?? Infinity)) result[name] = measured;
+        }
+    }
+    return result;
+}
+
+/** As in index.ts. */
+const NO_STACK_TRACES = "Error.stackTraceLimit = 0;\ndelete Error.prepareStackTrace;\n";
+
+/** The floor's plugin starts as ours does: one bundle, with V8's code cache and the same flags. */
+function placeTrivialPlugin(dir) {
+    const ours = join(projectDir, "bin", "plugin");
+    cpSync(join(ours, "plugin.js"), join(dir, "plugin.js"));
+    const launcher = readFileSync(join(ours, "pulumi-resource-mesos"), "utf8").replace('"$@"', 'trivial "$@"');
+    writeFileSync(join(dir, "pulumi-resource-trivial"), launcher, { mode: 0o755 });
+    const entryPoints = [join(here, "fake-plugin.cjs")];
+    buildSync({ entryPoints, outfile: join(dir, "provider.js"), bundle: true, platform: "node" });
+}
+
 let prepared;
 export const engine = async () => (prepared ??= await preparePulumi());
 
 /**
- * A project beside the checkout: `stackFiles` is {name: text}. Its program is ours, or `main`: then it starts as the engine
- * starts every program, and has our plugins only with `plugins`. With `isOffline`, its commands have no network but the loopback.
+ * A project beside the checkout: `stackFiles` is {name: text}. Its program is ours, or `main`: that starts with our loader and
+ * our settings too, and has plugins only with `plugins`. With `isOffline`, its commands have no network but the loopback.
  */
 export async function project(
     name,
@@ -105,7 +136,8 @@ export async function project(
             cpSync(join(projectDir, path), join(dir, path), { recursive: true });
     } else {
         mkdirSync(join(dir, "bin"));
-        writeFileSync(join(dir, "bin", "index.js"), program);
+        for (const file of ["start.js", "sdk.js"]) cpSync(join(projectDir, "bin", file), join(dir, "bin", file));
+        writeFileSync(join(dir, "bin", "index.js"), NO_STACK_TRACES + program);
         writeFileSync(join(dir, "package.json"), '{"name": "empty", "main": "bin/index.js"}\n');
     }
     const real = readFileSync(join(projectDir, "Pulumi.yaml"), "utf8");
@@ -117,7 +149,7 @@ export async function project(
         let text = program === undefined ? real : withoutPlugins;
         if (plugins && isPretended) text = withFakes(fakes);
         else if (plugins && program !== undefined) text = withFakes(["trivial"]);
-        writeFileSync(join(dir, "Pulumi.yaml"), program === undefined ? text : text.replace(/^ *nodeargs:.*\n/m, ""));
+        writeFileSync(join(dir, "Pulumi.yaml"), text);
     };
     for (const plugin of fakes) {
         const at = join(dir, `fake-${plugin}`);
@@ -128,6 +160,7 @@ export async function project(
             { mode: 0o755 },
         );
     }
+    if (plugins && program !== undefined) placeTrivialPlugin(join(dir, "fake-trivial"));
     place(false);
     const own = {
         ...env,
