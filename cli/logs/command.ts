@@ -77,7 +77,7 @@ async function followTasks(
     for (let poll = 1; !isOver() && (await pauseUnlessAborted(POLL_MS, signal)); poll++) {
         if (poll % POLLS_PER_LISTING === 0)
             try {
-                const { tasks } = await reader.readTasksWith(logs.tasks);
+                const { tasks } = await reader.readTasksWith(logs.tasks, subject);
                 for (const task of tasks.filter(isWanted)) logs.track(task);
                 lastFailure = "";
             } catch (error) {

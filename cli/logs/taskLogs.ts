@@ -1,7 +1,8 @@
 /** The output of a changing set of tasks. `logs`, `run --wait` and the status page read it. */
+import { agentRequests } from "../../clients/mesos/agentTasks";
 import type { OutputStream } from "../../clients/mesos/agent";
 import { firstLine } from "../../common/errors";
-import { agentRequests, type SiteTask } from "../tasks/siteTasks";
+import type { SiteTask } from "../tasks/siteTasks";
 import { formatTaskState } from "../tasks/taskList";
 import type { SiteServers } from "../why/servers";
 import { TaskOutput } from "./taskOutput";

@@ -1,7 +1,7 @@
 /** Finds the services whose hosts can be reached. A refresh would wait for the others and then fail. */
 import { once } from "node:events";
 import type { Connection } from "../../clients/ssh/connection";
-import { dialPort, timeoutVia } from "../../clients/ssh/dial";
+import { dialPort, prepareWays, timeoutVia } from "../../clients/ssh/dial";
 import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { nameOf } from "../../provider/urn";
 import { listServices } from "../../site/plan/services";
@@ -15,6 +15,7 @@ const MAX_CONNECTIONS = 64;
 /** Whether the host's sshd answers. */
 async function isReachable(connection: Connection): Promise<boolean> {
     const { address, port = 22 } = connection;
+    await prepareWays(address, connection);
     const stream = dialPort(address, port, connection);
     const signal = AbortSignal.timeout(timeoutVia(address, port, connection, GREETING_MS));
     try {

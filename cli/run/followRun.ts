@@ -30,7 +30,7 @@ const POLLS_AFTER_END = 15;
 
 async function trackTasks({ reader, logs, job, run, log }: RunRequest): Promise<void> {
     // Metronome still has the result when Mesos cannot be read.
-    const found = await reader.readTasksWith(logs.tasks).catch(() => undefined);
+    const found = await reader.readTasksWith(logs.tasks, { kind: "job", name: job }).catch(() => undefined);
     const known = new Set(logs.tasks.map(({ id }) => id));
     for (const task of found?.tasks ?? []) {
         const { owner } = task;

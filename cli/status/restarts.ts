@@ -7,8 +7,6 @@ import type { SiteServers } from "../why/servers";
 import type { Restarts } from "./model";
 
 export const RESTART_HOURS = 24;
-/** On a large site, only so many tasks are read: those that have started last. */
-const LATEST_TASKS = 5000;
 
 /** The containers of a pod have the same instance and number. */
 function startOf({ id }: JsonObject, step = 0): string {
@@ -40,23 +38,16 @@ export function countRestarts(framework: JsonObject, nowMs: number): Map<string,
 }
 
 /** @returns undefined when Marathon or the masters do not answer, which the status reports anyway */
-export async function readRestarts({
-    marathon,
-    masters,
-    isLarge,
-}: SiteServers): Promise<Map<string, Restarts> | undefined> {
+export async function readRestarts(servers: SiteServers): Promise<Map<string, Restarts> | undefined> {
     try {
-        const id = asString(asObject(await marathon?.http.tryGet("/v2/info", 3000))["frameworkId"]);
-        if (id === "") return undefined;
-        const filter = `framework_id=${encodeURIComponent(id)}`;
-        if (isLarge) {
-            const tasks = objectsIn(
-                asObject(await masters.readPath(`/tasks?${filter}&limit=${LATEST_TASKS}`))["tasks"],
-            );
-            const ended = tasks.filter(({ state }) => isEndedState(asString(state)));
-            return countRestarts({ tasks, completed_tasks: ended }, Date.now());
+        if (servers.isLarge) {
+            const tasks = await servers.listLatestTasks();
+            const ended = tasks?.filter(({ state }) => isEndedState(asString(state))) ?? [];
+            return tasks && countRestarts({ tasks, completed_tasks: ended }, Date.now());
         }
-        const answer = await masters.readPath(`/frameworks?${filter}`);
+        const filter = await servers.selectMarathon();
+        if (filter === undefined) return undefined;
+        const answer = await servers.masters.readPath(`/frameworks?${filter}`);
         return countRestarts(objectsIn(asObject(answer)["frameworks"])[0] ?? {}, Date.now());
     } catch {
         return undefined;

@@ -2,6 +2,7 @@
 import { UsageError } from "../commandLine";
 import { findTarget, isNamedBy, matchTargets, type Target, unknownTarget } from "../why/findTarget";
 import { listFrameworks, listHosts, readWorkNames } from "../why/listTargets";
+import { shortenTaskId } from "./owner";
 import type { SiteTask, SiteTasks, TaskReader } from "./siteTasks";
 
 export type SubjectKind = Target["kind"] | "task";
@@ -44,19 +45,34 @@ function listSubjects({ servers }: TaskReader, work: readonly Target[], { tasks,
     return [...new Map(all.map((subject) => [`${subject.kind} ${subject.name}`, subject])).values()];
 }
 
-/** Spares the master's list of all tasks. @returns undefined unless the query is a host's whole name, and its agent answers */
-export async function selectTasksOfHost(
+/** Spares the master's list of all tasks. @returns undefined unless the query is a whole name, and a few agents have its tasks */
+async function selectFromAgents(
     reader: TaskReader,
     query: string,
     kinds: readonly SubjectKind[],
 ): Promise<Selection | undefined> {
-    const subject = listHosts(reader.servers, undefined).find((host) => isNamedBy(query, host));
-    if (subject === undefined || !kinds.includes("host")) return undefined;
-    const [found, work] = await Promise.all([reader.readTasksOfHost(subject.name), readWorkNames(reader.servers)]);
-    if (found === undefined) return undefined;
-    const subjects = listSubjects(reader, work, found).filter(({ kind }) => kinds.includes(kind));
-    const [match, ...namesakes] = matchTargets(query, subjects);
-    return match?.kind === "host" && namesakes.length === 0 ? { ...found, subject } : undefined;
+    const work = await readWorkNames(reader.servers);
+    const subjects = listSubjects(reader, work, { tasks: [], agents: [], warnings: [] });
+    const tasks: Subject[] = shortenTaskId(query) === query ? [] : [{ kind: "task", name: query }];
+    const candidates = [...subjects, ...tasks].filter(({ kind }) => kinds.includes(kind));
+    const [subject, ...namesakes] = matchTargets(query, candidates);
+    if (subject === undefined || namesakes.length > 0 || !isNamedBy(query, subject)) return undefined;
+    const isHost = subject.kind === "host";
+    // The whole id may be that of a deleted app, which only its tasks name.
+    if (query.startsWith("/") && query !== subject.name) return undefined;
+    const found = await (isHost ? reader.readTasksOfHost(subject.name) : reader.readTasksAround(subject));
+    const own = found?.tasks.filter((task) => belongsTo(task, subject)) ?? [];
+    return found !== undefined && (isHost || own.length > 0) ? { ...found, subject, tasks: own } : undefined;
+}
+
+/** Like {@link selectFromAllTasks}, but on a large site it may leave out tasks that have ended earlier. */
+export async function selectTasks(
+    reader: TaskReader,
+    query: string,
+    kinds: readonly SubjectKind[],
+): Promise<Selection> {
+    const found = reader.servers.isLarge ? await selectFromAgents(reader, query, kinds) : undefined;
+    return found ?? selectFromAllTasks(reader, query, kinds);
 }
 
 /**
@@ -64,7 +80,7 @@ export async function selectTasksOfHost(
  * @param kinds what the name may be
  * @throws {UsageError} when nothing, or more than one thing, has the name
  */
-export async function selectTasks(
+export async function selectFromAllTasks(
     reader: TaskReader,
     query: string,
     kinds: readonly SubjectKind[],

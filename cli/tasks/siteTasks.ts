@@ -1,13 +1,13 @@
 /** The tasks of a site, with their owners and hosts. The leading master knows them; without one, the agents do. */
 import type { AgentAddress } from "../../clients/mesos/agent";
-import { type ListedAgent, readAgentTasks } from "../../clients/mesos/agentTasks";
+import { agentRequests, type ListedAgent, readAgentTasks } from "../../clients/mesos/agentTasks";
 import { type MesosTask, parseTaskListing, type TaskListing } from "../../clients/mesos/tasks";
-import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { firstLine, UnreachableError } from "../../common/errors";
 import { asObject, asString } from "../../common/json";
 import { sweepHosts } from "../sweep";
 import type { SiteServers } from "../why/servers";
 import { findOwner, type Owner, shortenTaskId } from "./owner";
+import { findTaskPlaces, type TaskGroup } from "./taskPlaces";
 
 export interface SiteTask extends MesosTask {
     readonly shortId: string;
@@ -28,9 +28,6 @@ export interface SiteTasks {
     /** Why tasks may be missing. */
     readonly warnings: readonly string[];
 }
-
-/** Behind a bastion, each request is a process. */
-export const agentRequests = new ConcurrencyLimit(32);
 
 const byStart = (a: SiteTask, b: SiteTask): number =>
     (a.startedMs ?? Number.MAX_SAFE_INTEGER) - (b.startedMs ?? Number.MAX_SAFE_INTEGER);
@@ -123,6 +120,16 @@ export class TaskReader {
         );
     }
 
+    /** All tasks of the agents that the group's scheduler points to. @returns undefined if only the master's whole list will do */
+    public async readTasksAround(group: TaskGroup): Promise<SiteTasks | undefined> {
+        if (!this.servers.isLarge) return undefined;
+        const places = await findTaskPlaces(this.servers, group).catch(() => undefined);
+        if (places === undefined) return undefined;
+        const found = await this.readTasksOfAgents(places.flatMap(({ agentId }) => agentId || []));
+        const ids = new Set(found.tasks.map(({ id }) => id));
+        return places.every(({ taskId, isRequired }) => !isRequired || ids.has(taskId)) ? found : undefined;
+    }
+
     /** @throws {Error} when neither a leading master nor an agent answers */
     public async readTasks(): Promise<SiteTasks> {
         try {
@@ -138,12 +145,16 @@ export class TaskReader {
         }
     }
 
-    /** Like {@link readTasks}. If a new leading master does not list a task that was active, the task's agent is asked. */
-    public async readTasksWith(followed: readonly SiteTask[]): Promise<SiteTasks> {
-        const known = await this.readTasks();
-        const ids = new Set(known.tasks.map(({ id }) => id));
-        const missing = followed.filter(({ id, hasEnded }) => !hasEnded && !ids.has(id));
-        return this.addForgotten({ ...known, agents: missing.flatMap(({ agent }) => agent ?? []) });
+    /** At least the tasks of the group. If a task that was active is not listed, as by a new leading master, its agent is asked. */
+    public async readTasksWith(followed: readonly SiteTask[], group: TaskGroup): Promise<SiteTasks> {
+        const addFollowed = (known: SiteTasks): Promise<SiteTasks> => {
+            const ids = new Set(known.tasks.map(({ id }) => id));
+            const missing = followed.filter(({ id, hasEnded }) => !hasEnded && !ids.has(id));
+            return this.addForgotten({ ...known, agents: missing.flatMap(({ agent }) => agent ?? []) });
+        };
+        const around = await this.readTasksAround(group);
+        const found = around && (await addFollowed(around));
+        return found?.warnings.length === 0 ? found : addFollowed(await this.readTasks());
     }
 
     /** Adds the ended tasks that only agents remember: a master forgets them when another one takes over. */

@@ -1,6 +1,7 @@
 /** What runs where, as data: what `pulumi-mesos tasks --json` prints, and what table and page show. */
 import { healthResultsOf } from "../../clients/marathon/taskHealth";
 import { type ContainerUse, containerKeyOf } from "../../clients/mesos/agent";
+import { agentRequests } from "../../clients/mesos/agentTasks";
 import type { TaskAmounts } from "../../clients/mesos/tasks";
 import { firstLine } from "../../common/errors";
 import { groupBy } from "../../common/groupBy";
@@ -8,8 +9,8 @@ import { asObject, asString, objectsIn } from "../../common/json";
 import { compareNames } from "../text";
 import type { SiteServers } from "../why/servers";
 import type { Owner } from "./owner";
-import { type Selection, selectTasks, selectTasksOfHost, type Subject, type SubjectKind } from "./selectTasks";
-import { agentRequests, type SiteTask, TaskReader } from "./siteTasks";
+import { type Selection, selectFromAllTasks, selectTasks, type Subject, type SubjectKind } from "./selectTasks";
+import { type SiteTask, TaskReader } from "./siteTasks";
 
 export interface TaskRow {
     readonly id: string;
@@ -144,8 +145,7 @@ async function selectNamed(reader: TaskReader, { name, kind, all }: TaskQuery): 
     if (name === undefined) return undefined;
     const kinds = kind ? [kind] : KINDS;
     // An agent remembers fewer ended tasks than the master.
-    const ofHost = reader.servers.isLarge && all !== true ? await selectTasksOfHost(reader, name, kinds) : undefined;
-    return ofHost ?? selectTasks(reader, name, kinds);
+    return all === true ? selectFromAllTasks(reader, name, kinds) : selectTasks(reader, name, kinds);
 }
 
 /** @throws {UsageError} when nothing, or more than one thing, has the name */

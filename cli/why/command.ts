@@ -67,7 +67,7 @@ export async function answerQuestion(
     const [mesos, work, items] = await Promise.all([
         servers.readMesos(),
         readWorkNames(servers),
-        kind === undefined ? readOtherWork(servers) : [],
+        kind === undefined ? readOtherWork(servers, !query.startsWith("/")) : [],
     ]);
     const known = [...work, ...listHosts(servers, mesos), ...listFrameworks(servers, mesos)];
     const targets = known.filter((target) => kind === undefined || target.kind === kind);

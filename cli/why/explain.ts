@@ -23,7 +23,7 @@ import { readPod } from "./reasons/pod";
 import { explainService } from "./reasons/service";
 import type { TaskEnd } from "./reasons/taskEnd";
 import { explainWorkload } from "./reasons/workload";
-import { addCheckFailures, addOutputSize, findPodEnd } from "./sandboxes";
+import { addCheckFailures, addOutputSize, findPodEnd, readJobEnds } from "./sandboxes";
 import type { SiteServers } from "./servers";
 import { readUnits } from "./unitState";
 
@@ -151,15 +151,14 @@ export async function explainScheduledJob(
 ): Promise<Answer> {
     const { metronome, access } = servers;
     if (metronome === undefined || servers.failures.has("Metronome")) return explainUnreadable(servers, "job", id);
-    const [job, tasks] = await Promise.all([
+    const [job, ends] = await Promise.all([
         servers.tryRead("Metronome", () => metronome.getJobWithHistory(id)),
-        servers.listEndedTasks(),
+        servers.isLarge ? readJobEnds(servers, id) : servers.listEndedTasks().then((tasks) => parseEnds(tasks, mesos)),
     ]);
     if (servers.failures.has("Metronome")) return explainUnreadable(servers, "job", id);
     if (job === undefined) return explainMissing("job", id);
     const declared = access.work && listJobs(access.work).find(({ name }) => name === id);
     const config = access.site.metronome;
-    const ends = parseEnds(tasks, mesos);
     const failed = findFailedTask({ job, ends });
     if (failed?.taskId !== undefined)
         ends.set(failed.taskId, await addOutputSize(servers, { kind: "job", name: id }, failed));

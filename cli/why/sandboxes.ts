@@ -1,7 +1,8 @@
 /** Causes that only Mesos and the sandboxes of tasks show. An answer does without them if they cannot be read. */
 import { listSuspectAgents } from "../../clients/marathon/suspects";
 import { findCheckFix, readCheckFailures } from "../../clients/mesos/checkFailures";
-import { type SiteTask, TaskReader } from "../tasks/siteTasks";
+import { type SiteTask, type SiteTasks, TaskReader } from "../tasks/siteTasks";
+import { findAgentOfFailure } from "../tasks/taskPlaces";
 import type { Answer, Reason } from "./answer";
 import { diskUseMiB, type TaskEnd } from "./reasons/taskEnd";
 import type { SiteServers } from "./servers";
@@ -11,15 +12,30 @@ const RECENT_MS = 600_000;
 /** An app, pod or job. */
 type Work = Pick<Answer, "kind" | "name">;
 
-/** On a large site, only the agents that Marathon points to are asked about an app. It does not say where a pod has failed. */
-async function listTasks(servers: SiteServers, { kind, name }: Work): Promise<SiteTask[]> {
+/** On a large site, only the agents that the scheduler points to are asked. */
+async function readTasks(servers: SiteServers, { kind, name }: Work): Promise<SiteTasks> {
     const { marathon, isLarge } = servers;
     const reader = new TaskReader(servers);
-    const found =
-        isLarge && kind === "app" && marathon !== undefined
-            ? await reader.readTasksOfAgents(await listSuspectAgents(marathon, kind, name))
-            : await reader.readTasks().catch(() => undefined);
-    return found?.tasks.filter(({ owner }) => owner.name === name) ?? [];
+    if (!isLarge || marathon === undefined || (kind !== "app" && kind !== "pod"))
+        return (await reader.readTasksAround({ kind, name })) ?? reader.readTasks();
+    const ids = await Promise.all([
+        listSuspectAgents(marathon, kind, name),
+        kind === "pod" ? findAgentOfFailure(servers, name) : [],
+    ]);
+    return reader.readTasksOfAgents(ids.flat());
+}
+
+async function listTasks(servers: SiteServers, work: Work): Promise<SiteTask[]> {
+    const found = await readTasks(servers, work).catch(() => undefined);
+    return found?.tasks.filter(({ owner }) => owner.name === work.name) ?? [];
+}
+
+const toEnd = (task: SiteTask): TaskEnd => ({ ...task, taskId: task.id, time: task.endedMs ?? "" });
+
+/** How the latest tasks of a job ended, by their ids. */
+export async function readJobEnds(servers: SiteServers, name: string): Promise<Map<string, TaskEnd>> {
+    const tasks = await listTasks(servers, { kind: "job", name });
+    return new Map(tasks.filter(({ hasEnded }) => hasEnded).map((task) => [task.id, toEnd(task)]));
 }
 
 /** Marathon forgets the failure of a pod when it starts again. @param version of the pod; earlier tasks do not count */
@@ -27,7 +43,7 @@ export async function findPodEnd(servers: SiteServers, name: string, version: st
     const task = (await listTasks(servers, { kind: "pod", name })).findLast(
         ({ state, startedMs = 0 }) => state === "TASK_FAILED" && startedMs >= Date.parse(version),
     );
-    return task && { ...task, taskId: task.id, time: task.endedMs ?? "" };
+    return task && toEnd(task);
 }
 
 /** Measures the output of a task that has used too much disk. The containers of a pod share theirs. */

@@ -31,6 +31,8 @@ export interface SiteAccess {
 /** A person waits for the answer, so that a dead server is given up soon. */
 const defaultTimeouts = { answerMs: 15_000, failoverMs: 4000, retryMs: 300 };
 
+const LATEST_TASKS = 5000;
+
 type ServerName = "Mesos" | "Marathon" | "Metronome";
 
 function endpointOf(
@@ -119,6 +121,19 @@ export class SiteServers {
     public async listEndedTasks(): Promise<JsonObject[]> {
         const answer = await this.tryRead("Mesos", () => this.masters.callOperatorApi("GET_TASKS", {}));
         return objectsIn(asObject(answer?.["get_tasks"])["completed_tasks"]);
+    }
+
+    /** @returns the query that selects Marathon in the master's lists; undefined if Marathon does not answer */
+    public async selectMarathon(): Promise<string | undefined> {
+        const id = asString(asObject(await this.marathon?.http.tryGet("/v2/info", 3000))["frameworkId"]);
+        return id === "" ? undefined : `framework_id=${encodeURIComponent(id)}`;
+    }
+
+    /** The tasks that Marathon has started last, the newest first, as `/tasks` lists them. */
+    public async listLatestTasks(): Promise<JsonObject[] | undefined> {
+        const filter = await this.selectMarathon();
+        if (filter === undefined) return undefined;
+        return objectsIn(asObject(await this.masters.readPath(`/tasks?${filter}&limit=${LATEST_TASKS}`))["tasks"]);
     }
 
     /** Ids of the apps, or of the pods. */

@@ -135,8 +135,14 @@ async function readAlerts(servers: SiteServers): Promise<WorkItem[]> {
     return [{ kind: "alert", name: "rules", ...describeSilence(monitors[0]?.host ?? "", first) }];
 }
 
-export async function readOtherWork(servers: SiteServers): Promise<WorkItem[]> {
+/** @param withOrphans finding them takes another list of all agents */
+export async function readOtherWork(servers: SiteServers, withOrphans = true): Promise<WorkItem[]> {
     return (
-        await Promise.all([readOrphans(servers), readReportedWork(servers), readQuotas(servers), readAlerts(servers)])
+        await Promise.all([
+            withOrphans ? readOrphans(servers) : [],
+            readReportedWork(servers),
+            readQuotas(servers),
+            readAlerts(servers),
+        ])
     ).flat();
 }

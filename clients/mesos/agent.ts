@@ -93,12 +93,15 @@ export class AgentClient {
         throw new UserError(`${subject} refuses ${type}: HTTP ${status} ${body.trim().slice(0, 200)}`);
     }
 
-    /** Also the ended ones that it remembers, which a new leading master does not. */
-    public async listTasks(): Promise<TaskListing> {
+    /** @param which `all` has the ended ones that it remembers, which a new leading master does not; `held` only those whose end is not acknowledged */
+    public async listTasks(which: "all" | "held" = "all"): Promise<TaskListing> {
         const answer = await this.call("GET_STATE");
         if (answer?.["get_state"] === undefined)
             throw new UserError(`the agent on ${this.agent.host} does not list its tasks`);
-        return parseTaskListing(answer);
+        if (which === "all") return parseTaskListing(answer);
+        const state = asObject(answer["get_state"]);
+        const held = { ...asObject(state["get_tasks"]), completed_tasks: [] };
+        return parseTaskListing({ get_state: { ...state, get_tasks: held } });
     }
 
     private async readStatistics(): Promise<Map<string, JsonObject>> {

@@ -1,17 +1,20 @@
 /** The tasks of a few agents. A master cannot select tasks by agent or by app, and its whole list has 2 kB for each. */
+import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { asNumber, asObject, asString, objectsIn } from "../../common/json";
 import type { AgentClient } from "./agent";
-import type { HttpMesosClient } from "./client";
 import type { TaskListing } from "./tasks";
 
 /** Up to this size, the master's whole list is read: it also has the tasks of agents that are gone. */
 export const MAX_AGENTS_OF_SMALL_SITE = 200;
 
+/** Behind a bastion, each request is a process. */
+export const agentRequests = new ConcurrencyLimit(32);
+
 export type ListedAgent = TaskListing["agents"][number];
 
 /** Agents that are not registered, or do not answer, are left out. */
 export async function readAgentTasks(
-    masters: Pick<HttpMesosClient, "readPath">,
+    masters: { readPath(path: string): Promise<unknown> },
     agentIds: readonly string[],
     connect: (agent: ListedAgent) => Pick<AgentClient, "listTasks">,
 ): Promise<TaskListing> {
@@ -21,9 +24,9 @@ export async function readAgentTasks(
         const address = /@(.*):\d+$/.exec(asString(pid))?.[1];
         if (address === undefined) return [];
         const agent = { id, hostname: asString(hostname), address, port: asNumber(port) };
-        return [{ ...(await connect(agent).listTasks()), agents: [agent] }];
+        return [{ ...(await agentRequests.run(() => connect(agent).listTasks())), agents: [agent] }];
     };
-    const listings = (await Promise.all(agentIds.map((id) => read(id).catch(() => [])))).flat();
+    const listings = (await Promise.all(Array.from(new Set(agentIds), (id) => read(id).catch(() => [])))).flat();
     return {
         tasks: listings.flatMap(({ tasks }) => tasks),
         frameworks: new Map(listings.flatMap(({ frameworks }) => [...frameworks])),

@@ -3,9 +3,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { noteChange } from "../../common/changeTracker";
 import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { UnreachableError, UserError } from "../../common/errors";
-import type { Json, JsonObject } from "../../common/json";
+import { asObject, type Json, type JsonObject, objectsIn } from "../../common/json";
 import { SharedReads } from "../../common/sharedReads";
 import type { Credential } from "../credential";
+import { AgentClient } from "./agent";
+import { agentRequests, MAX_AGENTS_OF_SMALL_SITE } from "./agentTasks";
 import { type Leader, LeaderFinder, type MasterAddress } from "./leader";
 import { changeInTurn, windowsIn, withoutMachine } from "./maintenance";
 import { type MesosRequest, type MesosResponse, type MesosTransport, NotSentError, requestMesos } from "./request";
@@ -144,6 +146,7 @@ export class HttpMesosClient implements MesosClient, OperatorApi {
     private readonly reads = new SharedReads<unknown>();
     /** Hundreds of waiting hosts share each answer, and so its conversion. */
     private readonly agentLists = new WeakMap<readonly ApiAgent[], readonly Agent[]>();
+    private lastAgents: readonly ApiAgent[] = [];
 
     public constructor(
         private readonly masters: readonly MasterAddress[],
@@ -250,9 +253,10 @@ export class HttpMesosClient implements MesosClient, OperatorApi {
         return (await this.leaders.findLeader()).version;
     }
 
-    private async getAgents(): Promise<ApiAgent[]> {
+    private async getAgents(): Promise<readonly ApiAgent[]> {
         const answer = (await this.callForJson("GET_AGENTS")) as { get_agents: { agents?: ApiAgent[] } };
-        return answer.get_agents.agents ?? [];
+        this.lastAgents = answer.get_agents.agents ?? [];
+        return this.lastAgents;
     }
 
     public async listAgents(): Promise<Agent[]> {
@@ -284,7 +288,33 @@ export class HttpMesosClient implements MesosClient, OperatorApi {
         }));
     }
 
+    private async isIdle(agentId: string): Promise<boolean> {
+        const { slaves } = asObject(await this.readPath(`/slaves?slave_id=${encodeURIComponent(agentId)}`));
+        const used = objectsIn(slaves).find(({ id }) => id === agentId)?.["used_resources_full"];
+        return Array.isArray(used) && used.length === 0;
+    }
+
+    /** @returns undefined on a small site, and for an agent that was not listed */
+    private async askAgentForTasks(agentId: string): Promise<HeldTask[] | undefined> {
+        if (this.lastAgents.length <= MAX_AGENTS_OF_SMALL_SITE) return undefined;
+        const listed = this.lastAgents.find(({ agent_info: { id } }) => id.value === agentId);
+        const [, address, port] = /@(.+):(\d+)$/.exec(listed?.pid ?? "") ?? [];
+        if (address === undefined) return undefined;
+        const agent = new AgentClient({ host: address, address, port: Number(port) }, this.operator, this.options);
+        const { tasks, frameworks } = await agentRequests.run(() => agent.listTasks("held"));
+        return tasks
+            .filter((task) => task.agentId === agentId)
+            .map(({ id, frameworkId, state }) => ({
+                id,
+                framework: frameworks.get(frameworkId) ?? frameworkId,
+                state,
+            }));
+    }
+
+    /** On a large site, the agent is asked first. Only the master can say that there is no task: one may be on its way. */
     public async listTasks(agentId: string): Promise<HeldTask[]> {
+        const held = await this.askAgentForTasks(agentId).catch(() => undefined);
+        if (held !== undefined && (held.length > 0 || (await this.isIdle(agentId)))) return held;
         const [frameworks, tasks] = await Promise.all([this.getFrameworks(), this.getTasks()]);
         const names = new Map(frameworks.map(({ framework_info: { id, name } }) => [id.value, name]));
         return tasks

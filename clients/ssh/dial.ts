@@ -8,6 +8,9 @@ import type { Route } from "./connection";
 import { listWays, prepareWays } from "./route";
 import { Tunnel } from "./tunnel";
 
+/** Comes before {@link isDirect}, {@link timeoutVia} and {@link dialPort}, which would otherwise block. */
+export { prepareWays };
+
 /** Time to log in to a bastion, or to find that it does not answer. */
 const BASTION_MS = 15_000;
 

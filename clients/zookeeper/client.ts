@@ -1,7 +1,7 @@
 /** What the provisioner needs of ZooKeeper: the role of each member, and the existence and owners of nodes. */
 import type { Credential } from "../credential";
 import type { Route } from "../ssh/connection";
-import { dialPort, probePort, timeoutVia } from "../ssh/dial";
+import { dialPort, prepareWays, probePort, timeoutVia } from "../ssh/dial";
 import { type Acl, sharedAcl, soleOwnerAcl } from "./acl";
 import type { Digest } from "./address";
 import { ERROR_CODE, hasErrorCode } from "./errors";
@@ -84,13 +84,14 @@ export function parseSyncedFollowers(answer: string): number | "refused" | undef
 export function sessionOptionsVia(servers: readonly string[], route: Route, openMs = OPEN_MS): SessionOptions {
     const addDelay = (ms: number): number =>
         Math.max(ms, ...servers.map((server) => timeoutVia(...splitServer(server), route, ms)));
-    const greetingMs = addDelay(ANSWER_MS);
     return {
         servers,
         dial: (host, port) => dialPort(host, port, route),
-        greetingMs,
-        timeoutMs: 4 * greetingMs,
-        openTimeoutMs: addDelay(openMs),
+        async prepare() {
+            await Promise.all(servers.map((server) => prepareWays(splitServer(server)[0], route)));
+            const greetingMs = addDelay(ANSWER_MS);
+            return { greetingMs, timeoutMs: 4 * greetingMs, openTimeoutMs: addDelay(openMs) };
+        },
     };
 }
 

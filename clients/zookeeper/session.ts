@@ -54,6 +54,8 @@ export interface SessionOptions {
     readonly dial?: (host: string, port: number) => Duplex;
     /** Time for a server's greeting. @default 3000 */
     readonly greetingMs?: number;
+    /** Finds the way to the servers before any timer starts. @returns the time limits for that way */
+    readonly prepare?: () => Promise<Pick<SessionOptions, "timeoutMs" | "openTimeoutMs" | "greetingMs">>;
 }
 
 type Watcher = () => void;
@@ -82,7 +84,8 @@ export class ZooKeeperSession {
     }
 
     /** @throws {Error} when no server grants a session in time */
-    public static async open(options: SessionOptions): Promise<ZooKeeperSession> {
+    public static async open(given: SessionOptions): Promise<ZooKeeperSession> {
+        const options = { ...(await given.prepare?.()), ...given };
         const session = new ZooKeeperSession(options);
         void session.stayConnected();
         const { openTimeoutMs = 20_000, servers } = options;

@@ -7,9 +7,11 @@ import type { RescueContext } from "../../../cli/rescue/site";
 import { readStatus } from "../../../cli/status/readStatus";
 import { readRestarts } from "../../../cli/status/restarts";
 import { SAMPLE_SIZE, sweepHosts } from "../../../cli/sweep";
+import { TaskReader } from "../../../cli/tasks/siteTasks";
 import { readTaskList } from "../../../cli/tasks/taskList";
 import { makeAnswer } from "../../../cli/why/answer";
-import { addCheckFailures } from "../../../cli/why/sandboxes";
+import { explainScheduledJob } from "../../../cli/why/explain";
+import { addCheckFailures, findPodEnd } from "../../../cli/why/sandboxes";
 import { type SiteAccess, SiteServers } from "../../../cli/why/servers";
 import { explainChecks } from "../../../provider/resources/marathonChecks";
 import type { SitePlan } from "../../../site";
@@ -28,6 +30,8 @@ const id = "web.instance-0a1b2c3d-0000-0000-0000-000000000000._app.1";
 const tasks = [
     { task_id: { value: id }, framework_id: { value: "F" }, agent_id: { value: "S7" }, state: "TASK_RUNNING" },
 ];
+const podTask = (start: number): string => id.replace("web", "pod").replace("_app.1", `main.${start}`);
+const jobTask = "nightly_20260101000000abcde.0a1b2c3d-0000-0000-0000-000000000000";
 const log = `W0101 10:00:00.0 1 health_checker.cpp:1] HTTP health check for task '${id}' failed: status 500`;
 let plan: SitePlan;
 let servers: SiteServers;
@@ -54,7 +58,8 @@ beforeAll(async () => {
         loadBalancers: names.map((name) => spec(name, { kind: "loadBalancer", port })),
     } as unknown as SitePlan;
     const access = { plan, site: { ssh: {} }, passwords: new Map() } as unknown as SiteAccess;
-    servers = new SiteServers(access, { marathon: { urls: [await marathon.start()] }, metronome: undefined });
+    const urls = [await marathon.start()];
+    servers = new SiteServers(access, { marathon: { urls }, metronome: { urls } });
     const pid = `slave(1)@${address}:${String(port)}`;
     master.answers = {
         GET_VERSION: {},
@@ -77,7 +82,13 @@ beforeAll(async () => {
     marathon.answers = {
         "/v2/info": { frameworkId: "F" },
         "/v2/apps": { apps: [{ id: "/web" }, { id: "/w8" }] },
-        "/v2/pods": [],
+        "/v2/pods": [{ id: "/pod" }],
+        "/v2/pods/pod::status": { instances: [{ agentId: "S7", containers: [{ containerId: podTask(2) }] }] },
+        "/v1/jobs": [{ id: "nightly" }],
+        "/v1/jobs/nightly": {
+            id: "nightly",
+            history: { failedFinishedRuns: [{ finishedAt: "2026-01-01T00:00:00Z", tasks: [jobTask] }] },
+        },
         "/v2/apps/web": { app: { tasks: [{ id, slaveId: "S7", healthCheckResults: [{ alive: false }] }] } },
     };
 });
@@ -117,6 +128,86 @@ describe("the tasks of a host", () => {
 
     test("are not shown in place of an app with the same name", async () => {
         await expect(readTaskList(servers, { name: "w8" })).rejects.toThrow("can be app /w8, host w8");
+    });
+});
+
+describe("the tasks of an app, pod or job", () => {
+    const makeTask = (value: string, state: string): object => ({
+        ...tasks[0],
+        task_id: { value },
+        framework_id: { value: value === jobTask ? "M" : "F" },
+        state,
+        statuses: [{ timestamp: 1, message: "Command exited with status 7" }],
+    });
+    const failed = [podTask(1), jobTask];
+    const listIds = async (name: string, all = false): Promise<string[]> =>
+        (await readTaskList(servers, { name, all })).tasks.map((task) => task.id);
+    const hasReadAll = (): boolean => master.requests.some((call) => /^GET_(STATE|TASKS)$/.test(call));
+    let usual: typeof master.answers;
+
+    beforeEach(() => {
+        usual = master.answers;
+        const listed = failed.map((one) => ({ id: one, state: "TASK_FAILED", slave_id: "S7" }));
+        const { slaves } = usual["/slaves"] as { slaves: { id: string; pid: string }[] };
+        const agents = slaves.map(({ id: value, pid }) => ({ agent_info: { id: { value } }, pid }));
+        master.answers = {
+            ...usual,
+            "/tasks": { tasks: [...listed, { id, slave_id: "S7" }] },
+            GET_AGENTS: { get_agents: { agents } },
+            GET_FRAMEWORKS: { get_frameworks: {} },
+            GET_TASKS: { get_tasks: { tasks } },
+        };
+        const lists = {
+            launched_tasks: [...tasks, makeTask(podTask(2), "TASK_RUNNING")],
+            completed_tasks: failed.map((one) => makeTask(one, "TASK_FAILED")),
+        };
+        agent.answers = { GET_STATE: { get_state: { get_tasks: lists } } };
+    });
+    afterEach(() => void (master.answers = usual));
+
+    test.each([
+        ["/web", [id]],
+        ["pod", [podTask(2), podTask(1)]],
+        ["nightly", [jobTask]],
+        [id, [id]],
+    ])("come from the agents for %s", async (name, expected) => {
+        expect([await listIds(name), hasReadAll()]).toEqual([expected, false]);
+    });
+
+    test("come from the master if an agent lacks an active one", async () => {
+        agent.answers = {
+            GET_STATE: { get_state: { get_tasks: { completed_tasks: [makeTask(`${id}0`, "TASK_FAILED")] } } },
+        };
+        expect([await listIds("/web"), hasReadAll()]).toEqual([[id], true]);
+    });
+
+    test("come from the master with --all", async () => {
+        expect([await listIds("/web", true), hasReadAll()]).toEqual([[id], true]);
+    });
+
+    test("are followed on their agents", async () => {
+        const found = await new TaskReader(servers).readTasksWith([], { kind: "app", name: "/web" });
+        expect([found.tasks.some((task) => task.id === id), hasReadAll()]).toEqual([true, false]);
+    });
+
+    test("explain a failure", async () => {
+        expect(await findPodEnd(servers, "/pod", "1970-01-01")).toMatchObject({ taskId: podTask(1), host: "w7" });
+        const { reasons } = await explainScheduledJob(servers, "nightly", { mesos: undefined, nowMs: 0 });
+        expect([JSON.stringify(reasons), hasReadAll()]).toEqual([expect.stringContaining("status 7"), false]);
+    });
+
+    test("hold a drain as their agent lists them, but only the master can say that there are none", async () => {
+        const listHeld = async (): Promise<string[]> => (await servers.masters.listTasks("S7")).map((task) => task.id);
+        const setUsed = (used: object[]): void => {
+            master.answers = { ...master.answers, "/slaves": { slaves: [{ id: "S7", used_resources_full: used }] } };
+        };
+        await servers.masters.listAgents();
+        expect([await listHeld(), hasReadAll()]).toEqual([[id, podTask(2)], false]);
+        agent.answers = { GET_STATE: { get_state: {} } };
+        setUsed([]);
+        expect([await listHeld(), hasReadAll()]).toEqual([[], false]);
+        setUsed([{ name: "cpus" }]);
+        expect([await listHeld(), hasReadAll()]).toEqual([[id], true]);
     });
 });
 

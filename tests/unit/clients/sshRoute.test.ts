@@ -20,6 +20,7 @@ import { listWays, prepareWays } from "../../../clients/ssh/route";
 import { openSsh } from "../../../clients/ssh/ssh";
 import { Tunnel } from "../../../clients/ssh/tunnel";
 import { fetchCertificateValidity } from "../../../clients/x509/validity";
+import { sessionOptionsVia } from "../../../clients/zookeeper/client";
 import { Authority } from "../../fakes/authority";
 import { hasSshd, type Sshd, startSshd } from "../../support/sshd";
 
@@ -341,6 +342,15 @@ withSshd("thousands of hosts", () => {
         waiting.destroy();
         expect(await ask()).toContain("200 OK");
         expect([gate.countConnections(), countProcesses()]).toEqual([1, before]);
+    });
+
+    test("do not wait for ssh -G when a ZooKeeper session is prepared", async () => {
+        appendFileSync(configFile, "Host zk.invalid\nProxyJump gate\n");
+        const events: string[] = [];
+        setImmediate(() => events.push("other work"));
+        const limits = await sessionOptionsVia(["zk.invalid:2181"], {}).prepare?.();
+        expect(events).toEqual(["other work"]);
+        expect(limits?.greetingMs).toBeGreaterThan(15_000);
     });
 
     test("get their ways from a few calls of ssh, with every exception in its configuration", async () => {
