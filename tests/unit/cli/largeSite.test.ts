@@ -13,6 +13,7 @@ import { makeAnswer } from "../../../cli/why/answer";
 import { explainScheduledJob } from "../../../cli/why/explain";
 import { addCheckFailures, findPodEnd } from "../../../cli/why/sandboxes";
 import { type SiteAccess, SiteServers } from "../../../cli/why/servers";
+import { probeClient } from "../../../clients/probe";
 import { explainChecks } from "../../../provider/resources/marathonChecks";
 import type { SitePlan } from "../../../site";
 import { AnsweringServer } from "../../fakes/answers";
@@ -95,17 +96,24 @@ beforeAll(async () => {
 beforeEach(() => {
     master.requests.length = 0;
     agent.answers = {
-        "/healthy": {},
         GET_STATE: { get_state: { get_tasks: { launched_tasks: tasks } } },
         READ_FILE: { read_file: { size: log.length, data: Buffer.from(log).toString("base64") } },
     };
 });
 afterAll(() => Promise.all([master, agent, marathon].map((server) => server.stop())));
 
-test("the status finds every healthy host at the first reading", async () => {
+test("the status asks every host, a limited number at a time", async () => {
+    const probes = { running: 0, peak: 0 };
+    jest.spyOn(probeClient, "isHealthy").mockImplementation(async () => {
+        probes.peak = Math.max(probes.peak, ++probes.running);
+        await new Promise(setImmediate);
+        probes.running--;
+        return true;
+    });
     const { problems, zones } = await readStatus({ stack: "big", plan, urls: [] });
     const states = zones.flatMap(({ hosts }) => hosts).flatMap(({ services }) => services.map(({ state }) => state));
     expect([problems, states.length, new Set(states)]).toEqual([[], 2001, new Set(["leader", "active", "serving"])]);
+    expect(probes.peak).toBe(192);
 });
 
 test("restarts are counted among the latest tasks", async () => {
