@@ -94,7 +94,9 @@ export async function takeTurns(rounds, sides, by = "cpu") {
     for (let i = 1; i <= rounds; i++) {
         for (const [name, run] of Object.entries(sides)) {
             const measured = { ...(await run()), output: undefined };
-            note(`round ${i} of ${rounds}, ${name}: ${measured.cpu} CPU s, ${measured.wall} s, ${measured.peakMiB} MiB`);
+            note(
+                `round ${i} of ${rounds}, ${name}: ${measured.cpu} CPU s, ${measured.wall} s, ${measured.peakMiB} MiB`,
+            );
             if (measured[by] < (result[name]?.[by] ?? Infinity)) result[name] = measured;
         }
     }
