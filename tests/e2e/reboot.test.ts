@@ -117,7 +117,11 @@ test("a run with other names does not resume an unfinished one", async () => {
     await on(SECOND, "touch /var/tmp/broken");
     expect(await reboot("build", ...command)).toMatchObject({ code: 1 });
     expect((await reboot("build", ...command)).text).toMatch(/done before, at \d{4}-/);
-    expect((await reboot("build", "--afresh", ...command)).results[FIRST]).toBe("no reboot needed");
+    // The host that may still be drained goes first, and fails again.
+    expect((await reboot("build", "--afresh", ...command)).results).toEqual({
+        [FIRST]: "not begun",
+        [SECOND]: "failed",
+    });
     expect((await reboot(FIRST, ...command)).results[FIRST]).toBe("no reboot needed");
     await on(SECOND, "rm /var/tmp/broken");
     expect(await reboot("build", ...command)).toMatchObject({ code: 0 });
