@@ -53,7 +53,12 @@ test("a resumed run repeats only what has not passed, and skipped tests are name
     writeFileSync(config, JSON.stringify({ rootDir: projectDir, roots: [folder], transform: {}, reporters: [] }));
     writeFileSync(join(folder, "good.test.js"), 'test("runs", () => {}); test.skip("needs a tool", () => {});');
     writeFileSync(join(folder, "bad.test.js"), 'test("fails", () => expect(1).toBe(2));');
-    const tiers = { long: { what: "two suites", parts: [jestSuites({ config, args: ["--runInBand"] })] } };
+    const tiers = {
+        long: {
+            what: "two suites",
+            parts: [jestSuites({ config, args: ["--runInBand", `--cacheDirectory=${config}.cache`] })],
+        },
+    };
     const run = async (code) => describeResults(await runTiers(tiers, { resume: true, code }), {}).join("\n");
     assert.match(await run("one"), /skipped tests:\n.*good.test.js: needs a tool\nfailed:\n.*bad.test.js/);
     assert.match(await run("one"), /^failed:\n.*bad.test.js/);
