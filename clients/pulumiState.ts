@@ -10,6 +10,16 @@ export interface RecordedResource {
     readonly parent?: string;
     /** `URN::ID`. */
     readonly provider?: string;
+    /** URNs. */
+    readonly dependencies?: readonly string[];
+    /** The same by input. */
+    readonly propertyDependencies?: Readonly<Record<string, readonly string[] | null>>;
+    /** It is not a component. */
+    readonly custom?: boolean;
+    /** The program only reads it. */
+    readonly external?: boolean;
+    /** From the option `import`. */
+    readonly importID?: string;
     /** It was deleted for a replacement that has not been created. */
     readonly pendingReplacement?: boolean;
     readonly protect?: boolean;

@@ -5,13 +5,15 @@ import type { MarathonServerInput, MastersInput, ServerArgs, ServerInput } from 
 import type { SitePlan } from "../site";
 import { operatorPrincipal } from "../site/plan/principals";
 import type { SiteDeclaration } from "../site/schema";
-import type { AgentPool } from "./mesos/agentPool";
 import type { IMesosMasters } from "./mesos/masters";
+import type { AgentPool } from "./releasedForms";
 import { countAsChild, withDependencies } from "./shared/outputs";
 import type { IScheduler } from "./shared/schedulerService";
 import { applyScope, createScope, enterScope, inheritScope, type Scope } from "./shared/scope";
 import type { SiteContext } from "./shared/serviceHost";
 import { type SecretInputs, SiteInputs, type WithInputs } from "./site/inputs";
+import type { Origins } from "./site/inspector";
+import { requireBeforeEnd } from "./site/programEnd";
 import { createProgramSite, keepMessage, type ProgramSite, recordSite, SiteOutputs } from "./site/programSite";
 import type { Site } from "./site/site";
 import { wholeLayout } from "./site/wholeLayout";
@@ -107,13 +109,17 @@ export class MesosSite extends pulumi.ComponentResource {
         const scope = createScope(name, opts);
         enterScope(this, scope);
         const layout = wholeLayout(this, name === undefined ? this.optionsBeside(scope, opts) : { parent: this });
-        const inputs = new SiteInputs(args.site, args.givenSecrets);
-        const origin = name === undefined ? undefined : `MesosSite "${name}"`;
-        const create = (): ProgramSite<AgentPool> => createProgramSite(inputs, scope, layout, () => origin);
+        const inputs = new SiteInputs(name, args.site, args.givenSecrets);
+        const origins: Origins = name === undefined ? {} : { "": `MesosSite "${name}"` };
+        const create = (): ProgramSite<AgentPool> => createProgramSite(inputs, scope, layout, origins);
         const created = inputs.isPending ? undefined : create();
         this.#site = created?.site;
         this.#created =
-            created === undefined ? inputs.resolve().then(create).catch(keepMessage) : Promise.resolve(created);
+            created === undefined
+                ? requireBeforeEnd(name ?? "site", inputs.resolve())
+                      .then(create)
+                      .catch(keepMessage)
+                : Promise.resolve(created);
         const outputs = new SiteOutputs(this.#created);
         this.#outputs = outputs;
         this.cluster = outputs.read((site) => site.cluster);

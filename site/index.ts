@@ -54,7 +54,7 @@ export function planSiteWork(
     site: SiteConfig,
     plan: SitePlan,
     root: string,
-    values: Pick<WorkSources, "config" | "numberText" | "hasSecret">,
+    values: Pick<WorkSources, "config" | "numberText" | "hasSecret" | "definitions">,
     state?: StackState,
 ): { readonly work: WorkPlan; readonly setup: readonly HostSetupPlan[] } | { readonly issues: readonly Issue[] } {
     const apps = readFolders(root, site.apps, "apps");

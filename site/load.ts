@@ -57,6 +57,8 @@ export interface LoadedStack {
     /** The texts of the files from which hosts were read, by path. */
     readonly hostFiles: ReadonlyMap<string, string>;
     readonly values: StackValues;
+    /** All of `config`, with the defaults of Pulumi.yaml. Secrets are encrypted. */
+    readonly settings: JsonObject;
     /**
      * Adds file and line to the issues of the site.
      * @param file the stack file, as messages name it
@@ -79,7 +81,7 @@ export interface StackValues {
     hasSecret(name: string): boolean;
 }
 
-function hasSecure(value: Json): boolean {
+export function hasSecure(value: Json): boolean {
     if (Array.isArray(value)) return value.some(hasSecure);
     return isObject(value) && (typeof value["secure"] === "string" || Object.values(value).some(hasSecure));
 }
@@ -180,13 +182,15 @@ export function parseStack(
         reader.faults.length > 0 ? reader.faults.map(toIssue) : checkKeys(reader, config, project, keyOfSite);
     const merged = mergeHostFiles(issues.length > 0 ? undefined : config[keyOfSite], root);
     const size = checkConfigSize(config);
+    const settings = addDefaults(project, config, defaults);
     return {
         config: expandHome(merged.config, home),
         issues: [...issues, ...merged.issues],
         warnings: [...listWarnings(reader, keyOfSite), ...merged.warnings, ...(size === undefined ? [] : [size.issue])],
         sizeError: size?.isFatal === true ? size.issue : undefined,
         hostFiles: merged.texts,
-        values: readValues(project, addDefaults(project, config, defaults), reader.respellings),
+        settings,
+        values: readValues(project, settings, reader.respellings),
         locate: (found, file) =>
             locateIssues(
                 merged.locate(found).map((issue) => explainTime(issue, reader.respellings)),

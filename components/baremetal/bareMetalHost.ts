@@ -1,5 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { SiteDeclaration } from "../../site/schema";
+import { type ComponentSite, draftOf } from "../componentSite";
 import { type DeclaredHost, hostFields } from "../shared/host";
 import type { WithInputs } from "../site/inputs";
 
@@ -7,6 +8,8 @@ type Entry = Extract<NonNullable<SiteDeclaration["hosts"]>[string], { kind: "bar
 
 /** The fields of an entry under [`hosts`](../../docs/reference.md#hosts). */
 export interface BareMetalHostArgs extends WithInputs<Omit<Entry, "kind" | "protect">> {
+    /** Needed only if no component has the host, e.g. when `workloads` names it. */
+    readonly site?: ComponentSite;
     /** The host that it is reached through. @default - as `ssh` says */
     readonly bastion?: DeclaredHost;
 }
@@ -34,7 +37,8 @@ export class BareMetalHost implements DeclaredHost {
         { dependsOn = [], protect }: BareMetalHostOptions = {},
     ) {
         this.dependsOn = dependsOn;
-        const fields = { ...hostFields("bareMetal", args ?? {}), protect };
+        const fields = { ...hostFields("bareMetal", args ?? {}), site: undefined, protect };
         this.declaration = { title: `BareMetalHost "${name}"`, fields, bastion: args?.bastion };
+        if (args?.site !== undefined) draftOf(args.site).addHost(this);
     }
 }

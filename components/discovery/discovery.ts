@@ -1,18 +1,28 @@
 import type * as pulumi from "@pulumi/pulumi";
-import { ServiceGroup, type ServiceGroupArgs } from "../shared/serviceGroup";
+import type { SiteDeclaration } from "../../site/schema";
+import { type PartArgs, SitePart } from "../site/part";
 
-export type DiscoveryArgs = Required<ServiceGroupArgs>;
+/** The fields of the section [`loadBalancer`](../../docs/reference.md#loadbalancer). */
+export type LoadBalancerSettings = PartArgs<SiteDeclaration["loadBalancer"]>;
 
 /** HAProxy, configured from the labels of Marathon apps. */
-export class LoadBalancer extends ServiceGroup {
-    public constructor(name: string, args: DiscoveryArgs, opts?: pulumi.ComponentResourceOptions) {
-        super("discovery:LoadBalancer", name, args, opts);
+export class LoadBalancer extends SitePart {
+    public constructor(name: string, args: LoadBalancerSettings, opts?: pulumi.ComponentResourceOptions) {
+        super(
+            { type: "discovery:LoadBalancer", path: ["loadBalancer"], place: (hosts) => ({ hosts }) },
+            name,
+            args,
+            opts,
+        );
     }
 }
 
+/** The fields of the section [`discovery`](../../docs/reference.md#discovery). */
+export type DiscoverySettings = PartArgs<SiteDeclaration["discovery"]>;
+
 /** Name servers that resolve apps and the leading master. */
-export class Discovery extends ServiceGroup {
-    public constructor(name: string, args: DiscoveryArgs, opts?: pulumi.ComponentResourceOptions) {
-        super("discovery:Discovery", name, args, opts);
+export class Discovery extends SitePart {
+    public constructor(name: string, args: DiscoverySettings, opts?: pulumi.ComponentResourceOptions) {
+        super({ type: "discovery:Discovery", path: ["discovery"], place: (hosts) => ({ hosts }) }, name, args, opts);
     }
 }

@@ -1,28 +1,24 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { MarathonServerInput } from "../../provider/sdk";
 import type { SiteDeclaration } from "../../site/schema";
-import type { SchedulerServiceArgs } from "../shared/schedulerService";
-import type { WithInputs } from "../site/inputs";
-import { type SchedulerDeclaration, SchedulerPart } from "../site/schedulerPart";
+import { type PartArgs, SitePart } from "../site/part";
 
 /** The fields of the section [`marathon`](../../docs/reference.md#marathon). */
-export interface MarathonDeclaration
-    extends
-        WithInputs<Omit<NonNullable<SiteDeclaration["marathon"]>, "members" | "groups" | "timeoutSec" | "onFailure">>,
-        SchedulerDeclaration {}
+export type MarathonSettings = PartArgs<SiteDeclaration["marathon"]>;
 
-/** Marathon on the site's hosts. Its tasks keep running when it restarts. */
-export class MarathonService extends SchedulerPart {
-    public constructor(
-        name: string,
-        args: MarathonDeclaration | SchedulerServiceArgs,
-        opts?: pulumi.ComponentResourceOptions,
-    ) {
-        super("marathon", "MarathonService", name, args, opts);
+/** Marathon on the site's hosts, whose principal must be in the site's `frameworks`. Its tasks keep running when it restarts. */
+export class MarathonService extends SitePart {
+    public constructor(name: string, args: MarathonSettings, opts?: pulumi.ComponentResourceOptions) {
+        super(
+            { type: "marathon:MarathonService", path: ["marathon"], place: (members) => ({ members }) },
+            name,
+            args,
+            opts,
+        );
     }
 
     /** The argument `server` of apps, pods and groups, which then wait for Marathon. */
     public get server(): MarathonServerInput {
-        return this.outputs.marathon();
+        return this.draft.outputs.marathon();
     }
 }

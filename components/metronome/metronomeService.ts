@@ -1,26 +1,24 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { ServerInput } from "../../provider/sdk";
 import type { SiteDeclaration } from "../../site/schema";
-import type { SchedulerServiceArgs } from "../shared/schedulerService";
-import type { WithInputs } from "../site/inputs";
-import { type SchedulerDeclaration, SchedulerPart } from "../site/schedulerPart";
+import { type PartArgs, SitePart } from "../site/part";
 
 /** The fields of the section [`metronome`](../../docs/reference.md#metronome). */
-export interface MetronomeDeclaration
-    extends WithInputs<Omit<NonNullable<SiteDeclaration["metronome"]>, "members">>, SchedulerDeclaration {}
+export type MetronomeSettings = PartArgs<SiteDeclaration["metronome"]>;
 
-/** Metronome on the site's hosts. Running jobs continue when it restarts. */
-export class MetronomeService extends SchedulerPart {
-    public constructor(
-        name: string,
-        args: MetronomeDeclaration | SchedulerServiceArgs,
-        opts?: pulumi.ComponentResourceOptions,
-    ) {
-        super("metronome", "MetronomeService", name, args, opts);
+/** Metronome on the site's hosts, whose principal must be in the site's `frameworks`. Running jobs continue when it restarts. */
+export class MetronomeService extends SitePart {
+    public constructor(name: string, args: MetronomeSettings, opts?: pulumi.ComponentResourceOptions) {
+        super(
+            { type: "metronome:MetronomeService", path: ["metronome"], place: (members) => ({ members }) },
+            name,
+            args,
+            opts,
+        );
     }
 
     /** The argument `server` of jobs and schedules, which then wait for Metronome. */
     public get server(): ServerInput {
-        return this.outputs.server("metronome");
+        return this.draft.outputs.server("metronome");
     }
 }

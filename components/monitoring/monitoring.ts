@@ -1,23 +1,13 @@
-import * as pulumi from "@pulumi/pulumi";
-import type { SitePlan } from "../../site/plan/types";
-import { createHostConfig, type SiteContext } from "../shared/serviceHost";
+import type * as pulumi from "@pulumi/pulumi";
+import type { SiteDeclaration } from "../../site/schema";
+import { type PartArgs, SitePart } from "../site/part";
 
-export interface MonitoringArgs extends NonNullable<SitePlan["monitoring"]> {
-    readonly site: SiteContext;
-    /** Services that must accept the credential of Prometheus before it starts. */
-    readonly after: readonly pulumi.Resource[];
-}
+/** The fields of the section [`monitoring`](../../docs/reference.md#monitoring). */
+export type MonitoringSettings = PartArgs<SiteDeclaration["monitoring"]>;
 
-/** Prometheus with the site's alert rules, and the node exporter on every host. */
-export class Monitoring extends pulumi.ComponentResource {
-    public constructor(
-        name: string,
-        { monitors, nodes, site, after }: MonitoringArgs,
-        opts?: pulumi.ComponentResourceOptions,
-    ) {
-        super("pulumi-mesos:monitoring:Monitoring", name, {}, opts);
-        for (const node of nodes) createHostConfig(node, site, { parent: this, dependsOn: [] });
-        for (const monitor of monitors) createHostConfig(monitor, site, { parent: this, dependsOn: after });
-        this.registerOutputs({});
+/** Prometheus with the site's alert rules on `hosts`, and the node exporter on every host of the site. */
+export class Monitoring extends SitePart {
+    public constructor(name: string, args: MonitoringSettings, opts?: pulumi.ComponentResourceOptions) {
+        super({ type: "monitoring:Monitoring", path: ["monitoring"], place: (hosts) => ({ hosts }) }, name, args, opts);
     }
 }

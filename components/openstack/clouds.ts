@@ -4,6 +4,7 @@ import { isLossConfirmed } from "../../provider/resources/resource";
 import { type CheckCloudArgs, type CheckCloudResult, checkCloud, cloudRef } from "../../provider/sdk";
 import type { RecordedMachine } from "../../site/deployed/machines";
 import type { InstancePlan, OpenStackPlan, ProjectPlan } from "../../site/plan/types";
+import { hasPlaceholder } from "../../site/unknownValues";
 import { siteMark } from "./hooks";
 import { networkName } from "./siteNetwork";
 
@@ -77,6 +78,7 @@ function requiredMachine(
 ): CheckCloudArgs["machines"][number] {
     const { host, flavor, bootVolume, dataVolume, extraNetworks, floatingIpPool } = instance;
     const machine = machines.get(host);
+    const image = imageIds.get(instance.image);
     return {
         name: host,
         recorded: machine && {
@@ -85,7 +87,7 @@ function requiredMachine(
             isOutdated: machine.change !== undefined,
         },
         maxUnavailable: budgets.get(host),
-        image: imageIds.get(instance.image),
+        image: hasPlaceholder(image ?? "") ? undefined : image,
         flavor,
         bootVolumeGiB: bootVolume?.sizeGiB,
         dataVolumeGiB: dataVolume?.sizeGiB,

@@ -18,8 +18,9 @@ export interface CloudHooks {
 
 /** Hooks that remove what an interrupted run has left, and log Nova's reason for a failed server. */
 export function createCloudHooks(project: string, cloud: CloudRef, cluster: string): CloudHooks {
-    // A preview creates nothing, and hooks need a server in the program.
-    if (pulumi.runtime.isDryRun()) return { instance: {}, port: {}, attachment: {} };
+    // A preview creates nothing, and hooks need a server in the program. The SDK's mocks claim to support hooks, but do not.
+    if (pulumi.runtime.isDryRun() || !("registerErrorHook" in (pulumi.runtime.getMonitor() ?? {})))
+        return { instance: {}, port: {}, attachment: {} };
     const clearBefore = (kind: LeftoverKind): pulumi.ResourceHook[] => [
         new pulumi.ResourceHook(`clear-${kind}-${project}`, ({ newInputs }) =>
             removeLeftovers(kind, (newInputs ?? {}) as CreationInputs, cloud, cluster),

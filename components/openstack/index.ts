@@ -8,6 +8,7 @@ import { resolveOutput, waitWithoutDependency } from "../shared/outputs";
 import { Turns } from "../shared/turns";
 import type { VolumeCheck } from "../shared/volumeGuard";
 import { checkClouds, type CloudState } from "./clouds";
+import type { ProgramCloud } from "./programCloud";
 import { Project } from "./project";
 import { listParticipants } from "./replacements";
 import { warnOfRecordedLists } from "./serverGroup";
@@ -36,6 +37,8 @@ export interface VirtualMachinesOptions {
     readonly checkVolumes?: VolumeCheck;
     /** Of the projects. */
     readonly options: pulumi.ComponentResourceOptions;
+    /** @default - the site creates all providers and ports */
+    readonly given?: Pick<ProgramCloud, "providers" | "ports">;
     /** Parent of a host's resources. @default - its project */
     readonly parentOf?: (host: string) => pulumi.Resource | undefined;
 }
@@ -43,7 +46,7 @@ export interface VirtualMachinesOptions {
 /** Registers all virtual machines of a site, each in its project. */
 export function createVirtualMachines(
     plan: OpenStackPlan,
-    { confirmed, agents, marathonBastion, recorded, checkVolumes, options, parentOf }: VirtualMachinesOptions,
+    { confirmed, agents, marathonBastion, recorded, checkVolumes, options, given, parentOf }: VirtualMachinesOptions,
 ): VirtualMachines {
     if (plan.serverGroups.length > 0) warnOfRecordedLists();
     const machines = readMachines(recorded, plan);
@@ -60,7 +63,10 @@ export function createVirtualMachines(
     );
     const projectOptions = pulumi.mergeOptions(options, { dependsOn: waitWithoutDependency(gate) });
     const projects = new Map(
-        plan.projects.map((project) => [project.name, new Project(project, plan, projectOptions)]),
+        plan.projects.map((project) => [
+            project.name,
+            new Project(project, plan, projectOptions, given?.providers.get(project.name)),
+        ]),
     );
     const images = findImages(plan, projects);
     const networks = createNetworks(plan, projects);
@@ -83,6 +89,7 @@ export function createVirtualMachines(
             hooks: project.hooks,
             cloud: project.cloud,
             networks,
+            port: given?.ports.get(host),
             image: getPlanned(images, instance.image),
             extraGroups: plan.extraGroups,
             turn: Promise.all([accepted, turns.waitForTurn(host)]).then(([state]) => ({

@@ -1,10 +1,14 @@
-import { setImmediate } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import type { SiteDeclaration } from "../../site/schema";
+import { type ComponentSite, draftOf } from "../componentSite";
 import { type DeclaredHost, hostFields } from "../shared/host";
+import { withDependencies } from "../shared/outputs";
 import { inheritScope } from "../shared/scope";
-import { LATE_FIX } from "../site/draft";
 import type { WithInputs } from "../site/inputs";
+import { waitForProgramEnd } from "../site/programEnd";
+import type { ProgramSite } from "../site/programSite";
+import { HOST_TYPE } from "./programCloud";
+import type { VirtualMachine } from "./virtualMachine";
 
 type Entry = Extract<NonNullable<SiteDeclaration["hosts"]>[string], { kind: "openstack" }>;
 
@@ -12,9 +16,13 @@ type Entry = Extract<NonNullable<SiteDeclaration["hosts"]>[string], { kind: "ope
 export type OpenStackDeclaration = WithInputs<NonNullable<SiteDeclaration["openstack"]>>;
 
 /** The fields of an entry under [`hosts`](../../docs/reference.md#hosts). */
-export interface OpenStackHostArgs extends WithInputs<Omit<Entry, "kind" | "protect">> {
-    /** The same for all hosts of a site. */
-    readonly openstack: OpenStackDeclaration;
+export interface OpenStackHostArgs extends WithInputs<Omit<Entry, "kind" | "protect" | "address">> {
+    /** With it, the host's project uses the OpenStack provider of the options, if they have one. */
+    readonly site?: ComponentSite;
+    /** @default - OpenStack assigns one; the host then needs a provider, and a network with an `id` */
+    readonly address?: pulumi.Input<string>;
+    /** For a host without `site`: the same for all hosts of a site. */
+    readonly openstack?: OpenStackDeclaration;
     /** The host that it is reached through. @default - as `ssh` says */
     readonly bastion?: DeclaredHost;
 }
@@ -30,17 +38,20 @@ export class OpenStackHost extends pulumi.ComponentResource implements DeclaredH
 
     public constructor(
         public readonly name: string,
-        { openstack, ...args }: OpenStackHostArgs,
+        { site, openstack, ...args }: OpenStackHostArgs,
         opts: pulumi.ComponentResourceOptions = {},
     ) {
-        super(
-            "pulumi-mesos:openstack:OpenStackHost",
-            name,
-            {},
-            pulumi.mergeOptions(opts, { transformations: [inheritScope] }),
-        );
+        super(HOST_TYPE, name, {}, pulumi.mergeOptions(opts, { transformations: [inheritScope] }));
         const fields = { ...hostFields("openstack", args), protect: opts.protect };
-        this.#declaration = { title: `OpenStackHost "${name}"`, fields, openstack, bastion: args.bastion };
+        // Released versions, which have no `site`, ignored providers. A change of provider may replace a machine.
+        const provider = site && this.getProvider("openstack:compute/instance:Instance");
+        this.#declaration = { title: `OpenStackHost "${name}"`, fields, openstack, bastion: args.bastion, provider };
+        if (site === undefined) return;
+        const draft = draftOf(site);
+        draft.addHost(this);
+        this.registerOutputs(
+            draft.outputs.describe(() => ({ assignedAddress: this.read((machine) => machine.assignedAddress) })),
+        );
     }
 
     public get declaration(): DeclaredHost["declaration"] {
@@ -60,12 +71,51 @@ export class OpenStackHost extends pulumi.ComponentResource implements DeclaredH
         this.#created = created;
     }
 
+    /** Nova's id, when the machine has booted. */
+    public get instanceId(): pulumi.Output<string> {
+        return this.read(({ instanceId, dependsOn }) => withDependencies(instanceId, dependsOn));
+    }
+
+    /** Neutron's id of the port, which outlives a replacement of the instance. */
+    public get portId(): pulumi.Output<string> {
+        return this.read(({ port }) => port.id);
+    }
+
+    /** The address in its network. */
+    public get address(): pulumi.Output<string> {
+        return this.read(({ address }) => address);
+    }
+
+    /** Undefined if it has none. */
+    public get floatingIp(): pulumi.Output<string | undefined> {
+        return this.read(({ floatingIp }) => floatingIp?.address);
+    }
+
+    /** Cinder's id; undefined if it has no data volume. */
+    public get dataVolumeId(): pulumi.Output<string | undefined> {
+        return this.read(({ machine }) => machine.volume && pulumi.output(machine.volume).id);
+    }
+
+    private read<T>(select: (machine: VirtualMachine) => pulumi.Input<T>): pulumi.Output<T> {
+        const value = this.waitForSite().then(({ site, inputs }) =>
+            inputs.tie(select(site.context.hosts.get(this.name) as VirtualMachine)),
+        );
+        return pulumi.output(value) as pulumi.Output<T>;
+    }
+
+    private async waitForSite(): Promise<ProgramSite> {
+        // Its site may be declared right after it.
+        await Promise.resolve();
+        if (this.#created === undefined) await waitForProgramEnd();
+        if (this.#created !== undefined) return this.#created as Promise<ProgramSite>;
+        throw new pulumi.RunError(
+            `${this.declaration.title} belongs to no site\n  fix: pass a ComponentSite as \`site\``,
+        );
+    }
+
     protected override async initialize(): Promise<void> {
-        await setImmediate();
-        if (this.#created === undefined && !pulumi.log.hasErrors())
-            throw new pulumi.RunError(
-                `${this.declaration.title} is not among the hosts of any component\n  ${LATE_FIX}`,
-            );
-        await this.#created;
+        await this.waitForSite().catch((error: unknown) => {
+            if (!pulumi.log.hasErrors()) throw error;
+        });
     }
 }

@@ -31,25 +31,33 @@ export class Project extends pulumi.ComponentResource {
     /** By name. */
     private readonly keyPairs = new Map<string, openstack.compute.Keypair>();
 
+    /** The check of the project, where no provider waits for it. */
+    private readonly checks: pulumi.Resource[];
+
+    /** @param given the program's own provider */
     public constructor(
         private readonly plan: ProjectPlan,
         site: OpenStackPlan,
         opts: pulumi.ComponentResourceOptions,
+        given?: openstack.Provider,
     ) {
         super("pulumi-mesos:openstack:Project", scopedName(opts.parent, plan.name), {}, opts);
         this.cloud = cloudRef(plan);
         this.hooks = createCloudHooks(scopedName(this, plan.name), this.cloud, site.cluster);
-        const { projectId } = new CloudProject(
+        const identity = new CloudProject(
             scopedName(this, `project-${plan.name}`),
             { project: plan.name, cloud: this.cloud },
             { parent: this },
         );
-        this.provider = new openstack.Provider(
-            scopedName(this, `openstack-${plan.name}`),
-            // Without the id, the plugin would use the project of the variable OS_PROJECT_ID.
-            { ...providerArgs(plan), tenantId: projectId },
-            { parent: this, version: PLUGIN_VERSION },
-        );
+        this.checks = given === undefined ? [] : [identity];
+        this.provider =
+            given ??
+            new openstack.Provider(
+                scopedName(this, `openstack-${plan.name}`),
+                // Without the id, the plugin would use the project of the variable OS_PROJECT_ID.
+                { ...providerArgs(plan), tenantId: identity.projectId },
+                { parent: this, version: PLUGIN_VERSION },
+            );
         this.createKeyPairs(site);
         this.createServerGroups(site);
         this.createSecurityGroups(site);
@@ -58,7 +66,7 @@ export class Project extends pulumi.ComponentResource {
 
     /** Options for OpenStack resources in the project. */
     public childOptions(): pulumi.CustomResourceOptions {
-        return { parent: this, provider: this.provider };
+        return { parent: this, provider: this.provider, dependsOn: this.checks };
     }
 
     /** @throws {Error} if the plan does not list the group, which is a bug in the planner */

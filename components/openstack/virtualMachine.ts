@@ -33,6 +33,8 @@ export interface VirtualMachineArgs {
     readonly hooks: CloudHooks;
     /** By the stack file's names. */
     readonly networks: ReadonlyMap<string, SiteNetwork>;
+    /** A port without security groups, whose address the plan has. @default - it is created */
+    readonly port?: openstack.networking.Port;
     /** Id of the image. */
     readonly image: pulumi.Input<string>;
     /** Ids of existing security groups for every port. */
@@ -62,18 +64,30 @@ export class VirtualMachine implements IHost {
     /** Known before the machine has booted. */
     public readonly instanceId: pulumi.Output<string>;
     public readonly machine: NonNullable<IHost["machine"]>;
+    public readonly port: openstack.networking.Port;
+    public readonly address: string;
+    /** The same, if the port was given. */
+    public readonly assignedAddress: string | undefined;
+    public readonly floatingIp: openstack.networking.FloatingIp | undefined;
 
     public constructor(private readonly args: VirtualMachineArgs) {
         const { plan, parent, cloud, turn } = args;
         const { host, address, failureDomain } = plan;
         this.name = host;
-        const port = this.createPort(host, failureDomain.network, address, failureDomain.subnet);
+        this.address = address;
+        this.assignedAddress = args.port && address;
+        this.port = args.port ?? this.createPort(host, failureDomain.network, address, failureDomain.subnet);
+        const guards = args.port === undefined ? [] : [this.securePort()];
         // Its options depend on the cloud's answer, and cannot be promises.
-        const instance = pulumi.output(turn).apply((present) => this.createInstance(port, present).id);
+        const instance = pulumi.output(turn).apply((present) => this.createInstance(guards, present).id);
         this.instanceId = instance;
         const attachments = this.attachExtraNetworks(instance);
         const volume = this.createDataVolume(instance);
-        const connection = this.createConnection(port);
+        this.floatingIp = this.createFloatingIp();
+        const connection: ConnectionArgs =
+            this.floatingIp === undefined
+                ? connectionThrough(args.bastion, plan.connection)
+                : { ...plan.connection, jump: undefined, address: this.floatingIp.address };
         const machine = new Machine(
             this.resourceName(`${host}-machine`),
             { host, instance, cloud, connection },
@@ -98,6 +112,20 @@ export class VirtualMachine implements IHost {
         return scopedName(this.args.project, name);
     }
 
+    private get securityGroupIds(): pulumi.Input<string>[] {
+        const { plan, project, extraGroups } = this.args;
+        return [...plan.securityGroups.map((group) => project.securityGroup(group)), ...extraGroups];
+    }
+
+    private securePort(): pulumi.Resource {
+        return new openstack.networking.PortSecGroupAssociate(
+            this.resourceName(`${this.name}-port-groups`),
+            { portId: this.port.id, securityGroupIds: this.securityGroupIds, enforce: true },
+            // Its deletion takes all groups from the port.
+            { ...this.options, deleteBeforeReplace: true },
+        );
+    }
+
     /** @param name name in OpenStack, which the resource's name begins with */
     private createPort(
         name: string,
@@ -105,11 +133,11 @@ export class VirtualMachine implements IHost {
         address: string | undefined,
         subnet: string | undefined,
     ): openstack.networking.Port {
-        const { plan, project, extraGroups, cluster, hooks } = this.args;
+        const { cluster, hooks } = this.args;
         const network = this.findNetwork(networkName);
         // Without an id, Neutron uses the subnet that contains the address.
         const subnetId = subnet ?? network.subnet ?? "";
-        const securityGroupIds = [...plan.securityGroups.map((group) => project.securityGroup(group)), ...extraGroups];
+        const { securityGroupIds } = this;
         return new openstack.networking.Port(
             this.resourceName(`${name}-port`),
             {
@@ -126,7 +154,7 @@ export class VirtualMachine implements IHost {
     }
 
     private createInstance(
-        port: openstack.networking.Port,
+        dependsOn: pulumi.Resource[],
         { trigger, flavor }: PresentInstance,
     ): openstack.compute.Instance {
         const { plan, project, image, confirmed, cluster, hooks } = this.args;
@@ -140,7 +168,7 @@ export class VirtualMachine implements IHost {
                 ...this.bootSource(),
                 keyPair: project.keyPair(plan.keyPair),
                 availabilityZone: plan.failureDomain.zone,
-                networks: [{ port: port.id }],
+                networks: [{ port: this.port.id }],
                 schedulerHints: group && [{ group }],
                 userData: isRootLogin ? USER_DATA : undefined,
                 metadata: {
@@ -152,6 +180,7 @@ export class VirtualMachine implements IHost {
             },
             {
                 ...this.options,
+                dependsOn,
                 protect: protectIf(plan.protect),
                 // The new instance uses the port of the old one.
                 deleteBeforeReplace: true,
@@ -242,17 +271,15 @@ export class VirtualMachine implements IHost {
         return pulumi.all([volume.id, attachment.device]).apply(([id, device]) => ({ id, device, mount, filesystem }));
     }
 
-    /** Uses the floating IP address if the machine has one. */
-    private createConnection(port: openstack.networking.Port): ConnectionArgs {
-        const { plan, bastion } = this.args;
-        if (plan.floatingIpPool === undefined) return connectionThrough(bastion, plan.connection);
+    private createFloatingIp(): openstack.networking.FloatingIp | undefined {
+        const { plan } = this.args;
+        if (plan.floatingIpPool === undefined) return undefined;
         const { routerInterfaces } = this.findNetwork(plan.failureDomain.network);
-        const floatingIp = new openstack.networking.FloatingIp(
+        return new openstack.networking.FloatingIp(
             this.resourceName(`${plan.host}-floating-ip`),
-            { pool: plan.floatingIpPool, portId: port.id },
+            { pool: plan.floatingIpPool, portId: this.port.id },
             { ...this.options, dependsOn: [...routerInterfaces] },
         );
-        return { ...plan.connection, jump: undefined, address: floatingIp.address };
     }
 
     private findNetwork(name: string): SiteNetwork {

@@ -9,13 +9,13 @@ import {
     privateKeySecret,
 } from "../../site/plan/certificates";
 import type { CertificatesPlan } from "../../site/plan/types";
-import { readStackValue } from "./stackConfig";
+import { findSiteKey, readStackValue } from "./stackConfig";
 import { protectIf } from "./protection";
-import { scopedName } from "./scope";
+import { findScope, scopedName } from "./scope";
 
 /** The certificates that `adopt` has read from the hosts, by server. They decide which resources the program registers. */
-function readAdoptedCertificates(): AdoptedCertificates {
-    return JSON.parse(readStackValue(adoptedCertificatesKey) ?? "{}") as AdoptedCertificates;
+function readAdoptedCertificates(key: string): AdoptedCertificates {
+    return JSON.parse(readStackValue(key) ?? "{}") as AdoptedCertificates;
 }
 
 /** The site's own certificate authority, and the certificate of each server on each host. */
@@ -44,13 +44,15 @@ export class SiteCertificates extends pulumi.ComponentResource {
                 protect: protectIf(protect),
             },
         );
+        const site = findScope(this)?.name;
+        const adoptedKey = findSiteKey(site, adoptedCertificatesKey);
         // Of an authority that was lost with the state.
-        const former = readStackValue(formerAuthoritiesKey);
+        const former = readStackValue(findSiteKey(site, formerAuthoritiesKey));
         this.trusted = former === undefined ? authority.trusted : pulumi.interpolate`${authority.trusted}${former}`;
 
         const { certificate, key } = authority;
         const signingArgs = { organisation: authorityArgs.organisation, authority: { certificate, key } };
-        const adopted = readAdoptedCertificates();
+        const adopted = readAdoptedCertificates(adoptedKey);
         const values = new Map([[authoritiesValue, this.trusted]]);
         for (const { name: server, ...args } of plan.servers) {
             const existing = adopted[server];
@@ -62,7 +64,10 @@ export class SiteCertificates extends pulumi.ComponentResource {
             values.set(privateKeySecret(server), signed.key);
         }
         this.values = values;
-        warnOfAdoptedCertificates(plan.servers.filter(({ name: server }) => adopted[server] !== undefined).length);
+        warnOfAdoptedCertificates(
+            plan.servers.filter(({ name: server }) => adopted[server] !== undefined).length,
+            adoptedKey,
+        );
         this.registerOutputs({});
     }
 }
@@ -73,10 +78,10 @@ function warnOfPause(hosts: readonly string[]): void {
     );
 }
 
-function warnOfAdoptedCertificates(count: number): void {
+function warnOfAdoptedCertificates(count: number, key: string): void {
     if (count === 0) return;
     const subject = count === 1 ? "1 certificate is" : `${count} certificates are`;
     void pulumi.log.warn(
-        `${subject} signed by the authority that was lost with Pulumi's state, and cannot be renewed\n  fix: after this run, pulumi config rm ${adoptedCertificatesKey}, then pulumi up (docs/runbooks/secrets.md#adopted)`,
+        `${subject} signed by the authority that was lost with Pulumi's state, and cannot be renewed\n  fix: after this run, pulumi config rm ${key}, then pulumi up (docs/runbooks/secrets.md#adopted)`,
     );
 }

@@ -30,6 +30,8 @@ export interface DeclaredHost extends IHost {
         /** The site's section `openstack`. @default - it is a registered host */
         readonly openstack?: object;
         readonly bastion?: DeclaredHost;
+        /** Of its project in OpenStack. @default - the site creates one */
+        readonly provider?: pulumi.ProviderResource;
     };
     /** Parent of its machine. @default - it is a registered host */
     readonly component?: pulumi.Resource;

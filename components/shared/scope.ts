@@ -8,9 +8,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { RecordedResource } from "../../clients/pulumiState";
 import { nameOf } from "../../provider/urn";
 import { type Deployment, emptyDeployment } from "../../site/change/volumes/deployment";
-
-export const SEPARATOR = ":";
-export const SECRETS_TYPE = "pulumi-mesos:shared:SiteSecrets";
+import { listSiteNames, SEPARATOR } from "../../site/deployed/record";
 
 export interface Scope {
     /** @default - the site has no name, and its resources have no prefix */
@@ -76,8 +74,6 @@ export function selectResources(
         const names = [scope.name, ...scope.formerNames];
         return resources.filter((resource) => belongsTo(names, resource));
     }
-    const named = resources
-        .filter(({ type }) => type === SECRETS_TYPE)
-        .flatMap(({ urn }) => nameOf(urn).split(SEPARATOR).slice(0, -1));
+    const named = listSiteNames(resources);
     return named.length === 0 ? resources : resources.filter((resource) => !belongsTo(named, resource));
 }

@@ -1,9 +1,10 @@
 import * as pulumi from "@pulumi/pulumi";
 import { GeneratedSecret, type GeneratedSecretArgs } from "../../provider/sdk";
 import type { LeavingServer } from "../../site/deployed/leaving";
+import { SECRETS_TYPE } from "../../site/deployed/record";
 import { fillSecrets, secretsIn, valuesIn } from "../../site/plan/secrets";
 import type { ManagedFile, SecretPlan } from "../../site/plan/types";
-import { scopedName, SECRETS_TYPE } from "./scope";
+import { scopedName } from "./scope";
 
 /** Replaces the marks of secrets and other values in a text. Returns a plain string if there are none. */
 export function fillMarks(text: string, readValue: (name: string) => pulumi.Output<string>): pulumi.Input<string> {

@@ -10,19 +10,21 @@ export interface ServiceGroupArgs {
     readonly after?: readonly pulumi.Resource[];
 }
 
+export function createServices(
+    parent: pulumi.Resource,
+    { members, site, after = [] }: ServiceGroupArgs,
+): pulumi.Resource[] {
+    return members.map((member) => createHostConfig(member, site, { parent, dependsOn: after }));
+}
+
 /** A service on several hosts, with one resource for each. */
 export abstract class ServiceGroup extends pulumi.ComponentResource {
     /** Resources that must exist before a client connects. */
     public readonly ready: readonly pulumi.Resource[];
 
-    protected constructor(
-        type: string,
-        name: string,
-        { members, site, after = [] }: ServiceGroupArgs,
-        opts?: pulumi.ComponentResourceOptions,
-    ) {
+    protected constructor(type: string, name: string, args: ServiceGroupArgs, opts?: pulumi.ComponentResourceOptions) {
         super(`pulumi-mesos:${type}`, name, {}, opts);
-        this.ready = members.map((member) => createHostConfig(member, site, { parent: this, dependsOn: after }));
+        this.ready = createServices(this, args);
         this.registerOutputs({});
     }
 }

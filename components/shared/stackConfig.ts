@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { relative } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { findPulumiProject, stackFileOf } from "../../clients/pulumiProject";
+import { ownConfigKey } from "../../site/deployed/record";
 import { listConfigKeys, type LoadedStack, loadStack } from "../../site/load";
 
 const findKey = (name: string): string | undefined =>
@@ -13,6 +14,10 @@ export function readStackValue(name: string): string | undefined {
     const key = findKey(name);
     return key === undefined ? undefined : pulumi.runtime.getConfig(key);
 }
+
+/** The name under which the configuration has a value: as one of this site alone, or else as one of all sites. */
+export const findSiteKey = (site: string | undefined, name: string): string =>
+    findKey(ownConfigKey(site, name)) === undefined ? name : ownConfigKey(site, name);
 
 export interface StackSource {
     /** Relative to the project's folder. */

@@ -4,10 +4,11 @@ import { stableText } from "../../clients/definitions/compare";
 import type { RecordedResource } from "../../clients/pulumiState";
 import { nameOf } from "../../provider/urn";
 import type { SitePlan } from "../../site";
+import { SEPARATOR } from "../../site/deployed/record";
 import { listElasticPools } from "../../site/plan/elastic";
 import { listServices } from "../../site/plan/services";
 import { hasEngine, oncePerRun, readOwnResources } from "../shared/ownState";
-import { type Scope, selectResources, SEPARATOR } from "../shared/scope";
+import { type Scope, selectResources } from "../shared/scope";
 import type { Json } from "../../common/json";
 
 const declaredClusters = oncePerRun(() => new Set<string>());

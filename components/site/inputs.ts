@@ -1,7 +1,7 @@
 /**
  * Outputs in the declaration of a site.
  *
- * The planners work on plain values, so a site waits for its Outputs. An address that a preview cannot know gets a placeholder,
+ * The planners work on plain values, so a site waits for its Outputs. An address or id that a preview cannot know gets a placeholder,
  * and the site is planned with that. Each text that contains the value of an Output, real or not, is then tied to that Output
  * again: it depends on the Output's resources, and is unknown if the Output is.
  */
@@ -9,8 +9,12 @@ import * as pulumi from "@pulumi/pulumi";
 import { escapePattern } from "../../common/formats/pattern";
 import { type Issue, makeIssue } from "../../common/issue";
 import { formatPath } from "../../site/fieldPath";
+import { uuidPattern } from "../../site/schema/openstack";
+import { hidePlaceholders, placeholderAddress, placeholderId } from "../../site/unknownValues";
 import { resolveOutput } from "../shared/outputs";
-import { type GivenSecrets, stackSecrets } from "../shared/stackConfig";
+import { hasEngine } from "../shared/ownState";
+import { findSiteKey, type GivenSecrets, stackSecrets } from "../shared/stackConfig";
+import { findInspector, UNREAD_SECRET } from "./inspector";
 
 /** A declaration in which every free text may come from another resource. */
 export type WithInputs<T> = T extends string
@@ -27,20 +31,21 @@ export type SecretInputs = Readonly<Record<string, pulumi.Input<string>>>;
 
 type Path = readonly (string | number)[];
 
-/** Addresses in the network 240.0.0.0/4 are reserved (RFC 1112), so no host has one. */
-const PLACEHOLDER_PREFIX = "240.255.";
-
-/** A valid value with an address, by the name of the field, or of the list or map that it is in. */
-const placeholders: Readonly<Record<string, (address: string) => string>> = {
-    address: (address) => address,
-    addresses: (address) => address,
-    hostname: (address) => address,
-    proxyJump: (address) => address,
-    servers: (address) => `${address}:2181`,
-    urls: (address) => `http://${address}`,
-    endpoint: (address) => `https://${address}`,
-    key: (address) => `https://${address}/key`,
-    source: (address) => `https://${address}/file`,
+/** A valid value, by the name of the field, or of the list or map that it is in. */
+const placeholders: Readonly<Record<string, string>> = {
+    address: "ADDRESS",
+    addresses: "ADDRESS",
+    hostname: "ADDRESS",
+    proxyJump: "ADDRESS",
+    servers: "ADDRESS:2181",
+    urls: "http://ADDRESS",
+    endpoint: "https://ADDRESS",
+    key: "https://ADDRESS/key",
+    source: "https://ADDRESS/file",
+    id: "ID",
+    subnet: "ID",
+    groups: "ID",
+    external: "ID",
 };
 
 const isPlainObject = (value: unknown): value is Record<string, unknown> =>
@@ -70,6 +75,12 @@ function listPending(value: unknown): { readonly input: unknown; readonly path: 
     return found;
 }
 
+/** Mocks leave out the outputs of resources, and make up ids such as `net_id`. */
+function isMocked(value: unknown, format: string | undefined): boolean {
+    if (hasEngine() || format === undefined) return false;
+    return value === undefined || (format === "ID" && typeof value === "string" && !uuidPattern.test(value));
+}
+
 /** The values of a declaration's Outputs, and the way back to them. */
 export class SiteInputs {
     /** Inputs that cannot be used. */
@@ -77,11 +88,14 @@ export class SiteInputs {
     /** By the path of the field. */
     private readonly values = new Map<string, unknown>();
     private readonly outputsByText = new Map<string, pulumi.Output<unknown>[]>();
-    private readonly placeholderAddresses = new Map<unknown, string>();
+    /** The numbers of their placeholders. */
+    private readonly unknowns = new Map<unknown, number>();
     private readonly secretTexts = new Map<string, string | undefined>();
     private pattern: RegExp | undefined;
 
+    /** @param site its name, if it has one */
     public constructor(
+        public readonly site: string | undefined,
         private readonly written: unknown,
         private readonly givenSecrets: SecretInputs = {},
     ) {
@@ -113,28 +127,27 @@ export class SiteInputs {
             return;
         }
         const known = await resolveOutput(output.apply((value) => ({ value })));
-        if (known !== undefined) {
-            this.values.set(field, known.value);
-            mapLeaves(known.value, (leaf) => typeof leaf === "string" && this.addText(leaf, output));
-            return;
-        }
         const format = path
             .slice(-2)
             .flatMap((key) => (Object.hasOwn(placeholders, key) ? placeholders[key] : []) ?? [])
             .at(-1);
+        const value: unknown = known?.value ?? findInspector()?.recall(this.site, path);
+        if ((known !== undefined || value !== undefined) && !isMocked(value, format)) {
+            this.values.set(field, value);
+            mapLeaves(value, (leaf) => typeof leaf === "string" && this.addText(leaf, output));
+            return;
+        }
         if (format === undefined) {
             const allowed = `only these fields may be unknown: ${Object.keys(placeholders).join(", ")}`;
             const fix = "give the value itself, or create its resource first with up --target";
             this.issues.push(makeIssue("INPUT_UNKNOWN", field, "must be known in a preview", { allowed, fix }));
             return;
         }
-        const count = this.placeholderAddresses.size;
-        const address =
-            this.placeholderAddresses.get(input) ??
-            `${PLACEHOLDER_PREFIX}${Math.floor(count / 250)}.${(count % 250) + 1}`;
-        this.placeholderAddresses.set(input, address);
-        this.values.set(field, format(address));
-        this.addText(address, output);
+        const index = this.unknowns.get(input) ?? this.unknowns.size;
+        this.unknowns.set(input, index);
+        const placeholder = (format === "ID" ? placeholderId : placeholderAddress)(index);
+        this.values.set(field, format.replace(/ADDRESS|ID/, placeholder));
+        this.addText(placeholder, output);
     }
 
     private addText(text: string, output: pulumi.Output<unknown>): void {
@@ -155,9 +168,19 @@ export class SiteInputs {
         value: (name) =>
             Object.hasOwn(this.givenSecrets, name)
                 ? pulumi.secret(this.givenSecrets[name] ?? "")
-                : stackSecrets.value(name),
-        text: (name) => (Object.hasOwn(this.givenSecrets, name) ? this.secretTexts.get(name) : stackSecrets.text(name)),
+                : stackSecrets.value(findSiteKey(this.site, name)),
+        text: (name) => {
+            const text = Object.hasOwn(this.givenSecrets, name)
+                ? this.secretTexts.get(name)
+                : stackSecrets.text(findSiteKey(this.site, name));
+            return text?.includes(UNREAD_SECRET) === true ? undefined : text;
+        },
     };
+
+    /** The secrets that the program gives, as far as they are known. */
+    public get givenTexts(): Readonly<Record<string, string | undefined>> {
+        return Object.fromEntries(Object.keys(this.givenSecrets).map((name) => [name, this.secrets.text(name)]));
+    }
 
     /** @returns the value with an Output in place of each text that was planned from Outputs */
     public readonly tie = <T>(value: T): T =>
@@ -172,10 +195,7 @@ export class SiteInputs {
 
     /** A message must not show a placeholder. */
     public hidePlaceholders(issue: Issue): Issue {
-        if (this.placeholderAddresses.size === 0) return issue;
-        const pattern = new RegExp(`${escapePattern(PLACEHOLDER_PREFIX)}\\d+\\.\\d+`, "g");
-        return mapLeaves(issue, (leaf) =>
-            typeof leaf === "string" ? leaf.replace(pattern, "[unknown]") : leaf,
-        ) as Issue;
+        if (this.unknowns.size === 0) return issue;
+        return mapLeaves(issue, (leaf) => (typeof leaf === "string" ? hidePlaceholders(leaf) : leaf)) as Issue;
     }
 }

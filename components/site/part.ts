@@ -1,40 +1,51 @@
-/** What ZooKeeper, masters, pools and schedulers have in common as components. */
+/** What the components that join a site have in common. */
 import * as pulumi from "@pulumi/pulumi";
+import { type ComponentSite, draftOf } from "../componentSite";
+import type { DeclaredHost } from "../shared/host";
 import { waitWithoutDependency } from "../shared/outputs";
 import { inheritScope } from "../shared/scope";
-import type { Origin, SiteDraft } from "./draft";
+import type { PartPath, SiteDraft } from "./draft";
+import type { WithInputs } from "./inputs";
+import type { ProgramSite } from "./programSite";
 
-const drafts = new WeakMap<object, SiteDraft>();
+/** The fields of a section of the stack file, with hosts in place of their names. */
+export type PartArgs<Fields, Omitted extends string = never> = WithInputs<
+    Omit<NonNullable<Fields>, "hosts" | "members" | Omitted>
+> & {
+    readonly site: ComponentSite;
+    /** @default - none; `existing` names servers that others run */
+    readonly hosts?: readonly DeclaredHost[];
+};
 
-/**
- * The site that a component joins.
- *
- * @param part the component that it builds on
- * @param argument for the error, e.g. `masters`
- * @throws {pulumi.RunError} if that is not a component, or belongs to a `MesosSite`
- */
-export function draftOf(part: object | undefined, argument: string): SiteDraft {
-    const draft = part && drafts.get(part);
-    if (draft === undefined)
-        throw new pulumi.RunError(
-            `\`${argument}\` must be a component that this program has declared with \`hosts\` or \`existing\`\n  fix: declare one; to extend a MesosSite, add to its declaration`,
-        );
-    return draft;
+/** In place of the site, for a component whose caller registers its resources. */
+export const NO_SITE = {} as ComponentSite;
+
+interface PartKind {
+    /** Without the package, e.g. `mesos:AgentPool`. */
+    readonly type: string;
+    readonly path: PartPath;
+    /** The section's fields that name the hosts. */
+    readonly place: (hosts: string[]) => object;
+    /** The component's outputs in the state. @default - none */
+    readonly record?: (site: ProgramSite, draft: SiteDraft) => pulumi.Inputs | Promise<pulumi.Inputs>;
 }
 
-/** A component that the program declares, or that a site creates from its plan. */
+const sites = new WeakMap<object, ComponentSite>();
+
+export const findSite = (part: object): ComponentSite | undefined => sites.get(part);
+
 export abstract class SitePart extends pulumi.ComponentResource {
     readonly #title: string;
 
-    /** @param draft undefined for a part that is planned already */
     protected constructor(
-        type: string,
+        { type, path, place, record }: PartKind,
         name: string,
-        draft: SiteDraft | undefined,
+        { site, hosts, ...fields }: PartArgs<object>,
         opts: pulumi.ComponentResourceOptions = {},
     ) {
+        const draft = site === NO_SITE ? undefined : draftOf(site);
         // Resources wait for their parents, so none is registered before all checks of the site have passed.
-        const checked = draft && waitWithoutDependency(draft.created.then(({ site }) => site.gate));
+        const checked = draft && waitWithoutDependency(draft.created.then((created) => created.site.gate));
         super(
             `pulumi-mesos:${type}`,
             name,
@@ -42,36 +53,23 @@ export abstract class SitePart extends pulumi.ComponentResource {
             checked ? pulumi.mergeOptions(opts, { dependsOn: checked, transformations: [inheritScope] }) : opts,
         );
         this.#title = `${type.slice(type.indexOf(":") + 1)} "${name}"`;
-        if (draft !== undefined) drafts.set(this, draft);
-    }
-
-    protected get origin(): Origin {
-        return { title: this.#title, component: this };
+        if (draft === undefined) return;
+        sites.set(this, site);
+        draft.addPart(path, this.#title, this, { ...fields, ...(hosts && place(hosts.map((host) => host.name))) });
+        for (const host of hosts ?? []) draft.addHost(host);
+        if (record !== undefined) this.registerOutputs(draft.outputs.describe((created) => record(created, draft)));
     }
 
     /** The SDK waits for this before it looks for the children of a component in `dependsOn`. */
     protected override async initialize(): Promise<void> {
         // It is called before the constructor has finished.
         await Promise.resolve();
-        await drafts.get(this)?.created;
+        if (sites.has(this)) await this.draft.created;
     }
 
-    /**
-     * A field that only a planned part has.
-     *
-     * @param instead what a declared part has for the same purpose
-     */
-    protected requirePlanned<T>(value: T | undefined, field: string, instead: string): T {
-        if (value !== undefined) return value;
-        throw new pulumi.RunError(
-            `\`${field}\` of ${this.#title} is not known before its site is planned\n  fix: use \`${instead}\``,
-        );
-    }
-
-    /** An Output that only a declared part has. */
-    protected get outputs(): SiteDraft["outputs"] {
-        const draft = drafts.get(this);
-        if (draft !== undefined) return draft.outputs;
+    protected get draft(): SiteDraft {
+        const site = sites.get(this);
+        if (site !== undefined) return draftOf(site);
         throw new pulumi.RunError(`${this.#title} was created from a plan\n  fix: use the outputs of its MesosSite`);
     }
 }

@@ -8,6 +8,7 @@ import type { Scope } from "../shared/scope";
 import { makeError } from "../shared/stackFile";
 import { serverArgs } from "../shared/work";
 import type { SiteInputs } from "./inputs";
+import { findInspector, findOrigin, type Origins } from "./inspector";
 import { type Layout, type Pool, Site } from "./site";
 
 export interface ProgramSite<P extends Pool = Pool> {
@@ -17,19 +18,23 @@ export interface ProgramSite<P extends Pool = Pool> {
 
 /**
  * @param inputs resolved, if they are pending
- * @param findOrigin names the component in which a field was declared
  * @throws {pulumi.RunError} with every error in the declaration
  */
 export function createProgramSite<P extends Pool>(
     inputs: SiteInputs,
     scope: Scope,
     layout: Layout<P>,
-    findOrigin: (path: string) => string | undefined,
+    origins: Origins,
 ): ProgramSite<P> {
     const { declaration, secrets } = inputs;
     const locate = (issues: readonly Issue[]): Issue[] =>
-        issues.map((issue) => ({ ...inputs.hidePlaceholders(issue), file: issue.file ?? findOrigin(issue.path) }));
+        issues.map((issue) => ({
+            ...inputs.hidePlaceholders(issue),
+            file: issue.file ?? findOrigin(origins, issue.path),
+        }));
     if (inputs.issues.length > 0) throw makeError(locate(inputs.issues));
+    if (declaration !== undefined)
+        findInspector()?.report({ name: scope.name, declaration, givenSecrets: inputs.givenTexts, origins });
     scope.tie = inputs.tie;
     const site = new Site({ declaration, secrets, locate: declaration === undefined ? undefined : locate }, layout);
     return { site, inputs };
@@ -46,13 +51,14 @@ export function keepMessage(error: unknown): never {
     throw Object.defineProperty(error, "message", { get: () => message, set: () => undefined });
 }
 
-/** The outputs of a site's component, from which `status`, `why` and `backup` know the site. */
+/** The outputs of a site's component, from which verbs know the site. */
 export function recordSite({ site, inputs }: ProgramSite): pulumi.Inputs {
     const { declaration } = inputs;
     if (declaration === undefined) return {};
     const passwords = Object.values(site.servers).flatMap((server) => server?.passwordSecret ?? []);
     const names = [site.plan.operator.secret, ...passwords];
     const record: Record<keyof SiteRecord, unknown> = {
+        name: inputs.site,
         // Its URLs may contain logins.
         declaration: pulumi.secret(inputs.tie(JSON.stringify(declaration))),
         secrets: Object.fromEntries(names.map((name) => [name, site.readSecret(name)])),

@@ -11,14 +11,14 @@ import type { WorkPlan } from "../../site/plan/work";
 import { Autoscaler } from "../autoscale/autoscaler";
 import { readMembers } from "../autoscale/members";
 import { HostBackups } from "../backup/hostBackups";
-import { Discovery, LoadBalancer } from "../discovery/discovery";
 import { MarathonWork } from "../marathon/marathonWork";
 import { type AgentPoolArgs, type IAgentPool, waitForAgents } from "../mesos/agents";
 import type { IMesosMasters, MesosMastersArgs } from "../mesos/masters";
 import { OperatorSettings } from "../mesos/operatorSettings";
 import { MetronomeFirewall } from "../metronome/metronomeFirewall";
 import { MetronomeWork } from "../metronome/metronomeWork";
-import { Monitoring } from "../monitoring/monitoring";
+import type { MonitoringArgs } from "../monitoring/monitors";
+import type { ProgramCloud } from "../openstack/programCloud";
 import { SiteCertificates } from "../shared/certificates";
 import { type IHost, routeArgs } from "../shared/host";
 import type { HostSetup, HostSetupArgs } from "../shared/hostSetup";
@@ -27,6 +27,7 @@ import { waitWithoutDependency } from "../shared/outputs";
 import type { IScheduler, SchedulerServiceArgs } from "../shared/schedulerService";
 import { findScope, scopedName } from "../shared/scope";
 import { SiteSecrets } from "../shared/secrets";
+import type { ServiceGroupArgs } from "../shared/serviceGroup";
 import type { SiteContext } from "../shared/serviceHost";
 import type { GivenSecrets } from "../shared/stackConfig";
 import { readSite, readWork, requireOwnKeys, requireSecrets, type SiteSource } from "../shared/stackFile";
@@ -49,11 +50,14 @@ export interface Layout<P extends Pool> {
     optionsFor(part: "site" | "masters" | SchedulerKind): Options;
     /** @default - the program has declared no hosts of its own */
     readonly hosts?: ReadonlyMap<string, IHost & { readonly component?: pulumi.Resource }>;
+    readonly cloud?: ProgramCloud;
     /** Each of these registers the resources of a part. `options` are for a new component. */
     zookeeper(args: ZooKeeperEnsembleArgs, options: Options): IZooKeeperEnsemble;
     masters(args: MesosMastersArgs, options: Options): IMesosMasters;
     pool(name: string, args: AgentPoolArgs, options: Options): P;
     scheduler(kind: SchedulerKind, args: SchedulerServiceArgs, options: Options): IScheduler;
+    monitoring(args: MonitoringArgs, options: Options): void;
+    access(kind: "loadBalancer" | "discovery", args: Required<ServiceGroupArgs>, options: Options): void;
 }
 
 function createHosts(
@@ -76,6 +80,7 @@ function createHosts(
         recorded: readRecorded(findScope(layout.owner)),
         checkVolumes,
         options: layout.optionsFor("site"),
+        given: layout.cloud,
         parentOf: (host) => layout.hosts?.get(host)?.component,
     });
     for (const host of machines.hosts) hosts.set(host.name, host);
@@ -219,8 +224,7 @@ export class Site<P extends Pool = Pool> {
         if (plan.backups.length > 0) new HostBackups(scoped("backups"), { members: plan.backups, ...args }, options);
         if (plan.autoscaler !== undefined)
             new Autoscaler(scoped("autoscaler"), { members: [plan.autoscaler], ...args }, options);
-        if (plan.monitoring !== undefined)
-            new Monitoring(scoped("monitoring"), { ...plan.monitoring, ...args }, options);
+        if (plan.monitoring !== undefined) this.layout.monitoring({ ...plan.monitoring, ...args }, options);
     }
 
     /** Settings of the masters, schedulers with their apps and jobs, discovery, and the site's own frameworks. */
@@ -314,9 +318,8 @@ export class Site<P extends Pool = Pool> {
         const { loadBalancers, nameServers } = this.plan;
         const args = { site: this.context, after: [...this.quorum, ...(marathon?.ready ?? [])] };
         if (loadBalancers.length > 0)
-            new LoadBalancer(this.scoped("load-balancer"), { members: loadBalancers, ...args }, this.options);
-        if (nameServers.length > 0)
-            new Discovery(this.scoped("discovery"), { members: nameServers, ...args }, this.options);
+            this.layout.access("loadBalancer", { members: loadBalancers, ...args }, this.options);
+        if (nameServers.length > 0) this.layout.access("discovery", { members: nameServers, ...args }, this.options);
     }
 
     /** Resources wait for their parents, so the gate holds back the whole site. */

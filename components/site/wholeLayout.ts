@@ -1,11 +1,16 @@
 /** The components of a site that is declared as a whole. */
 import type * as pulumi from "@pulumi/pulumi";
-import { MarathonService } from "../marathon/marathonService";
-import { AgentPool } from "../mesos/agentPool";
-import { MesosMasters } from "../mesos/mesosMasters";
-import { MetronomeService } from "../metronome/metronomeService";
+import {
+    AgentPool,
+    Discovery,
+    LoadBalancer,
+    MarathonService,
+    MesosMasters,
+    MetronomeService,
+    Monitoring,
+    ZooKeeperEnsemble,
+} from "../releasedForms";
 import { scopedName } from "../shared/scope";
-import { ZooKeeperEnsemble } from "../zookeeper/zooKeeperEnsemble";
 import type { Layout } from "./site";
 
 /**
@@ -23,5 +28,10 @@ export function wholeLayout(owner?: pulumi.Resource, options: pulumi.ComponentRe
             const Service = kind === "marathon" ? MarathonService : MetronomeService;
             return new Service(scopedName(owner, kind), args, opts);
         },
+        monitoring: (args, opts) => new Monitoring(scopedName(owner, "monitoring"), args, opts),
+        access: (kind, args, opts) =>
+            kind === "discovery"
+                ? new Discovery(scopedName(owner, kind), args, opts)
+                : new LoadBalancer(scopedName(owner, "load-balancer"), args, opts),
     };
 }

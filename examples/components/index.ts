@@ -1,22 +1,27 @@
 /** A site from single components, on machines that the same program creates. */
-import { AgentPool, BareMetalHost, MarathonApp, MarathonService, MesosMasters, ZooKeeperEnsemble } from "pulumi-mesos";
+import {
+    AgentPool,
+    BareMetalHost,
+    ComponentSite,
+    MarathonApp,
+    MarathonService,
+    MesosMasters,
+    ZooKeeperEnsemble,
+} from "pulumi-mesos";
 import { agentSettings, marathonSettings, quorumVms, ssh, workerVms } from "./machines";
 
 const hosts = quorumVms.map((vm, i) => new BareMetalHost(`m${i}`, { address: vm.accessIpV4, ssh }));
 const workers = workerVms.map((vm, i) => new BareMetalHost(`w${i}`, { address: vm.accessIpV4, ssh }));
 
-const zookeeper = new ZooKeeperEnsemble("zk", { hosts });
-const masters = new MesosMasters("masters", {
-    hosts,
-    zookeeper,
-    cluster: "shop",
+const site = new ComponentSite("shop", {
     distribution: { kind: "apt" },
     taskUsers: "separate",
     frameworks: { marathon: { roles: ["services"] } },
-    recoveryAgentRemovalLimitPercent: 100,
 });
-new AgentPool("work", { masters, hosts: workers, ...agentSettings });
-const marathon = new MarathonService("marathon", { masters, hosts, ...marathonSettings });
+new ZooKeeperEnsemble("zk", { site, hosts });
+new MesosMasters("masters", { site, hosts, recoveryAgentRemovalLimitPercent: 100 });
+new AgentPool("work", { site, hosts: workers, ...agentSettings });
+const marathon = new MarathonService("marathon", { site, hosts, ...marathonSettings });
 new MarathonApp("web", {
     server: marathon.server,
     definition: {

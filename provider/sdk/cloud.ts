@@ -8,8 +8,10 @@ import type { ConnectionArgs } from "./connection";
 export type { CheckCloudArgs, CheckCloudResult };
 
 /** Compares a project with what the machines need. Changes nothing, and also returns when the cloud is out of reach. */
-export function checkCloud(args: CheckCloudArgs, opts?: pulumi.InvokeOptions): Promise<CheckCloudResult> {
-    return pulumi.runtime.invoke("mesos:index:checkCloud", args, opts) as Promise<CheckCloudResult>;
+export async function checkCloud(args: CheckCloudArgs, opts?: pulumi.InvokeOptions): Promise<CheckCloudResult> {
+    // Mocks answer whatever their author has thought of.
+    const answer = (await pulumi.runtime.invoke("mesos:index:checkCloud", args, opts)) as Partial<CheckCloudResult>;
+    return { problems: [], servers: [], ...answer };
 }
 
 /** Nova's reason why a server is in ERROR; "" when there is none. */

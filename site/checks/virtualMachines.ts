@@ -11,6 +11,7 @@ import { abbreviateList } from "./hosts";
 import { poolOf } from "./hostUses";
 import { checkReference, type OpenStackConfig } from "./openstack";
 import type { CheckInput, Report } from "./report";
+import { hasPlaceholder } from "../unknownValues";
 
 /** An entry of `hosts`, which stands for one or more virtual machines. */
 interface MachineGroup {
@@ -86,7 +87,9 @@ function checkAddressesInside(
     const cidr = config.networks[network]?.cidr ?? "";
     const range = parseCidr(cidr);
     if (range === undefined) return;
-    const outside = addresses.flatMap((address = "") => (address === "" || isHostIn(range, address) ? [] : [address]));
+    const outside = addresses.flatMap((address = "") =>
+        address === "" || hasPlaceholder(address) || isHostIn(range, address) ? [] : [address],
+    );
     if (outside.length > 0)
         report.addError("ADDRESS_OUTSIDE", path, `is not in the network ${network}`, {
             value: abbreviateList(outside),

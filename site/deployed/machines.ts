@@ -41,7 +41,9 @@ function compareMachine(
     );
     function findChange(): string | undefined {
         if (next === undefined) return "it is no longer a virtual machine";
-        if (provider?.includes(`:openstack-${next.project}::`) === false) return "another project";
+        // The name of a program's own provider tells nothing about its project.
+        const isSiteProvider = provider?.includes(":openstack:Project$") === true;
+        if (isSiteProvider && !provider.includes(`:openstack-${next.project}::`)) return "another project";
         if (shape !== next.shape) return "another flavor, zone or boot volume";
         return image === imageId ? undefined : "another image";
     }

@@ -89,6 +89,8 @@ export interface WorkPlan extends Work {
 export interface WorkSources {
     readonly apps: readonly SourceFile[];
     readonly jobs: readonly SourceFile[];
+    /** Those of a program's own resources. @default - none */
+    readonly definitions?: readonly Definition[];
     config(name: string): string | undefined;
     /** See `StackValues`. */
     readonly numberText?: (name: string) => string | undefined;
@@ -230,7 +232,11 @@ export function planWork(
     const ofWorkloads = workloads
         .list()
         .map(({ name, listDefinitions }) => [name, listDefinitions?.(site, plan) ?? []] as const);
-    const definitions = [...files.definitions, ...ofWorkloads.flatMap(([, own]) => own)];
+    const definitions = [
+        ...files.definitions,
+        ...(sources.definitions ?? []),
+        ...ofWorkloads.flatMap(([, own]) => own),
+    ];
     const { reservations, issues: reservationIssues } = planReservations(site, plan, expand);
     report.issues.push(...reservationIssues);
     const agents = agentCapacities(site, plan, reservations);

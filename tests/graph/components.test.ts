@@ -80,6 +80,56 @@ test("components give the same resources as a stack file", async () => {
     expect(describeInputs(await run(() => declareParts(onVm)))).toEqual(ofStackFile);
 });
 
+describe("ComponentSite", () => {
+    async function joinSite(
+        pause: () => Promise<unknown>,
+        more?: (site: mesos.ComponentSite, hosts: mesos.DeclaredHost[]) => void,
+    ) {
+        const site = new mesos.ComponentSite("zk", { cluster: "small", distribution: { kind: "apt" }, frameworks });
+        const all = [1, 2, 3, 4, 5, 6].map((number) => onVm(number, zones[(number - 1) % 3] ?? ""));
+        const hosts = all.slice(0, 3);
+        new mesos.MarathonService("marathon", { site, hosts, tls: { issuer: "site" } });
+        await site.waitFor(
+            pause().then(() => {
+                new mesos.AgentPool("work", { site, hosts: all.slice(3), resources });
+                new mesos.MesosMasters("small", { site, hosts, recoveryAgentRemovalLimitPercent: 100 });
+                new mesos.ZooKeeperEnsemble("zk", { site, hosts });
+                new mesos.MetronomeService("metronome", { site, hosts });
+                more?.(site, hosts);
+            }),
+        );
+    }
+
+    test("in any order and at any time, it gives the resources and URNs of chained components", async () => {
+        const listUrns = (all: readonly Registered[]) =>
+            all.map(({ parent, type, name }) => `${parent} ${type} ${name}`).sort();
+        const chained = await run(() => declareParts(onVm));
+        const joined = await run(() => joinSite(() => new Promise((resolve) => setTimeout(resolve, 600))));
+        expect(listUrns(joined)).toEqual(listUrns(chained));
+        expect(describeInputs(joined)).toEqual(describeInputs(chained));
+    });
+
+    test("monitoring, the balancer and discovery are those of a stack file", async () => {
+        const section = { hosts: ["bm[1-3]"] };
+        const sections = { monitoring: section, loadBalancer: section, discovery: section };
+        const ofStackFile = await register(
+            withSchedulers(changed({ hosts: listHosts({ kind: "bareMetal" }), ...sections })),
+        );
+        const joined = await run(() =>
+            joinSite(
+                () => Promise.resolve(),
+                (site, hosts) => {
+                    new mesos.Monitoring("watch", { site, hosts });
+                    new mesos.LoadBalancer("front", { site, hosts });
+                    new mesos.Discovery("names", { site, hosts });
+                },
+            ),
+        );
+        expect(describeInputs(joined)).toEqual(describeInputs(ofStackFile));
+        expect(named(joined, "zk:node-exporter-bm5")?.parent).toMatch(/Monitoring::watch$/);
+    });
+});
+
 test("so do hosts on OpenStack, as the parents of their machines", async () => {
     const openstack = changed(
         Object.fromEntries(zones.map((zone) => [`failureDomains ${zone} network`, "n"])),

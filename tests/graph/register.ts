@@ -44,10 +44,7 @@ const unreached: Answers = {
     "mesos:index:checkCloud": () => ({ unreached: "the address of Keystone is missing", problems: [], servers: [] }),
 };
 
-type Mocked = Record<
-    "registerErrorHook" | "registerResourceHook" | "registerResource",
-    (request: unknown, done: (...all: unknown[]) => void) => unknown
->;
+type Mocked = Record<"registerResource", (request: unknown, done: (...all: unknown[]) => void) => unknown>;
 
 /** The SDK keeps stack, settings and mocks of a program that is one of several in such a store. Its types leave this out. */
 const { withLocalStorage } = state as unknown as { withLocalStorage: <T>(run: () => T) => T };
@@ -123,9 +120,6 @@ async function registerHere(
         "organization",
     );
     const monitor = sdk.runtime.getMonitor() as unknown as Mocked;
-    // The SDK's mocks know nothing of hooks.
-    monitor.registerErrorHook = (_request, done) => done(null, {});
-    monitor.registerResourceHook = (_request, done) => done(null, {});
     const plain = monitor.registerResource.bind(monitor);
     monitor.registerResource = (request, done) => {
         const sent = request as RegisterResourceRequest;
