@@ -7,6 +7,7 @@
 //   bin/pulumi-mesos.js                 the command tree: all verbs with their options, without their code
 //   bin/verbs/*.js                      the code of the verbs; the tree loads only that of the verb that runs
 //   bin/engineRunner.js                 runs Pulumi on a stack, for toolchain/pulumi.mjs and the lab
+//   bin/programRunner.js                runs a program of the user's without the engine, for check, plan, restore and adopt
 //   bin/schema.js                       writes the plugin's package schema (npm run generated)
 //   bin/setup.js                        runs a script of `setup` on a host; the plugin `command` starts it
 //   bin/policy.js                       the policy pack
@@ -102,6 +103,7 @@ export const bundles = {
     "bin/verbs/tasks.js": { entry: "cli/tasks/command.ts", ...lean },
     "bin/verbs/why.js": { entry: "cli/why/command.ts", ...lean },
     "bin/engineRunner.js": { entry: "cli/engine/run.ts", ...lean },
+    "bin/programRunner.js": { entry: "cli/program/runner.ts", ...lean },
     "bin/schema.js": { entry: "provider/schema/generate.ts", ...lean, external: ["typescript"] },
     "bin/setup.js": { entry: "clients/setup/main.ts", ...lean },
     "bin/policy.js": {

@@ -1,6 +1,7 @@
 /** The site of a stack whose program declares it, as the last `up` has recorded it. */
 import { existsSync } from "node:fs";
 import { basename } from "node:path";
+import type { RecordedResource } from "../clients/pulumiState";
 import { asObject, asString, type Json } from "../common/json";
 import { listSiteRecords } from "../site/deployed/record";
 import { isWork, recordedId } from "../site/deployed/state";
@@ -10,7 +11,7 @@ import { runsPackageProgram } from "./packageProgram";
 import { PulumiStack } from "./rescue/pulumiStack";
 import { locateStack, type RecordedSite, type StackLocation } from "./stack";
 
-const declaresSite = (file: string): boolean =>
+export const declaresSite = (file: string): boolean =>
     existsSync(file) && !loadStack(file).issues.some(({ code }) => code === "SITE_MISSING");
 
 export async function readRecordedSites({ stack, folder }: StackLocation): Promise<RecordedSite[]> {
@@ -18,12 +19,16 @@ export async function readRecordedSites({ stack, folder }: StackLocation): Promi
     if (runsPackageProgram(folder)) return [];
     const state = new PulumiStack(folder, stack).readOnly();
     if ((await state.exportState()) === undefined) return [];
-    const resources = await state.revealResources();
+    return listRecordedSites(await state.revealResources());
+}
+
+/** @param resources with their secrets */
+export function listRecordedSites(resources: readonly RecordedResource[]): RecordedSite[] {
     const workIds = resources.filter(isWork).map(recordedId);
-    return listSiteRecords(resources).map(({ declaration, secrets, authorities }) => {
+    return listSiteRecords(resources).map(({ declaration, ...record }) => {
         const written = JSON.parse(declaration) as Json;
         const cluster = asString(asObject(written)["cluster"]);
-        return { cluster, config: expandHome(written), secrets, authorities, workIds };
+        return { ...record, cluster, config: expandHome(written), workIds, resources };
     });
 }
 
@@ -31,19 +36,23 @@ export async function readRecordedSites({ stack, folder }: StackLocation): Promi
  * Like {@link locateStack}. If the stack file declares no site, the result has the one from the state.
  *
  * @param options `cluster`: which site, if the program has several
+ * @param listSites finds the program's sites. @default - in the state
  * @throws {UsageError} when there is no such project, stack or site
  */
-export async function locateSite(options: {
-    readonly stack?: string;
-    readonly cwd?: string;
-    readonly cluster?: string;
-}): Promise<StackLocation> {
+export async function locateSite(
+    options: {
+        readonly stack?: string;
+        readonly cwd?: string;
+        readonly cluster?: string;
+    },
+    listSites: (location: StackLocation) => Promise<readonly RecordedSite[]> = readRecordedSites,
+): Promise<StackLocation> {
     const location = locateStack(options, false);
     const { cluster } = options;
     const hasSite = declaresSite(location.file);
     if (hasSite && (cluster === undefined || asObject(loadStack(location.file).config)["cluster"] === cluster))
         return location;
-    const sites = await readRecordedSites(location);
+    const sites = await listSites(location);
     const [recorded, ...others] = sites.filter((site) => cluster === undefined || site.cluster === cluster);
     if (recorded !== undefined && others.length === 0) return { ...location, recorded };
     // The usual errors: there is no stack file, or it has no site.

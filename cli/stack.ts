@@ -9,7 +9,9 @@ import {
     type PulumiProject,
     stackFileOf,
 } from "../clients/pulumiProject";
+import type { RecordedResource } from "../clients/pulumiState";
 import { PROJECT_DIR } from "../common/project";
+import type { Origins } from "../components/site/inspector";
 import { formatIssues, planSite, type PlanResult, type SitePlan } from "../site";
 import type { SiteRecord } from "../site/deployed/record";
 import type { ReadResources } from "../site/deployed/state";
@@ -19,13 +21,17 @@ import type { SiteConfig } from "../site/schema";
 import { UsageError } from "./commandLine";
 import "../workloads";
 
-/** A site that a program declares, from the state. */
+/** A site that a program declares: from the state, or from a run of the program. */
 export interface RecordedSite extends Omit<SiteRecord, "declaration"> {
     readonly cluster: string;
     /** As under `pulumi-mesos:site` in a stack file. */
     readonly config: unknown;
     /** Ids of the stack's apps, pods and jobs. */
     readonly workIds: readonly string[];
+    /** Those of the whole program. */
+    readonly resources: readonly RecordedResource[];
+    /** @default - it is from the state */
+    readonly origins?: Origins;
 }
 
 export interface StackLocation {

@@ -9,9 +9,10 @@ import type { SitePlan } from "../../site/plan/types";
 import type { SiteConfig } from "../../site/schema";
 import { planBuilds } from "../../workloads/builds/plan/definitions";
 import { UsageError } from "../commandLine";
+import { locateSite } from "../recordedSite";
 import { connectBastion } from "../rescue/cloud/connections";
 import { PulumiStack } from "../rescue/pulumiStack";
-import { locateStack, planStack, readStackOutput } from "../stack";
+import { readStackOutput, requirePlan, type StackLocation } from "../stack";
 import { runBuild } from "./runBuild";
 import { formatResult } from "./runState";
 import { selectBuild } from "./selectBuild";
@@ -28,10 +29,14 @@ function parseAssignments(option: string, form: string, assignments: readonly st
 }
 
 /** The plan of the site, with the certificates of its own authority where Metronome's are signed by it. */
-function planTrustingSite(stack: string, folder: string): { plan: SitePlan; site: SiteConfig } {
-    const { plan, site } = planStack(stack, folder);
+function planTrustingSite(location: StackLocation): { plan: SitePlan; site: SiteConfig } {
+    const { stack, folder, recorded } = location;
+    const { plan, site } = requirePlan(location);
     if (site.metronome?.tls?.issuer !== "site") return { plan, site };
-    return { plan: withAuthorities(plan, String(readStackOutput(stack, folder, "authorities"))), site };
+    return {
+        plan: withAuthorities(plan, recorded?.authorities ?? String(readStackOutput(stack, folder, "authorities"))),
+        site,
+    };
 }
 
 function metronomeEndpoint(site: SiteConfig, plan: SitePlan): Endpoint {
@@ -46,9 +51,9 @@ export async function buildNow(
     name: string,
     { ref, defaults, package: packages, tag, env, wait, ...options }: BuildOptions,
 ): Promise<number> {
-    const { stack, folder } = locateStack(options);
-    const { plan: declared, site } = planTrustingSite(stack, folder);
-    const plan = await connectBastion(declared, new PulumiStack(folder, stack));
+    const location = await locateSite(options);
+    const { plan: declared, site } = planTrustingSite(location);
+    const plan = await connectBastion(declared, new PulumiStack(location.folder, location.stack));
     const environment = env && parseAssignments("--env", "NAME=VALUE", env);
     const tags = tag && parseAssignments("--tag", "PACKAGE=TAG", tag);
     const build = selectBuild(site, plan, name, { ref, defaults, packages, tags, environment });

@@ -1,4 +1,4 @@
-import { collect, type OptionsOf, stackVerb } from "../verb";
+import { clusterOption, collect, type OptionsOf, stackVerb } from "../verb";
 
 const declareBuild = () =>
     stackVerb("build", {
@@ -16,6 +16,7 @@ A build that differs from the declared one is called RELEASE.now.BUILDER. It pub
         },
     })
         .argument("<RELEASE>", "the name of a release, or RELEASE.BUILDER")
+        .addOption(clusterOption())
         .option("--tag <PACKAGE=TAG>", "build a package at this tag, branch or commit; can be repeated", collect)
         .option("--ref <REF>", "another branch, tag or commit of the recipes")
         .option("--defaults <NAME>", "other defaults of aliBuild")

@@ -107,6 +107,12 @@ export async function findNeededPlugins(
         .map(([name]) => name);
 }
 
+/** A program of the user's gets the plugins that it asks for, as under plain Pulumi. @param env the user's own variables */
+export const acquisitionEnv = (project: PulumiProject | undefined, env: NodeJS.ProcessEnv): NodeJS.ProcessEnv =>
+    project === undefined || runsPackageProgram(project.folder)
+        ? {}
+        : { [NO_ACQUISITION]: env[NO_ACQUISITION] || "false" };
+
 /**
  * Prepares all other plugins for a program of the user's, because only running it shows what it declares. It may need none of them, so a
  * failure is only reported.

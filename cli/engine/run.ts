@@ -7,7 +7,14 @@ import { importModule, importSteps } from "../importModule";
 import { DEPLOYING_COMMANDS, readArguments, WRITING_COMMANDS } from "./arguments";
 import { checkBackend, type CommandStack, findStateFile, type QueryEngine, writeRecord } from "./backends";
 import { checkpointEnv, previewEnv } from "./checkpoints";
-import { type FindBackend, findCommandProject, findNeededPlugins, findStack, offerPlugins } from "./commandStack";
+import {
+    acquisitionEnv,
+    type FindBackend,
+    findCommandProject,
+    findNeededPlugins,
+    findStack,
+    offerPlugins,
+} from "./commandStack";
 import { pruneHistory } from "./history";
 import { clearKilledRuns } from "./killedRuns";
 import { forwardSignals } from "./signals";
@@ -78,7 +85,12 @@ export async function preparePulumi({ args = [], cwd, needed }: PrepareOptions =
     const { cacheDir } = await importModule<{ cacheDir: () => string }>("toolchain/places.mjs");
     const project = await readProject(args, cwd);
     const engine = await ensureEngine({ needed, projectBackend: project?.backend });
-    const env: NodeJS.ProcessEnv = { NODE_COMPILE_CACHE: join(cacheDir(), "node"), ...process.env, ...engine.env };
+    const env: NodeJS.ProcessEnv = {
+        NODE_COMPILE_CACHE: join(cacheDir(), "node"),
+        ...process.env,
+        ...engine.env,
+        ...acquisitionEnv(project, process.env),
+    };
     const backend = findBackend(env["PULUMI_HOME"], env, project?.backend);
     clearKilledRuns(backend, project?.folder ?? cwd ?? ".", (await importSteps()).say);
     return { pulumi: engine.pulumi, env };

@@ -36,8 +36,13 @@ export async function holdLock<T>(
     }
 }
 
-/** Extends the verb's lock to virtual machines that it has only now found or created. A dry run has none to extend. */
-export function holdMachines<T>(plan: SitePlan, work: () => Promise<T>): Promise<T> {
+/** Extends the verb's lock to hosts that it has only now found or created: virtual machines, and those of a program. A dry run has none to extend. */
+export function holdMachines<T>(
+    { plan, recorded }: { readonly plan: SitePlan; readonly recorded?: object },
+    work: () => Promise<T>,
+): Promise<T> {
     const holder = readInheritedHolder();
-    return holder === undefined || plan.instances.length === 0 ? work() : holdLock(listLockHosts(plan), holder, work);
+    return holder === undefined || (plan.instances.length === 0 && recorded === undefined)
+        ? work()
+        : holdLock(listLockHosts(plan), holder, work);
 }

@@ -4,6 +4,7 @@
  */
 import { HttpOpenStack } from "../../clients/openstack/client";
 import { UserError } from "../../common/errors";
+import { ownConfigKey } from "../../site/deployed/record";
 import { adoptedCertificatesKey, formerAuthoritiesKey } from "../../site/plan/certificates";
 import { listServices } from "../../site/plan/services";
 import { UsageError } from "../commandLine";
@@ -12,24 +13,29 @@ import { adoptMachines } from "./cloud/adoptMachines";
 import { collectCertificates, type FoundSecrets, readHostSecrets, selectSecrets } from "./hostSecrets";
 import { sharePaths } from "./owners";
 import type { StackState } from "./pulumiStack";
-import type { RescueContext, RescueSite } from "./site";
+import { hasUnknowns, type RescueContext } from "./site";
+
+type Contexts = readonly [RescueContext, ...RescueContext[]];
 
 /**
+ * @param contexts one for each site of the stack
  * @param preferredHosts decide where hosts have different secrets; the first that has one counts
  * @param canDiscard replaces a state that the stack has
  * @throws {UserError} when the stack has a state, or not everything can be found; nothing is changed then
  */
-export async function adoptSite(
-    context: RescueContext,
+export async function adoptSites(
+    contexts: Contexts,
     preferredHosts: readonly string[],
     canDiscard = false,
 ): Promise<void> {
-    const { site, stack, progress } = context;
-    const former = await requireAdoptable(context, preferredHosts, canDiscard);
+    const { site, stack, progress } = contexts[0];
+    const former = await requireAdoptable(contexts, preferredHosts, canDiscard);
     if (former !== undefined) await stack.discardState();
     try {
-        const connectedSite = await adoptMachines(context, (cloud) => new HttpOpenStack(cloud));
-        await holdMachines(connectedSite.plan, () => adoptSecrets({ ...context, site: connectedSite }, preferredHosts));
+        for (const context of contexts) {
+            const connectedSite = await adoptMachines(context, (cloud) => new HttpOpenStack(cloud));
+            await holdMachines(connectedSite, () => adoptSecrets({ ...context, site: connectedSite }, preferredHosts));
+        }
     } catch (error) {
         // The next run finds the machines again.
         if (former !== undefined) await stack.importState(former.text);
@@ -41,19 +47,25 @@ export async function adoptSite(
     );
 }
 
-/** Reports what {@link adoptSite} would do, or fails as it would. */
+/** Reports what {@link adoptSites} would do, or fails as it would. */
 export async function checkAdoption(
-    context: RescueContext,
+    contexts: Contexts,
     preferredHosts: readonly string[],
     canDiscard = false,
 ): Promise<void> {
-    const { site, progress } = context;
-    if (site.plan.openstack !== undefined)
+    const { progress } = contexts[0];
+    if (contexts.some(({ site }) => site.plan.openstack !== undefined || hasUnknowns(site)))
         throw new UsageError(
             "nothing was changed: adopt --check cannot inspect virtual machines, whose host keys are known only once a stack records them",
         );
-    const former = await requireAdoptable(context, preferredHosts, canDiscard);
+    const former = await requireAdoptable(contexts, preferredHosts, canDiscard);
     if (former !== undefined) progress.log(`would discard a state with ${former.resources.length} resources`);
+    for (const context of contexts) await describeSecrets(context, preferredHosts);
+    progress.log("nothing was changed: --check");
+}
+
+async function describeSecrets(context: RescueContext, preferredHosts: readonly string[]): Promise<void> {
+    const { site, progress } = context;
     const { found, secrets, outdatedHosts } = await findSecrets(context, preferredHosts);
     progress.log(`would create the stack ${site.stack}, and save ${secrets.size} secrets in ${site.file}, encrypted`);
     if (outdatedHosts.length > 0)
@@ -62,16 +74,16 @@ export async function checkAdoption(
         );
     const { servers, authorities } = collectCertificates(site.plan, found);
     if (authorities !== "") progress.log(`would save the certificates of ${Object.keys(servers).length} servers`);
-    progress.log("nothing was changed: --check");
 }
 
 /** @returns the state to discard, if there is one */
 async function requireAdoptable(
-    { site, stack }: RescueContext,
+    contexts: Contexts,
     preferredHosts: readonly string[],
     canDiscard: boolean,
 ): Promise<StackState | undefined> {
-    requireSecretsOn(preferredHosts, site);
+    const { site, stack } = contexts[0];
+    requireSecretsOn(preferredHosts, contexts);
     const state = await stack.exportState();
     if (state !== undefined && !canDiscard)
         throw new UserError(
@@ -80,10 +92,10 @@ async function requireAdoptable(
     return state;
 }
 
-function requireSecretsOn(preferredHosts: readonly string[], { plan }: RescueSite): void {
-    const services = listServices(plan).filter(({ files }) =>
-        Object.values(files).some(({ secrets }) => secrets.length > 0),
-    );
+function requireSecretsOn(preferredHosts: readonly string[], contexts: Contexts): void {
+    const services = contexts
+        .flatMap(({ site }) => listServices(site.plan))
+        .filter(({ files }) => Object.values(files).some(({ secrets }) => secrets.length > 0));
     const hosts = new Set(services.map(({ host }) => host));
     for (const host of preferredHosts)
         if (!hosts.has(host))
@@ -120,7 +132,8 @@ async function adoptSecrets(context: RescueContext, preferredHosts: readonly str
         "secrets saved in the new stack, encrypted",
         async () => {
             await stack.selectOrCreate();
-            for (const name of names) await stack.setSecret(name, secrets.get(name) ?? "");
+            for (const name of names)
+                await stack.setSecret(ownConfigKey(site.recorded?.name, name), secrets.get(name) ?? "");
         },
         () => `${names.length} secrets in ${site.file}`,
     );
@@ -154,8 +167,8 @@ async function adoptCertificates({ site, stack, progress }: RescueContext, found
     await progress.runStep(
         "certificates of the lost authority saved",
         async () => {
-            await stack.setConfig(formerAuthoritiesKey, authorities);
-            await stack.setSecret(adoptedCertificatesKey, JSON.stringify(servers));
+            await stack.setConfig(ownConfigKey(site.recorded?.name, formerAuthoritiesKey), authorities);
+            await stack.setSecret(ownConfigKey(site.recorded?.name, adoptedCertificatesKey), JSON.stringify(servers));
         },
         () => `${Object.keys(servers).length} of ${site.plan.certificates?.servers.length ?? 0} servers`,
     );

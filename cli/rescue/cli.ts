@@ -1,24 +1,26 @@
 /** `pulumi-mesos backup`, `restore` and `adopt`. */
 import { resolve } from "node:path";
 import type { BackupStore } from "../../clients/backups/backupStore";
+import { parseExport } from "../../clients/pulumiState";
 import { UserError } from "../../common/errors";
 import { keepMembers } from "../../site/plan/elastic";
 import { recoverMembers } from "../autoscale/members";
 import { prepareCloudVariables } from "../cloudVariables";
 import { isUsageError, UsageError } from "../commandLine";
-import { locateStack } from "../stack";
-import { adoptSite, checkAdoption } from "./adopt";
+import type { RecordedSite, StackLocation } from "../stack";
+import { adoptSites, checkAdoption } from "./adopt";
 import { checkBackup, createBackup } from "./backup";
 import { describeFacts, findFaults, findLatest, formatAge, hostParts, parseBackupName, type Part } from "./manifest";
 import { findSources, openBackups, type OpenedBackup, type OpenParts, readEncrypted } from "./openBackup";
 import { describeProgram, readEncryptedProgram, readProgram } from "./programs/store";
+import { describeBareSite, ProgramSites } from "./programSites";
 import { Progress } from "./progress";
 import { PulumiStack } from "./pulumiStack";
 import { restoreSite } from "./restore";
 import { RestoredStack } from "./restoredStack";
 import { readSite, requireBackup, requirementsFor, type RescueContext, type RescueSite } from "./site";
 import { connectMachines, openSiteStore } from "./siteStore";
-import { locateSite } from "../recordedSite";
+import { locateSite, readRecordedSites } from "../recordedSite";
 
 const printLine = (text: string): boolean => process.stdout.write(`${text}\n`);
 
@@ -42,6 +44,7 @@ export interface RescueOptions {
 /** One call of a command. */
 interface Call extends RescueContext {
     readonly options: RescueOptions;
+    readonly programSites: ProgramSites;
 }
 
 const openDeclaredStore = (call: Call): Promise<BackupStore> =>
@@ -120,6 +123,19 @@ const restoreInto = ({ site, options, progress }: Call, open: () => Promise<Open
         options.check === true,
     );
 
+/** When the state is lost, only the backup knows the addresses and ids that a program takes from its resources. */
+async function completeFromBackup(
+    { site, stack, programSites }: Call,
+    open: () => Promise<OpenedBackup>,
+): Promise<RescueSite> {
+    if (site.recorded === undefined || (await stack.exportState()) !== undefined) return site;
+    const { state = "{}", revealed } = (await open()).pulumi ?? {};
+    return programSites.readAgain(site, {
+        resources: parseExport(revealed?.state ?? state),
+        settings: revealed?.settings,
+    });
+}
+
 async function runRestore(call: Call): Promise<boolean> {
     const { site, options, progress } = call;
     const { cluster } = site.plan;
@@ -140,9 +156,9 @@ async function runRestore(call: Call): Promise<boolean> {
         return backup;
     };
     const openState = () => [...opened].find(([key]) => key.includes("pulumi"))?.[1] ?? openOnce(["pulumi"]);
-    const stack = restoreInto(call, openState);
+    const completed = { ...call, site: await completeFromBackup(call, openState) };
     const isHealthy = await restoreSite(
-        { ...call, stack },
+        { ...completed, stack: restoreInto(completed, openState) },
         {
             programs: site.site.backup?.programs === true ? programs : undefined,
             survivor: options.survivor,
@@ -176,9 +192,20 @@ async function runBackup(call: Call): Promise<void> {
     else printLine(await createBackup(context, store));
 }
 
-function runAdopt(call: Call): Promise<void> {
+/** All sites of a stack have lost their state together. */
+async function runAdopt(call: Call): Promise<void> {
     const { check, asOn = [], discardState } = call.options;
-    return check ? checkAdoption(call, asOn, discardState) : adoptSite(call, asOn, discardState);
+    const { site, programSites, progress } = call;
+    const declared = await programSites.list(site, { resources: [] }).catch((error: unknown) => {
+        if (site.recorded !== undefined) throw error;
+        progress.log(
+            "warning: only the stack file's site is adopted, because the program does not run without the engine",
+        );
+        return [];
+    });
+    const others = declared.filter(({ cluster }) => cluster !== site.plan.cluster);
+    const calls = await Promise.all(others.map((recorded) => openCall(commands.adopt, { ...site, recorded }, call)));
+    await (check ? checkAdoption : adoptSites)([call, ...calls], asOn, discardState);
 }
 
 export type RescueCommand = "backup" | "list" | "inspect" | "restore" | "state" | "adopt";
@@ -199,22 +226,52 @@ const commands: Readonly<Record<RescueCommand, Command>> = {
     adopt: { run: runAdopt, needsHosts: true, changesStack: true },
 };
 
-async function prepareCall({ needsHosts, changesStack }: Command, options: RescueOptions): Promise<Call> {
-    // Commands that change the stack address its resources by the names that a stack file gives them.
-    const location = changesStack ? locateStack(options) : await locateSite(options);
-    Object.assign(process.env, prepareCloudVariables(location, "change"));
+type Session = Pick<Call, "options" | "progress" | "programSites">;
+
+async function openCall(
+    { needsHosts, changesStack }: Command,
+    location: StackLocation,
+    { options, progress, programSites }: Session,
+): Promise<Call> {
     const declared = readSite(location);
     const writable = new PulumiStack(declared.folder, declared.stack);
+    if (changesStack) writable.narrowTo(location);
     const stack = changesStack && !options.check ? writable : writable.readOnly();
     const plan = needsHosts ? keepMembers(declared.plan, await recoverMembers(declared.plan, stack)) : declared.plan;
-    return { site: { ...declared, plan }, stack, options, progress: new Progress() };
+    const readAgain = location.recorded && (() => programSites.readAgain(declared));
+    return { site: { ...declared, plan }, stack, options, progress, programSites, readAgain };
+}
+
+/** The program's sites among which `--cluster` chooses. */
+async function listSites(
+    name: RescueCommand,
+    location: StackLocation,
+    { options, programSites }: Session,
+): Promise<readonly RecordedSite[]> {
+    // These two replace the state, which may not even open.
+    if (name === "adopt") return (await programSites.list(location, { resources: [] })).slice(0, 1);
+    if (name === "state")
+        return programSites.list(location, { resources: [] }).catch((error: unknown) => {
+            if (options.cluster === undefined || options.from === undefined) throw error;
+            return [describeBareSite(options.cluster)];
+        });
+    const recorded = name === "restore" ? [] : await readRecordedSites(location);
+    return recorded.length > 0 || name === "backup" ? recorded : programSites.list(location);
+}
+
+async function prepareCall(name: RescueCommand, options: RescueOptions): Promise<Call> {
+    const progress = new Progress();
+    const session = { options, progress, programSites: new ProgramSites((line) => progress.log(line)) };
+    const location = await locateSite(options, (stack) => listSites(name, stack, session));
+    Object.assign(process.env, prepareCloudVariables(location, "change"));
+    return openCall(commands[name], location, session);
 }
 
 /** @returns the exit status */
 export async function runRescue(name: RescueCommand, options: RescueOptions): Promise<number> {
     const command = commands[name];
     try {
-        return (await command.run(await prepareCall(command, options))) === false ? 1 : 0;
+        return (await command.run(await prepareCall(name, options))) === false ? 1 : 0;
     } catch (error) {
         if (isUsageError(error)) throw error;
         // Errors that are not the user's come with their stack trace.

@@ -12,7 +12,11 @@ import { PROJECT_DIR } from "../../common/project";
 import { ADOPTING } from "../../provider/functions/clearLeftovers";
 import { nameOf } from "../../provider/urn";
 import { REPAIR_VARIABLE } from "../../site/change/volumes/deployment";
+import { listSiteRecords, ownConfigKey, qualifyName, selectSiteResources } from "../../site/deployed/record";
+import { operatorPrincipal, principalSecret } from "../../site/plan/principals";
+import { listMachineTargets } from "../program/targets";
 import { type EngineEvent, parseEvents } from "../report/events";
+import type { StackLocation } from "../stack";
 import { inScratchProject } from "./scratchProject";
 
 export interface StateResource {
@@ -35,8 +39,6 @@ export interface StackOutputs {
     readonly authorities?: string;
 }
 
-/** The resources of the OpenStack projects, and their providers. */
-const MACHINE_TARGETS = ["--target", "**:openstack:Project**"];
 const UNATTENDED = ["--yes", "--non-interactive", "--skip-preview", "--suppress-outputs"];
 const READING_COMMANDS = ["pulumi stack export", "pulumi stack output", "pulumi config", "pulumi config get"];
 /** These runs change no app and no agent, so the check of persistent volumes is left to the last one. */
@@ -91,6 +93,8 @@ type CommandOptions = Partial<Pick<ProcessOptions, "input" | "env" | "timeoutSec
 
 export class PulumiStack {
     protected isReadOnly = false;
+    /** @default - all resources count */
+    protected scope: Pick<StackLocation, "recorded"> | undefined;
 
     /**
      * @param folder of Pulumi.yaml
@@ -111,7 +115,22 @@ export class PulumiStack {
     public readOnly(): PulumiStack {
         const stack = new PulumiStack(this.folder, this.name, this.toolchain);
         stack.isReadOnly = true;
+        stack.scope = this.scope;
         return stack;
+    }
+
+    /** From now on, resources, secrets and outputs are those of one site. The text of the state stays whole. */
+    public narrowTo(site: Pick<StackLocation, "recorded">): this {
+        this.scope = site;
+        return this;
+    }
+
+    private selectOwn<T extends StateResource>(resources: readonly T[]): readonly T[] {
+        return this.scope === undefined ? resources : selectSiteResources(this.scope.recorded?.name, resources);
+    }
+
+    private get machineTargets(): string[] {
+        return listMachineTargets(this.scope?.recorded).flatMap((pattern) => ["--target", pattern]);
     }
 
     protected tryCommand(args: readonly string[], options: CommandOptions = {}): Promise<ProcessResult> {
@@ -142,7 +161,7 @@ export class PulumiStack {
         if (result.code !== 0) throw new UserError(`pulumi stack export: ${result.stderr.trim()}`);
         const text = result.stdout.toString();
         const resources = parseState(text);
-        return resources.length === 0 ? undefined : { text, resources };
+        return resources.length === 0 ? undefined : { text, resources: this.selectOwn(resources) };
     }
 
     /** Creates the stack if it does not exist. Unless it is told the provider, the engine replaces the key in the stack file. */
@@ -208,7 +227,7 @@ export class PulumiStack {
 
     /** Creates missing virtual machines again, and changes nothing else. */
     public async recreateMachines(): Promise<void> {
-        await this.deploy(["--refresh", ...MACHINE_TARGETS], REPAIR);
+        await this.deploy(["--refresh", ...this.machineTargets], REPAIR);
     }
 
     /**
@@ -219,7 +238,7 @@ export class PulumiStack {
      */
     public async adoptMachines(port: number): Promise<{ readonly code: number; readonly output: string }> {
         await this.selectOrCreate();
-        const args = ["up", ...MACHINE_TARGETS, "--continue-on-error", ...UNATTENDED];
+        const args = ["up", ...this.machineTargets, "--continue-on-error", ...UNATTENDED];
         const { code, stdout, stderr } = await this.tryCommand(args, {
             env: { ...process.env, PULUMI_DEBUG_PROVIDERS: `openstack:${port}`, [ADOPTING]: "true" },
             timeoutSec: DEPLOYMENT_SEC,
@@ -237,12 +256,18 @@ export class PulumiStack {
     }
 
     public async readOutputs(): Promise<StackOutputs> {
-        return JSON.parse(await this.runCommand(["stack", "output", "--show-secrets", "--json"])) as StackOutputs;
+        const site = this.scope?.recorded;
+        if (site === undefined)
+            return JSON.parse(await this.runCommand(["stack", "output", "--show-secrets", "--json"])) as StackOutputs;
+        const resources = parseExport(await this.runCommand(["stack", "export", "--show-secrets"]));
+        const record = listSiteRecords(resources).find(({ name }) => name === site.name);
+        const secret = (await this.readSecret(principalSecret(operatorPrincipal))) ?? "";
+        return { operator: { principal: operatorPrincipal, secret }, authorities: record?.authorities };
     }
 
     /** The resources of the state, with secrets in plain text. */
     public async revealResources(): Promise<readonly RecordedResource[]> {
-        return parseExport(await this.runCommand(["stack", "export", "--show-secrets"]));
+        return this.selectOwn(parseExport(await this.runCommand(["stack", "export", "--show-secrets"])));
     }
 
     /** Values of the site's secrets by name: generated ones from the state, others from the stack's configuration. */
@@ -250,7 +275,11 @@ export class PulumiStack {
         const resources = await this.revealResources();
         const values = new Map<string, string>();
         for (const name of new Set(names)) {
-            const generated = findResource(resources, "mesos:index:GeneratedSecret", name)?.outputs?.["value"];
+            const generated = findResource(
+                resources,
+                "mesos:index:GeneratedSecret",
+                qualifyName(this.scope?.recorded?.name, name),
+            )?.outputs?.["value"];
             const value = typeof generated === "string" ? generated : await this.readConfigSecret(name);
             if (value !== undefined) values.set(name, value);
         }
@@ -268,8 +297,9 @@ export class PulumiStack {
      * @throws {UserError} when it cannot be read or decrypted
      */
     public async readConfigSecret(name: string, env = process.env): Promise<string | undefined> {
-        // Without a namespace, Pulumi takes the project's.
-        for (const key of [name, `pulumi-mesos:${name}`]) {
+        const given = this.scope?.recorded?.secrets[name];
+        if (given !== undefined) return given;
+        for (const key of this.listKeys(name)) {
             const args = ["config", "get", key];
             let result = await this.tryCommand(args, { env });
             if (isUnknownStack(result)) {
@@ -284,11 +314,18 @@ export class PulumiStack {
         return undefined;
     }
 
+    /** Without a namespace, Pulumi takes the project's. */
+    protected listKeys(name: string): string[] {
+        if (name.includes(":")) return [name];
+        return [...new Set([ownConfigKey(this.scope?.recorded?.name, name), name, `pulumi-mesos:${name}`])];
+    }
+
     private async readSecretOfLostStack(name: string): Promise<string | undefined> {
         const project = findPulumiProject(this.folder);
-        if (project === undefined) return undefined;
+        if (project === undefined || !existsSync(stackFileOf(project, this.name))) return undefined;
         return inScratchProject(project, async ({ folder, env }) => {
             const copy = new PulumiStack(folder, "copy", this.toolchain);
+            copy.scope = this.scope;
             // This passphrase encrypts nothing: the engine decrypts as the copied file says.
             await copy.runCommand(["stack", "init", "--no-select", "--non-interactive"], {
                 env: { ...env, PULUMI_CONFIG_PASSPHRASE: "unused" },

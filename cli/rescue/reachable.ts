@@ -6,6 +6,7 @@ import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { nameOf } from "../../provider/urn";
 import { listServices } from "../../site/plan/services";
 import type { HostSpec } from "../../site/plan/types";
+import { hasPlaceholder } from "../../site/unknownValues";
 import type { StackState } from "./pulumiStack";
 import type { RescueSite } from "./site";
 
@@ -26,6 +27,20 @@ async function isReachable(connection: Connection): Promise<boolean> {
     } finally {
         stream.destroy();
     }
+}
+
+/** @returns names of the registered hosts that do not answer */
+export async function findSilentHosts({ plan }: RescueSite): Promise<string[]> {
+    const services = listServices(plan).filter(({ offline }) => offline !== true);
+    const connections = new Map(services.map(({ host, connection }) => [host, connection]));
+    for (const { host } of plan.instances) connections.delete(host);
+    const limit = new ConcurrencyLimit(MAX_CONNECTIONS);
+    const answers = await Promise.all(
+        [...connections.values()].map((connection) =>
+            limit.run(async () => !hasPlaceholder(connection.address) && isReachable(connection)),
+        ),
+    );
+    return [...connections.keys()].filter((_, index) => answers[index] !== true);
 }
 
 /** @returns URNs of the services on reachable hosts, and names of the others */

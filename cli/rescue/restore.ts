@@ -28,7 +28,7 @@ export async function restoreSite(declared: RescueContext, options: RestoreOptio
         await checkWithoutMachines(context, options, machines.missing);
         return true;
     }
-    return holdMachines(machines.site.plan, () => restoreHosts(context, options, machines.isImported));
+    return holdMachines(machines.site, () => restoreHosts(context, options, machines.isImported));
 }
 
 /** @param isImported the state has just come from the backup */

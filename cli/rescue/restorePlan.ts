@@ -10,8 +10,8 @@ import { describeFacts, type HostPart, hostParts, type Part, partTitles, sha256 
 import type { Copy, OpenParts } from "./openBackup";
 import type { ProgramSource } from "./programs/supply";
 import type { Progress } from "./progress";
-import { parseState, type StackState } from "./pulumiStack";
-import type { Member, RescueContext } from "./site";
+import type { StackState } from "./pulumiStack";
+import { type Member, parseOwnState, type RescueContext } from "./site";
 
 export interface RestoreOptions {
     readonly openParts: OpenParts;
@@ -112,7 +112,7 @@ export async function planRestore(
         parts.set(part, { decision, copy, copyId, isStopped, isStarting: copyId !== undefined || isStopped });
     }
     const plan = { parts, state, savedState: backup?.pulumi?.state, holds, isOtherCluster };
-    const resources = state?.resources ?? parseState(plan.savedState ?? "{}");
+    const resources = state?.resources ?? parseOwnState(site, plan.savedState ?? "{}");
     const reasons = new Set([
         ...[...parts.values()].flatMap(({ decision }) => (decision.action === "refuse" ? decision.reasons : [])),
         ...(needsHolds(plan) ? findHoldFaults(site.plan, plan.holds) : []),

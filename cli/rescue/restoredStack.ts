@@ -35,10 +35,12 @@ export class RestoredStack extends PulumiStack {
     ) {
         super(location.folder, location.stack);
         this.isReadOnly = isReadOnly;
+        this.scope = location;
     }
 
     private readFile(): string {
-        return readFileSync(this.location.file, "utf8");
+        const { file } = this.location;
+        return existsSync(file) ? readFileSync(file, "utf8") : "";
     }
 
     /** A restore checks the secrets before it imports the state, and so before the stack has a key again. */
@@ -47,7 +49,7 @@ export class RestoredStack extends PulumiStack {
             return await this.readOnly().readConfigSecret(name, env);
         } catch (error) {
             if ((await this.exportState()) !== undefined) throw error;
-            const keys = [name, `${this.projectName}:${name}`, `pulumi-mesos:${name}`];
+            const keys = this.listKeys(name).flatMap((key) => [key, `${this.projectName}:${key}`]);
             const saved = (await this.openSecrets())?.settings.find((setting) =>
                 keys.includes(formatSettingPath(setting)),
             );

@@ -1,11 +1,14 @@
 /** The site of a stack file, and the hosts that hold the data of each part. */
+import { parseExport, type RecordedResource } from "../../clients/pulumiState";
 import type { Connection } from "../../clients/ssh/connection";
 import { UserError } from "../../common/errors";
 import { formatIssues, type SitePlan } from "../../site";
+import { selectSiteResources } from "../../site/deployed/record";
 import { type BackupPartSettings, registryBackupSettings, zookeeperBackupSettings } from "../../site/plan/backup";
 import { expandHosts, resolveHosts } from "../../site/plan/hosts";
 import { frameworkStates } from "../../site/plan/zookeeperRoot";
 import type { SiteConfig } from "../../site/schema";
+import { hasPlaceholder } from "../../site/unknownValues";
 import { listSchedulerPlans } from "../../site/workloads/workload";
 import { planLocation, type StackLocation } from "../stack";
 import type { HostPart, Requirements } from "./manifest";
@@ -31,7 +34,17 @@ export interface RescueContext {
     readonly site: RescueSite;
     readonly stack: PulumiStack;
     readonly progress: Progress;
+    /** Reads a program's site again, after its machines have changed. @default - the stack file declares it */
+    readonly readAgain?: () => Promise<RescueSite>;
 }
+
+/** The site's part of a state. @param text output of `pulumi stack export` */
+export const parseOwnState = ({ recorded }: RescueSite, text: string): readonly RecordedResource[] =>
+    selectSiteResources(recorded?.name, parseExport(text));
+
+/** Whether addresses or ids come from resources that the state lacks. */
+export const hasUnknowns = ({ recorded }: RescueSite): boolean =>
+    hasPlaceholder(JSON.stringify(recorded?.config ?? ""));
 
 export function findMembers(site: SiteConfig, plan: SitePlan): RescueSite["members"] {
     const masters = resolveHosts(site.masters.members ?? [], expandHosts(site).hosts);
@@ -51,7 +64,9 @@ export function findMembers(site: SiteConfig, plan: SitePlan): RescueSite["membe
 export function readSite(location: StackLocation): RescueSite {
     const result = planLocation(location);
     if ("issues" in result)
-        throw new UserError(`the stack file is invalid; nothing was changed\n${formatIssues(result.issues)}`);
+        throw new UserError(
+            `${location.recorded ? "the program's site" : "the stack file"} is invalid; nothing was changed\n${formatIssues(result.issues)}`,
+        );
     const { site, plan } = result;
     return { ...location, site, plan, members: findMembers(site, plan) };
 }

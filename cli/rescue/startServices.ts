@@ -1,7 +1,7 @@
 /** Starts ZooKeeper, the masters, the schedulers and then everything else, and corrects old data before it is used. */
-import { parseExport } from "../../clients/pulumiState";
 import { UserError } from "../../common/errors";
 import { nameOf } from "../../provider/urn";
+import { qualifyName } from "../../site/deployed/record";
 import { resourcePrefix } from "../../site/serviceKinds";
 import { completeSurvey, surveyAgents } from "./catchUp/agents";
 import { CatchUp } from "./catchUp/catchUp";
@@ -15,7 +15,7 @@ import { reclaimPaths } from "./owners";
 import { findResource, type StackState } from "./pulumiStack";
 import { findReachableServices } from "./reachable";
 import { hasCopies, type RestorePlan } from "./restorePlan";
-import type { RescueContext } from "./site";
+import { parseOwnState, type RescueContext } from "./site";
 import { findMissingSettings } from "./verify";
 
 const SECRET = "mesos:index:GeneratedSecret";
@@ -33,11 +33,12 @@ async function startQuorum(
 ): Promise<void> {
     const { site, stack, progress } = context;
     const [zookeeper, registry] = [plan.parts.get("zookeeper"), plan.parts.get("registry")];
-    const urnsOf = (kind: string): string[] => urns.filter((urn) => urn.includes(`::${kind}-`));
+    const qualify = (name: string): string => qualifyName(site.recorded?.name, name);
+    const urnsOf = (kind: string): string[] => urns.filter((urn) => urn.includes(`::${qualify(kind)}-`));
     // The masters have a credential for each principal, also for those that are newer than Pulumi's state.
     const newSecrets = site.plan.secrets
-        .filter(({ name }) => findResource(state.resources, SECRET, name) === undefined)
-        .map(({ name }) => `**${SECRET}::${name}`);
+        .filter(({ name }) => findResource(state.resources, SECRET, qualify(name)) === undefined)
+        .map(({ name }) => `**${SECRET}::${qualify(name)}`);
     if (hasCopies(plan) || zookeeper?.isStarting === true)
         await progress.runStep("ZooKeeper", () => stack.repairResources(urnsOf("zookeeper")), describeChanges);
     if (zookeeper?.isStarting === true)
@@ -84,7 +85,7 @@ async function startSchedulers(
     if (twinIds.length > 0)
         await progress.runStep("frameworks of the replaced cluster ended", () => endFrameworks(mesos, twinIds));
     const servers = [...site.plan.schedulers.flatMap(({ members }) => members), ...(site.plan.firewalls ?? [])];
-    const names = servers.map((spec) => `${resourcePrefix(spec)}-${spec.host}`);
+    const names = servers.map((spec) => qualifyName(site.recorded?.name, `${resourcePrefix(spec)}-${spec.host}`));
     const startDetached = async (): Promise<number> => {
         // All at once: `up` would start those that are still installed one after the other.
         await controlHolds(
@@ -129,7 +130,7 @@ export async function startServices(
     }
     if ([...plan.parts.values()].some(({ copyId }) => copyId !== undefined)) {
         // Otherwise `up` would compare the repository with a state that may be as old as the backup.
-        const work = resourcesOf(parseExport(state.text), ...WORK_TYPES, ...settingTypes).map(({ urn }) => urn);
+        const work = resourcesOf(parseOwnState(site, state.text), ...WORK_TYPES, ...settingTypes).map(({ urn }) => urn);
         if (work.length > 0)
             await progress.runStep("apps, jobs and quotas refreshed", () => stack.refreshResources(work));
     }

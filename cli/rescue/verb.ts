@@ -95,7 +95,7 @@ const restoreSiteVerb = () =>
     declareVerb("restore", {
         title: "restore",
         summary: "restore what is lost",
-        options: [...readOptions(), survivorOption(), replaceOption(), checkOption()],
+        options: [...readOptions(), survivorOption(), replaceOption(), clusterOption(), checkOption()],
         exitStatuses: {
             0: "success",
             1: "it was refused or has failed, or problems remain",
@@ -107,7 +107,7 @@ const stateVerb = () =>
     declareVerb("state", {
         title: "restore state",
         summary: "restore Pulumi's state and nothing else",
-        options: [...readOptions(), discardOption(), checkOption()],
+        options: [...readOptions(), discardOption(), clusterOption(), checkOption()],
         exitStatuses: {
             0: "success",
             1: "the stack has a state, or the restore has failed",

@@ -7,14 +7,17 @@ import { formatIssues, type HostSetupPlan, planSiteWork, type Issue, type SitePl
 import { mergePlaceholders } from "../../site/checks/placeholders";
 import { renderReference } from "../../site/generate/reference";
 import { renderStackSchema } from "../../site/generate/stackSchema";
-import type { LoadedStack } from "../../site/load";
 import { formatOpenPorts, listOpenPorts, type OpenPorts } from "../../site/openPorts";
 import { drawSite, insertPicture } from "../../site/picture";
 import type { WorkSummary } from "../../site/plan/workSummary";
 import { describePlan, describeWork } from "../../site/summary";
+import { hidePlaceholders } from "../../site/unknownValues";
 import { warnOfUnusedOptions } from "../commandLine";
 import { findProject, locateStack, planStackFile } from "../stack";
+import { type Declaration, readProgramSites, type SiteOptions } from "./programSites";
 import "../../workloads";
+
+type SiteVerb = "check" | "plan" | "picture";
 
 /** @param options `stack`: a stack, or the path of a file. In this project's own checkout, the lab's files are found too. */
 function findStackFile({ stack, cwd }: { readonly stack?: string; readonly cwd?: string }): string {
@@ -32,15 +35,14 @@ function findStackFile({ stack, cwd }: { readonly stack?: string; readonly cwd?:
 }
 
 function printText(text: string): void {
-    process.stdout.write(text.endsWith("\n") ? text : `${text}\n`);
+    process.stdout.write(hidePlaceholders(text.endsWith("\n") ? text : `${text}\n`));
 }
 
 const printJson = (value: unknown): void => printText(JSON.stringify(value, undefined, 2));
 
-function printIssues(file: string, stack: LoadedStack, issues: readonly Issue[], isJson: boolean): void {
-    const located = stack.locate(issues, file);
-    if (isJson) printJson({ file, issues: located });
-    else printText(formatIssues(located));
+function printIssues(file: string, issues: readonly Issue[], isJson: boolean): void {
+    if (isJson) printJson({ file, issues });
+    else printText(formatIssues(issues));
 }
 
 interface PrintedPlan extends SitePlan, WorkSummary {
@@ -55,21 +57,28 @@ function findRootFolder(file: string): string {
     return realpathSync(folder) === PROJECT_DIR ? PROJECT_DIR : (findPulumiProject(folder)?.folder ?? PROJECT_DIR);
 }
 
+function readStackFile(file: string): Declaration {
+    const root = findRootFolder(file);
+    return { file, root, ...planStackFile(file, undefined, root) };
+}
+
 /**
  * @param mustRun whether a configuration that is too large for Pulumi is an error
- * @returns undefined when the file has errors, which are printed
+ * @returns undefined when the site has errors, which are printed
  */
-function planOrPrintIssues(file: string, isJson: boolean, mustRun = false): PrintedPlan | undefined {
-    const root = findRootFolder(file);
-    const { stack, result } = planStackFile(file, undefined, root);
+function planOrPrintIssues(
+    { file, root, stack, result, failure }: Declaration,
+    isJson: boolean,
+    mustRun = false,
+): PrintedPlan | undefined {
     const sizeErrors = mustRun && stack.sizeError !== undefined ? [stack.sizeError] : [];
     if ("issues" in result || sizeErrors.length > 0) {
-        printIssues(file, stack, [...("issues" in result ? result.issues : []), ...sizeErrors], isJson);
+        printIssues(file, stack.locate([...("issues" in result ? result.issues : []), ...sizeErrors], file), isJson);
         return undefined;
     }
     const { plan, site } = result;
     const work = planSiteWork(site, plan, root, stack.values);
-    if ("work" in work) {
+    if ("work" in work && failure === undefined) {
         const warnings = stack.locate([...stack.warnings, ...plan.warnings, ...work.work.warnings], file);
         // The checks of definitions know some placeholders too.
         const placeholders = stack
@@ -83,12 +92,12 @@ function planOrPrintIssues(file: string, isJson: boolean, mustRun = false): Prin
             ...(work.setup.length > 0 && { setup: work.setup }),
         };
     }
-    printIssues(file, stack, work.issues, isJson);
+    printIssues(file, "issues" in work ? stack.locate(work.issues, file) : (failure ?? []), isJson);
     return undefined;
 }
 
 function renderLabReadme(): string {
-    const plan = planOrPrintIssues(join(PROJECT_DIR, "lab", "Pulumi.lab.yaml"), false);
+    const plan = planOrPrintIssues(readStackFile(join(PROJECT_DIR, "lab", "Pulumi.lab.yaml")), false);
     if (plan === undefined) throw new Error("the lab's stack file has errors");
     return insertPicture(readFileSync(join(PROJECT_DIR, "lab", "README.md"), "utf8"), drawSite(plan));
 }
@@ -129,12 +138,19 @@ function printCheck(file: string, { warnings, openPorts }: PrintedPlan, isJson: 
 }
 
 /** @returns the exit status */
-export function showStackFile(
-    verb: "check" | "plan" | "picture",
-    { json = false, ...options }: { readonly stack?: string; readonly cwd?: string; readonly json?: boolean },
-): number {
-    const file = findStackFile(options);
-    const plan = planOrPrintIssues(file, json, verb === "check");
+export async function showStackFile(
+    verb: SiteVerb,
+    { json = false, ...options }: SiteOptions & { readonly json?: boolean },
+): Promise<number> {
+    // Only text can list several sites.
+    const declared = await readProgramSites(options, verb === "check" && !json);
+    const sites = declared.length > 0 ? declared : [readStackFile(findStackFile(options))];
+    return Math.max(...sites.map((site) => showSite(verb, site, json)));
+}
+
+function showSite(verb: SiteVerb, declaration: Declaration, json: boolean): number {
+    const { file } = declaration;
+    const plan = planOrPrintIssues(declaration, json, verb === "check");
     if (plan === undefined) return 1;
     if (verb === "picture") warnOfUnusedOptions({ json }, "on a picture");
     if (verb === "picture") printText(drawSite(plan));

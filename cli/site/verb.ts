@@ -1,6 +1,6 @@
 /** The verbs that read a stack file and need no engine. */
 import { renderCommandReference } from "../reference";
-import { cwdOption, Verb } from "../verb";
+import { clusterOption, cwdOption, Verb } from "../verb";
 
 function stackFileVerb(name: "check" | "plan" | "picture", summary: string, json: string) {
     return new Verb(name, {
@@ -19,17 +19,22 @@ function stackFileVerb(name: "check" | "plan" | "picture", summary: string, json
             "the stack, or the path of its file; default: the selected stack, or the only one that has a file",
         )
         .addOption(cwdOption())
+        .addOption(clusterOption())
         .option("--json", json)
         .action(async (options) => {
             const { showStackFile } = await import("./cli");
-            process.exitCode = showStackFile(name, options);
+            process.exitCode = await showStackFile(name, options);
         });
 }
 
 export const checkVerb = () =>
-    stackFileVerb("check", "list every error and placeholder in a stack file, and the open ports", "print JSON");
+    stackFileVerb(
+        "check",
+        "list every error and placeholder in a stack file or program, and the open ports",
+        "print JSON",
+    );
 export const planVerb = () =>
-    stackFileVerb("plan", "show what a stack file declares: hosts, apps and jobs", "print JSON");
+    stackFileVerb("plan", "show what a stack file or program declares: hosts, apps and jobs", "print JSON");
 export const pictureVerb = () =>
     stackFileVerb("picture", "draw the site as a Mermaid diagram", "print the errors of the stack file as JSON");
 

@@ -30,12 +30,12 @@ export const agentSettings = { resources: { cpus: 1, memMiB: 512, diskMiB: 1024 
 export const marathonSettings = ${JSON.stringify(schedulerSource("marathon"))};
 `;
 
-/** Compiles the example, with further settings of the masters. */
+/** Compiles the example, with further settings of the site. */
 function writeProgram(settings: object = {}): void {
     const fields = (value: object): string => JSON.stringify(value).slice(1, -1);
     const source = readFileSync(join(ROOT, "examples", "components", "index.ts"), "utf8").replace(
-        'cluster: "shop",',
-        `${fields({ cluster: "shop", ...settings })},`,
+        'taskUsers: "separate",',
+        `${fields({ taskUsers: "separate", ...settings })},`,
     );
     writeFileSync(join(folder, "index.ts"), source);
     writeFileSync(join(folder, "machines.ts"), machines);
@@ -81,7 +81,7 @@ onTheLabThroughout({
 
 test("the first preview lists every resource, without an address", async () => {
     const text = await mesos("preview", "--diff", "--suppress-outputs");
-    for (const name of ["zk:zookeeper-m0", "zk:master-m2", "zk:agent-w1", "zk:marathon-m1", "web"])
+    for (const name of ["shop:zookeeper-m0", "shop:master-m2", "shop:agent-w1", "shop:marathon-m1", "web"])
         expect(text).toContain(`::${name}]`);
     expect(text).not.toMatch(/MESOS_IP=|240\.255\./);
 });
@@ -113,4 +113,19 @@ test("status, why and backup work without a stack file", async () => {
     await mesos("backup");
     const inspected = await mesos("backup", "inspect", "-i", keyFile);
     expect(inspected).toMatch(/zookeeper +\d+ nodes[^]*registry[^]*pulumi[^]*decrypted with the key/);
+});
+
+test("restore brings back the masters and the state, and the app's task keeps running", async () => {
+    const listTasks = () =>
+        Promise.all(AGENTS.slice(0, 2).map((host) => on(host, "pgrep -f '^python3 -m http.server' || true")));
+    const before = await listTasks();
+    await mesos("stack", "rm", "--force", "--yes", "--preserve-config");
+    await Promise.all(
+        QUORUM.map((host) =>
+            on(host, "systemctl stop marathon mesos-master zookeeper; rm -rf /var/lib/zookeeper/* /var/lib/mesos/*"),
+        ),
+    );
+    await mesos("restore", "-i", keyFile);
+    expect(await listTasks()).toEqual(before);
+    await mesos("up", ...NOW, "--refresh", "--expect-no-changes");
 });

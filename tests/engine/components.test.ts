@@ -1,4 +1,5 @@
 /** Programs that declare sites from components, run by the real engine. */
+import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
@@ -40,6 +41,7 @@ test("a first preview lists every resource, and shows no placeholder", () => {
         const run = { cmd: "true", cpus: 0.1, mem: 32, disk: 0 };
         new mesos.MetronomeJob("job", { server: metronome.server, definition: { id: "job", run } });
         new mesos.MesosQuota("quota", { ...masters.api, role: "services", limits: { cpus: 1 } });
+        setTimeout(() => new mesos.AgentPool("late", { masters, resources, hosts: [host("late", "10.1.0.9")] }), 1500);
         exports.urls = marathon.server.urls;`);
     const { ok, text } = stack.preview();
     expect({ ok, text }).toMatchObject({ ok: true });
@@ -48,6 +50,7 @@ test("a first preview lists every resource, and shows no placeholder", () => {
             "zk:zookeeper-1-m1",
             "zk:master-1-m3",
             "zk:agent-1-w0",
+            "zk:agent-late",
             "zk:marathon-1-m2",
             "web",
             "group",
@@ -82,9 +85,14 @@ test.each([
         /ZooKeeperEnsemble "zk"\n *error INPUT_UNKNOWN at zookeeper.dataDir/,
     ],
     [
-        "a late pool",
-        `const { masters } = declareSite("zk", 1, ["10.1.0.4"]); setTimeout(() => new mesos.AgentPool("late", { masters, resources, hosts: [] }), 50);`,
+        "a pool that waits for its own site",
+        `const { masters } = declareSite("zk", 1, ["10.1.0.4"]); masters.urn.apply(() => new mesos.AgentPool("late", { masters, resources, hosts: [] }));`,
         /AgentPool "late" comes after its site was planned/,
+    ],
+    [
+        "an input from the site's own outputs",
+        `const { masters } = declareSite("zk", 1, ["10.1.0.4"]); new mesos.AgentPool("loop", { masters, resources, hosts: [], dataDir: masters.urn });`,
+        /the site "zk" waits for a value that never comes/,
     ],
     [
         "one cluster twice",
@@ -146,4 +154,61 @@ test("two sites are built side by side, and the verbs find each in the state", (
     expect(list().stderr).toContain("say which site: --cluster NAME; there are masters");
     expect(list("--cluster", "masters1").stdout).toContain("has no backups");
     expect(list("--cluster", "masters2").stderr).toContain("the program declares no backup");
+});
+
+describe("without a state or a passphrase", () => {
+    const withApp = (definition: string): string => `
+        const { hosts, masters } = declareSite("zk", 1, ["10.1.0.4"], {}, {
+            frameworks: { marathon: { roles: ["services"] } },
+            givenSecrets: { "principal-agent": new pulumi.Config().requireSecret("password") },
+        });
+        const { server } = new mesos.MarathonService("marathon", { masters, hosts });
+        new mesos.MarathonApp("web", { server, definition: { id: "/web", cmd: "serve", env: { DB: address("db", "x") }, ${definition} } });
+        new mesos.MarathonApp("theirs", { server: { urls: ["http://none.invalid"] }, definition: { id: "/theirs", cmd: "serve" } });`;
+    beforeEach(() =>
+        writeFileSync(join(stack.dir, "Pulumi.test.yaml"), "config: { password: { secure: unreadable } }"),
+    );
+
+    test("plan shows a program's site with its own apps, and no placeholder", () => {
+        use(withApp("cpus: 0.5"));
+        const { status, stdout } = stack.tool("site", "plan");
+        expect({ status, stdout }).toMatchObject({
+            status: 0,
+            stdout: expect.stringMatching(/1-w0[^]*\/web/) as string,
+        });
+        expect(stdout).not.toMatch(/240\.255\.|theirs/);
+    });
+
+    test.each([
+        ["an app", withApp("cpus: -1"), /MarathonApp "web".*cpus/],
+        ["the site", `declareSite("zk", 1, ["10.1.0.4"], {}, { port: 0 });`, /MesosMasters "masters1"\n.*masters.port/],
+        ["an import", `require("absent");`, /'absent'/],
+        ["the program", `declareSite("zk", 1, ["10.1.0.4"]); missing();`, /missing is not defined[^]*program\.js:\d+/],
+    ])("check finds an error in %s", (_title, code, message) => {
+        use(code);
+        expect(stack.tool("site", "check")).toMatchObject({
+            status: 1,
+            stdout: expect.stringMatching(message) as string,
+        });
+    });
+
+    test("adopt does not create a second time what the site is built on", () => {
+        use(withApp(""));
+        const { status, stderr } = stack.tool("rescue", "adopt");
+        expect({ status, stderr }).toMatchObject({
+            status: 1,
+            stderr: expect.stringMatching(/vm-1-m1 [^]*option `import`/) as string,
+        });
+        expect(stderr).not.toContain("vm-db");
+    });
+});
+
+test("a program gets the version of a plugin that it asks for", () => {
+    use(
+        `new (require("@pulumi/openstack").Provider)("mine", {}, { version: "5.99.0", pluginDownloadURL: "http://127.0.0.1:1" });`,
+    );
+    const env = { ...stack.env(), PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION: undefined };
+    const args = [join(__dirname, "../../toolchain/pulumi.mjs"), "-C", stack.dir, "preview", "-s", "test"];
+    const { stdout, stderr } = spawnSync(process.execPath, args, { env, encoding: "utf8" });
+    expect(stdout + stderr).toContain("http://127.0.0.1:1/pulumi-resource-openstack-v5.99.0");
 });

@@ -5,6 +5,7 @@ module.exports = {
     elastic: "a pool grows and shrinks by itself, which is mostly waiting",
     inner: "a network of its own, a bastion, volumes to boot from, and what may happen to each part",
     machines: "a machine is lost; every machine is made anew in turn, which a site does a few times a year",
+    program: "disasters of a site from components",
     replacements: "flavors, quotas and requests fail around a replacement",
     rescue: "disasters",
 };

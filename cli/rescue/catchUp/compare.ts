@@ -1,18 +1,18 @@
 /** Compares a backup with the site as it is now. Changes nothing. */
-import { parseExport, type RecordedResource } from "../../../clients/pulumiState";
+import type { RecordedResource } from "../../../clients/pulumiState";
 import { nodesBelow, type NodeTree } from "../../../clients/zookeeper/tree";
 import { UserError } from "../../../common/errors";
 import { askTwice, lookUp } from "../../../common/lookup";
 import { isLossConfirmed } from "../../../provider/resources/resource";
 import { formatIssues, planSiteWork, type WorkPlan } from "../../../site";
-import { loadStack } from "../../../site/load";
+import { loadProgramStack } from "../../program/inspect";
+import { addOwnWork } from "../../program/ownWork";
 import { formatNames } from "../../text";
 import { readNodes } from "../archive";
 import type { HostPart } from "../manifest";
 import type { Copy } from "../openBackup";
-import type { Progress } from "../progress";
 import type { RestoreOptions } from "../restorePlan";
-import { readSite, type RescueContext, type RescueSite } from "../site";
+import { parseOwnState, readSite, type RescueContext, type RescueSite } from "../site";
 import { surveyAgents } from "./agents";
 import { type AppPlan, planApps } from "./apps";
 import type { Difference, Evidence, FormerState } from "./evidence";
@@ -47,15 +47,16 @@ export function readWork(
     secrets?: Readonly<Record<string, string>>,
 ): WorkPlan {
     // Definitions are checked against all agents that elastic pools can have.
-    const { site, plan, folder, file } = readSite(location);
-    const stack = loadStack(file);
-    const result = planSiteWork(site, plan, folder, stack.values, {
+    const { site, plan, folder, file, recorded } = readSite(location);
+    const stack = loadProgramStack(location);
+    const values = recorded ? { ...stack.values, hasSecret: () => true } : stack.values;
+    const result = planSiteWork(site, plan, folder, values, {
         resources: () => resources,
         revealed: () => secrets && resources,
         secret: (name) => secrets?.[name],
         isOutdated: true,
     });
-    if ("work" in result) return result.work;
+    if ("work" in result) return recorded ? addOwnWork(result.work, recorded, resources) : result.work;
     const issues = formatIssues(stack.locate(result.issues, file));
     throw new UserError(`the definitions of apps and jobs have errors; nothing was changed\n${issues}`);
 }
@@ -64,7 +65,7 @@ export function readWork(
 async function readFormerState(
     { openParts, survivor }: RestoreOptions,
     copyId: string | undefined,
-    progress: Progress,
+    { site, progress }: Pick<RescueContext, "site" | "progress">,
 ): Promise<FormerState> {
     if (survivor !== undefined) return { resources: [], isComplete: true };
     // The backups that hosts make have no state, and a restore works without one.
@@ -73,7 +74,7 @@ async function readFormerState(
         progress.log(`warning: what the stack had deployed at the time of the backup is not known: ${opened.reason}`);
     const backup = opened.kind === "known" ? opened.value : undefined;
     if (backup?.pulumi === undefined) return { resources: [], isComplete: false };
-    return { resources: parseExport(backup.pulumi.state), isComplete: backup.sources.get("pulumi") === copyId };
+    return { resources: parseOwnState(site, backup.pulumi.state), isComplete: backup.sources.get("pulumi") === copyId };
 }
 
 function findOtherClients({ site, plan }: RescueSite, nodes: NodeTree): Difference[] {
@@ -113,7 +114,10 @@ export async function compareWithSite(
     options: RestoreOptions,
     { copies, copyId, stateText, lostMachines }: RestoredData,
 ): Promise<Comparison> {
-    const states = { resources: parseExport(stateText), former: await readFormerState(options, copyId, progress) };
+    const states = {
+        resources: parseOwnState(site, stateText),
+        former: await readFormerState(options, copyId, { site, progress }),
+    };
     const work = readWork(site, states.resources);
     const removedAgents = findRemovedAgents(states, site.plan);
     const agents = await progress.runStep(

@@ -1,13 +1,18 @@
 /** Records existing virtual machines, and the resources around them, in an empty state. */
 import type { OpenStack, Server } from "../../../clients/openstack/client";
 import type { CloudRef } from "../../../clients/openstack/credentials";
+import type { RecordedResource } from "../../../clients/pulumiState";
 import { firstLine, UserError } from "../../../common/errors";
 import { findIdByName } from "../../../provider/resources/lookup";
 import { cloudRef } from "../../../provider/sdk/cloudRef";
+import { nameOf } from "../../../provider/urn";
 import type { ImagePlan, OpenStackPlan } from "../../../site/plan/types";
+import { hasPlaceholder } from "../../../site/unknownValues";
+import { isReal, listFoundation } from "../../program/targets";
 import type { RescueContext, RescueSite } from "../site";
 import { AdoptingPlugin } from "./adoptingPlugin";
 import { addMachineConnections } from "./connections";
+import { findableTypes } from "./findIds";
 
 export type Connect = (cloud: CloudRef) => OpenStack;
 
@@ -37,6 +42,7 @@ async function findImageFaults(plan: OpenStackPlan, connect: Connect): Promise<s
         const api = connect(cloudRef(project));
         const servers = new Map((await api.listServers()).map((server) => [server.name, server]));
         for (const image of plan.images.filter((candidate) => candidate.project === project.name)) {
+            if (hasPlaceholder(image.id ?? "")) continue;
             const current =
                 image.id ??
                 (await findIdByName(api, "image", image.imageName ?? "").catch((error: unknown) => error as Error));
@@ -47,16 +53,30 @@ async function findImageFaults(plan: OpenStackPlan, connect: Connect): Promise<s
     return faults;
 }
 
+/** The run would create them a second time, and the site with them. */
+function refuseUnknown(resources: readonly RecordedResource[]): void {
+    if (resources.length === 0) return;
+    const lines = resources.map(({ type, urn }) => `  ${nameOf(urn)} (${type})`);
+    throw new UserError(
+        `nothing was changed: the site is built on resources of the program that cannot be found\n${lines.join("\n")}\n  fix: give each the option \`import\` with its id; for one in OpenStack, its present \`name\` is enough`,
+    );
+}
+
 /**
  * Runs the same program that created the machines, with a plugin that finds resources instead of creating them.
  *
  * @returns the site with the connections to its machines
  * @throws {UserError} when it is not clear which resources belong to the site
  */
-export async function adoptMachines({ site, stack, progress }: RescueContext, connect: Connect): Promise<RescueSite> {
+export async function adoptMachines(
+    { site, stack, progress, readAgain }: RescueContext,
+    connect: Connect,
+): Promise<RescueSite> {
     const { openstack } = site.plan;
-    if (openstack === undefined) return site;
-    const imageFaults = await findImageFaults(openstack, connect);
+    const foundation = site.recorded === undefined ? [] : listFoundation(site.recorded).filter(isReal);
+    if (openstack === undefined && foundation.length === 0) return site;
+    refuseUnknown(foundation.filter(({ type, importID }) => importID === undefined && !findableTypes.includes(type)));
+    const imageFaults = openstack === undefined ? [] : await findImageFaults(openstack, connect);
     if (imageFaults.length > 0) throw new UserError(`nothing was changed\n${imageFaults.join("\n")}`);
     const plugin = new AdoptingPlugin(await stack.findPlugin("openstack"), connect);
     const { code, output } = await progress.runStep(
@@ -74,7 +94,8 @@ export async function adoptMachines({ site, stack, progress }: RescueContext, co
         throw new UserError(
             `nothing was changed: not all resources can be identified\n  ${plugin.faults.join("\n  ")}\n  fix: where several match, remove or rename those that are not in use; then run this again`,
         );
+    refuseUnknown(foundation.filter(({ urn }) => plugin.missing.includes(nameOf(urn))));
     if (code !== 0 && plugin.foundCount === 0) throw new UserError(`nothing was changed\n${output}`);
     for (const name of plugin.missing) progress.log(`${name} is not in the cloud: the next up creates it`);
-    return addMachineConnections(site, (await stack.exportState())?.resources ?? []);
+    return addMachineConnections((await readAgain?.()) ?? site, (await stack.exportState())?.resources ?? []);
 }

@@ -45,7 +45,10 @@ const finders: Readonly<Record<string, Finder>> = {
     "compute/serverGroup:ServerGroup": async (api, inputs) => filterByName(await api.listServerGroups(), inputs),
     "compute/instance:Instance": async (api, inputs) => {
         const [network] = (inputs["networks"] ?? []) as readonly { readonly port?: string }[];
-        return [await findServer(api, network?.port ?? "")];
+        // A program's own instances may have no port.
+        return network?.port === undefined
+            ? filterByName(await api.listServers(), inputs)
+            : [await findServer(api, network.port)];
     },
     "compute/interfaceAttach:InterfaceAttach": async (api, inputs) => {
         const [server, port] = [readText(inputs, "instanceId"), readText(inputs, "portId")];
@@ -63,8 +66,10 @@ const finders: Readonly<Record<string, Finder>> = {
         (await api.listRouterPorts(readText(inputs, "routerId"), readText(inputs, "subnetId"))).map(({ id }) => id),
     "networking/port:Port": async (api, inputs) =>
         (await api.listPorts(readText(inputs, "name")))
-            .filter(({ description }) => description === inputs["description"])
+            .filter(({ description }) => description === readText(inputs, "description"))
             .map(({ id }) => id),
+    "networking/portSecGroupAssociate:PortSecGroupAssociate": (_api, inputs) =>
+        Promise.resolve([readText(inputs, "portId")]),
     "networking/floatingIp:FloatingIp": async (api, inputs) =>
         (await api.listFloatingIps()).filter(({ port_id: port }) => port === inputs["portId"]).map(({ id }) => id),
     "networking/secGroup:SecGroup": findNamed("securityGroup"),

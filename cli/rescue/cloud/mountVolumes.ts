@@ -4,6 +4,7 @@ import { firstLine, HostUnreachableError, UserError } from "../../../common/erro
 import { askTwice } from "../../../common/lookup";
 import type { DataVolume } from "../../../provider/host/config";
 import { mountVolume } from "../../../provider/host/volume";
+import { qualifyName } from "../../../site/deployed/record";
 import type { InstancePlan } from "../../../site/plan/types";
 import { findResource, type StateResource } from "../pulumiStack";
 import type { RescueSite } from "../site";
@@ -12,9 +13,11 @@ import type { RescueSite } from "../site";
 function findDataVolume(
     { host, dataVolume }: InstancePlan,
     resources: readonly StateResource[],
+    site: string | undefined,
 ): DataVolume | undefined {
     const type = "openstack:compute/volumeAttach:VolumeAttach";
-    const { volumeId: id, device } = findResource(resources, type, `${host}-data-attachment`)?.outputs ?? {};
+    const { volumeId: id, device } =
+        findResource(resources, type, qualifyName(site, `${host}-data-attachment`))?.outputs ?? {};
     if (dataVolume === undefined || typeof id !== "string" || typeof device !== "string") return undefined;
     return { id, device, mount: dataVolume.mount, filesystem: dataVolume.filesystem };
 }
@@ -25,13 +28,16 @@ function findDataVolume(
  * @returns hosts whose volume was not mounted before
  * @throws {UserError} with all volumes that cannot be mounted
  */
-export async function mountVolumes({ plan }: RescueSite, resources: readonly StateResource[]): Promise<string[]> {
+export async function mountVolumes(
+    { plan, recorded }: RescueSite,
+    resources: readonly StateResource[],
+): Promise<string[]> {
     const mounted: string[] = [];
     const faults: string[] = [];
     await Promise.all(
         plan.instances.map(async (instance) => {
             const { host, connection } = instance;
-            const volume = findDataVolume(instance, resources);
+            const volume = findDataVolume(instance, resources, recorded?.name);
             if (volume === undefined) return;
             const result = await askTwice(() => mountVolume(openSsh, host, connection, volume)).catch(
                 (error: unknown) => {

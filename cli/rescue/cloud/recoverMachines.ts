@@ -1,12 +1,15 @@
 /** Recreates lost virtual machines from Pulumi's state, before their hosts are inspected. */
 import { cloudRef } from "../../../provider/sdk/cloudRef";
+import { SEPARATOR } from "../../../site/deployed/record";
 import type { OpenStackPlan } from "../../../site/plan/types";
+import { isReal, listFoundation } from "../../program/targets";
 import { listVolumes } from "../backup";
 import { type HostPart, hostParts } from "../manifest";
 import type { Progress } from "../progress";
-import { listIds, parseState, type StateResource } from "../pulumiStack";
+import { listIds, type StateResource } from "../pulumiStack";
+import { findSilentHosts } from "../reachable";
 import type { RestoreOptions } from "../restorePlan";
-import type { RescueContext, RescueSite } from "../site";
+import { hasUnknowns, parseOwnState, type RescueContext, type RescueSite } from "../site";
 import type { Connect } from "./adoptMachines";
 import { addMachineConnections } from "./connections";
 import { mountVolumes } from "./mountVolumes";
@@ -40,7 +43,11 @@ export async function findLostResources(
             for (const { id } of await api.listVolumes()) existing.add(id);
     }
     const findLost = (recorded: readonly { readonly name: string; readonly id: string }[], suffix: string) =>
-        new Set(recorded.filter(({ id }) => !existing.has(id)).map(({ name }) => name.slice(0, -suffix.length)));
+        new Set(
+            recorded
+                .filter(({ id }) => !existing.has(id))
+                .map(({ name }) => name.slice(name.indexOf(SEPARATOR) + 1, -suffix.length)),
+        );
     return {
         machines: findLost(listIds(resources, "openstack:compute/instance:Instance"), "-instance"),
         volumes: findLost(listVolumes(resources), "-data"),
@@ -67,21 +74,28 @@ export function findLostParts(
  *   set and machines are lost, because then not all hosts can be inspected
  */
 export async function recoverMachines(
-    { site, stack, progress }: RescueContext,
+    { site, stack, progress, readAgain }: RescueContext,
     options: Pick<RestoreOptions, "openParts" | "survivor" | "check">,
     connect: Connect,
 ): Promise<{ readonly site: RescueSite; readonly isImported: boolean; readonly missing?: MissingMachines }> {
     const { openstack } = site.plan;
-    if (openstack === undefined) return { site, isImported: false };
+    const hasFoundation = site.recorded !== undefined && listFoundation(site.recorded).some(isReal);
+    if (openstack === undefined && !hasFoundation) return { site, isImported: false };
     const state = await stack.exportState();
     const stateText = state?.text ?? (await options.openParts(["pulumi"])).pulumi?.state ?? "";
-    const resources = state?.resources ?? parseState(stateText);
+    const resources = state?.resources ?? parseOwnState(site, stateText);
     const lost = await progress.runStep(
         "virtual machines",
-        () => findLostResources(openstack, resources, connect),
+        () => findLostResources(openstack ?? { projects: [], instances: [] }, resources, connect),
         ({ machines }) => (machines.size === 0 ? "all exist" : `lost: ${[...machines].sort().join(", ")}`),
     );
-    if (lost.machines.size === 0) {
+    // Only a refresh can tell whether the machines that a program creates itself still exist.
+    const silent = hasFoundation ? await findSilentHosts(addMachineConnections(site, resources)) : [];
+    if (silent.length > 0)
+        progress.log(
+            `no answer from ${silent.join(", ")}: the program's own machines are refreshed, and created again if they are lost`,
+        );
+    if (lost.machines.size + silent.length === 0 && !hasUnknowns(site)) {
         const connectedSite = addMachineConnections(site, resources);
         if (!options.check) await mountAndLog(connectedSite, resources, progress);
         return { site: connectedSite, isImported: false };
@@ -95,7 +109,7 @@ export async function recoverMachines(
     if (state === undefined) await progress.runStep("Pulumi's state: imported", () => stack.importState(stateText));
     await progress.runStep("virtual machines recreated", () => stack.recreateMachines());
     const newResources = (await stack.exportState())?.resources ?? [];
-    const connectedSite = addMachineConnections(site, newResources);
+    const connectedSite = addMachineConnections((await readAgain?.()) ?? site, newResources);
     await mountAndLog(connectedSite, newResources, progress);
     return { site: connectedSite, isImported: state === undefined };
 }

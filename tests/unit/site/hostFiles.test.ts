@@ -187,14 +187,14 @@ test("the autoscaler still finds the command that updates a checkout with a faul
     expect(loadStack(writeProject({}, site))).toMatchObject({ config: site, issues: [{ code: "HOST_FILE" }] });
 });
 
-test("a configuration that Pulumi cannot pass on is named, and its hosts fit into a file", () => {
+test("a configuration that Pulumi cannot pass on is named, and its hosts fit into a file", async () => {
     const names = Array.from({ length: 450 }, (_, index) => `w${index}`);
     const hosts = Object.fromEntries(
         names.map((name) => [name, { kind: "bareMetal", address: name, zone: "z".repeat(250) }]),
     );
     const file = writeProject({}, { hosts: { m1, ...hosts }, pools: {} });
     const write = jest.spyOn(process.stdout, "write").mockReturnValue(true);
-    const status = showStackFile("check", { cwd: dirname(file), stack: "x" });
+    const status = await showStackFile("check", { cwd: dirname(file), stack: "x" });
     const output = write.mock.calls.join("");
     write.mockRestore();
     const isLimited = process.platform === "linux" && process.arch === "x64";
