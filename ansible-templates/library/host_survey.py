@@ -146,6 +146,8 @@ def describe_server(pid, kind, argv, environment):
         "program": argv[0] if os.path.isabs(argv[0]) else os.path.realpath("/proc/%d/exe" % pid),
         "flags": {name: re.sub("^zk://.*@", "zk://", value) for name, value in flags.items() if PUBLIC_FLAGS.match(name)},
         "otherFlags": sorted(name for name in flags if not PUBLIC_FLAGS.match(name)),
+        # A login without a colon may be a password.
+        "loginUser": next(iter(re.findall("^zk://([^:]*):", login)), None),
         "loginDigest": sha256(login.encode()) if login else None,
         "hasTls": environment.get("LIBPROCESS_SSL_ENABLED") in ("1", "true") or flags.get("sslQuorum") == "true",
     }

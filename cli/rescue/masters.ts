@@ -6,7 +6,7 @@ import { ZooKeeperSession } from "../../clients/zookeeper/session";
 import { UserError } from "../../common/errors";
 import { asObject, objectsIn, formatValue } from "../../common/json";
 import { withAuthorities } from "../../site/plan/certificates";
-import { zookeeperSecret, zookeeperUser } from "../../site/plan/principals";
+import { zookeeperSecret } from "../../site/plan/principals";
 import { routeTo, routeToMembers } from "../../site/plan/routes";
 import type { SitePlan } from "../../site/plan/types";
 import { findLostAgents } from "./decide";
@@ -63,7 +63,7 @@ export async function forgetMasters(context: RescueContext): Promise<void> {
     const route = routeToMembers([...plan.zookeeper.members, ...plan.masters.members]);
     const session = await ZooKeeperSession.open({
         ...sessionOptionsVia(servers, route, SESSIONS_SEC * 1000),
-        digest: password === undefined ? undefined : { user: zookeeperUser, password },
+        digest: password === undefined ? undefined : { user: site.masters.zkUser, password },
     });
     try {
         const remaining = await pollUntil(

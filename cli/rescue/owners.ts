@@ -9,7 +9,7 @@ import { changeAcls } from "../../clients/zookeeper/owners";
 import { applyRootPolicy, type RootClient, rootClient, type RootPolicy } from "../../clients/zookeeper/root";
 import { ZooKeeperSession } from "../../clients/zookeeper/session";
 import { UserError } from "../../common/errors";
-import { zookeeperSecret, zookeeperUser } from "../../site/plan/principals";
+import { zookeeperSecret } from "../../site/plan/principals";
 import { routeToMembers } from "../../site/plan/routes";
 import type { LoginPlan } from "../../site/plan/types";
 import { frameworkStates } from "../../site/plan/zookeeperRoot";
@@ -32,7 +32,7 @@ export interface OwnedPath {
 
 /** The paths at which the site's own masters and schedulers keep their state. */
 export function listOwnedPaths({ site, plan }: Pick<RescueSite, "site" | "plan">): OwnedPath[] {
-    const masters = { path: site.masters.zkPath, user: zookeeperUser, secret: zookeeperSecret };
+    const masters = { path: site.masters.zkPath, user: site.masters.zkUser, secret: zookeeperSecret };
     return [...(plan.masters.members.length > 0 ? [masters] : []), ...frameworkStates(listSchedulerPlans(plan))];
 }
 
@@ -130,7 +130,7 @@ export async function sharePaths(
     }
     const root = findRootPolicy(site, chosen);
     const formerOwners = [...new Set((found.get(zookeeperSecret) ?? []).map(({ value }) => value))].map((secret) => ({
-        principal: zookeeperUser,
+        principal: site.site.masters.zkUser,
         secret,
     }));
     if (root !== undefined && formerOwners.length > 1) await client.claimRoot({ servers, route }, root, formerOwners);

@@ -108,6 +108,21 @@ function checkDataMove(before: Server, after: Server, cluster: string): Issue[] 
     ];
 }
 
+/** Only the user who created the masters' nodes may write to them. In another place, the masters create new ones. */
+function checkUserChange(before: Server, after: Server, cluster: string): Issue[] {
+    if (after.service.kind !== "mesosMaster" || findMeetingMoves(before, after).length > 0) return [];
+    const [from, to] = [before, after].map((server) => readEnsemble(server)?.digest?.user);
+    const path = "masters.zkUser";
+    if (!isMade({ path, from, to })) return [];
+    return [
+        makeIssue("ZOOKEEPER_USER", path, "the masters would lose access to their nodes in ZooKeeper", {
+            value: to,
+            allowed: from,
+            fix: `give the new user all permissions on masters.zkPath and below (setAcl -R in zkCli.sh), run with PULUMI_MESOS_CONFIRM=${cluster}, and make a new backup`,
+        }),
+    ];
+}
+
 /** The moves that need a confirmation. */
 export const checkMoves = (before: Server, after: Server, cluster: string): Issue[] => [
     ...findMeetingMoves(before, after).map(({ path, from, to }) =>
@@ -118,6 +133,7 @@ export const checkMoves = (before: Server, after: Server, cluster: string): Issu
         }),
     ),
     ...checkDataMove(before, after, cluster),
+    ...checkUserChange(before, after, cluster),
 ];
 
 type MountedServer = Server & Pick<HostSpec, "mount">;

@@ -11,8 +11,7 @@ export const agentPrincipal = "agent";
 export const monitorPrincipal = "monitor";
 /** Used by Mesos-DNS. It may read the masters' state and nothing else. */
 export const mesosDnsPrincipal = "mesos-dns";
-/** User of ZooKeeper's digest authentication. */
-export const zookeeperUser = "mesos";
+/** The password of `masters.zkUser`. */
 export const zookeeperSecret = "zookeeper-digest";
 export const executorKeySecret = "executor-key";
 

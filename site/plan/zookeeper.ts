@@ -7,7 +7,7 @@ import { enabledUnit, managedDirectory, managedFile } from "./files";
 import { type Host, resolveHosts, resolveMembers } from "./hosts";
 import { makeHostSpec } from "./makeHostSpec";
 import { zookeeperPaths } from "./paths";
-import { zookeeperSecret, zookeeperUser } from "./principals";
+import { zookeeperSecret } from "./principals";
 import { secretMark, valueMark } from "./secrets";
 import type { HostSpec, ManagedFile, ManagedUnit, StatePlan, ZooKeeperMember } from "./types";
 import { zookeeperInstall } from "./zookeeperInstall";
@@ -43,14 +43,14 @@ const isOpen = ({ zookeeper }: SiteConfig): boolean => zookeeper.existing?.authe
 
 /** The URL for masters and agents. They read the file as it is: a newline would become part of the path. */
 export function mesosZkUrl(site: SiteConfig, servers: readonly string[]): string {
-    const login = isOpen(site) ? "" : `${zookeeperUser}:${secretMark(zookeeperSecret)}@`;
+    const login = isOpen(site) ? "" : `${site.masters.zkUser}:${secretMark(zookeeperSecret)}@`;
     return zookeeperUrl(servers, site.masters.zkPath, login);
 }
 
 /** The masters' nodes in ZooKeeper, if the site owns them and its secrets can be renewed. */
 export function mastersStateOwner(site: SiteConfig, servers: readonly string[]): StatePlan | undefined {
     if (site.secrets === undefined || isOpen(site) || site.masters.existing !== undefined) return undefined;
-    return { servers, path: site.masters.zkPath, user: zookeeperUser, secret: zookeeperSecret };
+    return { servers, path: site.masters.zkPath, user: site.masters.zkUser, secret: zookeeperSecret };
 }
 
 function tlsFiles({ zookeeper: { tls } }: SiteConfig, host: string): Record<string, ManagedFile> {

@@ -1,6 +1,6 @@
 /** Plans who may use the root of the site's own ZooKeeper ensemble. */
 import type { SiteConfig } from "../schema";
-import { zookeeperSecret, zookeeperUser } from "./principals";
+import { zookeeperSecret } from "./principals";
 import type { RootPlan, SchedulerPlan, StatePlan } from "./types";
 
 /** The paths at which frameworks keep their state. */
@@ -31,7 +31,7 @@ export function planZooKeeperRoot(site: SiteConfig, frameworks: readonly Schedul
     const states = frameworkStates(frameworks);
     return {
         mode,
-        owner: { user: zookeeperUser, secret: zookeeperSecret },
+        owner: { user: site.masters.zkUser, secret: zookeeperSecret },
         users: states.map(({ user, secret }) => ({ user, secret })),
         paths: [site.masters.zkPath, ...states.map(({ path }) => path)],
     };

@@ -38,6 +38,13 @@ export const mastersSchema = z
             "/var/lib/mesos/master",
         ),
         zkPath: zookeeperPath("Path of the masters in ZooKeeper.", "/mesos"),
+        zkUser: z
+            .string()
+            .regex(/^[\w.-]+$/, { error: "must be a user name of letters, digits, dots, _ and -" })
+            .default("mesos")
+            .describe(
+                "User of masters and agents in ZooKeeper; its password is the secret `zookeeper-digest`. Do not change it later: it owns the masters' nodes.",
+            ),
         zkSessionTimeoutSec: durationSec("Timeout of the ZooKeeper sessions of masters and agents", 10),
         registryFetchTimeoutSec: durationSec("Time limit for a new leader to read the registry", 300, {
             remark: "A leader that was elected while another master restarted may wait this long in vain, and the site has no leader meanwhile. `init` writes 60, which is Mesos' own default; a registry on slow disks may need more.",

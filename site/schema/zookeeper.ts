@@ -13,7 +13,7 @@ const existingSchema = z.strictObject({
         .min(1)
         .describe("`host:port` of each member."),
     authenticated: booleanField(
-        "Mesos authenticates as the user `mesos`, with the password in the stack's secret `pulumi-mesos:zookeeper-digest`.",
+        "Mesos authenticates as `masters.zkUser`, with the password in the stack's secret `pulumi-mesos:zookeeper-digest`.",
         true,
     ),
 });

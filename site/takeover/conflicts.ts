@@ -66,7 +66,7 @@ function compareMaster(server: RunningServer, { quorum }: MasterService, files: 
     const login = (files[masterPaths.zk]?.content ?? "").replace(/@[^@]*$/, "");
     if (server.loginDigest && server.loginDigest !== createHash("sha256").update(login).digest("hex"))
         conflicts.push(
-            "another login owns its nodes in ZooKeeper: the user must be mesos, and the secret zookeeper-digest its password",
+            `another login owns its nodes in ZooKeeper: masters.zkUser must be ${server.loginUser ?? "its user"}, and the secret zookeeper-digest its password`,
         );
     if (flags["domain"] !== undefined && planned["domain"] === undefined)
         conflicts.push("it has a fault domain: set domain.region");

@@ -165,10 +165,11 @@ function proposePools(agents: readonly Member[]): Section {
 function describeGaps({ servers }: SurveyedHost): string[] {
     if (servers.length === 0) return ["neither ZooKeeper nor Mesos runs"];
     const gaps: string[] = [];
-    for (const { kind, registration, otherFlags } of servers) {
+    for (const { kind, registration, otherFlags, loginDigest } of servers) {
         const title = { zookeeper: "ZooKeeper", mesosMaster: "the master", mesosAgent: "the agent" }[kind];
         const lost = otherFlags.filter((name) => !impliedFlags.includes(name));
         if (lost.length > 0) gaps.push(`these settings of ${title} were not copied: ${lost.join(", ")}`);
+        if (loginDigest) gaps.push("set the secret zookeeper-digest to the password of the masters in ZooKeeper");
         const obstacle = registration ? explainUndeclarable(registration) : "it has never registered";
         if (kind === "mesosAgent" && obstacle !== undefined)
             gaps.push(`the agent cannot be taken over, because ${obstacle}`);
@@ -206,6 +207,7 @@ export function proposeSite(surveyed: readonly SurveyedHost[]): Proposal {
             workDir: dataDirOf(master.server),
             port: unless(portOf(master.server), 5050),
             zkPath: unless(zkPath, "/mesos"),
+            zkUser: unless(master.server.loginUser ?? undefined, "mesos"),
             // Mesos' default.
             recoveryAgentRemovalLimitPercent: 100,
         },

@@ -45,6 +45,7 @@ export interface RunningServer {
     readonly hasTls: boolean;
     /** SHA-256 of `zk://USER:PASSWORD`, if a master logs in to ZooKeeper. */
     readonly loginDigest?: string | null;
+    readonly loginUser?: string | null;
     readonly classPath?: string;
     readonly registration?: Registration | null;
     readonly hasExecutors?: boolean;

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { agentIds, ask, leadingMaster, operatorAuth } from "./support/endpoints";
-import { foreignName, startForeignCluster } from "./support/foreignCluster";
+import { FOREIGN_PASSWORD, foreignName, startForeignCluster } from "./support/foreignCluster";
 import { Framework } from "./support/framework";
 import { addressOf, AGENTS, HOSTS, on, QUORUM, tryOn, type Unit } from "./support/hosts";
 import { copyDir, LAB } from "./support/places";
@@ -37,6 +37,7 @@ const countStarts = (hosts: readonly string[], unit: Unit): Promise<number[]> =>
 async function declareProposed(change: (site: Site) => unknown = () => undefined): Promise<void> {
     declare((site) => change(Object.assign(site, structuredClone(proposed), { cluster: "lab" })));
     await pulumi(["config", "set", "--secret", "principal-tester", SECRET]);
+    await pulumi(["config", "set", "--secret", "zookeeper-digest", FOREIGN_PASSWORD]);
 }
 
 onTheLabThroughout({
@@ -73,7 +74,7 @@ test("init --from-hosts declares what runs", async () => {
     expect(proposed).toMatchObject({
         hosts: { [AGENTS[0]]: { hostname: foreignName(AGENTS[0]) } },
         zookeeper: { members: { [QUORUM[0]]: 11 }, dataDir: "/srv/old/zk", peerPort: 2999 },
-        masters: { zkPath: "/old", workDir: "/srv/old/master" },
+        masters: { zkPath: "/old", zkUser: "keeper", workDir: "/srv/old/master" },
         pools: {
             pool1: { hosts: AGENTS, resources: { cpus: 3 }, attributes: { rack: "old", slots: "4", ids: "[1-3,7-9]" } },
         },

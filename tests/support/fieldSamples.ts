@@ -273,6 +273,7 @@ export const masterSamples = [
         "flags offer_timeout": "1mins",
         healthTimeoutSec: 100,
     }),
+    sample("zkUser", "other", { refusal: "ZOOKEEPER_USER" }),
     sample("zkPath", "/other", { refusal: "MOVE_OUTAGE" }),
     sample("workDir", "/srv/master", { given: { members: ["m1"] }, refusal: "DATA_LEFT_BEHIND" }),
     sample("tls mode", "offered"),

@@ -1,8 +1,9 @@
-/** A cluster as somebody has set it up by hand: other paths, names and units than the product's, and no authentication. */
+/** A cluster as somebody has set it up by hand: other paths, names and units than the product's, and a login only in ZooKeeper. */
 import { addressOf, AGENTS, on, QUORUM } from "./hosts";
 
 const servers = QUORUM.map((host) => `${addressOf(host)}:2181`).join(",");
-const zk = `zk://${servers}/old`;
+export const FOREIGN_PASSWORD = "the-password-of-the-old-masters";
+const zk = `zk://keeper:${FOREIGN_PASSWORD}@${servers}/old`;
 const jars = ["zookeeper", "slf4j-log4j12", "log4j-1.2"].map((name) => `/usr/share/java/${name}.jar`).join(":");
 
 export const foreignName = (host: string): string => `${host}.old.example.org`;

@@ -72,3 +72,10 @@ test("without executors on TCP, an agent is drained to switch TLS off, but not t
     expect(classifyAgentUpdate(withTls("offered"), withTls(), false).kind).toBe("drains");
     expect(classifyAgentUpdate(withTls("offered"), withTls("required"), false).kind).not.toBe("drains");
 });
+
+test("masters cannot take another user to the nodes that they have", () => {
+    const listCodes = (changes: Tree): string[] =>
+        checkMoves(plan("mesosMaster"), plan("mesosMaster", changes), "small").map(({ code }) => code);
+    expect(listCodes({ "masters zkUser": "other" })).toEqual(["ZOOKEEPER_USER"]);
+    expect(listCodes({ "masters zkUser": "other", "masters zkPath": "/other" })).toEqual(["MOVE_OUTAGE"]);
+});

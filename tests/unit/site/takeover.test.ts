@@ -89,6 +89,15 @@ test.each([
     expect(conflictsWith({}, running).join()).toContain(reason);
 });
 
+test("the masters' user in ZooKeeper is proposed, and replaces the default everywhere", () => {
+    const running = servers.map((server) => ({ ...server, loginUser: "ops" }));
+    const { site } = proposeSite([{ address: "10.0.0.1", name: "old", cgroup: "v1", servers: running }]);
+    const plan = planOf(JSON.parse(JSON.stringify({ cluster: "old", secrets: {}, ...site })) as Tree);
+    expect(new Set(JSON.stringify(plan).match(/zk:\/\/\w+:@@/g))).toEqual(new Set(["zk://ops:@@"]));
+    expect([plan.masters.state?.user, plan.zookeeper.root?.owner.user]).toEqual(["ops", "ops"]);
+    expect(conflictsWith({}, { loginUser: "ops", loginDigest: "0" }).join()).toContain("masters.zkUser must be ops");
+});
+
 describe("turning authentication on", () => {
     const planWith = (authentication: object) => {
         const { masters, pools } = planOf(changed({ authentication, frameworks: { known: {} } }));

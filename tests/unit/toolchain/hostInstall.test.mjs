@@ -99,5 +99,6 @@ test("the survey of a server reports no secret", () => {
     const argv = ["/usr/sbin/mesos-master", "--zk=zk://u:s3cret@a:2181/m", "--no-authenticate_agents", "--credentials=s3cret", "--quorum=2"];
     const server = evaluate(`survey.describe_server(os.getpid(), "mesosMaster", ${JSON.stringify(argv)}, {"MESOS_QUORUM": "1", "MESOS_PORT": "1"})`, "survey.find_owner = lambda pid: {}");
     assert.deepEqual(server.flags, { zk: "zk://a:2181/m", authenticate_agents: "false", quorum: "2", port: "1" });
+    assert.equal(server.loginUser, "u");
     assert.doesNotMatch(JSON.stringify(server), /s3cret/);
 });
