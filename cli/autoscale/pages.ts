@@ -1,5 +1,5 @@
 /** The autoscaler's status as text, as a page and as metrics. */
-import { escapeHtml } from "../../common/html";
+import { html } from "../../common/html";
 import { formatPage } from "../../programs/service/html";
 import { createMetric, formatMetrics, type Metric } from "../../programs/service/prometheus";
 import type { StatusPages } from "../../programs/service/statusServer";
@@ -36,7 +36,7 @@ function formatAutoscalerMetrics({ pools, waiting, troubles }: AutoscalerStatus)
 }
 
 export const createPages = (status: AutoscalerStatus): StatusPages => ({
-    page: () => formatPage("Autoscaler", `<h1>Autoscaler</h1>\n<pre>${escapeHtml(formatStatus(status))}</pre>`, 10),
+    page: () => formatPage("Autoscaler", html`<h1>Autoscaler</h1>\n<pre>${formatStatus(status)}</pre>`, 10),
     status: () => status,
     metrics: () => formatAutoscalerMetrics(status),
     health: () => "ok",

@@ -3,7 +3,7 @@ import { UserError } from "../../common/errors";
 import { groupBy } from "../../common/groupBy";
 import { PROJECT_DIR } from "../../common/project";
 import { formatIssues, planSiteWork } from "../../site";
-import { escapeMarkdown, renderCode, renderTable } from "../report/markdownText";
+import { markdown, renderCode, renderTable } from "../report/markdownText";
 import { renderMarkdown } from "../report/renderMarkdown";
 import type { Report } from "../report/report";
 import { planStackFile } from "../stack";
@@ -11,7 +11,7 @@ import { formatNames, toGiB } from "../text";
 import { EXAMPLE_FILE, STACK_FILE } from "./project";
 
 const joinBlocks = (...blocks: readonly string[]): string => `${blocks.join("\n\n")}\n`;
-const renderDiff = (lines: readonly string[]): string => renderCode(lines, "diff").join("\n");
+const renderDiff = (lines: readonly string[]): string => renderCode(lines, "diff").source;
 
 /** @throws {UserError} when the example was edited, and has errors */
 export function describeSite(): string {
@@ -32,14 +32,16 @@ export function describeSite(): string {
         ["Jobs", jobs.map(({ id }) => id)],
         ["Workloads", Object.keys(site.workloads)],
     ];
-    const pools = Object.entries(site.pools).map(([name, { hosts, resources }]) =>
-        [name, hosts.join(", "), `${resources.cpus} CPUs, ${toGiB(resources.memMiB)} GiB`].map(escapeMarkdown),
-    );
+    const pools = Object.entries(site.pools).map(([name, { hosts, resources }]) => [
+        name,
+        hosts.join(", "),
+        `${resources.cpus} CPUs, ${toGiB(resources.memMiB)} GiB`,
+    ]);
     return joinBlocks(
         "## 1. The site",
         `One stack file, \`${STACK_FILE}\`, declares the cluster **${plan.cluster}**:`,
-        facts.map(([title, names]) => `- **${title}**: ${escapeMarkdown(names.join(", "))}`).join("\n"),
-        renderTable(["pool", "hosts", "an agent offers"], pools),
+        facts.map(([title, names]) => markdown`- **${title}**: ${names.join(", ")}`.source).join("\n"),
+        renderTable(["pool", "hosts", "an agent offers"], pools).source,
     );
 }
 
@@ -59,5 +61,5 @@ export const describeRefusal = (diff: readonly string[], { errors }: Pick<Report
         "## 3. A change that is refused",
         "Another one would remove two of the three masters at once:",
         renderDiff(diff),
-        ...errors.map((error) => renderCode(error.split("\n")).join("\n")),
+        ...errors.map((error) => renderCode(error.split("\n")).source),
     );

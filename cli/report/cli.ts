@@ -10,6 +10,7 @@ import { formatNames } from "../text";
 import { readDeclaredBackups } from "./backups";
 import { findDeviations } from "./deviations";
 import { readElasticPools } from "./elasticPools";
+import { markdown } from "./markdownText";
 import { findFailures, parsePolicy, type PolicyWord } from "./policy";
 import { postComment } from "./postComment";
 import { renderMarkdown } from "./renderMarkdown";
@@ -79,7 +80,10 @@ async function commentOnFailure(stack: string, work: () => Promise<number>): Pro
         return await work();
     } catch (error) {
         if (!(error instanceof UsageError))
-            await postComment(stack, `## No preview of ${stack}\n\nIt did not start: see the log of the pipeline.\n`);
+            await postComment(
+                stack,
+                markdown`## No preview of ${stack}\n\nIt did not start: see the log of the pipeline.\n`.source,
+            );
         throw error;
     }
 }

@@ -1,9 +1,18 @@
 /** The sections of the page about hosts: changes and restarts. */
 import { formatNames, summarizeNames } from "../text";
-import type { Piece } from "./fitSections";
+import { type Piece, toPieces } from "./fitSections";
 import type { FileChange } from "./hostChanges";
 import type { HostGroup } from "./hostGroups";
-import { escapeMarkdown, limitLines, renderCode, renderFold, renderName, renderTable, toPieces } from "./markdownText";
+import {
+    joinMarkdown,
+    limitLines,
+    markdown,
+    type Markdown,
+    renderCode,
+    renderFold,
+    renderName,
+    renderTable,
+} from "./markdownText";
 import type { Report } from "./report";
 import { formatDuration, isDrained, isNewAgent, type RolloutStep } from "./rollout";
 import { describeSetup } from "./setupChanges";
@@ -40,24 +49,23 @@ function titleOf(group: HostGroup): string {
 }
 
 /** @param shown groups that already show a long difference, by the difference */
-function renderFile({ path, change, lines }: FileChange, group: HostGroup, shown: Map<string, string>): string[] {
-    if (change !== "changed") return [`${renderName(path)} ${change === "new" ? "is new" : "is removed"}`];
+function renderFile({ path, change, lines }: FileChange, group: HostGroup, shown: Map<string, string>): Markdown[] {
+    if (change !== "changed") return [markdown`${renderName(path)} ${change === "new" ? "is new" : "is removed"}`];
     const key = JSON.stringify([path, lines]);
     const sameAs = shown.get(key);
-    if (sameAs !== undefined) return [`${renderName(path)} changes as on ${escapeMarkdown(sameAs)}`];
+    if (sameAs !== undefined) return [markdown`${renderName(path)} changes as on ${sameAs}`];
     if (lines.length > maxRepeatedLines) shown.set(key, `${group.tier}, ${formatNames(group.hosts)}`);
-    return [renderName(path), "", ...renderCode(limitLines(lines, maxDiffLines), "diff")];
+    return [renderName(path), renderCode(limitLines(lines, maxDiffLines), "diff")];
 }
 
-function renderDetails(group: HostGroup, shown: Map<string, string>): string[] {
+function renderDetails(group: HostGroup, shown: Map<string, string>): Markdown[] {
     const { agent, files, others } = group;
-    const reasons = agent?.reasons.map(escapeMarkdown) ?? [];
-    const paragraphs = [
-        ...(reasons.length > 0 ? [[`Agent: ${reasons.join("; ")}`]] : []),
-        ...files.map((file) => renderFile(file, group, shown)),
-        ...(others.length > 0 ? [[`Other properties: ${others.map(renderName).join(", ")}`]] : []),
+    const reasons = agent?.reasons ?? [];
+    return [
+        ...(reasons.length > 0 ? [markdown`Agent: ${reasons.join("; ")}`] : []),
+        ...files.flatMap((file) => renderFile(file, group, shown)),
+        ...(others.length > 0 ? [markdown`Other properties: ${joinMarkdown(others.map(renderName), ", ")}`] : []),
     ];
-    return paragraphs.flatMap((lines) => ["", ...lines]);
 }
 
 export function renderHosts({ hosts }: Report): Piece[] {
@@ -65,7 +73,7 @@ export function renderHosts({ hosts }: Report): Piece[] {
     return hosts.map((group) => {
         const title = titleOf(group);
         const details = renderDetails(group, shown);
-        const short = `- ${escapeMarkdown(title)}`;
+        const short = markdown`- ${title}`;
         if (details.length === 0) return { text: short };
         return { text: renderFold(title, details), short };
     });
@@ -74,10 +82,10 @@ export function renderHosts({ hosts }: Report): Piece[] {
 export function renderSetup({ setup = [] }: Report): Piece[] {
     return setup.map((change) => {
         const title = describeSetup(change);
-        const short = `- ${escapeMarkdown(title)}`;
+        const short = markdown`- ${title}`;
         if (change.lines.length === 0) return { text: short };
-        const lines = renderCode(limitLines(change.lines, maxDiffLines), "diff");
-        return { text: renderFold(title, ["", ...lines]), short };
+        const code = renderCode(limitLines(change.lines, maxDiffLines), "diff");
+        return { text: renderFold(title, [code]), short };
     });
 }
 
@@ -88,10 +96,7 @@ function formatOrder({ waves, orderKnown }: RolloutStep): string {
 
 export function renderRestarts({ rollout }: Report): Piece[] {
     if (rollout.length === 0) return [];
-    const rows = rollout.map((step) => [
-        ...[step.tier, formatOrder(step), step.note].map(escapeMarkdown),
-        formatTimes([step]),
-    ]);
-    const total = `In sequence: ${formatTimes(rollout)}. Pools may restart at the same time.`;
+    const rows = rollout.map((step) => [step.tier, formatOrder(step), step.note, formatTimes([step])]);
+    const total = markdown`In sequence: ${formatTimes(rollout)}. Pools may restart at the same time.`;
     return toPieces([renderTable(["service", "order", "how", "time"], rows), ...(rollout.length > 1 ? [total] : [])]);
 }

@@ -40,7 +40,7 @@ function openThread(pull: string | undefined): CommentThread {
  * @throws {UsageError} when a variable of the pipeline is missing
  */
 export function postComment(stack: string, page: string, pull?: string): Promise<string> {
-    const mark = commentMark(stack);
+    const mark = commentMark(stack).source;
     const text = page.startsWith(mark) ? page : `${mark}\n${page}`;
     return putComment(openThread(pull), mark, truncatePage(text, defaultMaxBytes));
 }

@@ -6,9 +6,18 @@ import { formatBackup } from "./backups";
 import { type Amount, noCapacity, worstZones } from "./capacity";
 import { securityRule } from "./cloudChanges";
 import type { DangerKind } from "./dangers";
-import { fitSections, type Piece, type Section } from "./fitSections";
+import { fitSections, type Piece, type Section, sizeOf, toPieces } from "./fitSections";
 import { formatTimes, renderHosts, renderRestarts, renderSetup } from "./hostSections";
-import { escapeMarkdown, limitLines, renderCode, renderName, renderTable, toPieces } from "./markdownText";
+import {
+    joinMarkdown,
+    limitLines,
+    markdown,
+    type Markdown,
+    renderCode,
+    renderHidden,
+    renderName,
+    renderTable,
+} from "./markdownText";
 import { defaultMaxBytes } from "./pageSize";
 import type { CloudGroup, Report } from "./report";
 
@@ -33,15 +42,15 @@ const dangerTitles: Readonly<Record<DangerKind, string>> = {
 };
 
 const renderDangers = ({ dangers }: Report): Piece[] =>
-    toPieces(dangers.map(({ kind, text }) => `- **${dangerTitles[kind]}**: ${escapeMarkdown(text)}`));
+    toPieces(dangers.map(({ kind, text }) => markdown`- **${dangerTitles[kind]}**: ${text}`));
 
 /** Messages of programs as code blocks; the first line is the short form. */
 const renderMessages = (messages: readonly string[]): Piece[] =>
     messages.map((message) => {
         const lines = message.split("\n");
         return {
-            text: renderCode(limitLines(lines, maxMessageLines)).join("\n"),
-            short: `- ${escapeMarkdown(lines[0] ?? "").slice(0, 300)}`,
+            text: renderCode(limitLines(lines, maxMessageLines)),
+            short: markdown`- ${(lines[0] ?? "").slice(0, 300)}`,
         };
     });
 
@@ -50,8 +59,8 @@ const renderWork = ({ work }: Report): Piece[] =>
         work.map(({ what, id, verdict, fields }) => {
             const isNamed = fields.some((field) => verdict.includes(field));
             const names = fields.slice(0, 8).map(renderName);
-            const details = isNamed || names.length === 0 ? "" : ` (${names.join(", ")})`;
-            return `- ${escapeMarkdown(what)} **${escapeMarkdown(id)}** ${escapeMarkdown(verdict)}${details}`;
+            const details = isNamed || names.length === 0 ? "" : markdown` (${joinMarkdown(names, ", ")})`;
+            return markdown`- ${what} **${id}** ${verdict}${details}`;
         }),
     );
 
@@ -76,14 +85,14 @@ const maxNames = 12;
 function nameResources(names: readonly string[]): string {
     const parts = summarizeNames(names, "resources").split(", ");
     const more = parts.length - maxNames;
-    return escapeMarkdown((more > 1 ? [...parts.slice(0, maxNames), `and ${more} more`] : parts).join(", "));
+    return (more > 1 ? [...parts.slice(0, maxNames), `and ${more} more`] : parts).join(", ");
 }
 
-const renderAccess = ({ access = [] }: Report): string[] =>
+const renderAccess = ({ access = [] }: Report): Markdown[] =>
     access.map(({ groups, change, access: openings }) => {
         const noun = groups.length === 1 ? "security group" : "security groups";
         const verb = change === "opens" ? "opened" : "closed";
-        return `- ${noun} ${nameResources(groups)}: ${verb}: ${escapeMarkdown(openings.join("; "))}`;
+        return markdown`- ${noun} ${nameResources(groups)}: ${verb}: ${openings.join("; ")}`;
     });
 
 function renderResources(report: Report): Piece[] {
@@ -96,48 +105,50 @@ function renderResources(report: Report): Piece[] {
             .filter((group) => !isDanger(group) && group.what !== securityRule)
             .map(({ what, names, change, because, retained }) => {
                 const verb = change === "delete" && retained ? "left in OpenStack" : participles[change];
-                const reasons = because.length > 0 ? ` (${because.map(escapeMarkdown).join(", ")})` : "";
-                return `- ${escapeMarkdown(what)} ${verb}: ${nameResources(names)}${reasons}`;
+                const reasons = because.length > 0 ? ` (${because.join(", ")})` : "";
+                return markdown`- ${what} ${verb}: ${nameResources(names)}${reasons}`;
             }),
         ...renderAccess(report),
         ...others.map(({ type, names, change }) => {
-            const title = otherTitles[type] ?? escapeMarkdown(type);
-            return `- ${title} ${participles[change]}: ${nameResources(names)}`;
+            const title = otherTitles[type] ?? type;
+            return markdown`- ${title} ${participles[change]}: ${nameResources(names)}`;
         }),
     ]);
 }
 
 const renderCertificates = ({ certificates }: Report): Piece[] =>
-    toPieces(certificates.map(({ names, text }) => `- ${nameResources(names)}: ${escapeMarkdown(text)}`));
+    toPieces(certificates.map(({ names, text }) => markdown`- ${nameResources(names)}: ${text}`));
 
 function renderBackups({ backups }: Report): Piece[] {
     // Without a declaration, only a change that requires a backup reports it.
     if (backups === undefined || (backups.parts.length === 0 && backups.maxHours === undefined)) return [];
     const { parts, maxHours, trouble } = backups;
     const lines = parts.map((backup) => `${backup.part}: ${formatBackup(backup, maxHours)}`);
-    return toPieces([...(trouble === undefined ? [] : [trouble]), ...lines].map((line) => `- ${escapeMarkdown(line)}`));
+    return toPieces([...(trouble === undefined ? [] : [trouble]), ...lines].map((line) => markdown`- ${line}`));
 }
 
-function formatChange(before: number, after: number, unit = ""): string {
-    return before === after ? `${after}${unit}` : `${before}${unit} → **${after}${unit}**`;
+function formatChange(before: number, after: number, unit = ""): Markdown {
+    return before === after ? markdown`${after}${unit}` : markdown`${before}${unit} → **${after}${unit}**`;
 }
 
-const capacityCells = (name: string, before: Amount = noCapacity, after: Amount = noCapacity): string[] => [
-    escapeMarkdown(name),
+const capacityCells = (name: string, before: Amount = noCapacity, after: Amount = noCapacity): Markdown[] => [
+    markdown`${name}`,
     formatChange(before.agents, after.agents),
     formatChange(before.cpus, after.cpus),
     formatChange(toGiB(before.memMiB), toGiB(after.memMiB), " GiB"),
 ];
 
 /** What the declared apps need, and what they leave free when any one zone is lost. */
-function formatDemand({ total, without, declared }: NonNullable<Report["capacity"]>["after"]): string[] {
+function formatDemand({ total, without, declared }: NonNullable<Report["capacity"]>["after"]): Markdown[] {
     if (declared.cpus + declared.memMiB === 0) return [];
     const zones = Object.values(without);
     const cpus = roundAmount(Math.min(total.cpus, ...zones.map((left) => left.cpus)) - declared.cpus);
     const memMiB = Math.min(total.memMiB, ...zones.map((left) => left.memMiB)) - declared.memMiB;
     const spare = `; with any one zone lost, ${cpus} CPUs and ${toGiB(memMiB)} GiB remain free`;
     const isSpare = zones.length > 0 && cpus >= 0 && memMiB >= 0;
-    return [`Declared apps need ${declared.cpus} CPUs and ${toGiB(declared.memMiB)} GiB${isSpare ? spare : ""}.`];
+    return [
+        markdown`Declared apps need ${declared.cpus} CPUs and ${toGiB(declared.memMiB)} GiB${isSpare ? spare : ""}.`,
+    ];
 }
 
 function renderCapacity({ capacity }: Report): Piece[] {
@@ -146,7 +157,7 @@ function renderCapacity({ capacity }: Report): Piece[] {
     const pools = [...new Set([...Object.keys(before.pools), ...Object.keys(after.pools)])];
     const changedPools = pools
         .map((pool) => capacityCells(pool, before.pools[pool], after.pools[pool]))
-        .filter((cells) => cells.some((cell) => cell.includes("→")));
+        .filter((cells) => cells.some((cell) => cell.source.includes("→")));
     const zones = worstZones(after);
     const rows = [
         ...changedPools,
@@ -155,8 +166,7 @@ function renderCapacity({ capacity }: Report): Piece[] {
             capacityCells(`without zone ${zone}`, before.without[zone] ?? before.total, after.without[zone]),
         ),
     ];
-    const oneZone =
-        "All agents are in one failure domain, or their zones are unknown: no capacity remains if it is lost.";
+    const oneZone = markdown`All agents are in one failure domain, or their zones are unknown: no capacity remains if it is lost.`;
     return toPieces([
         renderTable(["pool", "agents", "CPUs", "memory"], rows),
         ...(zones.length === 0 ? [oneZone] : []),
@@ -165,12 +175,10 @@ function renderCapacity({ capacity }: Report): Piece[] {
 }
 
 const renderElasticPools = ({ elasticPools = [] }: Report): Piece[] =>
-    toPieces(elasticPools.flatMap(describePool).map(({ name, text }) => `- ${escapeMarkdown(`${name}: ${text}`)}`));
+    toPieces(elasticPools.flatMap(describePool).map(({ name, text }) => markdown`- ${name}: ${text}`));
 
 const renderDrift = ({ drift = [] }: Report): Piece[] =>
-    toPieces(
-        drift.flatMap(({ names, lines }) => lines.map((line) => `- ${nameResources(names)}: ${escapeMarkdown(line)}`)),
-    );
+    toPieces(drift.flatMap(({ names, lines }) => lines.map((line) => markdown`- ${nameResources(names)}: ${line}`)));
 
 const sectionsOf = (report: Report): Section[] =>
     [
@@ -187,7 +195,7 @@ const sectionsOf = (report: Report): Section[] =>
         { title: "Capacity", pieces: renderCapacity(report) },
         { title: "Elastic pools", pieces: renderElasticPools(report) },
         { title: "Drift", pieces: renderDrift(report) },
-        { title: "Not checked", pieces: toPieces(report.unseen.map((line) => `- ${escapeMarkdown(line)}`)) },
+        { title: "Not checked", pieces: toPieces(report.unseen.map((line) => markdown`- ${line}`)) },
         { title: "Warnings", pieces: renderMessages(report.warnings) },
     ].filter(({ pieces }) => pieces.length > 0);
 
@@ -216,8 +224,7 @@ function summarizeRestarts({ hosts, rollout }: Report): string[] {
 }
 
 /** The first line of a stack's page, by which a pipeline finds its comment. */
-export const commentMark = (stack: string): string =>
-    `<!-- pulumi-mesos report of stack ${stack.replace(/[^\w./-]/g, "_")} -->`;
+export const commentMark = (stack: string): Markdown => renderHidden(`pulumi-mesos report of stack ${stack}`);
 
 /** Bytes for the note about incomplete sections, if it names all of them. */
 const noteBytes = 300;
@@ -230,18 +237,22 @@ const noteBytes = 300;
 export function renderMarkdown(report: Report, maxBytes = defaultMaxBytes): string {
     const { stack, cluster, verdict, dangers } = report;
     const name = cluster === "" ? stack : `${stack} (cluster ${cluster})`;
-    const refused = verdict === "refused" ? "**Refused.** " : "";
-    const dangerCount = dangers.length === 0 ? "No dangers found." : `**${formatCount(dangers.length, "danger")}.**`;
-    const head = [
-        commentMark(stack),
-        `## Preview of ${escapeMarkdown(name)}`,
-        "",
-        `${refused}${summarizeChanges(report)}. ${dangerCount}`,
-        ...summarizeRestarts(report),
-        "",
-    ].join("\n");
-    const { text, incomplete } = fitSections(sectionsOf(report), maxBytes - Buffer.byteLength(head) - noteBytes);
-    if (incomplete.length === 0) return `${head}${text}`;
+    const refused = verdict === "refused" ? markdown`**Refused.** ` : "";
+    const dangerCount =
+        dangers.length === 0 ? "No dangers found." : markdown`**${formatCount(dangers.length, "danger")}.**`;
+    const head = joinMarkdown(
+        [
+            commentMark(stack),
+            markdown`## Preview of ${name}`,
+            "",
+            markdown`${refused}${summarizeChanges(report)}. ${dangerCount}`,
+            ...summarizeRestarts(report),
+            "",
+        ],
+        "\n",
+    );
+    const { text, incomplete } = fitSections(sectionsOf(report), maxBytes - sizeOf(head) - noteBytes);
+    if (incomplete.length === 0) return markdown`${head}${text}`.source;
     const note = `Too long for one page; shortened or left out: ${incomplete.join(", ")}. The JSON report is complete.`;
-    return `${head}${text}\n_${note}_\n`;
+    return markdown`${head}${text}\n_${note}_\n`.source;
 }

@@ -1,5 +1,5 @@
 /** The pages behind the live status: tasks, their output, and the answers of `why`. They only read. */
-import { escapeHtml } from "../../common/html";
+import { html, type Html, type HtmlContent, joinHtml } from "../../common/html";
 import { UsageError } from "../commandLine";
 import { describeEnd, describeTask, TaskLogs } from "../logs/taskLogs";
 import { selectTasks, type SubjectKind } from "../tasks/selectTasks";
@@ -14,8 +14,7 @@ import { renderLink, renderTable } from "./page";
 
 export interface DetailPage {
     readonly title: string;
-    /** HTML. */
-    readonly main: string;
+    readonly main: HtmlContent;
 }
 
 /**
@@ -27,25 +26,25 @@ export type DetailReader = (page: string, query: URLSearchParams) => Promise<Det
 const LOG_LINES = 500;
 const KINDS = ["app", "pod", "job", "host", "framework"] as const;
 
-const renderNotes = (lines: readonly string[], className = "soft"): string =>
-    lines.map((line) => `<p class="${className}">${escapeHtml(line)}</p>`).join("\n");
+const renderNotes = (lines: readonly string[], className = "soft"): Html =>
+    joinHtml(lines.map((line) => html`<p class="${className}">${line}</p>`));
 
-function renderTaskRow(task: TaskRow, at: string): string {
+function renderTaskRow(task: TaskRow, at: string): Html {
     const { id, owner, host } = task;
     const [shortId = "", of = "", hostName = "", ...rest] = taskCells(task, at);
     const cells = [
         renderLink(of, "why", { name: owner.name, kind: owner.kind }),
         host === "" ? hostName : renderLink(hostName, "tasks", { name: host, kind: "host" }),
-        ...rest.map(escapeHtml),
+        ...rest,
     ];
-    const head = `<th scope="row">${renderLink(shortId, "logs", { task: id })}</th>`;
-    return `<tr id="task-${escapeHtml(encodeURIComponent(id))}">${head}${cells.map((cell) => `<td>${cell}</td>`).join("")}</tr>`;
+    const head = html`<th scope="row">${renderLink(shortId, "logs", { task: id })}</th>`;
+    return html`<tr id="task-${encodeURIComponent(id)}">${head}${cells.map((cell) => html`<td>${cell}</td>`)}</tr>`;
 }
 
-function renderTasks(list: TaskList): string {
+export function renderTasks(list: TaskList): Html {
     const rows = list.tasks.map((task) => renderTaskRow(task, list.at));
     const table = rows.length === 0 ? renderNotes([describeEmpty(list)]) : renderTable(taskColumns, rows);
-    return [renderNotes(list.warnings, "trouble"), table, renderNotes(list.notes)].join("\n");
+    return joinHtml([renderNotes(list.warnings, "trouble"), table, renderNotes(list.notes)]);
 }
 
 async function readTasksPage(
@@ -56,10 +55,10 @@ async function readTasksPage(
 ): Promise<DetailPage> {
     const list = await readTaskList(servers, { name, kind, all });
     const { subject } = list;
-    const link = all ? "" : `\n<p>${renderLink("Show all ended tasks", "tasks", { ...subject, all: "1" })}</p>`;
+    const link = all ? "" : html`\n<p>${renderLink("Show all ended tasks", "tasks", { ...subject, all: "1" })}</p>`;
     return {
         title: subject === undefined ? "Tasks" : `Tasks of ${subject.kind} ${subject.name}`,
-        main: `${renderTasks(list)}${link}`,
+        main: html`${renderTasks(list)}${link}`,
     };
 }
 
@@ -77,8 +76,8 @@ async function readLogsPage(servers: SiteServers, id: string): Promise<DetailPag
     await logs.readNew();
     logs.flush();
     const { owner } = task;
-    const renderStream = (stream: keyof typeof lines): string =>
-        `<h3>${stream}</h3>\n<pre id="${stream}">\n${escapeHtml(lines[stream].join("\n"))}</pre>`;
+    const renderStream = (stream: keyof typeof lines): Html =>
+        html`<h3>${stream}</h3>\n<pre id="${stream}">\n${lines[stream].join("\n")}</pre>`;
     const notes = [
         ...(task.hasEnded ? [`The ${describeEnd(task)}.`] : []),
         ...(logs.isCut
@@ -87,26 +86,26 @@ async function readLogsPage(servers: SiteServers, id: string): Promise<DetailPag
     ];
     return {
         title: `Output of ${describeTask(task)}`,
-        main: [
-            `<p>It belongs to ${owner.kind} ${renderLink(owner.name, "why", { name: owner.name, kind: owner.kind })}.</p>`,
+        main: joinHtml([
+            html`<p>It belongs to ${owner.kind} ${renderLink(owner.name, "why", { name: owner.name, kind: owner.kind })}.</p>`,
             renderNotes(failures, "trouble"),
             renderNotes(notes),
             renderStream("stdout"),
             renderStream("stderr"),
-        ].join("\n"),
+        ]),
     };
 }
 
-function renderReason({ text, evidence = [], fix }: Reason): string {
-    const lines = evidence.length === 0 ? "" : `<pre>${escapeHtml(evidence.join("\n"))}</pre>`;
-    const advice =
-        fix === undefined ? "" : `<p><b>Fix:</b> ${escapeHtml(fix).replace(/`([^`]+)`/g, "<code>$1</code>")}</p>`;
-    return `<div class="reason"><p>${escapeHtml(text)}</p>${lines}${advice}</div>`;
+function renderReason({ text, evidence = [], fix }: Reason): Html {
+    const lines = evidence.length === 0 ? "" : html`<pre>${joinHtml(evidence)}</pre>`;
+    const parts = fix?.split(/`([^`]+)`/).map((part, index) => (index % 2 === 0 ? part : html`<code>${part}</code>`));
+    const advice = parts === undefined ? "" : html`<p><b>Fix:</b> ${parts}</p>`;
+    return html`<div class="reason"><p>${text}</p>${lines}${advice}</div>`;
 }
 
-function renderAnswer({ state, summary, reasons, notes }: Answer): string {
-    const verdict = `<section class="verdict${state === "asDeclared" ? "" : " bad"}" aria-label="verdict"><strong>${escapeHtml(summary)}</strong></section>`;
-    return [verdict, ...reasons.map(renderReason), renderNotes(notes)].join("\n");
+export function renderAnswer({ state, summary, reasons, notes }: Answer): Html {
+    const verdict = html`<section class="verdict${state === "asDeclared" ? "" : " bad"}" aria-label="verdict"><strong>${summary}</strong></section>`;
+    return joinHtml([verdict, ...reasons.map(renderReason), renderNotes(notes)]);
 }
 
 async function readWhyPage(servers: SiteServers, name: string, kind: Target["kind"] | undefined): Promise<DetailPage> {
@@ -114,8 +113,8 @@ async function readWhyPage(servers: SiteServers, name: string, kind: Target["kin
     const subjectKind = answer.kind === "agent" ? "host" : KINDS.find((one) => one === answer.kind);
     const link =
         subjectKind &&
-        `\n<p>${renderLink("Its tasks and their output", "tasks", { name: answer.name, kind: subjectKind })}</p>`;
-    return { title: `Why: ${answer.kind} ${answer.name}`, main: `${renderAnswer(answer)}${link ?? ""}` };
+        html`\n<p>${renderLink("Its tasks and their output", "tasks", { name: answer.name, kind: subjectKind })}</p>`;
+    return { title: `Why: ${answer.kind} ${answer.name}`, main: html`${renderAnswer(answer)}${link ?? ""}` };
 }
 
 /** @param connect is called for each page, because the servers remember their failures */

@@ -1,6 +1,6 @@
 /** The status page that `--serve` serves: it updates itself, and works without a script by a reload. */
 import { createHash } from "node:crypto";
-import { escapeHtml } from "../../common/html";
+import { html, type Html } from "../../common/html";
 import type { DetailPage } from "./details";
 import type { SiteStatus } from "./model";
 import { renderDocument, renderHeader, renderMain, titleOf } from "./page";
@@ -18,7 +18,7 @@ export interface LivePage {
     readonly details?: "open" | "locked" | undefined;
 }
 
-const hashOf = (text: string): string => `'sha256-${createHash("sha256").update(text).digest("base64")}'`;
+const hashOf = ({ source }: Html): string => `'sha256-${createHash("sha256").update(source).digest("base64")}'`;
 
 /** Only the page's own style and script work, and it loads nothing but itself. */
 export const contentSecurityPolicy = [
@@ -31,21 +31,20 @@ export const contentSecurityPolicy = [
     "frame-ancestors 'none'",
 ].join("; ");
 
-const navigation = '<nav aria-label="pages"><a href="./">Status</a><a href="tasks">Tasks</a></nav>';
-const keyHint =
-    '<p class="soft">For tasks, their output and the answers of <code>why</code>, open the address with the key that the command has given you.</p>';
+const navigation = html`<nav aria-label="pages"><a href="./">Status</a><a href="tasks">Tasks</a></nav>`;
+const keyHint = html`<p class="soft">For tasks, their output and the answers of <code>why</code>, open the address with the key that the command has given you.</p>`;
 
 /** The elements are the same with and without content, because the script keeps those that it finds. */
 const renderBody = (
-    header: string,
+    header: Html,
     notice: string,
-    main: string,
+    main: Html,
     refreshSec: number,
-): string => `<body data-refresh-sec="${refreshSec}">
+): Html => html`<body data-refresh-sec="${refreshSec}">
 <header>
 ${header}
 </header>
-<p id="notice" role="status">${escapeHtml(notice)}</p>
+<p id="notice" role="status">${notice}</p>
 <noscript><p>Reload the page to see the latest status.</p></noscript>
 <main>
 ${main}
@@ -54,10 +53,10 @@ ${main}
 </body>`;
 
 export function renderLivePage({ stack, status, failure, refreshSec, details }: LivePage): string {
-    const title = status === undefined ? `<h1>${escapeHtml(stack)}</h1>` : renderHeader(status, refreshSec);
-    const header = `${title}${details === undefined ? "" : { open: navigation, locked: keyHint }[details]}`;
+    const title = status === undefined ? html`<h1>${stack}</h1>` : renderHeader(status, refreshSec);
+    const header = html`${title}${details === undefined ? "" : { open: navigation, locked: keyHint }[details]}`;
     const notice = failure === undefined ? "" : `The status could not be read: ${failure}`;
-    const main = status === undefined ? "<p>There is no status yet.</p>" : renderMain(status, details === "open");
+    const main = status === undefined ? html`<p>There is no status yet.</p>` : renderMain(status, details === "open");
     return renderDocument(
         status === undefined ? `${stack}: no status` : titleOf(status),
         renderBody(header, notice, main, refreshSec),
@@ -66,9 +65,9 @@ export function renderLivePage({ stack, status, failure, refreshSec, details }: 
 
 /** @param notice why the page has no content */
 export function renderDetailPage(stack: string, { title, main }: DetailPage, refreshSec: number, notice = ""): string {
-    const header = `<h1>${escapeHtml(stack)}</h1>${navigation}`;
+    const header = html`<h1>${stack}</h1>${navigation}`;
     return renderDocument(
         `${stack}: ${title}`,
-        renderBody(header, notice, `<h2>${escapeHtml(title)}</h2>\n${main}`, refreshSec),
+        renderBody(header, notice, html`<h2>${title}</h2>\n${main}`, refreshSec),
     );
 }

@@ -1,5 +1,5 @@
 /** The state of a site as one HTML file, without scripts and without anything to load. */
-import { escapeHtml } from "../../common/html";
+import { html, type Html, type HtmlContent, joinHtml } from "../../common/html";
 import { formatBackup } from "../report/backups";
 import { toGiB } from "../text";
 import { fullNameOf, isDefinition } from "../work/item";
@@ -8,66 +8,67 @@ import { anchorOf, renderBar, renderPicture } from "./picture";
 import { style } from "./style";
 import { type Fact, factsOf, formatTime, listUndeclared, verdictOf } from "./summary";
 
-function renderFact({ name, text, state, load }: Fact): string {
-    const attribute = state === "well" ? "" : ` class="${state}"`;
+function renderFact({ name, text, state, load }: Fact): Html {
+    const attribute = state === "well" ? "" : html` class="${state}"`;
     const bar = load === undefined ? "" : renderBar(load);
-    return `<div${attribute}><dt>${escapeHtml(name)}</dt><dd>${escapeHtml(text)}${bar}</dd></div>`;
+    return html`<div${attribute}><dt>${name}</dt><dd>${text}${bar}</dd></div>`;
 }
 
-function renderService({ what, pool, state, version, trouble }: ServiceStatus): string {
+function renderService({ what, pool, state, version, trouble }: ServiceStatus): Html {
     const name = pool === undefined ? what : `${what} (${pool})`;
-    const versionText = version === undefined ? "" : ` <small>${escapeHtml(version)}</small>`;
-    const troubleText = trouble === undefined ? "" : `: <span class="trouble">${escapeHtml(trouble)}</span>`;
-    return `<span class="role">${escapeHtml(name)} <span class="${state}">${state}</span>${versionText}${troubleText}</span>`;
+    const versionText = version === undefined ? "" : html` <small>${version}</small>`;
+    const troubleText = trouble === undefined ? "" : html`: <span class="trouble">${trouble}</span>`;
+    return html`<span class="role">${name} <span class="${state}">${state}</span>${versionText}${troubleText}</span>`;
 }
 
 /** A link to another page of the live server. It is relative, so that it keeps the key in the address. */
-export const renderLink = (text: string, page: string, query: Readonly<Record<string, string>>): string =>
-    `<a href="${escapeHtml(`${page}?${new URLSearchParams(query).toString()}`)}">${escapeHtml(text)}</a>`;
+export const renderLink = (text: string, page: string, query: Readonly<Record<string, string>>): Html =>
+    html`<a href="${page}?${new URLSearchParams(query).toString()}">${text}</a>`;
 
-function renderWork({ work = [] }: SiteStatus, hasDetails: boolean): string {
+function renderWork({ work = [] }: SiteStatus, hasDetails: boolean): Html {
     const rows = work.map((item) => {
         const { kind, name, state, text, progress } = item;
         const query: Record<string, string> = isDefinition(item) ? { name, kind } : { name: fullNameOf(item) };
         return [
-            `<tr id="work-${escapeHtml(encodeURIComponent(`${kind} ${name}`))}">`,
-            `<th scope="row">${hasDetails ? renderLink(name, "why", query) : escapeHtml(name)}</th>`,
-            `<td class="short">${escapeHtml(kind)}</td><td class="short"><span class="${state}">${state}</span></td>`,
-            `<td>${escapeHtml(text)}${progress === undefined ? "" : renderBar(progress)}</td></tr>`,
-        ].join("");
+            html`<tr id="work-${encodeURIComponent(`${kind} ${name}`)}">`,
+            html`<th scope="row">${hasDetails ? renderLink(name, "why", query) : name}</th>`,
+            html`<td class="short">${kind}</td><td class="short"><span class="${state}">${state}</span></td>`,
+            html`<td>${text}${progress === undefined ? "" : renderBar(progress)}</td></tr>`,
+        ];
     });
-    return rows.length === 0 ? "" : `<h2>Work</h2>\n${renderTable(["work", "kind", "state", "details"], rows)}\n`;
+    return rows.length === 0
+        ? html``
+        : html`<h2>Work</h2>\n${renderTable(["work", "kind", "state", "details"], rows)}\n`;
 }
 
 function renderHost(
     zone: string,
     { name, address, protect, offline, services }: HostStatus,
     hasDetails: boolean,
-): string {
+): Html[] {
     const load = services.find((service) => service.load !== undefined)?.load;
-    const cpus = load && `${load.cpus.used} of ${load.cpus.total}${renderBar(load.cpus)}`;
-    const memory = load && `${toGiB(load.memMiB.used)} of ${toGiB(load.memMiB.total)} GiB${renderBar(load.memMiB)}`;
+    const cpus = load && html`${load.cpus.used} of ${load.cpus.total}${renderBar(load.cpus)}`;
+    const memory = load && html`${toGiB(load.memMiB.used)} of ${toGiB(load.memMiB.total)} GiB${renderBar(load.memMiB)}`;
     const marks = [...(protect ? ["protected"] : []), ...(offline ? ["offline"] : [])].map(
-        (mark) => ` <small class="role">${mark}</small>`,
+        (mark) => html` <small class="role">${mark}</small>`,
     );
     return [
-        `<tr id="${anchorOf(name)}"><th scope="row">${hasDetails ? renderLink(name, "why", { name, kind: "host" }) : escapeHtml(name)}</th>`,
-        `<td class="short">${escapeHtml(address)}</td><td class="short">${escapeHtml(zone)}</td>`,
-        `<td>${services.map(renderService).join(" ")}${marks.join("")}</td>`,
-        `<td class="short">${cpus ?? ""}</td><td class="short">${memory ?? ""}</td></tr>`,
-    ].join("");
+        html`<tr id="${anchorOf(name)}"><th scope="row">${hasDetails ? renderLink(name, "why", { name, kind: "host" }) : name}</th>`,
+        html`<td class="short">${address}</td><td class="short">${zone}</td>`,
+        html`<td>${joinHtml(services.map(renderService), " ")}${marks}</td>`,
+        html`<td class="short">${cpus ?? ""}</td><td class="short">${memory ?? ""}</td></tr>`,
+    ];
 }
 
-export function renderTable(titles: readonly string[], rows: readonly string[]): string {
-    const head = titles.map((title) => `<th scope="col">${title}</th>`).join("");
-    return `<div class="scroll" role="region" aria-label="${titles[0] ?? ""}" tabindex="0"><table><thead><tr>${head}</tr></thead><tbody>\n${rows.join("\n")}\n</tbody></table></div>`;
+export function renderTable(titles: readonly string[], rows: readonly HtmlContent[]): Html {
+    const head = titles.map((title) => html`<th scope="col">${title}</th>`);
+    return html`<div class="scroll" role="region" aria-label="${titles[0] ?? ""}" tabindex="0"><table><thead><tr>${head}</tr></thead><tbody>\n${joinHtml(rows)}\n</tbody></table></div>`;
 }
 
-const renderRow = (name: string, text: string): string =>
-    `<tr><th scope="row">${escapeHtml(name)}</th><td>${escapeHtml(text)}</td></tr>`;
+const renderRow = (name: string, text: string): Html => html`<tr><th scope="row">${name}</th><td>${text}</td></tr>`;
 
-function renderExpiries({ expiries }: SiteStatus): string {
-    if (expiries.length === 0) return "<p>This site uses nothing that expires.</p>";
+function renderExpiries({ expiries }: SiteStatus): Html {
+    if (expiries.length === 0) return html`<p>This site uses nothing that expires.</p>`;
     const rows = [...expiries]
         .sort((a, b) => (a.daysLeft ?? -1) - (b.daysLeft ?? -1))
         .map(({ what, until = "?", daysLeft, trouble }) =>
@@ -76,58 +77,53 @@ function renderExpiries({ expiries }: SiteStatus): string {
     return renderTable(["what", "expires"], rows);
 }
 
-function renderBackups({ backups, maxBackupHours }: SiteStatus): string {
-    if (backups.length === 0) return "<p>No backup was found, and the hosts make none (<code>backup.timer</code>).</p>";
+function renderBackups({ backups, maxBackupHours }: SiteStatus): Html {
+    if (backups.length === 0)
+        return html`<p>No backup was found, and the hosts make none (<code>backup.timer</code>).</p>`;
     const rows = backups.map((backup) => renderRow(backup.part, formatBackup(backup, maxBackupHours)));
     return renderTable(["part", "latest"], rows);
 }
 
 /** A list in which names of hosts are links to their rows. */
-function renderLines(lines: readonly string[], hosts: ReadonlySet<string>): string {
-    const renderWord = (word: string): string =>
-        hosts.has(word) ? `<a href="#${anchorOf(word)}">${escapeHtml(word)}</a>` : escapeHtml(word);
-    const items = lines.map(
-        (line) =>
-            `<li>${line
-                .split(/([\w.-]*\w)/)
-                .map(renderWord)
-                .join("")}</li>`,
-    );
-    return `<ul>\n${items.join("\n")}\n</ul>`;
+function renderLines(lines: readonly string[], hosts: ReadonlySet<string>): Html {
+    const renderWord = (word: string): HtmlContent =>
+        hosts.has(word) ? html`<a href="#${anchorOf(word)}">${word}</a>` : word;
+    const items = lines.map((line) => html`<li>${line.split(/([\w.-]*\w)/).map(renderWord)}</li>`);
+    return html`<ul>\n${joinHtml(items)}\n</ul>`;
 }
 
-function renderDrift({ drift }: SiteStatus, hosts: ReadonlySet<string>): string {
-    if (drift === undefined) return "<p>Not checked: use <code>--drift</code>.</p>";
-    return drift.length === 0 ? "<p>None.</p>" : renderLines(drift, hosts);
+function renderDrift({ drift }: SiteStatus, hosts: ReadonlySet<string>): Html {
+    if (drift === undefined) return html`<p>Not checked: use <code>--drift</code>.</p>`;
+    return drift.length === 0 ? html`<p>None.</p>` : renderLines(drift, hosts);
 }
 
-function renderUndeclared(status: SiteStatus): string {
+function renderUndeclared(status: SiteStatus): Html {
     const lines = listUndeclared(status);
-    return lines.length === 0 ? "" : `<h2>Not declared</h2>\n${renderLines(lines, new Set())}\n`;
+    return lines.length === 0 ? html`` : html`<h2>Not declared</h2>\n${renderLines(lines, new Set())}\n`;
 }
 
-function renderPages({ pages }: SiteStatus): string {
-    const items = pages.map(({ title, url }) => `<li><a href="${escapeHtml(url)}">${escapeHtml(title)}</a></li>`);
-    return items.length === 0 ? "" : `<h2>Pages</h2>\n<ul class="pages">\n${items.join("\n")}\n</ul>\n`;
+function renderPages({ pages }: SiteStatus): Html {
+    const items = pages.map(({ title, url }) => html`<li><a href="${url}">${title}</a></li>`);
+    return items.length === 0 ? html`` : html`<h2>Pages</h2>\n<ul class="pages">\n${joinHtml(items)}\n</ul>\n`;
 }
 
 export const titleOf = (status: SiteStatus): string => `${status.cluster}: ${verdictOf(status)}`;
 
 /** @param refreshSec how often the page is updated. @default - never */
-export function renderHeader({ cluster, stack, at }: SiteStatus, refreshSec?: number): string {
+export function renderHeader({ cluster, stack, at }: SiteStatus, refreshSec?: number): Html {
     const interval = refreshSec === undefined ? "" : `, updated every ${refreshSec} s`;
-    return `<h1>${escapeHtml(cluster)}</h1>
-<p class="time">stack ${escapeHtml(stack)} at <time datetime="${escapeHtml(at)}">${escapeHtml(formatTime(at))}</time>${interval}</p>`;
+    return html`<h1>${cluster}</h1>
+<p class="time">stack ${stack} at <time datetime="${at}">${formatTime(at)}</time>${interval}</p>`;
 }
 
 /** @param hasDetails whether work and hosts link to the answers of `why` */
-export function renderMain(status: SiteStatus, hasDetails = false): string {
+export function renderMain(status: SiteStatus, hasDetails = false): Html {
     const { zones, problems } = status;
     const hosts = new Set(servicesOnHosts(status).map(({ host }) => host.name));
     const hostRows = zones.flatMap((zone) => zone.hosts.map((host) => renderHost(zone.name, host, hasDetails)));
-    return `<section class="verdict${problems.length === 0 ? "" : " bad"}" aria-label="verdict"><strong>${verdictOf(status)}</strong>${problems.length === 0 ? "" : renderLines(problems, hosts)}</section>
+    return html`<section class="verdict${problems.length === 0 ? "" : " bad"}" aria-label="verdict"><strong>${verdictOf(status)}</strong>${problems.length === 0 ? "" : renderLines(problems, hosts)}</section>
 <dl class="facts">
-${factsOf(status).map(renderFact).join("\n")}
+${joinHtml(factsOf(status).map(renderFact))}
 </dl>
 ${renderWork(status, hasDetails)}${renderPages(status)}<h2>Zones</h2>
 ${renderPicture(status)}
@@ -142,22 +138,23 @@ ${renderExpiries(status)}`;
 }
 
 /** @param head more elements for the page's head */
-export const renderDocument = (title: string, body: string, head = ""): string => `<!DOCTYPE html>
+export const renderDocument = (title: string, body: Html, head: HtmlContent = ""): string =>
+    html`<!DOCTYPE html>
 <html lang="en">
 <head>
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">${head}
-<title>${escapeHtml(title)}</title>
+<title>${title}</title>
 <style>${style}</style>
 </head>
 ${body}
 </html>
-`;
+`.source;
 
 /** @param refreshSec how often a browser reloads the page. @default - never */
 export function renderPage(status: SiteStatus, refreshSec?: number): string {
-    const refresh = refreshSec === undefined ? "" : `\n<meta http-equiv="refresh" content="${refreshSec}">`;
-    const body = `<body>
+    const refresh = refreshSec === undefined ? "" : html`\n<meta http-equiv="refresh" content="${refreshSec}">`;
+    const body = html`<body>
 <header>
 ${renderHeader(status, refreshSec)}
 </header>

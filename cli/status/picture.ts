@@ -1,6 +1,6 @@
 /** The picture of a site: its zones, each with its servers and the agents of each pool. */
 import { groupBy } from "../../common/groupBy";
-import { escapeHtml } from "../../common/html";
+import { html, type Html, joinHtml } from "../../common/html";
 import { formatCount } from "../text";
 import { type HostStatus, type ServiceStatus, type SiteStatus, sumLoads, type Usage, type Zone } from "./model";
 
@@ -19,9 +19,9 @@ const suffixes: Readonly<Record<ServiceStatus["state"], string>> = {
 };
 
 /** An image instead of a style attribute, which the policy of the served page forbids. The numbers stand beside it. */
-export function renderBar({ used, total }: Usage): string {
+export function renderBar({ used, total }: Usage): Html {
     const percent = total === 0 ? 0 : Math.min(100, Math.round((100 * used) / total));
-    return `<svg class="bar" viewBox="0 0 100 1" preserveAspectRatio="none" aria-hidden="true"><rect width="${percent}" height="1"></rect></svg>`;
+    return html`<svg class="bar" viewBox="0 0 100 1" preserveAspectRatio="none" aria-hidden="true"><rect width="${percent}" height="1"></rect></svg>`;
 }
 
 /** The CSS class for the worst state of the host's services. */
@@ -31,24 +31,24 @@ function classOf({ services }: HostStatus): string {
     return has("drained", "unknown") ? "host notice" : "host";
 }
 
-const renderService = ({ what, state }: ServiceStatus): string =>
-    `<span class="role ${state}">${escapeHtml(what)}${suffixes[state]}</span>`;
+const renderService = ({ what, state }: ServiceStatus): Html =>
+    html`<span class="role ${state}">${what}${suffixes[state]}</span>`;
 
 /** The problems of a host in a pool. Without its agent, the other services are not worth mentioning. */
-function renderProblems({ services }: HostStatus): string[] {
+function renderProblems({ services }: HostStatus): Html[] {
     const agent = services.find(({ what }) => what === "agent");
     return agent === undefined || agent.state === "active"
         ? services.filter(({ state }) => state !== "active" && state !== "serving").map(renderService)
-        : [`<span class="role ${agent.state}">${agent.state}</span>`];
+        : [html`<span class="role ${agent.state}">${agent.state}</span>`];
 }
 
-function renderTile(host: HostStatus, services: readonly string[]): string {
+function renderTile(host: HostStatus, services: readonly Html[]): Html {
     const cpus = host.services.find(({ load }) => load !== undefined)?.load?.cpus;
     const lines = [
-        ...(services.length > 0 ? [services.join(" ")] : []),
-        ...(cpus === undefined ? [] : [`${cpus.used} of ${cpus.total}${renderBar(cpus)}`]),
+        ...(services.length > 0 ? [joinHtml(services, " ")] : []),
+        ...(cpus === undefined ? [] : [html`${cpus.used} of ${cpus.total}${renderBar(cpus)}`]),
     ];
-    return `<li><a class="${classOf(host)}" href="#${anchorOf(host.name)}"><b>${escapeHtml(host.name)}</b>${lines.join("<br>")}</a></li>`;
+    return html`<li><a class="${classOf(host)}" href="#${anchorOf(host.name)}"><b>${host.name}</b>${joinHtml(lines, html`<br>`)}</a></li>`;
 }
 
 /** The pool of a host that runs nothing but an agent and a node exporter. */
@@ -61,7 +61,7 @@ const isNodeExporterServing = ({ what, state }: ServiceStatus): boolean =>
     what === "node exporter" && state === "serving";
 
 /** Servers are shown with all services, the many agents of a pool only with their problems. */
-function renderZone({ name, hosts }: Zone): string {
+function renderZone({ name, hosts }: Zone): Html {
     const servers = hosts.filter((host) => poolOf(host) === undefined);
     const agents = hosts.filter((host) => poolOf(host) !== undefined);
     const { cpus } = sumLoads(hosts.flatMap(({ services }) => services.flatMap(({ load }) => load ?? [])));
@@ -69,18 +69,18 @@ function renderZone({ name, hosts }: Zone): string {
     const serverTiles = servers.map((host) =>
         renderTile(host, host.services.filter((service) => !isNodeExporterServing(service)).map(renderService)),
     );
-    return [
-        `<section class="zone"><header><h3>${escapeHtml(name)}</h3><small>${formatCount(hosts.length, "host")}${usage}</small></header>`,
-        ...(servers.length === 0 ? [] : [`<ul class="hosts servers">`, ...serverTiles, "</ul>"]),
+    return joinHtml([
+        html`<section class="zone"><header><h3>${name}</h3><small>${formatCount(hosts.length, "host")}${usage}</small></header>`,
+        ...(servers.length === 0 ? [] : [html`<ul class="hosts servers">`, ...serverTiles, html`</ul>`]),
         ...Array.from(groupBy(agents, poolOf), ([pool = "", members]) => [
-            `<h4>${escapeHtml(pool)}</h4>`,
-            `<ul class="hosts">`,
+            html`<h4>${pool}</h4>`,
+            html`<ul class="hosts">`,
             ...members.map((host) => renderTile(host, renderProblems(host))),
-            "</ul>",
+            html`</ul>`,
         ]).flat(),
-        "</section>",
-    ].join("\n");
+        html`</section>`,
+    ]);
 }
 
-export const renderPicture = ({ zones }: Pick<SiteStatus, "zones">): string =>
-    `<div class="zones">\n${zones.map(renderZone).join("\n")}\n</div>`;
+export const renderPicture = ({ zones }: Pick<SiteStatus, "zones">): Html =>
+    html`<div class="zones">\n${joinHtml(zones.map(renderZone))}\n</div>`;

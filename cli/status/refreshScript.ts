@@ -4,7 +4,9 @@
  *
  * Text, because it runs in the browser: types and libraries of Node.js do not apply there.
  */
-export const refreshScript = `"use strict";
+import { html } from "../../common/html";
+
+export const refreshScript = html`"use strict";
 const refreshMs = 1000 * Number(document.body.dataset.refreshSec);
 const notice = document.getElementById("notice");
 let timer, oldTimer;

@@ -2,7 +2,9 @@
  * The style of the page. Text has a contrast of at least 4.5 in the light and in the dark scheme, which
  * tests/unit/cli/status/browser.test.ts checks. Colour is never the only sign of a state.
  */
-export const style = `
+import { html } from "../../common/html";
+
+export const style = html`
 :root { color-scheme: light dark; --back: #fff; --card: #f6f8fa; --text: #1f2328; --soft: #59636e; --line: #d1d9e0;
   --ok: #1a7f37; --lead: #0550ae; --bad: #c1121f; --badBack: #fff1f0; --rest: #7d4e00; --restBack: #fff8e5; --used: #0969da; --free: #d8dee4; }
 @media (prefers-color-scheme: dark) { :root { --back: #0d1117; --card: #161b22; --text: #e6edf3; --soft: #9da7b3; --line: #30363d;

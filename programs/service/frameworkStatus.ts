@@ -1,5 +1,5 @@
 /** The status that every framework reports, as a page and as metrics. */
-import { escapeHtml } from "../../common/html";
+import { html, type Html } from "../../common/html";
 import { formatPage, formatSection, formatTroubles } from "./html";
 import type { Answer } from "./httpServer";
 import { createMetric, type Metric } from "./prometheus";
@@ -41,22 +41,22 @@ export const statusMetrics = ({ leads, troubles, master }: FrameworkStatus): Met
     ),
 ];
 
-function describeRole({ leads, leader, master, suppressed }: FrameworkStatus): string {
+function describeRole({ leads, leader, master, suppressed }: FrameworkStatus): Html {
     if (!leads) {
-        return `On standby; the leader is ${escapeHtml(leader ?? "unknown")}.`;
+        return html`On standby; the leader is ${leader ?? "unknown"}.`;
     }
-    const subscription = master === undefined ? "<b>not subscribed</b>" : `subscribed to ${escapeHtml(master)}`;
-    return `Leader, ${subscription}${suppressed === true ? ", needs no offers" : ""}.`;
+    const subscription = master === undefined ? html`<b>not subscribed</b>` : `subscribed to ${master}`;
+    return html`Leader, ${subscription}${suppressed === true ? ", needs no offers" : ""}.`;
 }
 
-export function formatStatusPage(status: FrameworkStatus, sections: readonly string[]): string {
+export function formatStatusPage(status: FrameworkStatus, sections: readonly Html[]): string {
     const { name, troubles, avoided = [] } = status;
     const avoidedRows = avoided.map(({ host, until, reason }) => [host, until, reason]);
     return formatPage(
         name,
-        `<h1>${escapeHtml(name)}</h1><p>${describeRole(status)}</p>
+        html`<h1>${name}</h1><p>${describeRole(status)}</p>
 ${formatTroubles(troubles)}
-${sections.join("")}${formatSection("Avoided hosts", ["host", "until", "reason"], avoidedRows)}`,
+${sections}${formatSection("Avoided hosts", ["host", "until", "reason"], avoidedRows)}`,
         5,
     );
 }

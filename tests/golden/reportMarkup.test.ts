@@ -5,7 +5,7 @@ import { gunzipSync } from "node:zlib";
 import fc from "fast-check";
 import { parsers } from "prettier/plugins/markdown";
 import { parseEvents } from "../../cli/report/events";
-import { renderName } from "../../cli/report/markdownText";
+import { markdown, renderName, renderTable } from "../../cli/report/markdownText";
 import { renderMarkdown } from "../../cli/report/renderMarkdown";
 import { createReport, type Report } from "../../cli/report/report";
 import { readPreview } from "../../cli/report/steps";
@@ -46,6 +46,7 @@ const markup = [
     "[a](b)",
     "# a",
     "~~a~~",
+    " $a$ ",
 ];
 
 test.each(["change", "unreachable", "fault"])("the page of preview %s", async (name) => {
@@ -61,8 +62,24 @@ test.each(["change", "unreachable", "fault"])("the page of preview %s", async (n
 });
 
 test("a name is code only if it cannot end the code span", () => {
-    expect(["labels.a_b", "labels.a`@ann<b>"].map(renderName)).toEqual([
+    expect(["labels.a_b", "labels.a`@ann<b>"].map((name) => renderName(name).source)).toEqual([
         "`labels.a_b`",
         "labels.a\\`@\u200bann\\<b\\>",
     ]);
+});
+
+test("no text begins a block or a quick action", async () => {
+    const readTypes = async (text: string): Promise<string[]> => {
+        const { source } = markdown`a\n${text}\n\n${text}\n\n- ${text}\n\n${renderTable(["a"], [[text]])}`;
+        expect(source).not.toMatch(/^ *\//m);
+        return flatten((await parsers.markdown.parse(source, {} as never)) as MarkdownNode).map(({ type }) => type);
+    };
+    const expected = await readTypes("plain");
+    const start = fc.constantFrom("- ", "+ ", "1. ", "2) ", "---", "===", "/merge", "> ", "    a", " - a");
+    await fc.assert(
+        fc.asyncProperty(start, fc.subarray(markup, { maxLength: 2 }), async (first, rest) => {
+            expect(await readTypes(first + rest.join(""))).toEqual(expected);
+        }),
+        { seed: 1 },
+    );
 });

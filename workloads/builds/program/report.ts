@@ -1,5 +1,5 @@
 /** The store's status as pages and as metrics. */
-import { escapeHtml } from "../../../common/html";
+import { html } from "../../../common/html";
 import { formatPage, formatSection, formatTable, formatTroubles, linkTo } from "../../../programs/service/html";
 import { createMetric, formatMetrics } from "../../../programs/service/prometheus";
 import { CHECK_STATES } from "./checks/queue";
@@ -34,7 +34,7 @@ export function formatStorePage({ runs, mirror, checks, freeMiB, troubles }: Sto
     const sourceRows = mirror.map(({ name, freshAt, trouble = "" }) => [name, formatTime(freshAt), trouble]);
     return formatPage(
         "Release builds",
-        `<h1>Release builds</h1>
+        html`<h1>Release builds</h1>
 ${formatTroubles(troubles)}
 ${formatTable(["run", "state", "packages", "builder", "start (UTC)", "seconds", "reason"], runRows)}
 ${formatSection("Pull requests", ["check", "number", "commit", "author", "state", "reason"], checkRows)}<h2>Sources</h2>${formatTable(["repository", "fetched (UTC)", "error"], sourceRows)}
@@ -47,7 +47,7 @@ ${formatSection("Pull requests", ["check", "number", "commit", "author", "state"
 export function formatRunPage(run: RunRecord, files: readonly string[]): string {
     const title = `${run.run}: ${run.state}`;
     const times = `from ${formatTime(run.startedAt)} to ${formatTime(run.endedAt)} UTC`;
-    const recipes = run.recipes ? `, recipes ${escapeHtml(run.recipes)}` : "";
+    const recipes = run.recipes ? `, recipes ${run.recipes}` : "";
     const originOf = (name: string): string =>
         run.imported?.includes(name) === true ? "from a public store" : "built";
     const packageRows = run.packages.map(({ name, version, revision, reused }) => [
@@ -57,16 +57,16 @@ export function formatRunPage(run: RunRecord, files: readonly string[]): string 
     ]);
     return formatPage(
         title,
-        `<h1>${escapeHtml(title)}</h1>
-<p>${escapeHtml(run.build)} for ${escapeHtml(run.architecture)} on ${escapeHtml(run.host)}, ${times}${recipes}.</p>
-${run.message === "" ? "" : `<pre class="trouble">${escapeHtml(run.message)}</pre>`}
+        html`<h1>${title}</h1>
+<p>${run.build} for ${run.architecture} on ${run.host}, ${times}${recipes}.</p>
+${run.message === "" ? "" : html`<pre class="trouble">${run.message}</pre>`}
 ${formatSection("Tags", ["package", "tag"], Object.entries(run.tags ?? {}))}
 ${formatSection(
     "Variables",
     ["name"],
     (run.variables ?? []).map((name) => [name]),
 )}
-<h2>Logs and results</h2><ul>${files.map((file) => `<li>${linkTo(file, file).html}</li>`).join("")}</ul>
+<h2>Logs and results</h2><ul>${files.map((file) => html`<li>${linkTo(file, file)}</li>`)}</ul>
 <h2>Packages</h2>${formatTable(["package", "version", ""], packageRows)}`,
         run.state === "running" ? REFRESH_SEC : undefined,
     );

@@ -1,5 +1,5 @@
 /** A campaign's status as a page with a plot, and as metrics. */
-import { escapeHtml } from "../../../common/html";
+import { html, type Html, joinHtml } from "../../../common/html";
 import { formatPage, formatTable, formatTroubles } from "../../../programs/service/html";
 import { createMetric, formatMetrics } from "../../../programs/service/prometheus";
 import type { Counts, Summary } from "./accounting";
@@ -30,7 +30,7 @@ const HEIGHT = 260;
 const PLOT = { left: 50, right: WIDTH - 10, top: 16, bottom: HEIGHT - 30 };
 
 /** Plots the number of finished tasks over time as SVG, with a line for each stage. */
-export function plotProgress({ stages, wallSec }: Pick<Summary, "stages" | "wallSec">): string {
+export function plotProgress({ stages, wallSec }: Pick<Summary, "stages" | "wallSec">): Html {
     const { left, right, top, bottom } = PLOT;
     const maxCount = Math.max(1, ...stages.map(({ total }) => total));
     const maxSec = Math.max(wallSec, 0.1);
@@ -43,35 +43,34 @@ export function plotProgress({ stages, wallSec }: Pick<Summary, "stages" | "wall
         const steps = ends.map((sec, position) => `H${toX(sec)}V${toY(position + 1)}`);
         const shown = steps.filter((_, position) => position % interval === 0 || position === steps.length - 1);
         const path = `M${toX(0)} ${toY(0)}${shown.join("")}H${toX(maxSec)}`;
-        return `<path d="${path}" fill="none" stroke="${colour}" stroke-width="1.5"/>
-<text x="${left + 10}" y="${top + 14 * (index + 1)}" fill="${colour}">${escapeHtml(name)}</text>`;
+        return html`<path d="${path}" fill="none" stroke="${colour}" stroke-width="1.5"/>
+<text x="${left + 10}" y="${top + 14 * (index + 1)}" fill="${colour}">${name}</text>`;
     });
-    return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${HEIGHT}" font-family="sans-serif" font-size="11">
+    return html`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${HEIGHT}" font-family="sans-serif" font-size="11">
 <path d="M${left} ${top}V${bottom}H${right}" fill="none" stroke="#555"/>
 <text x="${left - 6}" y="${top + 4}" text-anchor="end">${maxCount}</text><text x="${left - 6}" y="${bottom}" text-anchor="end">0</text>
 <text x="${left}" y="${HEIGHT - 10}">0 s</text><text x="${right}" y="${HEIGHT - 10}" text-anchor="end">${maxSec} s</text>
-${lines.join("\n")}
+${joinHtml(lines)}
 </svg>
 `;
 }
 
-function formatFailures({ failures }: Summary, run: string): string {
-    if (failures.length === 0) return "";
+function formatFailures({ failures }: Summary, run: string): Html {
+    if (failures.length === 0) return html``;
     const entries = failures.map(
-        ({ task, log, lastLines }) =>
-            `<h3>${escapeHtml(task)}</h3><p>${escapeHtml(`${run}/${log}`)}</p><pre>${escapeHtml(lastLines)}</pre>`,
+        ({ task, log, lastLines }) => html`<h3>${task}</h3><p>${run}/${log}</p><pre>${lastLines}</pre>`,
     );
-    return `<h2>Failed tasks</h2>${entries.join("\n")}`;
+    return html`<h2>Failed tasks</h2>${joinHtml(entries)}`;
 }
 
-function formatSummary(summary: Summary, run: string): string {
+function formatSummary(summary: Summary, run: string): Html {
     const { production, wallSec, stages, hosts } = summary;
     const events = production
-        ? `<p>${production.eventsMade} of ${production.eventsAsked} events; seeds ${production.seeds.join(" to ")}.</p>`
+        ? html`<p>${production.eventsMade} of ${production.eventsAsked} events; seeds ${production.seeds.join(" to ")}.</p>`
         : "";
     const location = summary.results[0]?.url?.replace(/\/[^/]*$/, "") ?? `${run}/results`;
     const stageRows = stages.map((stage) => [stage.name, stage.wallSec, stage.taskSec]);
-    return `${events}<p>Duration: ${wallSec} s. The results are in ${escapeHtml(location)}.</p>
+    return html`${events}<p>Duration: ${wallSec} s. The results are in ${location}.</p>
 <figure>${plotProgress(summary)}</figure>
 <h2>Stages</h2>${formatTable(["stage", "duration (s)", "sum of tasks (s)"], stageRows)}
 <h2>Hosts</h2>${formatTable(["host", "tasks"], Object.entries(hosts))}
@@ -89,7 +88,7 @@ export function formatCampaignPage(status: Status): string {
         counts.failed,
         counts.retried,
     ]);
-    const body = `<h1>${escapeHtml(kind)} ${escapeHtml(name)}: ${state}</h1>
+    const body = html`<h1>${kind} ${name}: ${state}</h1>
 ${formatTroubles(troubles)}
 ${formatTable(["stage", "tasks", "done", "running", "waiting", "failed", "done after a retry"], rows)}
 ${summary ? formatSummary(summary, run) : ""}`;

@@ -292,7 +292,7 @@ export class CampaignRun {
         writeText(folder.pathTo("results.sha256"), digests.join(""));
         const text = formatJson({ name: campaign.name, kind: campaign.work.kind, ...summary });
         writeText(folder.pathTo("summary.json"), text);
-        writeText(folder.pathTo("summary.svg"), plotProgress(summary));
+        writeText(folder.pathTo("summary.svg"), plotProgress(summary).source);
         writeText(folder.pathTo("summary.html"), formatCampaignPage(this.status()));
         log(
             `${this.state}: ${tasks.done} of ${tasks.total} tasks done, ${tasks.failed} failed, ${tasks.retried} done after a retry; ${wallSec} s`,

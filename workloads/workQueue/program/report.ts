@@ -1,4 +1,5 @@
 /** The framework's status as JSON, as metrics and as a page. */
+import type { Html } from "../../../common/html";
 import { formatStatusPage, type FrameworkStatus, statusMetrics } from "../../../programs/service/frameworkStatus";
 import { formatSection } from "../../../programs/service/html";
 import { createMetric, formatMetrics, type Sample } from "../../../programs/service/prometheus";
@@ -101,7 +102,7 @@ export function formatWorkQueueMetrics(status: WorkQueueStatus): string {
 }
 
 /** A row for each project and size, with the workers in each state. */
-function formatProjects({ workers = [], wanted = [], missing = [] }: WorkQueueStatus): string {
+function formatProjects({ workers = [], wanted = [], missing = [] }: WorkQueueStatus): Html {
     const keys = new Map([...wanted, ...workers].map(({ project, size }) => [`${project} ${size}`, { project, size }]));
     const rows = [...keys.values()].map(({ project, size }) => {
         const sumOf = (counts: readonly WorkerCount[]): number =>

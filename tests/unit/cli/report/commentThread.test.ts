@@ -18,13 +18,13 @@ const threads = {
     GitHub: () => openGithubThread({ url, token: "t0ken", pauseMs: 1 }, "site/mesos", "7"),
     GitLab: () => openGitlabThread({ url, token: "t0ken", pauseMs: 1 }, "site/mesos", "7"),
 };
-const mark = commentMark("prod");
+const mark = commentMark("prod").source;
 
 describe.each(Object.entries(threads))("%s", (_, openThread) => {
     test("the first page is created, the next ones edit it; each stack has its own", async () => {
         expect(await putComment(openThread(), mark, `${mark}\none`)).toBe("made");
         expect(await putComment(openThread(), mark, `${mark}\ntwo`)).toBe("edited");
-        const lab = commentMark("lab");
+        const lab = commentMark("lab").source;
         expect(await putComment(openThread(), lab, `${lab}\nthree`)).toBe("made");
         expect(forge.kept.map(({ body }) => body)).toEqual([`${mark}\ntwo`, `${lab}\nthree`]);
     });

@@ -1,6 +1,7 @@
 /** How the page stays short. */
 import { fitSections, type Section } from "../../../../cli/report/fitSections";
 import { changedLines } from "../../../../cli/report/lineDiff";
+import { markdown } from "../../../../cli/report/markdownText";
 
 const acls = (principals: string): string =>
     [
@@ -24,31 +25,31 @@ test("a changed line is shown with the line that it belongs to", () => {
 });
 
 const details = (name: string): Section["pieces"][number] => ({
-    text: `<details>\n${name.repeat(300)}\n</details>`,
-    short: `- ${name}`,
+    text: markdown`<details>\n${name.repeat(300)}\n</details>`,
+    short: markdown`- ${name}`,
 });
 const page: readonly Section[] = [
-    { title: "Dangers", pieces: [{ text: "- **Data**: lost" }] },
+    { title: "Dangers", pieces: [{ text: markdown`- **Data**: lost` }] },
     { title: "Hosts", pieces: ["a", "b", "c"].map(details) },
-    { title: "Capacity", pieces: [{ text: "| 1 |" }, { text: "Enough." }] },
+    { title: "Capacity", pieces: [{ text: markdown`| 1 |` }, { text: markdown`Enough.` }] },
 ];
 
 test("details are left out before sections, and incomplete sections are named", () => {
     const whole = fitSections(page, 10_000);
     expect(whole.incomplete).toEqual([]);
     const { text, incomplete } = fitSections(page, 900);
-    expect(Buffer.byteLength(text)).toBeLessThanOrEqual(900);
+    expect(Buffer.byteLength(text.source)).toBeLessThanOrEqual(900);
     expect(incomplete).toEqual(["Hosts"]);
-    expect(text).toBe(whole.text.replace(/<details>\nc+\n<\/details>/, "- c"));
+    expect(text.source).toBe(whole.text.source.replace(/<details>\nc+\n<\/details>/, "- c"));
 });
 
 test("on a very short page, the first pieces remain, and the missing ones are counted", () => {
     const list: Section = {
         title: "Dangers",
-        pieces: Array.from({ length: 50 }, (_, i) => ({ text: `- danger ${i}` })),
+        pieces: Array.from({ length: 50 }, (_, i) => ({ text: markdown`- danger ${i}` })),
     };
     const { text, incomplete } = fitSections([list, ...page.slice(1)], 200);
-    expect(Buffer.byteLength(text)).toBeLessThanOrEqual(200);
-    expect(text).toMatch(/^\n### Dangers\n\n- danger 0\n.*- … \d+ more\n$/s);
+    expect(Buffer.byteLength(text.source)).toBeLessThanOrEqual(200);
+    expect(text.source).toMatch(/^\n### Dangers\n\n- danger 0\n.*- … \d+ more\n$/s);
     expect(incomplete).toEqual(["Dangers", "Hosts", "Capacity"]);
 });

@@ -1,5 +1,5 @@
 import fc from "fast-check";
-import { escapeMarkdown, renderCode, renderTable } from "../../../../cli/report/markdownText";
+import { markdown, renderCode, renderTable } from "../../../../cli/report/markdownText";
 import { renderHtml } from "../../../../cli/report/renderHtml";
 import { renderText } from "../../../../cli/report/renderText";
 
@@ -9,23 +9,22 @@ test("any name appears as it is, in lists and tables", () => {
     const names = fc.stringMatching(/^[a@\\`*_[\]<>|#&-]{1,8}( [a|*]{1,3})?$/);
     fc.assert(
         fc.property(names, (name) => {
-            const escaped = escapeMarkdown(name);
-            expect(renderText(`- **${escaped}** ${escaped}`, plain)).toBe(`- ${name} ${name}\n`);
-            expect(renderText(renderTable(["a", "b"], [[escaped, escaped]]), plain)).toContain(`\n${name}  ${name}\n`);
+            expect(renderText(markdown`- **${name}** ${name}`.source, plain)).toBe(`- ${name} ${name}\n`);
+            expect(renderText(renderTable(["a", "b"], [[name, name]]).source, plain)).toContain(`\n${name}  ${name}\n`);
         }),
         { seed: 1 },
     );
 });
 
 test("lines of a file are not read as Markdown, and cannot control the terminal", () => {
-    const page = renderCode(["```", "</details>", "+**a**\u001b[2J"], "diff").join("\n");
+    const page = renderCode(["```", "</details>", "+**a**\u001b[2J"], "diff").source;
     expect(renderText(page, { ...plain, hasColors: true })).toBe(
         "  ```\n  </details>\n  \u001b[32m+**a**[2J\u001b[0m\n",
     );
 });
 
 test("a browser gets lists and diffs, but no tags from names or files", () => {
-    const page = [`- **${escapeMarkdown("<a>")}**`, "- b", ...renderCode(["+<script>"], "diff")].join("\n");
+    const page = markdown`- **${"<a>"}**\n- b\n${renderCode(["+<script>"], "diff")}`.source;
     expect(renderHtml("title", page)).toContain(
         "<ul><li><strong>&lt;a&gt;</strong></li>\n<li>b</li></ul>\n<pre><ins>+&lt;script&gt;</ins></pre>",
     );

@@ -10,7 +10,7 @@ import { readStatus } from "../../../../cli/status/readStatus";
 import { agentStatus } from "../../../../cli/status/serviceStatus";
 import { formatTable } from "../../../../cli/status/table";
 import { makeAuthority } from "../../../../clients/x509/issue";
-import { escapeHtml } from "../../../../common/html";
+import { html } from "../../../../common/html";
 import type { HostSpec, SitePlan } from "../../../../site";
 import { Authority } from "../../../fakes/authority";
 import { bigSite } from "./samples";
@@ -293,7 +293,7 @@ test("a small terminal shows hosts with problems, and all problems", () => {
 });
 
 test("names are escaped in HTML", () => {
-    expect(escapeHtml(`<script>"&"</script>`)).toBe("&lt;script&gt;&quot;&amp;&quot;&lt;/script&gt;");
+    expect(html`${'<script>"&"</script>'}`.source).toBe("&lt;script&gt;&quot;&amp;&quot;&lt;/script&gt;");
 });
 
 test("the certificates of ZooKeeper members are read on their hosts", async () => {

@@ -1,6 +1,7 @@
 /** A delivery's HTTP server: its status, and below `/files/` its tarballs and package repositories. */
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { html } from "../../../../common/html";
 import { formatPage, formatTable, formatTroubles, linkTo } from "../../../../programs/service/html";
 import type { Answer, FileAnswer } from "../../../../programs/service/httpServer";
 import { createMetric, formatMetrics } from "../../../../programs/service/prometheus";
@@ -17,7 +18,7 @@ function formatDeliveryPage({ items, troubles }: DeliveryStatus): string {
         state === "delivered" && format === "tarball" ? linkTo(detail, detail) : detail,
     ]);
     const table = formatTable(["run", "format", "state", "place or reason"], rows);
-    return formatPage("Delivery", `<h1>Delivery</h1>\n${formatTroubles(troubles)}\n${table}`, REFRESH_SEC);
+    return formatPage("Delivery", html`<h1>Delivery</h1>\n${formatTroubles(troubles)}\n${table}`, REFRESH_SEC);
 }
 
 function formatDeliveryMetrics({ items, troubles }: DeliveryStatus): string {
