@@ -124,7 +124,8 @@ test("the example programs compile, and add a site to other resources", () => {
     for (const file of ["index.ts", "machines.ts"])
         cpSync(join(root, "examples", "components", file), join(program, file));
     run(program, "npx", "tsc", "--noEmit", "-p", ".");
-    expect(mesos(program, "preview", "--suppress-outputs")).toMatch(/zk:agent-w1/);
+    expect(mesos(program, "preview", "--suppress-outputs")).toMatch(/shop:agent-w1/);
+    expect(mesos(program, "plan")).toMatch(/w1[^]*\/web/);
 });
 
 test("the package has every file that the plans of workloads name", () => {

@@ -7,7 +7,7 @@ import { AGENTS, HOSTS, lab, on, QUORUM } from "../e2e/support/hosts";
 import { baseSite } from "../e2e/support/stack";
 import { canMakeHosts, makeFolder, mesos, pack, root, run } from "./support/installed";
 
-const RELEASE = "52f782f";
+const RELEASES = ["a66aec9", "52f782f"];
 const UP = ["up", "--yes", "--skip-preview", "--non-interactive"];
 
 const web = {
@@ -26,8 +26,8 @@ const web = {
 const listProcesses = (): Promise<string[]> =>
     Promise.all(AGENTS.map((host) => on(host, "pgrep -f '^python3 -m http.server'")));
 
-(canMakeHosts ? describe : describe.skip)(`a site of ${RELEASE}`, () => {
-    const site = makeFolder("upgraded");
+(canMakeHosts ? describe : describe.skip).each(RELEASES)("a site of %s", (release) => {
+    const site = makeFolder(`upgraded-${release}`);
     beforeAll(() => lab("up", String(HOSTS.length)));
     afterAll(() => {
         mesos(site, "stack", "rm", "live", "--force", "--yes");
@@ -35,12 +35,12 @@ const listProcesses = (): Promise<string[]> =>
     });
 
     test("is upgraded without a restart of a task", async () => {
-        run(site, "npm", "install", `git+file://${root}#${RELEASE}`);
+        run(site, "npm", "install", `git+file://${root}#${release}`);
         mesos(site, "init", "live");
         const declaration = {
             ...baseSite(),
             marathon: { members: [QUORUM[0], QUORUM[1]], ...schedulerSource("marathon") },
-            // That release needs /leader.
+            // Those releases need /leader.
             metronome: {
                 members: [QUORUM[2]],
                 ...schedulerSource("metronome"),
