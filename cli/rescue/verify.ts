@@ -105,7 +105,7 @@ export async function verifySite(context: RescueContext): Promise<string[]> {
     }
     try {
         await progress.runStep(
-            "compared with the stack file",
+            "compared with the declaration",
             () => stack.deploy(["--refresh"], { showOutput: false }),
             (changes) => (changes === 0 ? "everything is as declared" : `${changes} resources corrected`),
         );

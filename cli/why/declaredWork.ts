@@ -46,6 +46,8 @@ export function listDeclaredIds(work: WorkPlan): WorkIds {
 
 /** The declared value with the live one in place of secrets, which are not known here. */
 function keepSecrets(declared: Json, live: Json | undefined): Json {
+    // A program gives the secret itself, and the state may be encrypted.
+    if (isObject(live) && "ciphertext" in live) return live;
     if (typeof declared === "string") return secretsIn(declared).length > 0 ? (live ?? declared) : declared;
     if (Array.isArray(declared))
         return declared.map((item, index) => keepSecrets(item, Array.isArray(live) ? live[index] : undefined));

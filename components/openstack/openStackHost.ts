@@ -7,7 +7,6 @@ import { inheritScope } from "../shared/scope";
 import type { WithInputs } from "../site/inputs";
 import { waitForProgramEnd } from "../site/programEnd";
 import type { ProgramSite } from "../site/programSite";
-import { HOST_TYPE } from "./programCloud";
 import type { VirtualMachine } from "./virtualMachine";
 
 type Entry = Extract<NonNullable<SiteDeclaration["hosts"]>[string], { kind: "openstack" }>;
@@ -41,7 +40,7 @@ export class OpenStackHost extends pulumi.ComponentResource implements DeclaredH
         { site, openstack, ...args }: OpenStackHostArgs,
         opts: pulumi.ComponentResourceOptions = {},
     ) {
-        super(HOST_TYPE, name, {}, pulumi.mergeOptions(opts, { transformations: [inheritScope] }));
+        super("pulumi-mesos:openstack:OpenStackHost", name, {}, pulumi.mergeOptions(opts, { transformations: [inheritScope] }));
         const fields = { ...hostFields("openstack", args), protect: opts.protect };
         // Released versions, which have no `site`, ignored providers. A change of provider may replace a machine.
         const provider = site && this.getProvider("openstack:compute/instance:Instance");

@@ -2,7 +2,6 @@
 import type * as openstack from "@pulumi/openstack";
 import * as pulumi from "@pulumi/pulumi";
 import { asString } from "../../common/json";
-import { nameOf } from "../../provider/urn";
 import type { SiteDeclaration } from "../../site/schema";
 import type { DeclaredHost } from "../shared/host";
 import { resolveOutput } from "../shared/outputs";
@@ -10,8 +9,6 @@ import { hasEngine, readOwnResources } from "../shared/ownState";
 import { scopedName } from "../shared/scope";
 import type { WithInputs } from "../site/inputs";
 import { siteMark } from "./hooks";
-
-export const HOST_TYPE = "pulumi-mesos:openstack:OpenStackHost";
 
 type Section = WithInputs<NonNullable<SiteDeclaration["openstack"]>>;
 
@@ -64,12 +61,9 @@ function requireCurrentPlugin(host: DeclaredHost, provider: openstack.Provider):
 }
 
 /** The address that Neutron has assigned in an earlier run. The host's component keeps it, even if the port is lost. */
-function findAssignedAddress({ name }: DeclaredHost): string | undefined {
-    const resources = readOwnResources();
-    const recorded =
-        resources instanceof Error
-            ? undefined
-            : resources.find(({ type, urn }) => type === HOST_TYPE && nameOf(urn) === name);
+async function findAssignedAddress({ component }: DeclaredHost): Promise<string | undefined> {
+    const [resources, own] = [readOwnResources(), await readText(component?.urn)];
+    const recorded = resources instanceof Error ? undefined : resources.find(({ urn }) => urn === own);
     return asString(recorded?.outputs?.["assignedAddress"]) || undefined;
 }
 
@@ -93,7 +87,7 @@ async function createPort(
             "has no address",
             "set `address`; or, to let OpenStack assign one, give the host `site`, a `zone` whose network has an `id`, and the option `provider`",
         );
-    const ipAddress = address ?? findAssignedAddress(host);
+    const ipAddress = address ?? (await findAssignedAddress(host));
     // Loaded only when it is needed: the OpenStack SDK takes most of the time that a program needs to start.
     // eslint-disable-next-line @typescript-eslint/no-require-imports
     const { networking } = require("@pulumi/openstack") as typeof openstack;
@@ -143,7 +137,7 @@ export async function completeCloud(
             projects[project] ??= await describeProject(provider);
             fields.project = project;
         }
-        if (fields.address === undefined || findAssignedAddress(host) !== undefined) {
+        if (fields.address === undefined || (await findAssignedAddress(host)) !== undefined) {
             const port = await createPort(host, settings, cluster);
             ports.set(host.name, port);
             fields.address ??= port.allFixedIps.apply((all: string[] | undefined) =>

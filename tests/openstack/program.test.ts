@@ -34,7 +34,7 @@ const up = (...args: string[]) => mesos("up", "--yes", "--skip-preview", ...args
 const loseState = () => mesos("stack", "rm", "--force", "--yes", "--preserve-config");
 const readOutputs = async () => JSON.parse(await mesos("stack", "output", "--json")) as Record<string, unknown>;
 const findStore = () => on("vm1", "pgrep -f '^sleep 7001'");
-const readStarts = () => on("vm1", "cat /data/mesos/volumes/roles/services/*/starts");
+const readStarts = () => on("vm1", "cat /data/mesos/agent/volumes/roles/services/*/starts");
 
 beforeAll(async () => {
     await emptyProjects();
@@ -89,8 +89,8 @@ test("restore brings back masters, a port and the state, with a volume's data an
     await openstack("delete", "lab-one", "port", "os2");
 
     const announced = await mesos("restore", "-i", keyFile, "--check");
-    expect(announced).toMatch(/lost: os1, os2, os3[^]*\/later.*new since the backup/);
-    tell(await mesos("restore", "-i", keyFile));
+    expect(announced).toMatch(/lost: os1, os2, os3[^]*differences from the backup: 1\n.*\/later.*new since the backup/);
+    await mesos("restore", "-i", keyFile);
     expect(await readOutputs()).toEqual(outputs);
     expect(await findStore()).toBe(task);
     expect(await on("hy1", "pgrep -cf '^sleep 7002'")).toBe("1\n");

@@ -89,7 +89,7 @@ function describeSettings(facts: RegistryFacts, evidence: Evidence): string[] {
         const saved = resourcesOf(former.resources, "MesosQuota").find(({ id }) => id === role)?.inputs;
         const quota = work.quotas.find((declared) => declared.role === role);
         if (saved === undefined || quota === undefined) return true;
-        return isDeepStrictEqual([saved["limits"], saved["guarantees"]], [quota.limits, quota.guarantees]);
+        return isDeepStrictEqual([saved["limits"] ?? {}, saved["guarantees"] ?? {}], [quota.limits, quota.guarantees]);
     };
     // A weight of 1 is the same as none.
     const weights = Object.entries(facts.weights).filter(([role, weight]) => {
