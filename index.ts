@@ -1,5 +1,6 @@
 /** The program of a stack: declares its site and exports what people and tools need to know. */
 import { quietShutdown } from "./components/shared/quietShutdown";
+import { packHostInputs } from "./components/shared/serviceHost";
 import { stackSecrets } from "./components/shared/stackConfig";
 import { Site } from "./components/site/site";
 import { wholeLayout } from "./components/site/wholeLayout";
@@ -12,6 +13,7 @@ if (process.env["PULUMI_MESOS_STACK_TRACES"] === undefined) {
     Reflect.deleteProperty(Error, "prepareStackTrace");
 }
 quietShutdown();
+packHostInputs();
 
 const site = new Site({ secrets: stackSecrets }, wholeLayout());
 

@@ -7,13 +7,13 @@
 import * as grpc from "@grpc/grpc-js";
 import { EngineClient } from "@pulumi/pulumi/proto/engine_grpc_pb";
 import { PluginInfo } from "@pulumi/pulumi/proto/plugin_pb";
-import { ResourceProviderService } from "@pulumi/pulumi/proto/provider_grpc_pb";
 import * as rpc from "@pulumi/pulumi/proto/provider_pb";
 import { Empty } from "google-protobuf/google/protobuf/empty_pb";
 import type { Struct } from "google-protobuf/google/protobuf/struct_pb";
 import { ChangeTracker } from "../common/changeTracker";
 import { UnreachableError, UserError } from "../common/errors";
 import { type Call, describeError, handleCall } from "./calls";
+import { unpackInputs } from "./packedInputs";
 import { appliedPaths, findAppliedInputs, findPending, withPending } from "./pending";
 import { maskError } from "./requestSecrets";
 import { ResourceLog, type ResourceRequest } from "./resourceLog";
@@ -29,6 +29,7 @@ import {
 } from "./resources/resource";
 import { checkInputs, type InputFindings } from "./schema/inputs";
 import { loadPackageSchema } from "./schema/packageSchema";
+import { PlainStruct, providerService } from "./structCodec";
 import { decodeStruct, encodeStruct } from "./structs";
 import { UnfinishedError } from "./unfinished";
 import { addReason, splitRecorded } from "./unfinishedReason";
@@ -36,6 +37,7 @@ import { nameOf, typeOf } from "./urn";
 import {
     type DecodedProperties,
     decodeProperties,
+    encodeProperties,
     findDifferences,
     findSecretPaths,
     formatPath,
@@ -89,7 +91,7 @@ export class ProviderServer {
     });
 
     public constructor(private readonly options: ServerOptions) {
-        this.server.addService(ResourceProviderService, this.createHandlers());
+        this.server.addService(providerService, this.createHandlers());
     }
 
     /** @returns the port on the loopback address */
@@ -205,7 +207,9 @@ export class ProviderServer {
 
     /** Adds the secrets that the schema declares to those that the program does. */
     private async decodeInputs(request: rpc.CheckRequest): Promise<DecodedProperties & InputFindings> {
-        const { value, secrets } = decodeStruct(request.getNews());
+        const { value, secrets } = decodeProperties(
+            unpackInputs((request.getNews()?.toJavaScript() ?? {}) as Properties),
+        );
         const { resources, types } = await loadPackageSchema();
         const resource = resources[typeOf(request.getUrn())];
         if (resource === undefined) throw new Error(`${typeOf(request.getUrn())} is not in the schema`);
@@ -224,7 +228,7 @@ export class ProviderServer {
         const { failures, inputs = news.value }: CheckResult = Array.isArray(checked) ? { failures: checked } : checked;
         const response = new rpc.CheckResponse();
         const moved = inputs === news.value ? [] : findSecretPaths(inputs, news);
-        response.setInputs(encodeStruct(inputs, [...news.secrets, ...moved]));
+        response.setInputs(new PlainStruct(encodeProperties(inputs, [...news.secrets, ...moved])));
         response.setFailuresList(
             failures.map(({ property, reason }) => {
                 const failure = new rpc.CheckFailure();

@@ -5,6 +5,7 @@
  * work with plain values; {@link DecodedProperties} records which paths were secret, so that they are secret again in the answer.
  * Whatever is returned in plain is written to the state in plain.
  */
+import { isDeepStrictEqual } from "node:util";
 import { isObject, type Json } from "../common/json";
 
 const SIGNATURE = "4dabf18193072939515e22adb298388d";
@@ -28,8 +29,13 @@ function unwrapSecrets(value: unknown, path: Path, secrets: Path[]): Json {
         return unwrapSecrets(value["value"], path, secrets);
     }
     // google-protobuf turns an unset field into undefined or null: both mean "not given".
-    const given = Object.entries(value).filter(([, item]) => (item as unknown) !== undefined && item !== null);
-    return Object.fromEntries(given.map(([key, item]) => [key, unwrapSecrets(item, [...path, key], secrets)]));
+    const given: Properties = {};
+    for (const key of Object.keys(value)) {
+        const item = value[key];
+        if (item === undefined || item === null) continue;
+        given[key] = typeof item === "object" ? unwrapSecrets(item, [...path, key], secrets) : item;
+    }
+    return given;
 }
 
 export function decodeProperties(raw: object | undefined): DecodedProperties {
@@ -98,7 +104,8 @@ export interface Difference {
 
 /** Leaf differences between two values. An unknown value differs from everything but itself. */
 export function findDifferences(before: Json | undefined, after: Json | undefined, path: Path = []): Difference[] {
-    if (before === after) return [];
+    // Most resources of a run are unchanged.
+    if (before === after || (path.length === 0 && isDeepStrictEqual(before, after))) return [];
     if (before === undefined || before === null)
         return after === undefined || after === null ? [] : [{ path, kind: "add" }];
     if (after === undefined || after === null) return [{ path, kind: "delete" }];

@@ -1,5 +1,6 @@
 /** The resource of a service on a host, from its plan. */
 import * as pulumi from "@pulumi/pulumi";
+import { packInputs } from "../../provider/packedInputs";
 import { type ConnectionArgs, HostConfig, type HostConfigArgs } from "../../provider/sdk";
 import { isEstablished } from "../../site/deployed/established";
 import { findStateSecret } from "../../site/deployed/leaving";
@@ -7,6 +8,7 @@ import { principalSecret } from "../../site/plan/principals";
 import type { HostSpec, SitePlan } from "../../site/plan/types";
 import { resourcePrefix } from "../../site/serviceKinds";
 import { connectionThrough, type IHost } from "./host";
+import { hasEngine } from "./ownState";
 import { protectIf } from "./protection";
 import { findScope, scopedName } from "./scope";
 import type { SiteSecrets } from "./secrets";
@@ -40,6 +42,13 @@ export interface SiteContext {
 /** Inputs that only some kinds of service have. */
 export type ServiceKindArgs = Partial<Pick<HostConfigArgs, "login" | "marathon" | "stateOwner" | "service">>;
 
+let isPacking = false;
+
+/** Only for the package's own program. In others, transforms and `ignoreChanges` may refer to the inputs; so may mocks. */
+export function packHostInputs(): void {
+    isPacking = hasEngine();
+}
+
 /**
  * Registers one service on one host.
  *
@@ -60,24 +69,27 @@ export function createHostConfig(
     const { testTasks } = spec.rollout;
     const dependencies = [...hostDependencies([spec], site), ...opts.dependsOn];
     const pool = spec.service.kind === "mesosAgent" ? spec.service.pool : undefined;
+    const inputs: HostConfigArgs = {
+        ...args,
+        // A part of `volume`.
+        mount: undefined,
+        connection: hostConnection(spec, site),
+        ...machineArgs(spec, site),
+        files: fileArgs(spec, site),
+        ...operatorArgs(spec, site),
+        ...kindArgs,
+        testSecret: testTasks && site.secrets.value(principalSecret(testTasks.principal)),
+        formerPassword: site.secrets.formerValue(findStateSecret(spec)),
+        awaitsSetup: site.setup?.isPending(spec.host),
+        established: isEstablished(spec.service, () => readRecorded(findScope(opts.parent))) || undefined,
+        confirmed: confirm === cluster,
+        cluster,
+    };
     const service = new HostConfig(
         scopedName(opts.parent, `${resourcePrefix(spec)}-${spec.host}`),
-        {
-            ...args,
-            // A part of `volume`.
-            mount: undefined,
-            connection: hostConnection(spec, site),
-            ...machineArgs(spec, site),
-            files: fileArgs(spec, site),
-            ...operatorArgs(spec, site),
-            ...kindArgs,
-            testSecret: testTasks && site.secrets.value(principalSecret(testTasks.principal)),
-            formerPassword: site.secrets.formerValue(findStateSecret(spec)),
-            awaitsSetup: site.setup?.isPending(spec.host),
-            established: isEstablished(spec.service, () => readRecorded(findScope(opts.parent))) || undefined,
-            confirmed: confirm === cluster,
-            cluster,
-        },
+        isPacking
+            ? ({ ...packInputs(inputs), host: undefined, packages: undefined } as unknown as HostConfigArgs)
+            : inputs,
         {
             parent: opts.parent,
             dependsOn: orderDependencies(spec.host, dependencies, site, pool),

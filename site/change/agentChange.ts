@@ -153,6 +153,7 @@ export interface ConfiguredAgent extends Server {
 }
 
 function compareFlags(before: Files, after: Files): Difference[] {
+    if (before[agentPaths.env]?.content === after[agentPaths.env]?.content) return [];
     const [old, next] = [readFlags(before, agentPaths.env), readFlags(after, agentPaths.env)];
     const [from, to] = [old["ip"], next["ip"]];
     // A refresh may have found the file missing or overwritten.

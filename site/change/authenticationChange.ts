@@ -11,6 +11,7 @@ const isTurnedOn = (path: string, flag: string, before: Files, after: Files): bo
 
 /** Executors get their token when they are launched, so running ones have none. */
 export const startsRequiringTokens = (before: Files, after: Files): boolean =>
+    before[agentPaths.env]?.content !== after[agentPaths.env]?.content &&
     isTurnedOn(agentPaths.env, "authenticate_http_executors", before, after);
 
 const startsRequiringAgents = (before: Files, after: Files): boolean =>

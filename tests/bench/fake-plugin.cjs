@@ -174,7 +174,7 @@ const handlers = {
     },
     cancel: () => new Empty(),
     check: (request) => {
-        if (/:(Marathon|Metronome|Mesos)/.test(typeOf(request))) return askReal("check", request);
+        if (/:(Marathon|Metronome|Mesos|HostConfig)/.test(typeOf(request))) return askReal("check", request);
         const response = new rpc.CheckResponse();
         response.setInputs(request.getNews());
         return response;
