@@ -9,6 +9,7 @@ import { listServices } from "../site/plan/services";
 import type { ServerPlan, SitePlan } from "../site/plan/types";
 import type { SiteConfig } from "../site/schema";
 import { readMembers } from "./autoscale/members";
+import { ExcerptStack } from "./excerptStack";
 import { locateSite } from "./recordedSite";
 import { completeConnections, connectBastion } from "./rescue/cloud/connections";
 import { PulumiStack } from "./rescue/pulumiStack";
@@ -83,7 +84,7 @@ export async function readPasswords(
     if (names.length === 0) return new Map();
     if (recorded !== undefined) return new Map(Object.entries(recorded.secrets));
     try {
-        return await new PulumiStack(folder, stack).readSecrets(names);
+        return await new ExcerptStack(folder, stack).readSecrets(names);
     } catch (error) {
         process.stderr.write(`continuing without the passwords of the servers: ${firstLine(error)}\n`);
         return new Map();

@@ -3,20 +3,31 @@ import { existsSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { shortStackName } from "../../clients/pulumiProject";
 import { PREVIEW_COMMANDS, readArguments, WRITING_COMMANDS } from "./arguments";
+import { LARGE_STATE_BYTES } from "./stateExcerpt";
 
 /**
- * By default the engine writes the whole state at every step, even in a preview, which keeps nothing. The memory limit is soft: for ten
- * thousand hosts the engine would let as much garbage lie as it has live data, nearly 4 GiB together. Below that limit memory is cheaper
- * than collecting it.
+ * By default the engine writes the whole state at every step, even in a preview, which keeps nothing. On a small site, memory is cheaper
+ * than collecting it. A large one gets Go's defaults: near a limit, the engine would collect all the time.
+ *
+ * @param stateBytes Infinity if it is not known
  */
-export function previewEnv(args: readonly string[], env = process.env): NodeJS.ProcessEnv {
+export function previewEnv(args: readonly string[], env = process.env, stateBytes = 0): NodeJS.ProcessEnv {
     if (!PREVIEW_COMMANDS.includes(readArguments(args).command)) return {};
-    return {
-        PULUMI_EXPERIMENTAL: "true",
-        PULUMI_SKIP_CHECKPOINTS: "true",
-        GOMEMLIMIT: env["GOMEMLIMIT"] || "2200MiB",
-        GOGC: env["GOGC"] || "400",
-    };
+    const skipping = { PULUMI_EXPERIMENTAL: "true", PULUMI_SKIP_CHECKPOINTS: "true" };
+    if (stateBytes >= LARGE_STATE_BYTES) return skipping;
+    return { ...skipping, GOMEMLIMIT: env["GOMEMLIMIT"] || "2200MiB", GOGC: env["GOGC"] || "400" };
+}
+
+/** Only the user knows whether a run creates something that could not be found again. @returns a note for an `up` of a large stack */
+export function explainCheckpoints(
+    args: readonly string[],
+    env: NodeJS.ProcessEnv,
+    stateBytes: number,
+): string | undefined {
+    const isLarge = Number.isFinite(stateBytes) && stateBytes >= LARGE_STATE_BYTES;
+    const isUp = ["up", "update"].includes(readArguments(args).command);
+    if (!isUp || !isLarge || env["PULUMI_SKIP_CHECKPOINTS"] !== undefined) return undefined;
+    return `Pulumi writes the whole state, ${Math.round(stateBytes / 1e6)} MB, twice for each changed resource. To change many hosts faster, see docs/large-sites.md`;
 }
 
 /**

@@ -1,12 +1,13 @@
 /** Runs Pulumi on a stack, with its backend and plugins. Messages go to standard error; there are none when everything is in place. */
 import { spawn } from "node:child_process";
+import { statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { PulumiProject } from "../../clients/pulumiProject";
 import { UserError } from "../../common/errors";
 import { importModule, importSteps } from "../importModule";
 import { DEPLOYING_COMMANDS, readArguments, WRITING_COMMANDS } from "./arguments";
 import { checkBackend, type CommandStack, findStateFile, type QueryEngine, writeRecord } from "./backends";
-import { checkpointEnv, previewEnv } from "./checkpoints";
+import { checkpointEnv, explainCheckpoints, previewEnv } from "./checkpoints";
 import {
     acquisitionEnv,
     type FindBackend,
@@ -19,6 +20,7 @@ import { pruneHistory } from "./history";
 import { clearKilledRuns } from "./killedRuns";
 import { forwardSignals } from "./signals";
 import { explainSize, explainSyntax } from "./stackFileFaults";
+import { EXCERPT_VARIABLE, findExcerpt } from "./stateExcerpt";
 
 export { checkpointEnv, clearKilledRuns, previewEnv };
 
@@ -64,6 +66,7 @@ interface EngineModule {
 }
 
 const importEngine = (): Promise<EngineModule> => importModule("toolchain/engine.mjs");
+const importPlaces = (): Promise<{ cacheDir: () => string }> => importModule("toolchain/places.mjs");
 
 const queryOf =
     ({ pulumi, env }: PreparedEngine): QueryEngine =>
@@ -82,7 +85,7 @@ async function readProject(args: readonly string[], cwd: string | undefined): Pr
 /** Finds, downloads or builds the engine, and cleans up after killed runs. */
 export async function preparePulumi({ args = [], cwd, needed }: PrepareOptions = {}): Promise<PreparedEngine> {
     const { ensureEngine, findBackend } = await importEngine();
-    const { cacheDir } = await importModule<{ cacheDir: () => string }>("toolchain/places.mjs");
+    const { cacheDir } = await importPlaces();
     const project = await readProject(args, cwd);
     const engine = await ensureEngine({ needed, projectBackend: project?.backend });
     const env: NodeJS.ProcessEnv = {
@@ -119,6 +122,22 @@ export async function chooseBackend(
     return { env: { ...env, ...chosen, PATH: env["PATH"] }, stack: { ...stack, backend: choice.backend } };
 }
 
+/** @returns bytes; Infinity for a remote or compressed state */
+function measureState(stack: CommandStack): number {
+    if (!stack.backend.startsWith("file://")) return Infinity;
+    const file = findStateFile(stack.backend, stack);
+    if (file === undefined) return 0;
+    return file.endsWith(".json") ? statSync(file).size : Infinity;
+}
+
+async function excerptEnv(args: readonly string[], stack: CommandStack | undefined): Promise<NodeJS.ProcessEnv> {
+    const { command, words } = readArguments(args);
+    const isRead = command === "stack" && ["export", "output"].includes(words[0] ?? "");
+    const file = isRead && process.env[EXCERPT_VARIABLE] && stack && findStateFile(stack.backend, stack);
+    const backend = file && findExcerpt(file, (await importPlaces()).cacheDir());
+    return backend ? { PULUMI_BACKEND_URL: backend } : {};
+}
+
 function runInForeground({ pulumi, env }: PreparedEngine, args: readonly string[], cwd?: string): Promise<number> {
     const child = spawn(pulumi, args, { stdio: "inherit", cwd, env });
     const stopForwarding = forwardSignals(child);
@@ -147,7 +166,15 @@ export async function runPulumi(
     const [{ ensurePlugins }, { say }] = await Promise.all([importEngine(), importSteps()]);
     await ensurePlugins(plugins);
     if (isDeployment) await offerPlugins(stack, plugins, { env: process.env, prepare: ensurePlugins, say });
-    const commandEnv = { ...env, ...previewEnv(args), ...checkpointEnv(args, cwd) };
+    const stateBytes = stack === undefined ? 0 : measureState(stack);
+    const commandEnv = {
+        ...env,
+        ...previewEnv(args, process.env, stateBytes),
+        ...checkpointEnv(args, cwd),
+        ...(await excerptEnv(args, stack)),
+    };
+    const advice = explainCheckpoints(args, commandEnv, stateBytes);
+    if (advice !== undefined) say(advice);
     const run: StackRun["run"] = (all) => runInForeground({ ...engine, env: commandEnv }, all, cwd);
     const named = readArguments(args).stack;
     const selection = ["-C", stack?.folder ?? ".", "--non-interactive", ...(named === undefined ? [] : ["-s", named])];

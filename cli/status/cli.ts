@@ -11,6 +11,7 @@ import { readMembers } from "../autoscale/members";
 import { readAutoscalerStatus } from "../autoscale/status";
 import { hasColors, UsageError } from "../commandLine";
 import { readPasswords } from "../connect";
+import { ExcerptStack } from "../excerptStack";
 import { withProgressLine } from "../progressLine";
 import { locateSite } from "../recordedSite";
 import { createBackupReader } from "../report/backups";
@@ -115,7 +116,7 @@ export async function showStatus({
     const port = parsePort(portOption);
     let location = await locateSite(options);
     const { stack, folder } = location;
-    const readState = createStateReader(new PulumiStack(folder, stack).readOnly());
+    const readState = createStateReader(new ExcerptStack(folder, stack));
     const deployed = await readState();
     const { plan: declared, site } = requirePlan(location, () => deployed);
     const plan = await connectBastion(declared, new PulumiStack(folder, stack));
