@@ -207,9 +207,7 @@ export class ProviderServer {
 
     /** Adds the secrets that the schema declares to those that the program does. */
     private async decodeInputs(request: rpc.CheckRequest): Promise<DecodedProperties & InputFindings> {
-        const { value, secrets } = decodeProperties(
-            unpackInputs((request.getNews()?.toJavaScript() ?? {}) as Properties),
-        );
+        const { value, secrets } = decodeProperties(unpackInputs(request.getNews()?.toJavaScript() ?? {}));
         const { resources, types } = await loadPackageSchema();
         const resource = resources[typeOf(request.getUrn())];
         if (resource === undefined) throw new Error(`${typeOf(request.getUrn())} is not in the schema`);

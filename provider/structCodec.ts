@@ -134,7 +134,7 @@ function decodeDiff(bytes: Buffer): rpc.DiffRequest {
 
 function encodeChecked(response: rpc.CheckResponse): Buffer {
     const inputs = Writer.create().uint32(tagOf(1));
-    writeStruct(inputs, (response.getInputs()?.toJavaScript() ?? {}) as Properties);
+    writeStruct(inputs, response.getInputs()?.toJavaScript() ?? {});
     const failures = new rpc.CheckResponse().setFailuresList(response.getFailuresList());
     return Buffer.concat([inputs.finish(), failures.serializeBinary()]);
 }
