@@ -7,20 +7,29 @@ import { project } from "./lib.mjs";
 const withoutNotes = (inputs) =>
     JSON.parse(JSON.stringify(inputs, (key, value) => (key.startsWith("__") ? undefined : value)));
 
-/** @returns source code of an agent's inputs, with `text` applied to the content of each file */
-function renderAgentInputs(resources, text) {
+/** What our policies and the diffs of files read stays structured; all other plain values become one text. */
+function compactInputs({ host, zone, packages, operator, testSecret, files, rollout, service, ...others }) {
+    const { masters, ...shown } = service;
+    const mapFiles = (map) => Object.fromEntries(Object.entries(files).map(([path, file]) => [path, map(file)]));
+    const modes = mapFiles((file) => ({ ...file, content: undefined }));
+    return {
+        ...{ host, zone, packages, operator, testSecret, service: shown, rollout: { tier: rollout.tier } },
+        files: mapFiles(({ content }) => ({ content })),
+        rest: JSON.stringify({ ...others, masters, rollout, modes }),
+    };
+}
+
+/** @returns source code of an agent's inputs */
+function renderAgentInputs(resources, reshape) {
     const { inputs } = resources.findLast((resource) => resource.inputs?.service?.kind === "mesosAgent");
-    const marked = JSON.stringify(inputs, (key, value) => {
-        if (value?.ciphertext !== undefined) return "SECRET";
-        return key === "content" && typeof value === "string" ? text(value) : value;
-    });
+    const marked = JSON.stringify(reshape(inputs), (_, value) => (value?.ciphertext === undefined ? value : "SECRET"));
     return marked.replaceAll('"SECRET"', "password");
 }
 
 const inputsOfThings = {
     none: () => '{ name: "t" + i }',
-    agent: (resources) => renderAgentInputs(resources, (text) => text),
-    agentWithoutTexts: (resources) => renderAgentInputs(resources, () => "x"),
+    agent: (resources) => renderAgentInputs(resources, (inputs) => inputs),
+    compactAgent: (resources) => renderAgentInputs(resources, compactInputs),
 };
 
 /**
@@ -45,7 +54,11 @@ ${JSON.stringify(cloud)}.forEach(({ type, inputs }, i) => new CustomResource(typ
 for (let i = 0; i < ${components}; i++) new ComponentResource("trivial:index:Group", "g" + i);
 for (let i = 0; i < ${declared.length - cloud.length - components}; i++) new CustomResource("trivial:index:Thing", "t" + i, ${inputsOfThings[inputs](resources)});
 `;
-    const floor = await project("floor", { [stack]: "config: {}\n" }, { main, plugins: true, isOffline: true });
+    const floor = await project(
+        "floor",
+        { [stack]: "config: {}\n" },
+        { main, plugins: true, isOffline: true, sizedLike: site },
+    );
     await floor.pretendUp(stack, { timeoutSec: 1800 });
     return floor;
 }

@@ -2,13 +2,25 @@
 // checkout disturbs a run, with a state of its own.
 import { buildSync } from "esbuild";
 import { spawn } from "node:child_process";
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+    cpSync,
+    existsSync,
+    mkdirSync,
+    mkdtempSync,
+    readFileSync,
+    rmSync,
+    statSync,
+    symlinkSync,
+    writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { projectDir } from "../../toolchain/places.mjs";
 import { loadEngineRunner } from "../../toolchain/pulumi.mjs";
 import { say } from "../../toolchain/steps.mjs";
+
+export { projectDir };
 
 const { preparePulumi, previewEnv } = await loadEngineRunner();
 
@@ -103,6 +115,19 @@ export async function takeTurns(rounds, sides, by = "cpu") {
     return result;
 }
 
+/** @returns `outfile` */
+export function bundle(entry, outfile) {
+    buildSync({
+        absWorkingDir: projectDir,
+        entryPoints: [entry],
+        outfile,
+        bundle: true,
+        platform: "node",
+        logLevel: "error",
+    });
+    return outfile;
+}
+
 /** As in index.ts. */
 const NO_STACK_TRACES = "Error.stackTraceLimit = 0;\ndelete Error.prepareStackTrace;\n";
 
@@ -112,8 +137,7 @@ function placeTrivialPlugin(dir) {
     cpSync(join(ours, "plugin.js"), join(dir, "plugin.js"));
     const launcher = readFileSync(join(ours, "pulumi-resource-mesos"), "utf8").replace('"$@"', 'trivial "$@"');
     writeFileSync(join(dir, "pulumi-resource-trivial"), launcher, { mode: 0o755 });
-    const entryPoints = [join(here, "fake-plugin.cjs")];
-    buildSync({ entryPoints, outfile: join(dir, "provider.js"), bundle: true, platform: "node" });
+    bundle(join(here, "fake-plugin.cjs"), join(dir, "provider.js"));
 }
 
 let prepared;
@@ -122,11 +146,12 @@ export const engine = async () => (prepared ??= await preparePulumi());
 /**
  * A project beside the checkout: `stackFiles` is {name: text}. Its program is ours, or `main`: that starts with our loader and
  * our settings too, and has plugins only with `plugins`. With `isOffline`, its commands have no network but the loopback.
+ * Its previews get the memory settings of the project `sizedLike`, if one is given.
  */
 export async function project(
     name,
     stackFiles,
-    { main: program, plugins = program === undefined, isOffline = false } = {},
+    { main: program, plugins = program === undefined, isOffline = false, sizedLike } = {},
 ) {
     const { pulumi, env } = await engine();
     const dir = scratch(name);
@@ -185,14 +210,19 @@ export async function project(
     const [command, ...before] = [...(isOffline ? offline : []), pulumi];
     const run = (args, { more = {}, ...options } = {}) =>
         measure(command, [...before, ...args], { cwd: dir, env: { ...own, ...more }, ...options });
+    const stateBytes = (stack) => statSync(join(state, ".pulumi", "stacks", "pulumi-mesos", `${stack}.json`)).size;
     return {
         dir,
+        stateBytes,
         env: own,
         /** Measured `pulumi preview`, with the settings that toolchain/pulumi.mjs gives every preview. */
         preview: (stack, args = [], options = {}) =>
             run(["preview", "-s", stack, "--non-interactive", "--suppress-progress", ...args], {
                 ...options,
-                more: { ...previewEnv(["preview"]), ...options.more },
+                more: {
+                    ...previewEnv(["preview"], process.env, (sizedLike?.stateBytes ?? stateBytes)(stack)),
+                    ...options.more,
+                },
             }),
         run,
         /** The state after an `up`, without hosts or clouds: the same program and engine, with plugins that only say "done". */
@@ -225,5 +255,11 @@ export async function project(
 export const round = (x, digits = 2) => Number(x.toFixed(digits));
 /** Never in our favour: a ratio is rounded up. */
 export const ratio = (a, b) => Math.ceil((a / b) * 100) / 100;
+
+/** A row of a part's goals. */
+export function judge(what, measured, baseline, goal) {
+    const value = ratio(measured, baseline);
+    return { what, value: `${value} ×`, goal: `≤ ${goal} ×`, met: value <= goal };
+}
 
 export const note = (text) => say(`bench: ${text}`);

@@ -5,7 +5,7 @@ import { projectDir } from "../../toolchain/places.mjs";
 import { makeFloor, previewUnchanged } from "./floor.mjs";
 import { project, ratio, round, scratch, takeTurns } from "./lib.mjs";
 
-const RUNS = 3;
+const RUNS = Number(process.env.BENCH_ROUNDS ?? 3);
 const GOAL = 1.25;
 
 /** Where a program's own time goes, from V8's profile: seconds by the package whose code ran. */
@@ -99,9 +99,9 @@ export async function preview() {
                 rows: kinds.map((kind) => [kind, ...names.map((name) => result[name].kinds[kind]?.cpu ?? 0)]),
             },
             {
-                title: "The program's process in a profiled preview, seconds by whose code ran",
-                head: ["package", "s"],
-                rows: profile.slice(0, 14).map(([name, s]) => [name, round(s)]),
+                title: "The program's process in a profiled preview, shares by whose code ran",
+                head: ["package", "%"],
+                rows: profile.slice(0, 14).map(([name, s]) => [name, round((100 * s) / total(profile), 0)]),
             },
         ],
         goals: [

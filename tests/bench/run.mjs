@@ -1,5 +1,6 @@
-// npm run bench [-- preview scale check lab pool workqueue apps]    measures, prints and keeps tests/bench/results.md and results.json
+// npm run bench [-- PART...]    measures, prints and keeps tests/bench/results.md and results.json
 // Nothing here is a test of absolute time: machines differ. Ratios taken in one run are judged, never rounded in our favour.
+import { build } from "esbuild";
 import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { cpus, loadavg, release, totalmem } from "node:os";
@@ -8,12 +9,25 @@ import { fileURLToPath } from "node:url";
 import { projectDir } from "../../toolchain/places.mjs";
 import { pulumiVersion } from "../../toolchain/engine.mjs";
 import { Failure, main } from "../../toolchain/steps.mjs";
-import { cleanUp, note } from "./lib.mjs";
+import { cleanUp, note, scratch } from "./lib.mjs";
 
 const here = dirname(fileURLToPath(import.meta.url));
+
+/** Runs a part in TypeScript. It shares this process's modules in JavaScript, which know what to clean up. */
+async function runTyped(file) {
+    const outfile = join(scratch("part"), "part.mjs");
+    const keepOutside = ({ path, resolveDir }) => ({ path: join(resolveDir, path), external: true });
+    const plugins = [{ name: "shared", setup: ({ onResolve }) => onResolve({ filter: /\.mjs$/ }, keepOutside) }];
+    await build({ entryPoints: [join(here, file)], outfile, bundle: true, platform: "node", format: "esm", plugins });
+    return (await import(outfile)).measurePart();
+}
+
 const parts = {
     preview: async () => (await import("./preview.mjs")).preview(),
     scale: async () => (await import("./scale.mjs")).scale(),
+    queries: () => runTyped("fleet/queries.ts"),
+    changes: () => runTyped("fleet/changes.ts"),
+    offers: () => runTyped("offers.ts"),
     check: async () => (await import("./check.mjs")).check(),
     lab: async () => (await import("./lab.mjs")).lab(),
     pool: async () => (await import("./pool.mjs")).pool(),

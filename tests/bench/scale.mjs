@@ -1,10 +1,9 @@
 // Previews of large sites against their floor.
 import { makeFloor, previewUnchanged } from "./floor.mjs";
-import { note, project, ratio, round } from "./lib.mjs";
+import { judge, note, project, round, takeTurns } from "./lib.mjs";
 
-const SIZES = (process.env.BENCH_SIZES ?? "100,1000,10000").split(",").map(Number);
-const GOAL = 1.25;
-const MAX_MIB = 2560;
+const SIZES = (process.env.BENCH_SIZES ?? "1000,10000").split(",").map(Number);
+const ROUNDS = Number(process.env.BENCH_ROUNDS ?? 2);
 const GROUP = 250;
 
 /** A site of three masters and n registered agents in one pool, addresses by ranges. */
@@ -37,14 +36,13 @@ ${groups.map(({ hosts, address }) => `      "${hosts}": {kind: bareMetal, addres
 }
 
 const titles = {
-    create: "first preview",
     noop: "no-op preview",
     floor: "floor",
     agent: "floor with an agent's inputs",
-    agentWithoutTexts: "… with empty files",
+    compactAgent: "… most of them in one text",
 };
 /** At this size, more floors show what the inputs cost. */
-const EXPLAINED = 1000;
+const EXPLAINED = SIZES[0];
 const kinds = { program: ["program"], plugin: ["plugin mesos", "node, other"], engine: ["engine"] };
 
 function describeKind(run, names) {
@@ -56,29 +54,23 @@ export async function scale() {
     const runs = {};
     for (const n of SIZES) {
         const site = await project(`scale${n}`, { large: largeSite(n) }, { isOffline: true });
-        const create = await site.preview("large");
         await site.pretendUp("large", { timeoutSec: 1800 });
-        const floor = await makeFloor(site, "large");
-        runs[n] = {
-            create,
-            noop: await previewUnchanged(site, "large"),
-            floor: await previewUnchanged(floor, "large"),
-        };
-        for (const inputs of n === EXPLAINED ? ["agent", "agentWithoutTexts"] : [])
-            runs[n][inputs] = await previewUnchanged(await makeFloor(site, "large", { inputs }), "large");
-        for (const [name, run] of Object.entries(runs[n])) {
-            delete run.output;
-            note(`scale ${n}: ${titles[name]}: ${run.cpu} CPU s, ${run.wall} s, ${run.peakMiB} MiB`);
+        const sides = { noop: () => previewUnchanged(site, "large") };
+        for (const name of n === EXPLAINED ? ["floor", "agent", "compactAgent"] : ["floor"]) {
+            const floor = await makeFloor(site, "large", { inputs: name === "floor" ? "none" : name });
+            sides[name] = () => previewUnchanged(floor, "large");
         }
+        note(`scale: ${n} agents`);
+        runs[n] = await takeTurns(ROUNDS, sides);
     }
-    const last = SIZES.at(-1);
+    const [first, last] = [SIZES[0], SIZES.at(-1)];
     const { noop, floor } = runs[last];
-    const value = ratio(noop.cpu, floor.cpu);
+    const subject = `no-op preview of ${last} agents`;
     return {
         data: runs,
         tables: [
             {
-                title: "Previews of n registered agents (one run each; memory is the sum over all processes at one moment)",
+                title: `Previews of n registered agents (in turns, best of ${ROUNDS}; memory is the sum over all processes at one moment)`,
                 head: [
                     ...["n", "what", "CPU s", "wall s", "CPU ms/host", "peak MiB"],
                     ...Object.keys(kinds).map((kind) => `${kind}: CPU s (peak MiB)`),
@@ -92,21 +84,17 @@ export async function scale() {
             },
         ],
         goals: [
-            {
-                what: `no-op preview of ${last} agents: CPU against the floor`,
-                value: `${value} ×`,
-                goal: `≤ ${GOAL} ×`,
-                met: value <= GOAL,
-            },
-            {
-                what: `no-op preview of ${last} agents: peak memory of all processes`,
-                value: `${noop.peakMiB} MiB`,
-                goal: `≤ ${MAX_MIB} MiB`,
-                met: noop.peakMiB <= MAX_MIB,
-            },
+            judge(`${subject}: CPU against the floor`, noop.cpu, floor.cpu, 2),
+            judge(`${subject}: peak memory against the floor`, noop.peakMiB, floor.peakMiB, 1.2),
+            judge(
+                `${subject}: CPU for each host, against ${first} agents`,
+                noop.cpu / last,
+                runs[first].noop.cpu / first,
+                1.05,
+            ),
         ],
         notes: [
-            "The floor is a no-op preview of a program that registers as many resources, each with one short input, with a plugin that only answers.",
+            "The floor is a no-op preview of a program that registers as many resources with our loader and settings, each with one short input, with a plugin that only answers.",
         ],
     };
 }

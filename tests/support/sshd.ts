@@ -25,7 +25,7 @@ export interface Sshd {
 }
 
 /** @param settings further lines of sshd_config */
-export async function startSshd(dir: string, settings = ""): Promise<Sshd> {
+export async function startSshd(dir: string, settings = "", address = "127.0.0.1"): Promise<Sshd> {
     mkdirSync(dir);
     for (const name of ["host", "id"])
         execFileSync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-C", "", "-f", join(dir, name)]);
@@ -43,11 +43,11 @@ export async function startSshd(dir: string, settings = ""): Promise<Sshd> {
             }).unref();
         socket.destroy();
     });
-    await once(server.listen(0, "127.0.0.1"), "listening");
+    await once(server.listen(0, address), "listening");
     const { port } = server.address() as AddressInfo;
     const hostKey = readFileSync(join(dir, "host.pub"), "utf8").trim();
     const knownHostsFile = join(dir, "known_hosts");
-    writeFileSync(knownHostsFile, `[127.0.0.1]:${port} ${hostKey}\n`);
+    writeFileSync(knownHostsFile, `[${address}]:${port} ${hostKey}\n`);
     return {
         port,
         hostKey,

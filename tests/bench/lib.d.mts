@@ -1,0 +1,46 @@
+/** The types of lib.mjs, for the parts in TypeScript. */
+
+/** Times are in seconds. */
+export interface Measured {
+    readonly wall: number;
+    readonly cpu: number;
+    readonly peakMiB: number;
+    readonly output: string;
+}
+
+export interface MeasureOptions {
+    readonly cwd?: string;
+    readonly env?: NodeJS.ProcessEnv;
+    readonly timeoutSec?: number;
+}
+
+export interface Project {
+    readonly dir: string;
+    readonly env: NodeJS.ProcessEnv;
+    pretendUp(stack: string): Promise<Measured>;
+}
+
+/** What a part returns to run.mjs. */
+export interface PartResult {
+    readonly goals: readonly { what: string; value: string; goal: string; met?: boolean }[];
+    readonly tables: readonly { title: string; head: string[]; rows: (string | number)[][] }[];
+    readonly notes: readonly string[];
+}
+
+export const projectDir: string;
+export function scratch(name: string): string;
+export function bundle(entry: string, outfile: string): string;
+export function measure(file: string, args: readonly string[], options?: MeasureOptions): Promise<Measured>;
+export function takeTurns<Name extends string>(
+    rounds: number,
+    sides: Record<Name, () => Promise<Measured>>,
+    by?: "cpu" | "wall",
+): Promise<Record<Name, Measured>>;
+export function project(
+    name: string,
+    stackFiles: Record<string, string>,
+    options?: { isOffline?: boolean },
+): Promise<Project>;
+export function judge(what: string, measured: number, baseline: number, goal: number): PartResult["goals"][number];
+export function round(value: number, digits?: number): number;
+export function note(text: string): void;

@@ -1,0 +1,1 @@
+export function largeSite(agents: number): string;
