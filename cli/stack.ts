@@ -19,7 +19,6 @@ import { mergeHostFiles } from "../site/hostFiles/merge";
 import { expandHome, type LoadedStack, loadStack } from "../site/load";
 import type { SiteConfig } from "../site/schema";
 import { UsageError } from "./commandLine";
-import { EXCERPT_VARIABLE } from "./engine/stateExcerpt";
 import "../workloads";
 
 /** A site that a program declares: from the state, or from a run of the program. */
@@ -132,10 +131,7 @@ export function planStack(stack: string, folder: string): { readonly plan: SiteP
 export function readStackOutput(stack: string, folder: string, name: string): unknown {
     const engine = join(PROJECT_DIR, "toolchain", "pulumi.mjs");
     const args = ["-C", folder, "stack", "output", name, "--json", "--show-secrets", "--stack", stack];
-    const { status, stdout, stderr } = spawnSync(process.execPath, [engine, ...args], {
-        encoding: "utf8",
-        env: { ...process.env, [EXCERPT_VARIABLE]: "true" },
-    });
+    const { status, stdout, stderr } = spawnSync(process.execPath, [engine, ...args], { encoding: "utf8" });
     if (status !== 0) throw new Error(stderr.trim().split("\n").at(-1));
     return JSON.parse(stdout);
 }

@@ -2,7 +2,7 @@
 import type { Ssh } from "../../clients/ssh/ssh";
 import { firstLine, HostError, HostUnreachableError } from "../../common/errors";
 import { formatIssues } from "../../common/issue";
-import { type Json, UNKNOWN } from "../../common/json";
+import { asObject, type Json, UNKNOWN } from "../../common/json";
 import { describeFlavourChange } from "../../site/change/flavourChange";
 import { findAgentCause } from "../../site/change/volumes/risks";
 import { hasServed } from "../../site/deployed/established";
@@ -27,7 +27,7 @@ import { describeRestarts, joinPreview, type ObservedService, type Strategy } fr
 import type { Tier } from "../rollout/tier";
 import { describeTurn } from "../rollout/turn";
 import { describePending, mayBeCreatedLater } from "../rollout/unreachable";
-import { type Difference, findDifferences, type Properties } from "../wire";
+import { type Difference, findDifferences, type Path, type Properties } from "../wire";
 import { checkChange } from "./hostChecks";
 import {
     checkThat,
@@ -92,6 +92,10 @@ function isMachineReplaced(before: Properties, after: Properties): boolean {
     const old = instanceOf(before);
     return old !== undefined && old !== UNKNOWN && instanceOf(after) === UNKNOWN;
 }
+
+/** Released versions recorded all hosts with each node exporter. Its own address is in its unit too. */
+const isExporterList = ([input, field]: Path, { service }: Properties): boolean =>
+    input === "service" && field === "members" && asObject(service)["kind"] === "nodeExporter";
 
 const idOf = ({ rollout, host }: HostConfigInputs): string => `${rollout.tier}/${host}`;
 
@@ -257,7 +261,9 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
                 const path = ["machine"];
                 return { changes: [{ path, kind: "update" }], replaces: [path], deleteBeforeReplace: true };
             }
-            const differences = findDifferences(before, after).filter(({ path }) => !isControlOnly(path));
+            const differences = findDifferences(before, after).filter(
+                ({ path }) => !isControlOnly(path) && !isExporterList(path, after),
+            );
             const changes = ignoreUnknown(differences, after);
             if (changes.length === 0 && isIncomplete !== true) noteUnchanged(parseHostConfig(before));
             return { changes };

@@ -61,8 +61,9 @@ export class RollCall {
         });
     }
 
-    /** An agent does not know the other agents of its pool. */
+    /** Agents and node exporters do not know the others of their tier. */
     private isComplete(service: Service): boolean {
-        return service.kind !== "mesosAgent" && service.members.every(({ name }) => this.heard.has(name));
+        if (service.kind === "mesosAgent" || service.kind === "nodeExporter") return false;
+        return service.members.every(({ name }) => this.heard.has(name));
     }
 }

@@ -10,6 +10,7 @@ import { formatResources } from "./agentResources";
 import type { PlanContext } from "./context";
 import { distributionOf, mesosInstall, type MesosInstall } from "./distribution";
 import {
+    deferFile,
     enabledUnit,
     environmentFile,
     type Flags,
@@ -252,9 +253,11 @@ export function planAgents(context: PlanContext, name: string, pool: PoolConfig)
             drainGraceSec: pool.drainGraceSec,
             drained: state === "drained" ? true : undefined,
         };
-        const flags = agentFlags(site, pool, host, service, install);
         const files = {
-            [paths.env]: environmentFile("mesos-agent", "mesos", flags, tlsEnvironment(site, paths.tls)),
+            [paths.env]: deferFile(() => {
+                const flags = agentFlags(site, pool, host, service, install);
+                return environmentFile("mesos-agent", "mesos", flags, tlsEnvironment(site, paths.tls));
+            }),
             ...tlsFiles(site, host.name, paths.tls),
             ...(isDnsName(host.address) ? withName : withAddress),
         };

@@ -22,6 +22,35 @@ export function managedFile(content: string, mode = "0644", owner = "root"): Man
     };
 }
 
+/**
+ * A file that is rendered when it is first read. Queries plan the whole site but read no file, and on a large site these would be
+ * half of the work.
+ */
+export function deferFile(render: () => ManagedFile): ManagedFile {
+    let file: ManagedFile | undefined;
+    const read = (): ManagedFile => (file ??= render());
+    return {
+        get content() {
+            return read().content;
+        },
+        get mode() {
+            return read().mode;
+        },
+        get owner() {
+            return read().owner;
+        },
+        get group() {
+            return read().group;
+        },
+        get secrets() {
+            return read().secrets;
+        },
+        get values() {
+            return read().values;
+        },
+    };
+}
+
 export function managedDirectory(owner = "root", mode = "0755"): ManagedDirectory {
     return { mode, owner, group: owner };
 }

@@ -10,7 +10,7 @@ import { alertRules, type MonitoredServices } from "./alerts";
 import { listProbedCertificates } from "./balancerTls";
 import type { PlanContext } from "./context";
 import { listElasticPools, listPoolHosts } from "./elastic";
-import { enabledUnit, jsonFile, managedDirectory, managedFile, programFile } from "./files";
+import { deferFile, enabledUnit, jsonFile, managedDirectory, managedFile, programFile } from "./files";
 import { type Host, resolveHosts, resolveMembers } from "./hosts";
 import { makeHostSpec } from "./makeHostSpec";
 import { monitorPrincipal, principalSecret } from "./principals";
@@ -183,11 +183,14 @@ function yamlFile(value: object): ManagedFile {
     return managedFile(`# Written by pulumi-mesos from the stack file: changes by hand are undone.\n${text}`);
 }
 
+/** Their restart interrupts no service. The limit only keeps a new host from changing the inputs of all others. */
+const MAX_EXPORTERS_AT_ONCE = 64;
+
 function planNodeExporters(
     { nodeExporterPort: port, healthTimeoutSec }: MonitoringConfig,
     nodes: readonly Host[],
 ): HostSpec[] {
-    const members = nodes.map(({ name, address, zone }) => ({ name, address, zone }));
+    const maxUnavailable = Math.min(nodes.length, MAX_EXPORTERS_AT_ONCE);
     const unitFile = "/etc/systemd/system/prometheus-node-exporter.service";
     const launcher = "/usr/local/lib/pulumi-mesos/node-exporter-launch";
     const script = managedFile(renderTemplate("node-exporter-launch", {}), "0755");
@@ -198,12 +201,13 @@ function planNodeExporters(
             port,
             notes: paths.notes,
         });
+        // With all hosts in each exporter's inputs, the state would grow with the square of the site.
+        const members = [{ name: host.name, address: host.address, zone: host.zone }];
         // It does not wait for the data volume: it also has to report that the volume is missing.
         return makeHostSpec(
             { ...host, vm: undefined },
             {
-                // All hosts at once: no service is interrupted.
-                rollout: { tier: "nodeExporter", maxUnavailable: members.length, healthTimeoutSec },
+                rollout: { tier: "nodeExporter", maxUnavailable, healthTimeoutSec },
                 packages: [{ name: "prometheus-node-exporter" }],
                 users: [{ name: "prometheus" }],
                 directories: { [paths.notes]: managedDirectory() },
@@ -251,7 +255,7 @@ function planPrometheus(
     const exporter = exporterFiles(site, plan, { listen: { address: "127.0.0.1", port: exporterPort }, jobs });
     const groups = alertRules(monitoredServices(site, plan, jobs), config.alerts);
     const shared = {
-        [paths.config]: yamlFile(prometheusConfig(config, plan, jobs, nodes)),
+        [paths.config]: deferFile(() => yamlFile(prometheusConfig(config, plan, jobs, nodes))),
         [paths.rules]: yamlFile({ groups }),
     };
     return resolveHosts(config.hosts, hosts).map((host) => {
