@@ -77,14 +77,15 @@ export async function findHost({ listHosts }: OpenSite, query: string): Promise<
 
 /** Passwords of Marathon's and Metronome's APIs, by the names of their secrets. Without them, these servers refuse to answer. */
 export async function readPasswords(
-    { stack, folder, recorded }: StackLocation,
+    { recorded }: StackLocation,
     servers: readonly (ServerPlan | undefined)[],
+    state: PulumiStack,
 ): Promise<ReadonlyMap<string, string>> {
     const names = servers.flatMap((server) => server?.passwordSecret ?? []);
     if (names.length === 0) return new Map();
     if (recorded !== undefined) return new Map(Object.entries(recorded.secrets));
     try {
-        return await new ExcerptStack(folder, stack).readSecrets(names);
+        return await state.readSecrets(names);
     } catch (error) {
         process.stderr.write(`continuing without the passwords of the servers: ${firstLine(error)}\n`);
         return new Map();
@@ -93,10 +94,11 @@ export async function readPasswords(
 
 /** Clients of the masters, the agents, Marathon and Metronome, with their routes, certificates and logins. */
 export async function connectServers({ location, site, declared, ...open }: OpenSite): Promise<SiteServers> {
-    const { plan, operator } = readStackSecrets(location, open.plan);
+    const state = new ExcerptStack(location.folder, location.stack);
+    const { plan, operator } = await readStackSecrets(location, open.plan, state);
     const marathon = site.marathon && schedulerServer("marathon", site, plan);
     const metronome = site.metronome && schedulerServer("metronome", site, plan);
-    const passwords = await readPasswords(location, [marathon, metronome]);
+    const passwords = await readPasswords(location, [marathon, metronome], state);
     const work = planDeclaredWork(location, site, declared);
     const access = { plan, site, work, operator, passwords, ssh: openSsh };
     return new SiteServers(access, { marathon, metronome });

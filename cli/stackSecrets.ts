@@ -2,14 +2,20 @@
 import type { Credential } from "../clients/credential";
 import { withAuthorities } from "../site/plan/certificates";
 import type { SitePlan } from "../site/plan/types";
-import { readStackOutput, type StackLocation } from "./stack";
+import type { PulumiStack } from "./rescue/pulumiStack";
+import type { StackLocation } from "./stack";
+
+type State = Pick<PulumiStack, "revealResources">;
 
 /** @returns undefined, with the reason on standard error, when the output is not available */
-function tryStackOutput(stack: string, folder: string, name: string, what: string): unknown {
+async function tryStackOutput(state: State, name: string, what: string): Promise<unknown> {
     try {
-        return readStackOutput(stack, folder, name);
+        const resources = await state.revealResources();
+        const value = resources.find(({ type }) => type === "pulumi:pulumi:Stack")?.outputs?.[name];
+        if (value === undefined) throw new Error(`the stack has no output "${name}"`);
+        return value;
     } catch (error) {
-        process.stderr.write(`continuing without ${what}: ${(error as Error).message}\n`);
+        process.stderr.write(`continuing without ${what}: ${(error as Error).message.split("\n").at(-1)}\n`);
         return undefined;
     }
 }
@@ -24,18 +30,19 @@ export interface StackSecrets {
 }
 
 /** Reads the outputs of the last `up`. Without one, the command continues without them. */
-export function readStackSecrets(
-    { stack, folder, recorded }: Omit<StackLocation, "file">,
+export async function readStackSecrets(
+    { recorded }: Pick<StackLocation, "recorded">,
     plan: SitePlan,
-): StackSecrets {
+    state: State,
+): Promise<StackSecrets> {
     if (recorded !== undefined) {
         const { principal, secret } = plan.operator;
         const authorities = plan.certificates && recorded.authorities;
         return completePlan(plan, { principal, secret: recorded.secrets[secret] ?? "" }, authorities);
     }
-    const operator = tryStackOutput(stack, folder, "operator", "the operator's credential") as Credential | undefined;
+    const operator = (await tryStackOutput(state, "operator", "the operator's credential")) as Credential | undefined;
     const authorities =
-        plan.certificates && tryStackOutput(stack, folder, "authorities", "the certificates of the site's authority");
+        plan.certificates && (await tryStackOutput(state, "authorities", "the certificates of the site's authority"));
     return completePlan(plan, operator, authorities);
 }
 

@@ -1,4 +1,5 @@
 /** Health probes of services without a quorum or a leader. They use plain TCP, which passes through a bastion. */
+import type { Duplex } from "node:stream";
 import { type DecodedPacket, streamDecode, streamEncode } from "dns-packet";
 import type { Route } from "./ssh/connection";
 import { probePort } from "./ssh/dial";
@@ -57,14 +58,17 @@ function isDnsAnswer(received: Buffer): boolean {
 export const probeClient: ProbeClient = {
     isHealthy(service, address, route) {
         const { request, isPassed } = createProbe(service, address);
-        return probePort({ address, port: service.port, route }, TIMEOUT_MS, async (stream) => {
-            let received = Buffer.alloc(0);
-            stream.write(request);
-            for await (const data of stream as AsyncIterable<Buffer>) {
-                received = Buffer.concat([received, data]);
-                if (isPassed(received)) return true;
-            }
-            return false;
-        }).catch(() => false);
+        // Leaving a `for await` would make an error with a stack trace for each of thousands of probes.
+        const exchange = (stream: Duplex): Promise<boolean> =>
+            new Promise((resolve) => {
+                let received = Buffer.alloc(0);
+                stream.on("data", (data: Buffer) => {
+                    received = Buffer.concat([received, data]);
+                    if (isPassed(received)) resolve(true);
+                });
+                stream.on("end", () => resolve(false)).on("close", () => resolve(false));
+                stream.write(request);
+            });
+        return probePort({ address, port: service.port, route }, TIMEOUT_MS, exchange).catch(() => false);
     },
 };

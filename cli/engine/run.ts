@@ -132,7 +132,7 @@ function measureState(stack: CommandStack): number {
 
 async function excerptEnv(args: readonly string[], stack: CommandStack | undefined): Promise<NodeJS.ProcessEnv> {
     const { command, words } = readArguments(args);
-    const isRead = command === "stack" && ["export", "output"].includes(words[0] ?? "");
+    const isRead = command === "stack" && words[0] === "export";
     const file = isRead && process.env[EXCERPT_VARIABLE] && stack && findStateFile(stack.backend, stack);
     const backend = file && findExcerpt(file, (await importPlaces()).cacheDir());
     return backend ? { PULUMI_BACKEND_URL: backend } : {};

@@ -58,10 +58,11 @@ async function prepareServers(
     location: StackLocation,
     site: SiteConfig,
     { plan, operator }: StackSecrets,
+    state: PulumiStack,
 ): Promise<() => SiteServers> {
     const marathon = site.marathon && schedulerServer("marathon", site, plan);
     const metronome = site.metronome && schedulerServer("metronome", site, plan);
-    const passwords = await readPasswords(location, [marathon, metronome]);
+    const passwords = await readPasswords(location, [marathon, metronome], state);
     return () => {
         const work = planDeclaredWork(location, site, plan);
         return new SiteServers(
@@ -116,20 +117,24 @@ export async function showStatus({
     const port = parsePort(portOption);
     let location = await locateSite(options);
     const { stack, folder } = location;
-    const readState = createStateReader(new ExcerptStack(folder, stack));
+    let state = new ExcerptStack(folder, stack);
+    const readState = createStateReader(state);
     const deployed = await readState();
+    // The engine decrypts while the site is planned. `readStackSecrets` reports a failure.
+    if (location.recorded === undefined) state.revealResources().catch(() => undefined);
     const { plan: declared, site } = requirePlan(location, () => deployed);
     const plan = await connectBastion(declared, new PulumiStack(folder, stack));
-    let secrets = readStackSecrets(location, plan);
-    let connect = await prepareServers(location, site, secrets);
+    let secrets = await readStackSecrets(location, plan, state);
+    let connect = await prepareServers(location, site, secrets, state);
     const readBackups = createBackupReader({ ...location, site, plan }, openSsh);
     let isRefused = false;
     const read = async (): Promise<SiteStatus> => {
         // An `up` in the meantime may have replaced the credential.
         if (isRefused) {
             location = await locateSite(options);
-            secrets = readStackSecrets(location, plan);
-            connect = await prepareServers(location, site, secrets);
+            state = new ExcerptStack(folder, stack);
+            secrets = await readStackSecrets(location, plan, state);
+            connect = await prepareServers(location, site, secrets, state);
         }
         const servers = connect();
         const autoscaler = await readAutoscalerStatus(plan, () => readMembers(plan, new PulumiStack(folder, stack)));
