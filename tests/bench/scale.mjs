@@ -61,7 +61,7 @@ export async function scale() {
             sides[name] = () => previewUnchanged(floor, "large");
         }
         note(`scale: ${n} agents`);
-        runs[n] = await takeTurns(ROUNDS, sides);
+        runs[n] = await takeTurns(n === EXPLAINED ? ROUNDS : 1, sides);
     }
     const [first, last] = [SIZES[0], SIZES.at(-1)];
     const { noop, floor } = runs[last];
@@ -70,7 +70,7 @@ export async function scale() {
         data: runs,
         tables: [
             {
-                title: `Previews of n registered agents (in turns, best of ${ROUNDS}; memory is the sum over all processes at one moment)`,
+                title: `Previews of n registered agents (in turns, best of ${ROUNDS} for ${EXPLAINED}, one run for more; memory is the sum over all processes at one moment)`,
                 head: [
                     ...["n", "what", "CPU s", "wall s", "CPU ms/host", "peak MiB"],
                     ...Object.keys(kinds).map((kind) => `${kind}: CPU s (peak MiB)`),

@@ -19,6 +19,8 @@ import { Laptop } from "./network";
 
 const [SMALL = 30, MEDIUM = 300, LARGE = 3000] = process.env["BENCH_HOSTS"]?.split(",").map(Number) ?? [];
 const WRITE_ONCE = { PULUMI_SKIP_CHECKPOINTS: "true" };
+const ONLY_AGENTS = ["--target", "**HostConfig::agent-*"];
+const SAMPLE = { args: ["--target", "**HostConfig::agent-r00n01*"], hosts: 10 };
 const WITHOUT_HOSTS = `config:
   pulumi-mesos:site:
     cluster: large
@@ -70,10 +72,7 @@ class FakeSite {
 
     public async changeApp(): Promise<Measured> {
         this.writeApp();
-        const run = await this.up(
-            this.agents === 0 ? [] : ["--target", `**MarathonApp::web${this.agents}`],
-            WRITE_ONCE,
-        );
+        const run = await this.up(this.agents === 0 ? [] : ["--target", `**MarathonApp::web${this.agents}`]);
         const { output } = await this.laptop.run([
             "curl",
             "-s",
@@ -85,12 +84,16 @@ class FakeSite {
         return run;
     }
 
-    public async changeFlag(env?: NodeJS.ProcessEnv): Promise<Measured> {
+    public async changeFlag(
+        args: readonly string[],
+        env?: NodeJS.ProcessEnv,
+        changed = this.agents,
+    ): Promise<Measured> {
         const [file, log] = [join(this.site.dir, "Pulumi.large.yaml"), join(this.site.dir, "hosts", "log")];
         writeFileSync(file, readFileSync(file, "utf8").replace(/(?<=gcDiskHeadroom: )\S+/, `0.1${++this.changes}`));
         writeFileSync(log, "");
-        const run = await this.up([], env);
-        assert.equal(readFileSync(log, "utf8").match(/^converge pool/gm)?.length, this.agents);
+        const run = await this.up(args, env);
+        assert.equal(readFileSync(log, "utf8").match(/^converge pool/gm)?.length, changed);
         return run;
     }
 }
@@ -103,35 +106,38 @@ export const measurePart = (): Promise<PartResult> =>
         };
         const deploy = (agents: number): Promise<FakeSite> => FakeSite.deploy(laptop, agents, marathon);
         const [apart, small, medium] = [await deploy(0), await deploy(SMALL), await deploy(MEDIUM)];
-        // With a write of the state at every step, the large site would take hours.
-        const steps = await takeTurns(1, { small: () => small.changeFlag(), large: () => medium.changeFlag() });
         const large = await deploy(LARGE);
         const once = await takeTurns(1, {
-            small: () => medium.changeFlag(WRITE_ONCE),
-            large: () => large.changeFlag(WRITE_ONCE),
+            small: () => medium.changeFlag(ONLY_AGENTS, WRITE_ONCE),
+            large: () => large.changeFlag(ONLY_AGENTS, WRITE_ONCE),
         });
         const app = await takeTurns(1, {
             small: () => small.changeApp(),
             large: () => large.changeApp(),
             apart: () => apart.changeApp(),
         });
+        // With a write of the state at every step, the whole pool would take hours.
+        const steps = await takeTurns(1, {
+            small: () => medium.changeFlag([]),
+            large: () => large.changeFlag(SAMPLE.args, {}, SAMPLE.hosts),
+        });
+        const cpuPerHost = (steps.large.cpu - app.large.cpu) / (SAMPLE.hosts - 1);
         const toRow = (what: string, agents: number, { cpu, wall, peakMiB }: Measured): (string | number)[] => [
             what,
             agents,
             cpu,
-            agents === 0 ? "–" : round((1000 * cpu) / agents),
             wall,
             peakMiB,
         ];
         const titles = {
             steps: "one pool flag, state written at every step",
-            once: "one pool flag, state written once",
+            once: "one pool flag, only agents targeted, state written once",
             app: "one app, with `--target`",
             apart: "one app, in a stack of its own",
         };
         const rows = [
-            toRow(titles.steps, SMALL, steps.small),
-            toRow(titles.steps, MEDIUM, steps.large),
+            toRow(titles.steps, MEDIUM, steps.small),
+            toRow(`the same for only ${SAMPLE.hosts} hosts`, LARGE, steps.large),
             toRow(titles.once, MEDIUM, once.small),
             toRow(titles.once, LARGE, once.large),
             toRow(titles.app, SMALL, app.small),
@@ -141,9 +147,9 @@ export const measurePart = (): Promise<PartResult> =>
         return {
             goals: [
                 judge(
-                    `${titles.steps}: CPU for each host, ${MEDIUM} against ${SMALL}`,
-                    steps.large.cpu / MEDIUM,
-                    steps.small.cpu / SMALL,
+                    `${titles.steps}: CPU for each host, ${LARGE} (from a sample) against ${MEDIUM}`,
+                    cpuPerHost,
+                    steps.small.cpu / MEDIUM,
                     1.2,
                 ),
                 judge(
@@ -158,12 +164,13 @@ export const measurePart = (): Promise<PartResult> =>
             tables: [
                 {
                     title: "`pulumi-mesos up --skip-preview` on fake hosts (one run each)",
-                    head: ["change", "agents", "CPU s", "CPU ms/host", "wall s", "peak MiB"],
+                    head: ["change", "agents", "CPU s", "wall s", "peak MiB"],
                     rows,
                 },
             ],
             notes: [
-                "`maxUnavailable` is a tenth of the pool. The state is in a folder; `PULUMI_SKIP_CHECKPOINTS=true` has it written once, also for the apps.",
+                "`maxUnavailable` is a tenth of the pool. The state is in a folder; `PULUMI_SKIP_CHECKPOINTS=true` has it written once.",
+                `The sample costs ${round(cpuPerHost)} CPU s for each further host, compared with the change of one app on the same site.`,
                 "Hosts and masters are faked inside the plugin, so SSH, test tasks and the masters' lists of agents are not counted.",
             ],
         };
