@@ -30,6 +30,8 @@ export interface RecordedResource {
 /** The key that marks a special value, such as a secret. */
 const SIGNATURE = "4dabf18193072939515e22adb298388d";
 
+export const isEncrypted = (value: unknown): boolean => isObject(value) && SIGNATURE in value && "ciphertext" in value;
+
 const revealSecret = (_key: string, value: unknown): unknown =>
     isObject(value) && SIGNATURE in value && typeof value["plaintext"] === "string"
         ? JSON.parse(value["plaintext"], revealSecret)

@@ -10,6 +10,7 @@ import {
     normalizePod,
 } from "../../clients/marathon/definitions";
 import { normalizeJob } from "../../clients/metronome/definitions";
+import { isEncrypted } from "../../clients/pulumiState";
 import { isObject, type Json, type JsonObject } from "../../common/json";
 import { planSiteWork, type SitePlan, secretsIn, type WorkPlan } from "../../site";
 import { loadStack, parseStack } from "../../site/load";
@@ -46,14 +47,28 @@ export function listDeclaredIds(work: WorkPlan): WorkIds {
 
 /** The declared value with the live one in place of secrets, which are not known here. */
 function keepSecrets(declared: Json, live: Json | undefined): Json {
-    // A program gives the secret itself, and the state may be encrypted.
-    if (isObject(live) && "ciphertext" in live) return live;
     if (typeof declared === "string") return secretsIn(declared).length > 0 ? (live ?? declared) : declared;
     if (Array.isArray(declared))
         return declared.map((item, index) => keepSecrets(item, Array.isArray(live) ? live[index] : undefined));
     if (!isObject(declared)) return declared;
     const liveObject = isObject(live) ? live : {};
     return Object.fromEntries(Object.entries(declared).map(([key, item]) => [key, keepSecrets(item, liveObject[key])]));
+}
+
+/** A value from a state, with the declared one in place of what is still encrypted. */
+function fillEncrypted(recorded: Json, declared: Json | undefined): Json {
+    if (isEncrypted(recorded)) return declared ?? "";
+    if (Array.isArray(recorded))
+        return recorded.map((item, index) =>
+            fillEncrypted(item, Array.isArray(declared) ? declared[index] : undefined),
+        );
+    if (!isObject(recorded)) return recorded;
+    return Object.fromEntries(
+        Object.entries(recorded).map(([key, item]) => [
+            key,
+            fillEncrypted(item, isObject(declared) ? declared[key] : undefined),
+        ]),
+    );
 }
 
 /** The fields in which an app or pod differs from its declaration. */
@@ -64,14 +79,15 @@ export function findDifferences(
 ): readonly string[] {
     if (item === undefined) return [];
     const normalize = item.kind === "app" ? normalizeApp : normalizePod;
-    const current = normalize(live, facts);
-    const declared = keepSecrets(normalize(item.definition, facts), current) as App;
+    const normal = normalize(item.definition, facts);
+    const current = normalize(fillEncrypted(live, normal) as JsonObject, facts);
+    const declared = keepSecrets(normal, current) as App;
     return classifyChange(current, keepAssignedPorts(declared, current)).causes;
 }
 
 /** The fields in which a job differs from its declaration, apart from its schedule. */
 export function findJobDifferences(item: WorkPlan["jobs"][number] | undefined, live: JsonObject): readonly string[] {
     if (item === undefined) return [];
-    const current = normalizeJob(live);
+    const current = normalizeJob(fillEncrypted(live, item.definition) as JsonObject);
     return changedFields(current, keepSecrets(normalizeJob(item.definition), current) as JsonObject);
 }

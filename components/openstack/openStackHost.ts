@@ -40,7 +40,12 @@ export class OpenStackHost extends pulumi.ComponentResource implements DeclaredH
         { site, openstack, ...args }: OpenStackHostArgs,
         opts: pulumi.ComponentResourceOptions = {},
     ) {
-        super("pulumi-mesos:openstack:OpenStackHost", name, {}, pulumi.mergeOptions(opts, { transformations: [inheritScope] }));
+        super(
+            "pulumi-mesos:openstack:OpenStackHost",
+            name,
+            {},
+            pulumi.mergeOptions(opts, { transformations: [inheritScope] }),
+        );
         const fields = { ...hostFields("openstack", args), protect: opts.protect };
         // Released versions, which have no `site`, ignored providers. A change of provider may replace a machine.
         const provider = site && this.getProvider("openstack:compute/instance:Instance");

@@ -1,0 +1,60 @@
+/** What verbs make of the resources of a program with several sites. */
+import { listFoundation, listMachineTargets } from "../../../cli/program/targets";
+import { describeBareSite } from "../../../cli/rescue/programSites";
+import { readSite } from "../../../cli/rescue/site";
+import { findDifferences } from "../../../cli/why/declaredWork";
+import { factsFromFlags } from "../../../clients/marathon/definitions";
+import type { RecordedResource } from "../../../clients/pulumiState";
+import { nameOf, typeOf } from "../../../provider/urn";
+import { listSiteRecords, SECRETS_TYPE, selectSiteResources } from "../../../site/deployed/record";
+
+const ENSEMBLE = "pulumi-mesos:zookeeper:ZooKeeperEnsemble";
+
+function record(types: string, name: string, more: Partial<RecordedResource> = {}): RecordedResource {
+    const urn = `urn:pulumi:s::p::${types}::${name}`;
+    return { urn, type: typeOf(urn), ...more };
+}
+
+function recordSite(site: string): RecordedResource[] {
+    const network = record("x:y:Network", `net-${site}`);
+    const machine = record("x:y:Vm", `vm-${site}`, { dependencies: [network.urn] });
+    const service = record(`${ENSEMBLE}$mesos:index:HostConfig`, `${site}:marathon-h`, { dependencies: [machine.urn] });
+    return [
+        network,
+        machine,
+        service,
+        record(ENSEMBLE, site, { outputs: { siteRecord: { declaration: "{}" } } }),
+        record(`${ENSEMBLE}$${SECRETS_TYPE}`, `${site}:secrets`),
+        record("mesos:index:MarathonApp", `web-${site}`, { propertyDependencies: { server: [service.urn] } }),
+    ];
+}
+
+const resources = [...recordSite("a"), ...recordSite("ab")];
+const namesOf = (all: readonly RecordedResource[]) => all.map(({ urn }) => nameOf(urn));
+
+test("a restore sees only the services, apps and machines of its own site", () => {
+    expect(namesOf(selectSiteResources("a", resources))).toEqual(["a:marathon-h", "a:secrets", "web-a"]);
+    expect(selectSiteResources(undefined, resources).filter(({ type }) => type.startsWith("mesos:"))).toEqual([]);
+    expect(namesOf(listFoundation({ name: "a", resources }))).toEqual(["vm-a", "net-a"]);
+    expect(listMachineTargets({ name: "a", resources }).map(nameOf)).toEqual(["a:**", "a:**", "vm-a", "net-a"]);
+});
+
+test("a site that version 1.0 has recorded is named after its component", () => {
+    expect(listSiteRecords(resources).map(({ name }) => name)).toEqual(["a", "ab"]);
+});
+
+test("the name of a cluster is enough to look for its backups", () => {
+    expect(readSite({ stack: "s", folder: ".", file: "", recorded: describeBareSite("shop") }).plan.cluster).toBe(
+        "shop",
+    );
+});
+
+test("a secret that the state has encrypted is not a difference", () => {
+    const definition = { id: "/a", cmd: "serve", env: { WORD: "word", PLAIN: "new" } };
+    const env = {
+        WORD: { "4dabf18193072939515e22adb298388d": "1b47061264138c4ac30d75fd1eb44270", ciphertext: "v1:x" },
+        PLAIN: "old",
+    };
+    const item = { kind: "app", name: "a", id: "/a", definition, after: [] } as const;
+    expect(findDifferences(item, { ...definition, env }, factsFromFlags({}))).toEqual(["env.PLAIN"]);
+});
