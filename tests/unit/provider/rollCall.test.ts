@@ -148,3 +148,13 @@ test("a preview counts the turns of late servers, and does not wait for a new on
         expect.stringMatching(/^m2: .*turn 1 of 2/),
     ]);
 });
+
+test("node exporters change together, although each lists only itself", async () => {
+    const plugin = startPlugin({ kind: "nodeExporter", port: 9100, members: zookeeperService.members.slice(0, 1) });
+    for (const host of ["m1", "m2"]) {
+        await plugin.update(host);
+        await pass(0.5);
+    }
+    await pass(1);
+    expect(plugin.batches).toEqual(["m1 m2"]);
+});

@@ -204,3 +204,17 @@ test("warns if alerts are not sent to anybody", () => {
     );
     expect(warningsOf(changed(whole)).map(({ code }) => code)).not.toContain("MONITORING_SILENT");
 });
+
+test("a new host changes no other node exporter of a large site", () => {
+    const planFirst = (agents: number): unknown => {
+        const range = `n[1-${agents}]`;
+        const site = changed({
+            monitoring: { hosts: ["bm3"] },
+            [`hosts ${range}`]: { kind: "bareMetal", address: `10.30.0.[1-${agents}]`, zone: "a" },
+            "pools many": { hosts: [range], resources: { cpus: 4, memMiB: 4096, diskMiB: 10_000 } },
+        });
+        return planOf(site).monitoring?.nodes.find(({ host }) => host === "n1");
+    };
+    expect(planFirst(100)).toMatchObject({ service: { members: [{ name: "n1", address: "10.30.0.1" }] } });
+    expect(planFirst(101)).toEqual(planFirst(100));
+});
