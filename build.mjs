@@ -82,6 +82,7 @@ export const bundles = {
     "bin/verbs/autoscale.js": { entry: "cli/autoscale/cli.ts", ...lean },
     "bin/verbs/build.js": { entry: "cli/build/cli.ts", ...lean },
     "bin/verbs/capture.js": { entry: "cli/capture/command.ts", ...lean },
+    "bin/verbs/ci.js": { entry: "cli/ci/command.ts", ...lean },
     "bin/verbs/comment.js": { entry: "cli/report/comment.ts", ...lean },
     "bin/verbs/demo.js": { entry: "cli/demo/cli.ts", ...lean },
     "bin/verbs/engine.js": { entry: "cli/engine/cli.ts", ...lean },

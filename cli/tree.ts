@@ -3,6 +3,7 @@ import type { CommandUnknownOpts } from "@commander-js/extra-typings";
 import { autoscaleVerb } from "./autoscale/verb";
 import { buildVerb } from "./build/verb";
 import { captureVerb } from "./capture/verb";
+import { ciVerb } from "./ci/verb";
 import { completionVerb } from "./completion";
 import { demoVerb } from "./demo/verb";
 import { otherPulumiVerbs, pulumiVerbs } from "./engine/verb";
@@ -82,7 +83,7 @@ export function createTree(): Verb {
         ],
         "Pulumi's own commands": pulumiVerbs(),
         "A site on this machine": [labVerb(), demoVerb()],
-        Other: [packagesVerb(), completionVerb(root)],
+        Other: [ciVerb(), packagesVerb(), completionVerb(root)],
     };
     for (const [title, verbs] of Object.entries(groups))
         for (const verb of verbs) root.addCommand(verb.helpGroup(`${title}:`));

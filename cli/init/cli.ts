@@ -20,7 +20,7 @@ import { EDITOR_SETTINGS_FILE, editorSettings, explainEditorSettings } from "./e
 import { gitignore, projectNameFor, renderPackage, renderProject, renderStack } from "./files";
 import { renderProposal, surveyHosts } from "./fromHosts";
 import { describeNewHost, findNewHosts, recordHosts } from "./hostKeys";
-import { pipelines, policySettings } from "./pipelines";
+import { explainPipelines, renderPipelines } from "./pipelines";
 import { findPackageSource } from "./source";
 import type { InitOptions } from "./verb";
 
@@ -72,7 +72,7 @@ function writeNew(folder: string, file: string, text: string): string | undefine
 }
 
 /** @returns the new files */
-function writeSharedFiles(folder: string, forge: string | undefined): readonly string[] {
+function writeSharedFiles(folder: string): readonly string[] {
     const project = projectNameFor(folder);
     const files: Record<string, string> = {
         "Pulumi.yaml": renderProject(project),
@@ -83,8 +83,6 @@ function writeSharedFiles(folder: string, forge: string | undefined): readonly s
         [EDITOR_SETTINGS_FILE]: editorSettings,
         "package.json": renderPackage(project.toLowerCase(), findPackageSource(PROJECT_DIR, folder)),
     };
-    const pipeline = forge === undefined ? undefined : pipelines[forge];
-    if (pipeline !== undefined) for (const { file, text } of [pipeline, policySettings]) files[file] = text;
     return Object.entries(files).flatMap(([file, text]) => writeNew(folder, file, text) ?? []);
 }
 
@@ -201,13 +199,16 @@ export async function initSite(name: string | undefined, options: InitOptions): 
     const given = options.cloud === undefined ? options : { masters: "", agents: "", ...options };
     const answers = name === undefined ? undefined : await askForSite(name, given);
     const stack = answers === undefined ? "" : await proposeStack(answers, options, folder);
-    const written = [...writeSharedFiles(folder, ci)];
+    const written = [...writeSharedFiles(folder)];
     if (answers !== undefined) {
         written.push(`Pulumi.${answers.name}.yaml`);
         writeFileSync(join(folder, `Pulumi.${answers.name}.yaml`), stack);
     }
+    const pipelines = ci === undefined ? {} : renderPipelines(ci, folder);
+    written.push(...Object.entries(pipelines).flatMap(([file, text]) => writeNew(folder, file, text) ?? []));
     process.stdout.write(written.length === 0 ? "all files exist\n" : `wrote ${written.join(", ")}\n`);
     process.stdout.write(explainEditorSettings(folder));
+    if (ci !== undefined) process.stdout.write(explainPipelines(ci, folder));
     process.stdout.write(explainInstall(folder));
     if (answers !== undefined) await explainNextSteps(answers);
 }

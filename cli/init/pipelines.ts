@@ -1,104 +1,50 @@
-/** Pipelines that preview a site's stacks in every pull or merge request. */
+/** The pipelines of a site's repository. docs/gitops.md describes them. */
+import { existsSync, readFileSync } from "node:fs";
+import { homedir } from "node:os";
+import { join } from "node:path";
+import { findPulumiProject, listStackFiles, stackFileOf } from "../../clients/pulumiProject";
+import { quoteForShell } from "../../common/formats/shell";
+import { asObject, asString } from "../../common/json";
+import { loadStack } from "../../site/load";
+import { exampleAnswers } from "./answers";
+import { renderGithubFiles } from "./githubWorkflows";
+import { renderGitlabFiles } from "./gitlabPipeline";
+import { GUIDE, POLICY_FILE, type PipelineSite } from "./pipelineSteps";
 
-export interface Pipeline {
-    readonly file: string;
-    readonly text: string;
+const forges = {
+    github: { render: renderGithubFiles, earlierFile: ".github/workflows/preview.yml" },
+    gitlab: { render: renderGitlabFiles, earlierFile: ".gitlab-ci.yml" },
+};
+
+/** By default the policies require three zones, and a new stack file names none. */
+const policySettings = '{\n  "zones": "advisory"\n}\n';
+
+/** A runner has another home folder. */
+function quotePath(path: string): string {
+    const home = [`${homedir()}/`, "~/"].find((prefix) => path.startsWith(prefix));
+    return home === undefined ? quoteForShell(path) : `~/${quoteForShell(path.slice(home.length))}`;
 }
 
-/** The settings of the policies. By default they require three zones, and a new stack file names none. */
-export const policySettings = { file: "site-policy.json", text: '{\n  "zones": "advisory"\n}\n' };
+function readPipelineSite(folder: string): PipelineSite {
+    const project = findPulumiProject(folder);
+    const stacks = project === undefined ? [] : listStackFiles(project);
+    const logins = stacks.map((stack) =>
+        asObject(project && asObject(loadStack(stackFileOf(project, stack)).config)["ssh"]),
+    );
+    const keyFile = logins.map((ssh) => asString(ssh["privateKeyFile"])).find(Boolean);
+    return { stacks: stacks.join(" ") || "prod", keyFile: quotePath(keyFile ?? exampleAnswers.privateKeyFile) };
+}
 
-const policyOptions = `--policy-pack node_modules/pulumi-mesos/policy --policy-pack-config ${policySettings.file}`;
+/** @returns texts, by their paths from the project's folder */
+export const renderPipelines = (forge: keyof typeof forges, folder: string): Record<string, string> => ({
+    ...forges[forge].render(readPipelineSite(folder)),
+    [POLICY_FILE]: policySettings,
+});
 
-const github = `# Previews the stacks for every pull request and comments what merging would change. It changes nothing.
-# Set under Settings, Secrets and variables, Actions:
-#   variable PULUMI_MESOS_STACKS         the stacks, for example ["prod"]; without it, this workflow does not run
-#   secret   PULUMI_BACKEND_URL          where the state is; read access is sufficient
-#   secret   PULUMI_CONFIG_PASSPHRASE    the stacks' passphrase; not for Pulumi Cloud
-#   and the credentials of the backend, under the names in the step "Preview"
-name: preview
-on:
-  pull_request:
-permissions:
-  contents: read
-  pull-requests: write
-concurrency:
-  group: preview-\${{ github.event.pull_request.number }}
-  cancel-in-progress: true
-jobs:
-  preview:
-    # The program of the request runs with the stack's secrets, so requests from forks are skipped.
-    if: vars.PULUMI_MESOS_STACKS != '' && github.event.pull_request.head.repo.full_name == github.repository
-    runs-on: ubuntu-24.04
-    timeout-minutes: 60
-    strategy:
-      fail-fast: false
-      matrix:
-        stack: \${{ fromJSON(vars.PULUMI_MESOS_STACKS) }}
-    steps:
-      - uses: actions/checkout@v7
-        with:
-          persist-credentials: false
-      - uses: actions/setup-node@v7
-        with:
-          node-version: 24
-      - uses: actions/cache@v6
-        with:
-          path: ~/.cache/pulumi-mesos
-          key: pulumi-mesos-\${{ runner.os }}-\${{ hashFiles('package-lock.json') }}
-      - run: npm ci
-      - name: Preview
-        env:
-          STACK: \${{ matrix.stack }}
-          GITHUB_TOKEN: \${{ github.token }}
-          PULUMI_BACKEND_URL: \${{ secrets.PULUMI_BACKEND_URL }}
-          PULUMI_CONFIG_PASSPHRASE: \${{ secrets.PULUMI_CONFIG_PASSPHRASE }}
-          # For the backend that is used; the others stay empty.
-          PULUMI_ACCESS_TOKEN: \${{ secrets.PULUMI_ACCESS_TOKEN }}
-          AWS_ACCESS_KEY_ID: \${{ secrets.AWS_ACCESS_KEY_ID }}
-          AWS_SECRET_ACCESS_KEY: \${{ secrets.AWS_SECRET_ACCESS_KEY }}
-          AWS_REGION: \${{ vars.AWS_REGION }}
-          GOOGLE_CREDENTIALS: \${{ secrets.GOOGLE_CREDENTIALS }}
-          AZURE_STORAGE_ACCOUNT: \${{ vars.AZURE_STORAGE_ACCOUNT }}
-          AZURE_STORAGE_KEY: \${{ secrets.AZURE_STORAGE_KEY }}
-        run: npx pulumi-mesos report -s "$STACK" --comment --fail-on refused,policy ${policyOptions}
-`;
-
-const gitlab = `# Previews the stacks for every merge request and comments what merging would change. It changes nothing.
-# Set under Settings, CI/CD, Variables:
-#   PULUMI_MESOS_STACKS         the stacks, for example prod test; without it, this job does not run
-#   PULUMI_BACKEND_URL          masked; where the state is; read access is sufficient
-#   PULUMI_CONFIG_PASSPHRASE    masked; the stacks' passphrase; not for Pulumi Cloud
-#   and the backend's credentials, masked: PULUMI_ACCESS_TOKEN, or those of AWS, Google or Azure
-#   GITLAB_TOKEN                masked; a project access token with the scope api, for the comment
-workflow:
-  rules:
-    - if: $CI_PIPELINE_SOURCE == "merge_request_event"
-preview:
-  image: node:24-bookworm
-  timeout: 1h
-  interruptible: true
-  rules:
-    # The program of the request runs with the stack's secrets, so requests from forks are skipped.
-    - if: $PULUMI_MESOS_STACKS && $CI_MERGE_REQUEST_SOURCE_PROJECT_ID == $CI_PROJECT_ID
-  variables:
-    PULUMI_MESOS_CACHE: $CI_PROJECT_DIR/.cache/pulumi-mesos
-  cache:
-    key:
-      files: [package-lock.json]
-    paths: [.cache/pulumi-mesos]
-  script:
-    - npm ci
-    - |
-      status=0
-      for stack in $PULUMI_MESOS_STACKS; do
-          npx pulumi-mesos report -s "$stack" --comment --fail-on refused,policy ${policyOptions} || status=$?
-      done
-      exit "$status"
-`;
-
-/** By the forge's name. */
-export const pipelines: Readonly<Record<string, Pipeline>> = {
-    github: { file: ".github/workflows/preview.yml", text: github },
-    gitlab: { file: ".gitlab-ci.yml", text: gitlab },
-};
+export function explainPipelines(forge: keyof typeof forges, folder: string): string {
+    const { earlierFile } = forges[forge];
+    const path = join(folder, earlierFile);
+    const isEarlier = existsSync(path) && !readFileSync(path, "utf8").includes("pulumi-mesos ci ");
+    const note = isEarlier ? `${earlierFile} was left as it is. To replace it, delete it and run this again.\n` : "";
+    return `\nThe pipelines deploy the stacks that their STACKS lists. Protect their secrets as ${GUIDE} says.\n${note}`;
+}

@@ -2,7 +2,6 @@ import { Option } from "@commander-js/extra-typings";
 import { type OptionsOf, Verb } from "../verb";
 import { exampleAnswers } from "./answers";
 import { DEFAULT_SYSTEM, hostSystems } from "./distribution";
-import { pipelines } from "./pipelines";
 
 const declareInit = () =>
     new Verb("init", {
@@ -48,9 +47,10 @@ const declareInit = () =>
         .option("--flavor <NAME>", "their flavor; default: the smallest with 2 CPUs and 4 GiB")
         .option("--admins <LIST>", "the networks that may reach them with SSH, such as 10.1.2.0/24")
         .addOption(
-            new Option("--ci <FORGE>", "also create a pipeline that previews every change").choices(
-                Object.keys(pipelines),
-            ),
+            new Option(
+                "--ci <FORGE>",
+                "also create pipelines that check, preview and deploy changes, and audit the site every night",
+            ).choices(["github", "gitlab"] as const),
         )
         .option("-C, --cwd <DIR>", "the folder of the project; default: the current one");
 

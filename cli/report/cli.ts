@@ -1,21 +1,16 @@
 /** `pulumi-mesos report`: reports what a preview would change. */
 import { appendFileSync, writeFileSync } from "node:fs";
 import { shortStackName } from "../../clients/pulumiProject";
-import { openSsh } from "../../clients/ssh/ssh";
-import { mergeHostFiles } from "../../site/hostFiles/merge";
 import { prepareCloudVariables } from "../cloudVariables";
 import { UsageError, warnOfUnusedOptions } from "../commandLine";
 import { findProject, locateStack } from "../stack";
 import { formatNames } from "../text";
-import { readDeclaredBackups } from "./backups";
 import { findDeviations } from "./deviations";
-import { readElasticPools } from "./elasticPools";
-import { markdown } from "./markdownText";
+import { gatherReport } from "./gatherReport";
 import { findFailures, parsePolicy, type PolicyWord } from "./policy";
-import { postComment } from "./postComment";
+import { commentOnFailure, postComment } from "./postComment";
 import { renderMarkdown } from "./renderMarkdown";
 import { renderText } from "./renderText";
-import { createReport } from "./report";
 import { readRecordedPreview, runPreview } from "./runPreview";
 import type { Preview } from "./steps";
 import type { ReportOptions } from "./verb";
@@ -74,35 +69,14 @@ function writePage(page: string, { markdown, json, comment }: ReportOptions): vo
     if (comment && summary) appendFileSync(summary, page);
 }
 
-/** Comments even if the preview does not start: otherwise the comment would keep the previous report. */
-async function commentOnFailure(stack: string, work: () => Promise<number>): Promise<number> {
-    try {
-        return await work();
-    } catch (error) {
-        if (!(error instanceof UsageError))
-            await postComment(
-                stack,
-                markdown`## No preview of ${stack}\n\nIt did not start: see the log of the pipeline.\n`.source,
-            );
-        throw error;
-    }
-}
-
 async function runReport(values: ReportOptions): Promise<number> {
     const settings = readSettings(values);
-    const previewed = await preview(values, settings);
-    // The engine's events have the site as the stack file declares it.
-    const result = {
-        ...previewed,
-        site: mergeHostFiles(previewed.site, findProject(values.cwd)?.folder ?? ".").config,
-    };
-    // A recorded preview is reported as it was then.
-    const backups =
+    const result = await preview(values, settings);
+    const live =
         values.events === undefined
-            ? await readDeclaredBackups(result.site, locateStack(values, false), settings.look !== "no", openSsh)
+            ? { location: locateStack(values, false), canConnect: settings.look !== "no" }
             : undefined;
-    const elasticPools = await readElasticPools(result, values.events === undefined && settings.look !== "no");
-    const report = { ...createReport(result, backups), elasticPools };
+    const report = await gatherReport(result, findProject(values.cwd)?.folder ?? ".", live);
     if (values.json !== undefined) write(values.json, `${JSON.stringify(report, undefined, 2)}\n`);
     const page = renderMarkdown(report, settings.maxBytes);
     writePage(page, values);

@@ -31,12 +31,16 @@ function flattenProperties(value: unknown, path = ""): [string, string][] {
     return [[path, typeof value === "string" ? value : JSON.stringify(value)]];
 }
 
+/** The inputs that do not depend on the machine that runs Pulumi, as paths and values. */
+export const listPortableInputs = (state: Step["after"]): [string, string][] =>
+    flattenProperties(state?.inputs).filter(([path]) => !isLocalPath(path));
+
 function inputDifferences(reviewed: Step["after"], current: Step["after"]): string[] {
-    const before = new Map(flattenProperties(reviewed?.inputs));
-    const after = new Map(flattenProperties(current?.inputs));
+    const before = new Map(listPortableInputs(reviewed));
+    const after = new Map(listPortableInputs(current));
     return sortNames(new Set([...before.keys(), ...after.keys()])).flatMap((path) => {
         const [a, b] = [before.get(path) ?? "", after.get(path) ?? ""];
-        if (a === b || a === UNKNOWN || b === UNKNOWN || isLocalPath(path)) return [];
+        if (a === b || a === UNKNOWN || b === UNKNOWN) return [];
         if (a === secretText || b === secretText) return [`${labelOf(path)}: a secret`];
         return changedLines(a, b).map((line) => `${labelOf(path)}: ${line}`);
     });

@@ -1,11 +1,13 @@
 /** Puts a page into the pull or merge request that this pipeline runs for. */
 import { readFileSync } from "node:fs";
+import type { Server } from "../../clients/forge/request";
 import { UsageError } from "../commandLine";
 import { type CommentThread, openGithubThread, openGitlabThread, putComment, truncatePage } from "./commentThread";
+import { markdown } from "./markdownText";
 import { defaultMaxBytes } from "./pageSize";
 import { commentMark } from "./renderMarkdown";
 
-function requireVariable(name: string): string {
+export function requireVariable(name: string): string {
     const value = process.env[name];
     if (value === undefined || value === "") throw new UsageError(`${name} is not set`);
     return value;
@@ -20,16 +22,29 @@ function readPullNumber(): string {
     return String(number);
 }
 
-function openThread(pull: string | undefined): CommentThread {
+export interface ForgeProject {
+    readonly kind: "github" | "gitlab";
+    readonly server: Server;
+    readonly project: string;
+}
+
+/** The project that this pipeline runs for. */
+export function readForgeProject(): ForgeProject {
     const gitlabUrl = process.env["CI_API_V4_URL"];
     if (gitlabUrl !== undefined && process.env["GITHUB_ACTIONS"] === undefined) {
         const server = { url: gitlabUrl, token: requireVariable("GITLAB_TOKEN") };
-        const request = pull ?? requireVariable("CI_MERGE_REQUEST_IID");
-        return openGitlabThread(server, requireVariable("CI_PROJECT_ID"), request);
+        return { kind: "gitlab", server, project: requireVariable("CI_PROJECT_ID") };
     }
     const url = process.env["GITHUB_API_URL"] ?? "https://api.github.com";
     const server = { url, token: requireVariable("GITHUB_TOKEN") };
-    return openGithubThread(server, requireVariable("GITHUB_REPOSITORY"), pull ?? readPullNumber());
+    return { kind: "github", server, project: requireVariable("GITHUB_REPOSITORY") };
+}
+
+function openThread(pull: string | undefined): CommentThread {
+    const { kind, server, project } = readForgeProject();
+    return kind === "gitlab"
+        ? openGitlabThread(server, project, pull ?? requireVariable("CI_MERGE_REQUEST_IID"))
+        : openGithubThread(server, project, pull ?? readPullNumber());
 }
 
 /**
@@ -43,4 +58,15 @@ export function postComment(stack: string, page: string, pull?: string): Promise
     const mark = commentMark(stack).source;
     const text = page.startsWith(mark) ? page : `${mark}\n${page}`;
     return putComment(openThread(pull), mark, truncatePage(text, defaultMaxBytes));
+}
+
+/** Comments even if the preview does not start: otherwise the comment would keep the previous report. */
+export async function commentOnFailure<T>(stack: string, work: () => Promise<T>, pull?: string): Promise<T> {
+    try {
+        return await work();
+    } catch (error) {
+        const page = markdown`## No preview of ${stack}\n\nIt did not start: see the log of the pipeline.\n`;
+        if (!(error instanceof UsageError)) await postComment(stack, page.source, pull);
+        throw error;
+    }
 }

@@ -234,7 +234,7 @@ const noteBytes = 300;
  *
  * @param maxBytes in UTF-8; at least 1000
  */
-export function renderMarkdown(report: Report, maxBytes = defaultMaxBytes): string {
+export function renderReportPage(report: Report, maxBytes: number): Markdown {
     const { stack, cluster, verdict, dangers } = report;
     const name = cluster === "" ? stack : `${stack} (cluster ${cluster})`;
     const refused = verdict === "refused" ? markdown`**Refused.** ` : "";
@@ -252,7 +252,10 @@ export function renderMarkdown(report: Report, maxBytes = defaultMaxBytes): stri
         "\n",
     );
     const { text, incomplete } = fitSections(sectionsOf(report), maxBytes - sizeOf(head) - noteBytes);
-    if (incomplete.length === 0) return markdown`${head}${text}`.source;
+    if (incomplete.length === 0) return markdown`${head}${text}`;
     const note = `Too long for one page; shortened or left out: ${incomplete.join(", ")}. The JSON report is complete.`;
-    return markdown`${head}${text}\n_${note}_\n`.source;
+    return markdown`${head}${text}\n_${note}_\n`;
 }
+
+export const renderMarkdown = (report: Report, maxBytes = defaultMaxBytes): string =>
+    renderReportPage(report, maxBytes).source;

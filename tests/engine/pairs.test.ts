@@ -37,10 +37,11 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
     "restore state": "-i ../age.key",
     adopt: "",
 };
-/** These only come second: other names of the verbs above, and `watch`, which never ends. */
+/** These only come second: other names of the verbs above, `watch`, which never ends, and a step that needs a forge. */
 const OTHER_ARGUMENTS: Readonly<Record<string, string>> = {
     update: NOW,
     watch: "",
+    "ci deploy": "",
     "rescue backup": "",
     "rescue restore": "-i ../age.key",
     "rescue state": "-i ../age.key",

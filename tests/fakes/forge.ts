@@ -25,6 +25,11 @@ async function read(request: IncomingMessage): Promise<string> {
     return text;
 }
 
+const withAuthor = (comment: Kept): object =>
+    comment.owner === "pipeline"
+        ? { ...comment, user: { login: "github-actions[bot]" }, author: { id: 1 } }
+        : { ...comment, user: { login: comment.owner }, author: { id: 2 } };
+
 export class FakeForge {
     public kept: Kept[] = [];
     /** E.g. `GET /repos/site/mesos/issues/7/comments`. */
@@ -32,6 +37,8 @@ export class FakeForge {
     /** How many answers from now on are 502. */
     public troubles = 0;
     public token = "t0ken";
+    /** Once the request is merged: the commit on the default branch, and the last one of the request. */
+    public merged: { readonly commit: string; readonly head: string } | undefined;
     private readonly server = createServer((request, response) => void this.answer(request, response));
 
     /** @returns where it listens */
@@ -44,6 +51,19 @@ export class FakeForge {
         return new Promise((resolve) => void this.server.close(() => resolve()));
     }
 
+    /** Who the token is, the roles of users, and the requests of a commit. The user `maintainer` is one. */
+    private lookUp(path: string): object | undefined {
+        if (path === "/user") return { id: 1 };
+        const user = /^\/repos\/site\/mesos\/collaborators\/(\w+)\/permission$/.exec(path)?.[1];
+        if (user !== undefined) return { permission: "write", role_name: user === "maintainer" ? "maintain" : "write" };
+        const { commit = "", head: sha } = this.merged ?? {};
+        if (path === `/repos/site/mesos/commits/${commit}/pulls`)
+            return [{ number: 7, merged_at: "2026-01-01T00:00:00Z", head: { sha } }];
+        if (path === `/projects/42/repository/commits/${commit}/merge_requests`)
+            return [{ iid: 7, state: "merged", sha }];
+        return /\/commits\/\w+\/(pulls|merge_requests)$/.test(path) ? [] : undefined;
+    }
+
     private async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
         const text = await read(request);
         const { pathname, searchParams } = new URL(request.url ?? "", "http://x");
@@ -51,15 +71,17 @@ export class FakeForge {
         this.asked.push(`${method} ${pathname}`);
         const say = (status: number, body: unknown): void =>
             void response.writeHead(status, { "Content-Type": "application/json" }).end(JSON.stringify(body));
-        const kind = paths.github.test(pathname) ? "github" : paths.gitlab.test(pathname) ? "gitlab" : undefined;
-        if (kind === undefined) return say(404, { message: "Not Found" });
+        const kind = pathname.startsWith("/repos/") ? "github" : "gitlab";
+        const found = this.lookUp(pathname);
+        if (found === undefined && !paths[kind].test(pathname)) return say(404, { message: "Not Found" });
         const token = kind === "github" ? headers.authorization?.replace("Bearer ", "") : headers["private-token"];
         if (token !== this.token) return say(401, { message: "Bad credentials" });
         if (this.troubles-- > 0) return say(502, { message: "Server Error" });
+        if (found !== undefined) return say(200, found);
         const id = paths[kind].exec(pathname)?.[1];
         if (method === "GET" && id === undefined) {
             const [page, size] = [Number(searchParams.get("page")), Number(searchParams.get("per_page"))];
-            return say(200, this.kept.slice((page - 1) * size, page * size));
+            return say(200, this.kept.slice((page - 1) * size, page * size).map(withAuthor));
         }
         const { body } = JSON.parse(text) as { body: string };
         if (body.length > mostCharacters[kind])

@@ -1,12 +1,12 @@
-/** The pipelines that `init --ci` writes, run for a merge request on stacks that have been deployed. */
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+/** The pipelines that `init --ci` of release a66aec9 wrote, run for a merge request on stacks that have been deployed. */
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
 import { listTree } from "../../common/listTree";
 import { FakeForge } from "../fakes/forge";
 import { bundleFakes } from "../support/bundleFakes";
-import { type MergeRequest, runGithubJob, runGitlabPipeline, runProgram } from "./runners";
+import { type MergeRequest, runGithubWorkflows, runGitlabPipeline, runProgram, withTarballUrls } from "./runners";
 
 const root = join(__dirname, "..", "..");
 const scratch = mkdtempSync(join(tmpdir(), "pulumi-mesos-pipelines-"));
@@ -92,6 +92,8 @@ async function commit(): Promise<void> {
 
 const readBackend = (): string[] => listTree(backend).map((name) => `${name} ${statSync(join(backend, name)).mtimeMs}`);
 
+const trigger = { kind: "request", commit: "origin/main" } as const;
+
 let forge: FakeForge;
 let request: MergeRequest;
 let deployed: string[];
@@ -100,13 +102,15 @@ beforeAll(async () => {
     for (const folder of [repository, backend]) mkdirSync(folder);
     await run(root, "npm", "pack", "--pack-destination", scratch);
     const [packed = ""] = readdirSync(scratch).filter((name) => name.endsWith(".tgz"));
-    await run(repository, "git", "init", "--quiet");
+    await run(repository, "git", "init", "--quiet", "--initial-branch=main");
     // Committed with the site, so that every clone can install it.
     await run(repository, "cp", join(scratch, packed), ".");
-    await run(repository, "npm", "install", `./${packed}`);
+    await run(repository, "npm", "install", ...withTarballUrls, `./${packed}`);
     const hosts = ["--masters", `${NET}.11,${NET}.12,${NET}.13`, "--agents", `${NET}.21`, "--host-keys", "/dev/null"];
-    await mesos("init", "metal", ...hosts, "--ci", "github");
-    await mesos("init", "--ci", "gitlab");
+    await mesos("init", "metal", ...hosts, "--ci", "gitlab");
+    const released = join(root, "tests", "released", "a66aec9", "pipelines");
+    cpSync(join(released, "github.yml"), join(repository, ".github", "workflows", "preview.yml"));
+    cpSync(join(released, "gitlab.yml"), join(repository, ".gitlab-ci.yml"));
     writeFileSync(join(repository, "Pulumi.cloud.yaml"), stringify({ config: { [siteKey]: cloudSite } }));
     await deployStacks();
     deployed = readBackend();
@@ -131,7 +135,7 @@ test.each([
     { stack: "metal", says: ["cannot reach root", "not fully checked for drift", "zones (advisory)"] },
     { stack: "cloud", says: ["protection (advisory)"] },
 ])("GitHub comments the change of the stack $stack", async ({ stack, says }) => {
-    const { status, log, summary } = await runGithubJob(request, stack);
+    const { status, log, summary } = await runGithubWorkflows(request, trigger, stack);
     expect([status, status === 0 ? "" : log + summary]).toEqual([0, ""]);
     for (const text of [`## Preview of ${stack}`, "3 to update", "+tickTime=1500", ...says])
         expect(summary).toContain(text);
@@ -148,16 +152,16 @@ test("GitLab comments every stack, fails while one breaks a policy, and then edi
     const lenient = readFileSync(policyFile, "utf8");
     writeFileSync(policyFile, "{}");
     await commit();
-    const strict = { ...secrets, PULUMI_MESOS_STACKS: stacks.join(" ") };
-    const refused = await runGitlabPipeline({ ...request, settings: strict });
-    expect(refused).toEqual({ status: 1, log: expect.stringContaining("fails by policy") as string });
+    const strict = { ...secrets, GITLAB_TOKEN: forge.token, PULUMI_MESOS_STACKS: stacks.join(" ") };
+    const refused = await runGitlabPipeline({ ...request, settings: strict }, trigger);
+    expect(refused).toMatchObject({ status: 1, log: expect.stringContaining("fails by policy") as string });
     expectComments("zones (mandatory)", "3 to update");
 
     writeFileSync(policyFile, lenient);
     declare("metal", 2000);
     await commit();
-    const settings = { ...secrets, PULUMI_MESOS_STACKS: "metal" };
-    const { status, log } = await runGitlabPipeline({ ...request, settings });
+    const settings = { ...secrets, GITLAB_TOKEN: forge.token, PULUMI_MESOS_STACKS: "metal" };
+    const { status, log } = await runGitlabPipeline({ ...request, settings }, trigger);
     expect([status, status === 0 ? "" : log]).toEqual([0, ""]);
     expectComments("no change", "3 to update");
     expectHarmless(refused.log + log);

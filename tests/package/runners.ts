@@ -3,9 +3,10 @@
  * variables that the forge and the pipeline's file set. Runner images and GitHub's actions are not run.
  */
 import { execFileSync, spawn } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, join } from "node:path";
+import { runInNewContext } from "node:vm";
 import { parse, stringify } from "yaml";
 
 const root = join(__dirname, "..", "..");
@@ -19,12 +20,25 @@ export interface Job {
 
 export interface MergeRequest {
     readonly repository: string;
-    /** For clones and home folders. */
+    /** For clones and home folders. Programs in its folder `tools` replace those of the machine. */
     readonly scratch: string;
     readonly forgeUrl: string;
     readonly token: string;
     /** What the administrator has set at the forge. */
     readonly settings: Variables;
+    /** Secrets that only the default branch gets: those of the environment `site`, or protected variables. @default - none */
+    readonly protectedSettings?: Variables;
+}
+
+/** What starts a pipeline. The default branch is `main`, and the request has the number 7. */
+export type Trigger =
+    | { readonly kind: "request"; readonly commit: string }
+    | { readonly kind: "push" | "schedule"; readonly commit?: string }
+    | { readonly kind: "manual"; readonly user: string; readonly inputs: Variables; readonly commit?: undefined };
+
+export interface Pipeline extends Job {
+    /** Names of the jobs that have run. */
+    readonly jobs: readonly string[];
 }
 
 export function runProgram(cwd: string, env: NodeJS.ProcessEnv, program: string, ...args: string[]): Promise<Job> {
@@ -35,6 +49,9 @@ export function runProgram(cwd: string, env: NodeJS.ProcessEnv, program: string,
         child.on("error", reject).on("close", (status) => resolve({ status, log })),
     );
 }
+
+/** For `npm install`. Without URLs in the lock file, the runners would look versions up in a cache that may be outdated. */
+export const withTarballUrls = ["--omit-lockfile-registry-resolved=false"];
 
 const readNpmSetting = (name: string): string =>
     execFileSync("npm", ["config", "get", name], { encoding: "utf8", stdio: ["ignore", "pipe", "ignore"] }).trim();
@@ -53,9 +70,10 @@ function createMachine(scratch: string): { home: string; workspace: string; env:
         ...Object.fromEntries(shared),
         CI: "true",
         HOME: home,
-        PATH: `${tools}:${process.env["PATH"] ?? ""}`,
+        PATH: `${tools}:${join(scratch, "tools")}:${process.env["PATH"] ?? ""}`,
         npm_config_userconfig: readNpmSetting("userconfig"),
         npm_config_cache: readNpmSetting("cache"),
+        npm_config_audit: "false",
         npm_config_prefer_offline: "true",
     };
     return { home, workspace: join(home, "workspace"), env };
@@ -69,76 +87,163 @@ function restoreCache(path: string): void {
     symlinkSync(cache, path);
 }
 
-const clone = (repository: string, workspace: string): void =>
-    void execFileSync("git", ["clone", "--quiet", repository, workspace]);
+function clone(repository: string, workspace: string, commit = "origin/main"): void {
+    execFileSync("git", ["clone", "--quiet", "--no-checkout", repository, workspace]);
+    execFileSync("git", ["checkout", "--quiet", "--detach", commit], { cwd: workspace });
+}
 
 interface GithubStep {
+    readonly id?: string;
+    readonly if?: string;
     readonly uses?: string;
     readonly with?: Variables;
     readonly run?: string;
     readonly env?: Variables;
 }
 
-/** GitHub replaces a secret or variable that is not set by the empty string. */
-function fillIn(text: string, stack: string, { token, settings }: MergeRequest): string {
-    return text.replace(/\$\{\{ (.*?) \}\}/g, (_, expression: string) => {
-        const setting = /^(?:secrets|vars)\.(\w+)$/.exec(expression)?.[1];
-        if (setting !== undefined) return settings[setting] ?? "";
-        if (expression === "matrix.stack") return stack;
-        if (expression === "github.token") return token;
-        throw new Error(`the test's runner does not know the expression ${expression}`);
-    });
+interface Workflow {
+    readonly on: object;
+    readonly env?: Variables;
+    readonly jobs: Readonly<Record<string, { if?: string; environment?: string; steps: GithubStep[] }>>;
 }
 
-/** Runs the job of one stack in the matrix, up to the first step that fails. */
-export async function runGithubJob(request: MergeRequest, stack: string): Promise<Job & { summary: string }> {
+/** The expressions of our workflows are also JavaScript, except that a missing property is no error. */
+const evaluate = (expression: string, contexts: object): unknown =>
+    runInNewContext(expression.replaceAll(".", "?."), { ...contexts });
+
+const fillIn = (text: string, contexts: object): string =>
+    text.replace(
+        /\$\{\{ (.*?) \}\}/g,
+        (_, expression: string) => (evaluate(expression, contexts) as string | undefined) ?? "",
+    );
+
+interface GithubRun {
+    readonly commit: string | undefined;
+    readonly contexts: object;
+    readonly env: Variables;
+}
+
+/** Runs up to the first step that fails. */
+async function runGithubJob(request: MergeRequest, steps: readonly GithubStep[], started: GithubRun): Promise<Job> {
     const { home, workspace, env } = createMachine(request.scratch);
-    const text = readFileSync(join(request.repository, ".github", "workflows", "preview.yml"), "utf8");
-    const { steps } = (parse(text) as { jobs: { preview: { steps: GithubStep[] } } }).jobs.preview;
-    const summary = join(home, "summary.md");
-    writeFileSync(summary, "");
-    const predefined = {
-        GITHUB_ACTIONS: "true",
-        GITHUB_API_URL: request.forgeUrl,
-        GITHUB_EVENT_PATH: join(root, "tests", "engine", "pullRequest.json"),
-        GITHUB_REPOSITORY: "site/mesos",
-        GITHUB_STEP_SUMMARY: summary,
-    };
+    const outputFile = join(home, "outputs");
+    const contexts = { ...started.contexts, steps: {} as Record<string, object> };
     let job: Job = { status: 0, log: "" };
-    for (const { uses = "", with: inputs = {}, run, env: declared = {} } of steps) {
+    for (const { id = "", if: condition = "true", uses = "", with: inputs = {}, run, env: declared } of steps) {
+        if (job.status !== 0 || !evaluate(condition, contexts)) continue;
         if (run !== undefined) {
-            const own = Object.entries(declared).map(([name, value]) => [name, fillIn(value, stack, request)] as const);
-            const variables = { ...env, ...predefined, ...Object.fromEntries(own) };
-            const step = await runProgram(workspace, variables, "bash", "-e", "-c", fillIn(run, stack, request));
+            const own = Object.entries({ ...started.env, ...declared }).map(
+                ([name, value]) => [name, fillIn(value, contexts)] as const,
+            );
+            const variables = { ...env, ...Object.fromEntries(own), GITHUB_OUTPUT: outputFile };
+            writeFileSync(outputFile, "");
+            const step = await runProgram(workspace, variables, "bash", "-e", "-c", fillIn(run, contexts));
             job = { status: step.status, log: job.log + step.log };
-            if (job.status !== 0) break;
-        } else if (uses.startsWith("actions/checkout@")) clone(request.repository, workspace);
+            const outputs = new URLSearchParams(readFileSync(outputFile, "utf8").replaceAll("\n", "&"));
+            contexts.steps[id] = { outputs: Object.fromEntries(outputs) };
+        } else if (uses.startsWith("actions/checkout@")) clone(request.repository, workspace, started.commit);
         else if (uses.startsWith("actions/cache@")) restoreCache((inputs["path"] ?? "").replace(/^~/, home));
         else if (!uses.startsWith("actions/setup-node@")) throw new Error(`the test's runner does not know ${uses}`);
     }
-    return { ...job, summary: readFileSync(summary, "utf8") };
+    rmSync(home, { recursive: true });
+    return job;
 }
 
-/** gitlab-ci-local evaluates the rules and variables, and runs the script in a shell. */
-export function runGitlabPipeline({ repository, scratch, forgeUrl, token, settings }: MergeRequest): Promise<Job> {
-    const { home, workspace, env } = createMachine(scratch);
-    clone(repository, workspace);
-    const { preview } = parse(readFileSync(join(workspace, ".gitlab-ci.yml"), "utf8")) as {
-        preview: { cache: { paths: string[] } };
+const githubEvents = {
+    request: ["pull_request", "pull_request_target"],
+    push: ["push"],
+    schedule: ["schedule"],
+    manual: ["workflow_dispatch"],
+};
+
+function describeEvent(name: string, trigger: Trigger, token: string): object {
+    const repository = "site/mesos";
+    const pull =
+        trigger.kind === "request"
+            ? { number: "7", head: { sha: trigger.commit, repo: { full_name: repository } } }
+            : undefined;
+    const event = { repository: { default_branch: "main" }, pull_request: pull };
+    return {
+        event_name: name,
+        event,
+        repository,
+        token,
+        ref_name: name === "pull_request" ? "7/merge" : "main",
+        base_ref: pull && "main",
     };
-    for (const path of preview.cache.paths) restoreCache(join(workspace, path));
+}
+
+/** Runs the jobs that the trigger starts, one after the other. @param stack of a job with a matrix */
+export async function runGithubWorkflows(
+    request: MergeRequest,
+    trigger: Trigger,
+    stack?: string,
+): Promise<Pipeline & { summary: string }> {
+    const { repository, scratch, settings, protectedSettings } = request;
+    const summary = join(scratch, "summary.md");
+    writeFileSync(summary, "");
+    const { user, inputs } = trigger.kind === "manual" ? trigger : { user: "author", inputs: {} };
+    const folder = join(repository, ".github", "workflows");
+    let pipeline: Pipeline = { status: 0, log: "", jobs: [] };
+    for (const file of readdirSync(folder).sort()) {
+        const workflow = parse(readFileSync(join(folder, file), "utf8")) as Workflow;
+        const event = githubEvents[trigger.kind].find((name) => name in workflow.on);
+        if (event === undefined) continue;
+        const env = {
+            ...workflow.env,
+            GITHUB_ACTIONS: "true",
+            GITHUB_ACTOR: user,
+            GITHUB_API_URL: request.forgeUrl,
+            GITHUB_EVENT_NAME: event,
+            GITHUB_EVENT_PATH: join(root, "tests", "engine", "pullRequest.json"),
+            GITHUB_REPOSITORY: "site/mesos",
+            GITHUB_STEP_SUMMARY: summary,
+            GITHUB_TRIGGERING_ACTOR: user,
+        };
+        const github = describeEvent(event, trigger, request.token);
+        const commit = event === "pull_request_target" ? undefined : trigger.commit;
+        for (const [name, { if: condition = "true", environment, steps }] of Object.entries(workflow.jobs)) {
+            const secrets =
+                environment === "site" && event !== "pull_request" ? { ...settings, ...protectedSettings } : settings;
+            const contexts = { github, inputs, secrets, vars: settings, matrix: { stack } };
+            if (!evaluate(condition, contexts)) continue;
+            const { status, log } = await runGithubJob(request, steps, { commit, contexts, env });
+            pipeline = {
+                status: pipeline.status === 0 ? status : pipeline.status,
+                log: pipeline.log + log,
+                jobs: [...pipeline.jobs, name],
+            };
+        }
+    }
+    return { ...pipeline, summary: readFileSync(summary, "utf8") };
+}
+
+const gitlabSources = { request: "merge_request_event", push: "push", schedule: "schedule", manual: "web" };
+
+/** gitlab-ci-local evaluates the rules and variables, and runs the script in a shell. */
+export async function runGitlabPipeline(request: MergeRequest, trigger: Trigger): Promise<Pipeline> {
+    const { repository, scratch, forgeUrl, settings, protectedSettings } = request;
+    const { home, workspace, env } = createMachine(scratch);
+    clone(repository, workspace, trigger.commit);
+    // Also where a job has no cache, so that it need not download the engine.
+    for (const folder of [home, workspace]) restoreCache(join(folder, ".cache", "pulumi-mesos"));
+    const isRequest = trigger.kind === "request";
     const predefined = {
         CI_API_V4_URL: forgeUrl,
-        CI_MERGE_REQUEST_IID: "7",
-        CI_MERGE_REQUEST_SOURCE_PROJECT_ID: "42",
-        CI_PIPELINE_SOURCE: "merge_request_event",
+        CI_COMMIT_BRANCH: isRequest ? "" : "main",
+        CI_COMMIT_REF_PROTECTED: String(!isRequest),
+        CI_DEFAULT_BRANCH: "main",
+        CI_MERGE_REQUEST_IID: isRequest ? "7" : "",
+        CI_MERGE_REQUEST_SOURCE_PROJECT_ID: isRequest ? "42" : "",
+        CI_PIPELINE_SOURCE: gitlabSources[trigger.kind],
         // For a job with an image, gitlab-ci-local would name the folder in the container.
         CI_PROJECT_DIR: workspace,
         CI_PROJECT_ID: "42",
+        ...(trigger.kind === "manual" && trigger.inputs),
     };
-    const variables = { ...settings, GITLAB_TOKEN: token };
+    const variables = isRequest ? settings : { ...settings, ...protectedSettings };
     writeFileSync(join(workspace, ".gitlab-ci-local-variables.yml"), stringify(variables));
-    return runProgram(
+    const job = await runProgram(
         workspace,
         env,
         process.execPath,
@@ -148,4 +253,6 @@ export function runGitlabPipeline({ repository, scratch, forgeUrl, token, settin
         // In the file of variables, a value that is a path would be read as a file.
         ...Object.entries(predefined).flatMap(([name, value]) => ["--variable", `${name}=${value}`]),
     );
+    rmSync(home, { recursive: true });
+    return { ...job, jobs: job.log.match(/^\w+(?= +starting shell)/gm) ?? [] };
 }

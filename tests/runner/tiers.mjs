@@ -314,7 +314,7 @@ export const tiers = {
         beside: "e2e",
     },
     package: {
-        what: "installed from a package and from Git: a laptop behind a bastion, and pipelines, for half an hour",
+        what: "installed from a package and from Git: a laptop behind a bastion, and pipelines, for 45 minutes",
         asked: true,
         skip: needsLinux,
         parts: [jestSuites({ config: "tests/package/jest.config.js", args: ["--runInBand"] })],

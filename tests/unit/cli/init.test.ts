@@ -1,10 +1,7 @@
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { parse } from "yaml";
 import { exampleAnswers } from "../../../cli/init/answers";
 import { hostSystems } from "../../../cli/init/distribution";
 import { projectNameFor, renderProject, renderStack } from "../../../cli/init/files";
-import { pipelines } from "../../../cli/init/pipelines";
 import { planSite } from "../../../site";
 import { parseStack } from "../../../site/load";
 
@@ -47,19 +44,4 @@ test("the project's name follows from its folder", () => {
         main: "node_modules/pulumi-mesos/bin/index.js",
         plugins: { providers: [{ name: "mesos", path: "node_modules/pulumi-mesos/bin/plugin" }] },
     });
-});
-
-test("the pipelines comment the report of each stack", () => {
-    const { github, gitlab } = pipelines;
-    const command = 'npx pulumi-mesos report -s "$STACK" --comment';
-    type Workflow = { jobs: { preview: { steps: { run?: string; env?: Record<string, string> }[] } } };
-    const step = (parse(github?.text ?? "") as Workflow).jobs.preview.steps.at(-1);
-    expect(step?.run).toContain(command);
-    // GitHub passes no secret that is not listed.
-    expect(step?.env).toMatchObject({ PULUMI_ACCESS_TOKEN: "${{ secrets.PULUMI_ACCESS_TOKEN }}" });
-    const ofCheckout = readFileSync(join(__dirname, "../../../.github/workflows/preview.yml"), "utf8");
-    const steps = (parse(ofCheckout) as Workflow).jobs.preview.steps;
-    expect(steps.find(({ env }) => env !== undefined)?.env).toMatchObject(step?.env ?? {});
-    const { preview } = parse(gitlab?.text ?? "") as { preview: { script: string[] } };
-    expect(preview.script.at(-1)).toContain(command.replace("STACK", "stack"));
 });

@@ -1,0 +1,47 @@
+/** What the pipelines of GitHub and GitLab share. */
+import { PACKAGE } from "./files";
+
+export interface PipelineSite {
+    /** Separated by spaces. */
+    readonly stacks: string;
+    /** Where the stacks expect their key for SSH, as a word for a shell. */
+    readonly keyFile: string;
+}
+
+export const GUIDE = `${PACKAGE}/docs/gitops.md`;
+export const POLICY_FILE = "site-policy.json";
+export const POLICY_OPTIONS = `--policy-pack ${PACKAGE}/policy --policy-pack-config ${POLICY_FILE}`;
+
+/** Goes on after a stack has failed. */
+const forAllStacks = (command: string): string[] => [
+    "status=0",
+    "for stack in $STACKS; do",
+    `  npx pulumi-mesos ${command} || status=$?`,
+    "done",
+    'exit "$status"',
+];
+
+const request = '--request "$REQUEST" --commit "$COMMIT"';
+
+export const ADMIT_COMMAND = `npx pulumi-mesos ci admit ${request} $STACKS`;
+
+const scripts = {
+    check: forAllStacks('check -s "$stack"'),
+    preview: forAllStacks(`ci preview -s "$stack" ${request} $POLICY`),
+    deploy: [
+        "for stack in $STACKS; do",
+        '  npx pulumi-mesos ci deploy -s "$stack" --accept "$PLAN" $POLICY || exit',
+        "done",
+    ],
+    audit: forAllStacks('ci audit -s "$stack" $POLICY'),
+};
+
+/** As a block of YAML. */
+export const renderScript = (name: keyof typeof scripts, indentation: number): string =>
+    ["|", ...scripts[name]].join(`\n${" ".repeat(indentation)}`);
+
+export const inputDescriptions = {
+    REQUEST: "To approve a preview, the number of the request",
+    COMMIT: "To approve a preview, the full id of the commit that you have read",
+    PLAN: "To deploy plans that no request shows, their ids",
+};
