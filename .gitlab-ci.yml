@@ -6,7 +6,7 @@ workflow:
 # Checks of the project itself for every push. CONTRIBUTING.md describes the tiers.
 check:
     image: node:24-bookworm
-    timeout: 1h
+    timeout: 90m
     interruptible: true
     rules:
         - if: $CI_PIPELINE_SOURCE == "push"

@@ -120,9 +120,8 @@ export class ZooKeeperEnsemble extends EnsemblePart implements IZooKeeperEnsembl
     ) {
         super(name, isPlanned(args) ? PLANNED : beginSite(name, args, opts), opts);
         if (!isPlanned(args)) return;
-        const planned = args as ZooKeeperEnsembleArgs;
-        this.#planned = createEnsemble(this, planned, name);
-        this.registerOutputs({ connect: planned.connect });
+        this.#planned = createEnsemble(this, args, name);
+        this.registerOutputs({ connect: args.connect });
     }
 
     /** @deprecated Use `connectString`: this throws unless the ensemble was created from a plan. */

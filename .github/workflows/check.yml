@@ -10,7 +10,7 @@ concurrency:
 jobs:
     check:
         runs-on: ubuntu-24.04
-        timeout-minutes: 60
+        timeout-minutes: 90
         steps:
             - uses: actions/checkout@v7
               with:

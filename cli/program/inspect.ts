@@ -130,7 +130,7 @@ export async function inspectProgram(
             name,
             cluster: asString(asObject(declaration)["cluster"]),
             config: expandHome(declaration),
-            secrets: omitUndefined(givenSecrets) as Record<string, string>,
+            secrets: omitUndefined(givenSecrets),
             authorities: "",
             workIds: [],
             resources,

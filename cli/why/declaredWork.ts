@@ -80,7 +80,7 @@ export function findDifferences(
     if (item === undefined) return [];
     const normalize = item.kind === "app" ? normalizeApp : normalizePod;
     const normal = normalize(item.definition, facts);
-    const current = normalize(fillEncrypted(live, normal) as JsonObject, facts);
+    const current = normalize(fillEncrypted(live, normal), facts);
     const declared = keepSecrets(normal, current) as App;
     return classifyChange(current, keepAssignedPorts(declared, current)).causes;
 }
@@ -88,6 +88,6 @@ export function findDifferences(
 /** The fields in which a job differs from its declaration, apart from its schedule. */
 export function findJobDifferences(item: WorkPlan["jobs"][number] | undefined, live: JsonObject): readonly string[] {
     if (item === undefined) return [];
-    const current = normalizeJob(fillEncrypted(live, item.definition) as JsonObject);
+    const current = normalizeJob(fillEncrypted(live, item.definition));
     return changedFields(current, keepSecrets(normalizeJob(item.definition), current) as JsonObject);
 }

@@ -6,6 +6,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
+import { asObject } from "../../common/json";
 import { formatPath } from "../../site/fieldPath";
 import { agentPrincipal, operatorPrincipal, principalSecret } from "../../site/plan/principals";
 import { createAgents } from "../mesos/agents";
@@ -66,7 +67,7 @@ export class SiteDraft {
 
     /** The frameworks and readers, as declared. */
     public get principals(): object {
-        return Object.assign({}, this.fields["frameworks"], this.fields["readers"]) as object;
+        return { ...asObject(this.fields["frameworks"]), ...asObject(this.fields["readers"]) };
     }
 
     private requireOpen(title: string): void {

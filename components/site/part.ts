@@ -18,7 +18,7 @@ export type PartArgs<Fields, Omitted extends string = never> = WithInputs<
 };
 
 /** In place of the site, for a component whose caller registers its resources. */
-export const NO_SITE = {} as ComponentSite;
+export const NO_SITE: object = {};
 
 interface PartKind {
     /** Without the package, e.g. `mesos:AgentPool`. */
