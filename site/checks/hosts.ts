@@ -38,7 +38,7 @@ function checkZoneList(path: string, zone: unknown, report: Report): void {
     if (typeof joined === "string")
         report.addWarning("ZONE_LIST", `${path}.zone`, "is one zone with commas in its name", {
             value: joined,
-            fix: formatList(splitList(joined)),
+            fix: formatList(splitList(joined.replace(/[[\]{}]/g, ""))),
         });
 }
 

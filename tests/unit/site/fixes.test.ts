@@ -114,6 +114,7 @@ const examples = Object.entries({
     "pools work flags registration_backoff_factor": "1 h",
     "hosts BM[7-8]": { kind: "bareMetal", address: "10.0.0.[7-8]" },
     "hosts bm[4-6] protect": "false,bm4",
+    "hosts bm[1-3] zone": "{a,b,c}",
 }).map(([path, value]): [Mistake] => [describeAs(path, (site) => void changed({ [path]: value }, site))]);
 
 /** The ways in which a fix names a value. The group is the value in YAML. */
