@@ -23,6 +23,7 @@ import { describeNewHost, findNewHosts, recordHosts } from "./hostKeys";
 import { explainPipelines, renderPipelines } from "./pipelines";
 import { findPackageSource } from "./source";
 import type { InitOptions } from "./verb";
+import "../../workloads";
 
 const splitList = (text: string): string[] => text.split(/[\s,]+/).filter((item) => item !== "");
 
