@@ -183,7 +183,8 @@ function fixedFiles(settings, secret) {
   const { gateway, ports, state, records } = settings;
   return {
     "neutron/dhcp_agent.ini": ini({
-      DEFAULT: { interface_driver: "linuxbridge", dhcp_driver: "neutron.agent.linux.dhcp.Dnsmasq", enable_isolated_metadata: true, force_metadata: true, dhcp_broadcast_reply: false, resync_interval: 10 },
+      // One thread: when the agent starts with several networks at once, its privileged helper can deadlock.
+      DEFAULT: { num_sync_threads: 1, interface_driver: "linuxbridge", dhcp_driver: "neutron.agent.linux.dhcp.Dnsmasq", enable_isolated_metadata: true, force_metadata: true, dhcp_broadcast_reply: false, resync_interval: 10 },
     }),
     "neutron/metadata_agent.ini": ini({
       DEFAULT: { nova_metadata_host: loopback, nova_metadata_port: ports.metadata, metadata_proxy_shared_secret: secret("metadata"), metadata_workers: 0 },
