@@ -104,6 +104,24 @@ function listAgentFlags(site: SiteConfig, pool: PoolConfig): string[] {
     return Object.keys(flags).filter((name) => !overridable.includes(name));
 }
 
+/** Agents read this flag only if they provide appc images (`Fetcher::create` in provisioner/appc/fetcher.cpp of Mesos). */
+function checkAppcPrefix(name: string, { flags, imageProviders }: PoolConfig, report: Report): void {
+    const flag = "appc_simple_discovery_uri_prefix";
+    const value = flags[flag];
+    if (value === undefined || !imageProviders.includes("appc") || /^(http|\/|file:\/\/|\$\{)/.test(String(value)))
+        return;
+    report.addError(
+        "FLAG_VALUE",
+        formatPath(["pools", name, "flags", flag]),
+        "agents would not start with this value",
+        {
+            value,
+            allowed: "a text that begins with http://, https:// or /",
+            fix: "name the server or the folder that has the images",
+        },
+    );
+}
+
 /** Checks `masters.flags` and every pool's `flags`. */
 export function checkFlags({ site, hosts }: CheckInput, report: Report): void {
     const checkProgram = (
@@ -131,6 +149,7 @@ export function checkFlags({ site, hosts }: CheckInput, report: Report): void {
             poolFields,
             distribution,
         );
+        checkAppcPrefix(name, pool, report);
         checkIsolators(formatPath(["pools", name]), pool, distribution, report);
     }
 }
