@@ -1,4 +1,4 @@
-/** Finds out what a program of the user's declares. That needs no engine, no state, no secrets and no network. */
+/** Finds out what the user's program declares. That needs no engine, no state, no secrets and no network. */
 import { fork } from "node:child_process";
 import { existsSync, statSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
@@ -38,8 +38,8 @@ export function findOwnProgram(folder: string): PulumiProject | undefined {
     const project = findPulumiProject(folder);
     if (project === undefined || runsPackageProgram(folder)) return undefined;
     const { runtime } = readProjectSettings(project.file);
-    const entries = project.main === undefined ? ["package.json", "index.ts", "index.js"] : [];
-    const hasCode = entries.length === 0 || entries.some((name) => existsSync(join(project.folder, name)));
+    const entries = ["package.json", "index.ts", "index.js"];
+    const hasCode = project.main !== undefined || entries.some((name) => existsSync(join(project.folder, name)));
     return hasCode && (asObject(runtime)["name"] ?? runtime) === "nodejs" ? project : undefined;
 }
 
@@ -98,8 +98,8 @@ function runProgram(project: PulumiProject, request: Omit<ProgramRequest, "entry
             finish(
                 fail(
                     child.killed
-                        ? `it has not ended within ${TIMEOUT_SEC} s`
-                        : `it has ended early, with exit status ${String(code)}`,
+                        ? `it did not finish within ${TIMEOUT_SEC} s`
+                        : `it exited early with status ${String(code)}`,
                 ),
             ),
         );

@@ -120,9 +120,8 @@ export class PulumiStack {
     }
 
     /** From now on, resources, secrets and outputs are those of one site. The text of the state stays whole. */
-    public narrowTo(site: Pick<StackLocation, "recorded">): this {
+    public narrowTo(site: Pick<StackLocation, "recorded">): void {
         this.scope = site;
-        return this;
     }
 
     private selectOwn<T extends StateResource>(resources: readonly T[]): readonly T[] {
