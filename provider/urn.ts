@@ -5,3 +5,6 @@ export const nameOf = (urn: string): string => urn.slice(urn.lastIndexOf("::") +
 
 /** The type without those of the parents, e.g. `mesos:index:HostConfig`. */
 export const typeOf = (urn: string): string => urn.split("::")[2]?.split("$").pop() ?? "";
+
+/** The types and the name, which identify a resource within its stack. A backup may come from a stack with another name. */
+export const withoutStack = (urn: string): string => urn.split("::").slice(2).join("::");

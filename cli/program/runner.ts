@@ -6,6 +6,7 @@ import type { ReadResourceRequest, RegisterResourceRequest } from "@pulumi/pulum
 import type { RecordedResource } from "../../clients/pulumiState";
 import type { Json } from "../../common/json";
 import { type InspectedSite, setInspector } from "../../components/site/inspector";
+import { withoutStack } from "../../provider/urn";
 import { decodeProperties, valueAt } from "../../provider/wire";
 import { listSiteRecords } from "../../site/deployed/record";
 import type { ProgramReport, ProgramRequest } from "./messages";
@@ -23,9 +24,6 @@ interface Monitor {
 const load = createRequire(join(process.cwd(), "index.js"));
 const sites: InspectedSite[] = [];
 const resources: RecordedResource[] = [];
-
-/** A backup may be that of a stack with another name. */
-const withoutStack = (urn: string): string => urn.split("::").slice(2).join("::");
 
 function describeRegistration(urn: string, request: RegisterResourceRequest): RecordedResource {
     const type = request.getType();

@@ -1,5 +1,6 @@
 /** The resources of a program that must exist before its site's hosts can be reached. */
 import type { RecordedResource } from "../../clients/pulumiState";
+import { withoutStack } from "../../provider/urn";
 import { qualifyName, selectSiteResources } from "../../site/deployed/record";
 import type { RecordedSite } from "../stack";
 
@@ -43,6 +44,6 @@ export function listMachineTargets(site: Site = { resources: [] }): string[] {
     const others = new Set([...listNeeded(machines, site.resources), ...listFoundation(site)]);
     return [
         ...MACHINE_PARENTS.map((type) => `**${type}**::${qualifyName(site.name, "**")}`),
-        ...[...others].map(({ urn }) => `**::${urn.split("::").slice(2).join("::")}`),
+        ...[...others].map(({ urn }) => `**::${withoutStack(urn)}`),
     ];
 }

@@ -5,7 +5,7 @@ import type { RecordedResource } from "../../../clients/pulumiState";
 import { firstLine, UserError } from "../../../common/errors";
 import { findIdByName } from "../../../provider/resources/lookup";
 import { cloudRef } from "../../../provider/sdk/cloudRef";
-import { nameOf } from "../../../provider/urn";
+import { nameOf, withoutStack } from "../../../provider/urn";
 import type { ImagePlan, OpenStackPlan } from "../../../site/plan/types";
 import { hasPlaceholder } from "../../../site/unknownValues";
 import { isReal, listFoundation } from "../../program/targets";
@@ -94,8 +94,9 @@ export async function adoptMachines(
         throw new UserError(
             `nothing was changed: not all resources can be identified\n  ${plugin.faults.join("\n  ")}\n  fix: where several match, remove or rename those that are not in use; then run this again`,
         );
-    refuseUnknown(foundation.filter(({ urn }) => plugin.missing.includes(nameOf(urn))));
+    const missing = new Set(plugin.missing.map(withoutStack));
+    refuseUnknown(foundation.filter(({ urn }) => missing.has(withoutStack(urn))));
     if (code !== 0 && plugin.foundCount === 0) throw new UserError(`nothing was changed\n${output}`);
-    for (const name of plugin.missing) progress.log(`${name} is not in the cloud: the next up creates it`);
+    for (const urn of plugin.missing) progress.log(`${nameOf(urn)} is not in the cloud: the next up creates it`);
     return addMachineConnections((await readAgain?.()) ?? site, (await stack.exportState())?.resources ?? []);
 }

@@ -65,7 +65,7 @@ class RealPlugin {
 }
 
 export class AdoptingPlugin {
-    /** Names of resources that are not in the cloud. */
+    /** URNs of resources that are not in the cloud. */
     public readonly missing: string[] = [];
     /** A message for each resource that cannot be identified. */
     public readonly faults: string[] = [];
@@ -149,14 +149,13 @@ export class AdoptingPlugin {
         if (plugin.api === undefined) throw new Error("the provider is not configured yet");
         const request = rpc.CreateRequest.deserializeBinary(bytes);
         const urn = request.getUrn();
-        const name = nameOf(urn);
         try {
             const inputs = decodeProperties(request.getProperties()?.toJavaScript()).value;
             const [id, ...others] = await findIds(plugin.api, typeOf(urn), inputs);
             if (others.length > 0) throw new Error(`there are ${others.length + 1}: ${[id, ...others].join(", ")}`);
             const found = id === undefined ? undefined : await this.readResource(plugin, request, id);
             if (found === undefined || found.getId() === "") {
-                this.missing.push(name);
+                this.missing.push(urn);
                 throw notFound;
             }
             this.foundCount += 1;
@@ -165,7 +164,7 @@ export class AdoptingPlugin {
             response.setProperties(found.getProperties());
             return Buffer.from(response.serializeBinary());
         } catch (error) {
-            if (error !== notFound) this.faults.push(`${name}: ${(error as Error).message}`);
+            if (error !== notFound) this.faults.push(`${nameOf(urn)}: ${(error as Error).message}`);
             throw error;
         }
     }

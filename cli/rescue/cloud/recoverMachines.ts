@@ -67,6 +67,9 @@ export function findLostParts(
     return hostParts.filter((part) => members[part].filter(hasLostData).length > members[part].length / 2);
 }
 
+const holdsData = ({ members }: RescueSite, name: string): boolean =>
+    hostParts.some((part) => members[part].some(({ host }) => host === name));
+
 /**
  * Creates no machine if its data can only come from a backup, and no valid backup exists.
  *
@@ -95,7 +98,9 @@ export async function recoverMachines(
         progress.log(
             `no answer from ${silent.join(", ")}: the program's own machines are refreshed, and created again if they are lost`,
         );
-    if (lost.machines.size + silent.length === 0 && !hasUnknowns(site)) {
+    // A check needs only the hosts with data, so a dead agent does not cut it short.
+    const needed = silent.filter((host) => !options.check || holdsData(site, host));
+    if (lost.machines.size + needed.length === 0 && !hasUnknowns(site)) {
         const connectedSite = addMachineConnections(site, resources);
         if (!options.check) await mountAndLog(connectedSite, resources, progress);
         return { site: connectedSite, isImported: false };
