@@ -31,9 +31,9 @@ onTheLabThroughout({
 let jobs = 0;
 
 /** Adds jobs to the production: those that are done stay. */
-async function add(more: number): Promise<void> {
+async function add(more: number, workers?: number): Promise<void> {
     jobs += more;
-    declare((site) => addWork(site, jobs));
+    declare((site) => addWork(site, jobs, workers));
     await up();
 }
 
@@ -139,8 +139,10 @@ test("an agent is lost: its workers are replaced, and what they had is done by o
 test("a host whose workers cannot reach the manager is avoided, and the others do its work", async () => {
     // The host may have just come back from its power cut.
     await healthy(AGENTS, { timeoutSec: 180 });
+    // The other two agents hold six workers, so this host gets at least two. The framework restarts before there are jobs.
+    await add(0, 8);
     await on(AGENTS[0], `ip route add blackhole ${addressOf(MANAGERS)}`);
-    await add(40);
+    await add(60, 8);
     const now = await eventually(
         `${AGENTS[0]} is avoided`,
         async () => {
@@ -156,7 +158,7 @@ test("a host whose workers cannot reach the manager is avoided, and the others d
 });
 
 test("a worker that hangs does not outlive its manager", async () => {
-    await add(20);
+    await add(30, 8);
     await working(3);
     const signal = "pkill -STOP -o -x work_queue_work && echo stopped";
     const answers = await Promise.all(AGENTS.map((host) => tryOn(host, signal)));

@@ -36,7 +36,7 @@ export async function removeSources(): Promise<void> {
 }
 
 /** @param jobs of the production: each takes {@link SEC} at least */
-export function addWork(site: Site, jobs: number): void {
+export function addWork(site: Site, jobs: number, workers = 5): void {
     (site["frameworks"] as Record<string, unknown>)["workqueue"] = { roles: ["workqueue"], users: ["nobody"] };
     for (const pool of Object.values(site.pools)) {
         pool["packages"] = ["coop-computing-tools"];
@@ -50,7 +50,7 @@ export function addWork(site: Site, jobs: number): void {
             catalog: { hosts: [QUORUM[2]] },
             members: [...INSTANCES],
             sizes: [{ name: "small", cores: 1, cpus: 0.3, memMiB: 80, diskMiB: 200 }],
-            ceiling: { workers: 5 },
+            ceiling: { workers },
             idleSec: 4,
             avoid: { failures: 2, avoidSec: 120 },
         },
