@@ -20,10 +20,16 @@ async function untouched(
     work: () => Promise<void>,
     running: readonly string[] = HOSTS,
 ): Promise<void> {
-    const [prints, lives] = [await Promise.all(hosts.map(fingerprint)), await invocations(running)];
+    // A master restarts by itself when its session with ZooKeeper ends with a dead member.
+    const isQuorumWhole = QUORUM.every((host) => running.includes(host));
+    const readLives = async () =>
+        Object.entries(await invocations(running))
+            .filter(([unit]) => isQuorumWhole || !unit.endsWith("/mesos-master"))
+            .sort();
+    const [prints, lives] = [await Promise.all(hosts.map(fingerprint)), await readLives()];
     await work();
     expect(await Promise.all(hosts.map(fingerprint))).toEqual(prints);
-    expect(await invocations(running)).toEqual(lives);
+    expect(await readLives()).toEqual(lives);
 }
 
 /** The lines in which the engine reports what went wrong. */
