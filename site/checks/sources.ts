@@ -50,6 +50,7 @@ function checkDockerSource({ site, hosts }: CheckInput, report: Report): void {
             .filter(({ steps }) => steps.some(({ script }) => script === undefined || mentionsDocker(script)))
             .flatMap((section) => section.hosts),
     );
+    const poolsByFix = new Map<string, string[]>();
     for (const [name, pool] of pools) {
         const kinds = resolveHosts(pool.hosts, hosts)
             .filter((host) => !prepared.has(host.name))
@@ -59,11 +60,15 @@ function checkDockerSource({ site, hosts }: CheckInput, report: Report): void {
         const fix = kinds.includes("dnf")
             ? "install and start docker-ce in the pool's `setup`"
             : `on Debian 12 and Ubuntu, set the pool's \`packages: [${packages}]\``;
+        poolsByFix.set(fix, [...(poolsByFix.get(fix) ?? []), name]);
+    }
+    for (const [fix, [name = "", ...others]] of poolsByFix) {
+        const also = others.length === 0 ? "" : `; the same goes for ${others.join(", ")}`;
         report.addWarning(
             "DOCKER_SOURCE",
             formatPath(["pools", name, "containerizers"]),
-            "nothing installs Docker, and the agents do not start without it",
-            { value: pool.containerizers, fix: `${fix}; see docs/recipes.md#run-apps-with-docker` },
+            `nothing installs Docker, and the agents do not start without it${also}`,
+            { value: site.pools[name]?.containerizers, fix: `${fix}; see docs/recipes.md#run-apps-with-docker` },
         );
     }
 }

@@ -10,6 +10,7 @@ import { type Site, siteOf, Stack } from "./stack";
 
 const prod = siteOf("tests/sites/Pulumi.hybrid.yaml");
 const pools = prod["pools"] as Record<string, Site>;
+for (const pool of Object.values(pools)) pool["packages"] = [...((pool["packages"] ?? []) as string[]), "docker.io"];
 const hosts = prod["hosts"] as Record<string, Site>;
 const cloud = prod["openstack"] as Record<string, Site>;
 const distribution = prod["distribution"] as Record<string, string>;
