@@ -1,7 +1,7 @@
 /** Restores from a backup that is older than the site. The tests build on each other. */
 import { mesosDistribution } from "../../lab/distribution";
 import { agentAnswers, ask, leadingMaster, operatorAuth } from "./support/endpoints";
-import { addressOf, AGENTS, lab, on, powerOn, QUORUM } from "./support/hosts";
+import { addressOf, AGENTS, HOSTS, lab, on, powerOn, QUORUM } from "./support/hosts";
 import { load } from "./support/load";
 import {
     database,
@@ -16,9 +16,9 @@ import {
     writeAfterBackup,
     writeBeforeBackup,
 } from "./support/rebuild";
-import { forgetStack, lose, refused, startRescue, succeeds } from "./support/rescue";
+import { forgetStack, initStack, lose, refused, startRescue, succeeds } from "./support/rescue";
 import { onTheLabThroughout } from "./support/site";
-import { up } from "./support/stack";
+import { declare, up } from "./support/stack";
 import { eventually, pause, tell } from "./support/steps";
 import { HTTP_PORT, web } from "./support/versions";
 import {
@@ -81,8 +81,12 @@ const restoreArguments = (): string[] => ["restore", "-i", keyFile()];
 
 onTheLabThroughout({
     async release() {
-        await stopRuns("late").catch(() => undefined);
         removeDefinitions();
+        // The volumes would outlast Marathon, and the next suite could not remove their agents.
+        await forgetStack();
+        declare();
+        await initStack();
+        await lose(...HOSTS);
     },
 });
 
