@@ -20,7 +20,7 @@ async function untouched(
     work: () => Promise<void>,
     running: readonly string[] = HOSTS,
 ): Promise<void> {
-    // A master restarts by itself when its session with ZooKeeper ends with a dead member.
+    // A master may restart by itself when a ZooKeeper member dies.
     const isQuorumWhole = QUORUM.every((host) => running.includes(host));
     const readLives = async () =>
         Object.entries(await invocations(running))
