@@ -8,7 +8,7 @@ import { History } from "./support/history";
 import { addressOf, AGENTS, invocation, invocations, on, QUORUM } from "./support/hosts";
 import { copyDir } from "./support/places";
 import { parentOf, processesLike } from "./support/processes";
-import { expectRolled } from "./support/rolled";
+import { expectRolled, lastRequestedRestart } from "./support/rolled";
 import { healthy, restore } from "./support/site";
 import { forgetOutputs, outputs, preview, refusedPreview, startUp, up } from "./support/stack";
 import { eventually, tell } from "./support/steps";
@@ -60,6 +60,8 @@ function declareSite(mode: Mode, certificates: { days?: number; generation?: num
             certificates: { days, authority: { protect: false, overlapHours: 0, generation } },
         });
         if (mode !== undefined) site.masters["tls"] = { mode };
+        // The default allows for several failovers that hang; the lab's limit allows for one.
+        delete site.masters["healthTimeoutSec"];
     });
 }
 
@@ -139,7 +141,7 @@ async function inPlace(work: () => Promise<unknown>): Promise<void> {
     await trustNow();
     expect(outcome.failed).toEqual({});
     expect(outcome.answers).toEqual({ here: outcome.requests });
-    await expectRolled(history, "mesos-master");
+    await expectRolled(history, "mesos-master", lastRequestedRestart);
     expect(await ensembleLives()).toEqual(ensemble);
     tell(`longest without a leading master: ${history.longestWithoutLeader("mesos-master")} ms`);
     await expectWorking();
@@ -186,7 +188,7 @@ test("TLS is required: agents are drained in turn, the app is at its full count,
     const [history] = histories as [History];
     const ca = await trustNow();
     expect(outcome.failed).toEqual({});
-    await expectRolled(history, "mesos-master");
+    await expectRolled(history, "mesos-master", lastRequestedRestart);
     await expectWorking();
     expect(await agentIds()).toEqual(ids);
     expect(await spoken(ca)).toEqual(["TLS"]);

@@ -1,13 +1,36 @@
 /** How a quorum's members were restarted: what every rolling change is held to. */
 import { type History, lastRestart, type Tier } from "./history";
-import { QUORUM } from "./hosts";
+import { on, QUORUM } from "./hosts";
+import { tell } from "./steps";
 
 /** In the lab's stack file zkSessionTimeoutSec is left at its default. */
 const SESSION_MS = 10_000;
 
+/** With TLS, the next leader may give up on the registry and restart once more (docs/runbooks/tls.md). No other exit is excused. */
+export async function lastRequestedRestart(host: string, tier: Tier): ReturnType<typeof lastRestart> {
+    const exits = Number(await on(host, `systemctl show --value -p NRestarts ${tier}`));
+    if (exits === 0) return lastRestart(host, tier);
+    const journal = await on(
+        host,
+        `journalctl -u ${tier} -o short-unix | grep -E '(Stopping|Started) ${tier}|Recovery failed'`,
+    );
+    const lines = journal.split("\n");
+    const [stopping = "", started = "", ...later] = lines.slice(
+        lines.map((line) => line.includes("Stopping")).lastIndexOf(true),
+    );
+    const timeouts = later.filter((line) => line.includes("Failed to perform fetch"));
+    for (const line of timeouts) tell(line);
+    expect(timeouts.length).toBeGreaterThanOrEqual(exits);
+    return { host, down: parseFloat(stopping) * 1000, up: parseFloat(started) * 1000 };
+}
+
 /** How the members of a tier were restarted, from systemd's timestamps and the polled history. */
-export async function expectRolled(history: History, tier: Tier): Promise<void> {
-    const restarts = (await Promise.all(QUORUM.map((host) => lastRestart(host, tier)))).sort((a, b) => a.down - b.down);
+export async function expectRolled(
+    history: History,
+    tier: Tier,
+    findRestart: typeof lastRequestedRestart = lastRestart,
+): Promise<void> {
+    const restarts = (await Promise.all(QUORUM.map((host) => findRestart(host, tier)))).sort((a, b) => a.down - b.down);
     for (const [index, { host, down, up: started }] of restarts.entries()) {
         expect(started).toBeGreaterThan(down);
         const { roles } = history.before(tier, down);
