@@ -92,9 +92,14 @@ export class Subscription {
         const framework = { framework_id: { value: state.frameworkId } };
         const { status, body } = await connection.sendCall(state.streamId, { ...call, ...framework });
         if (status === 200 || status === 202) return;
-        // Another master is the leader now, or the stream is no longer valid.
-        if ((status === 307 || status === 503) && this.connection === connection)
-            this.handleInput({ type: "lost", reason: `${state.master} answered ${status} to ${call.type}` });
+        if (this.connection === connection) {
+            // Another master is the leader now, or the stream is no longer valid.
+            if (status === 307 || status === 503)
+                this.handleInput({ type: "lost", reason: `${state.master} answered ${status} to ${call.type}` });
+            // By default, Mesos keeps unanswered offers from other frameworks until the subscription ends.
+            else if (status === 0 && (call.type === "ACCEPT" || call.type === "DECLINE"))
+                this.handleInput({ type: "lost", reason: `${state.master} did not answer ${call.type}: ${body}` });
+        }
         const reason = status === 0 ? body : `the master answered ${status} ${body.trim().slice(0, 300)}`;
         throw new CallFailed(call.type, status, reason);
     }

@@ -40,6 +40,8 @@ export class FakeMaster {
 
     private constructor() {
         this.server = createServer((request, response) => void this.answer(request, response));
+        // Mesos does not close idle connections.
+        this.server.keepAliveTimeout = 0;
         this.server.on("connection", (socket) => {
             this.sockets.add(socket);
             socket.on("close", () => this.sockets.delete(socket));

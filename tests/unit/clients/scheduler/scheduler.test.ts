@@ -366,6 +366,17 @@ describe("a lost subscription is renewed with the same id after", () => {
         }
     });
 
+    test.each(["ACCEPT", "DECLINE"])("a lost %s, so that the master takes its offers back", async (call) => {
+        const { scheduler: made, heard } = scheduler({ callTimeoutMs: 100 });
+        await made.start();
+        master.mute = true;
+        const offers = [{ value: "offer-1" }];
+        const sent = call === "ACCEPT" ? made.acceptOffers(offers, []) : made.declineOffers(offers, 5);
+        await expect(sent).rejects.toMatchObject({ status: 0, call });
+        await heard.until(({ subscribed }) => subscribed.length === 2);
+        expect(heard.disconnected).toEqual([`${master.address} did not answer ${call}: no answer within 100 ms`]);
+    });
+
     test("a change of the leader, without offers for suppressed roles", async () => {
         const { scheduler: made, heard } = scheduler();
         await made.start();
