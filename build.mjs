@@ -129,12 +129,11 @@ export const bundles = {
 };
 
 /** @param {string} folder builds only the bundles below it */
-const buildBundles = (folder = "bin/") =>
-    Promise.all(
-        Object.entries(bundles)
-            .filter(([outfile]) => outfile.startsWith(folder))
-            .map(([outfile, { entry, ...options }]) => build({ ...common, ...options, entryPoints: [entry], outfile })),
-    );
+async function buildBundles(folder = "bin/") {
+    // In turn: esbuild uses all cores for one bundle, and needs gigabytes for all at once.
+    for (const [outfile, { entry, ...options }] of Object.entries(bundles))
+        if (outfile.startsWith(folder)) await build({ ...common, ...options, entryPoints: [entry], outfile });
+}
 
 async function buildAll() {
     mkdirSync(join(root, "bin", "plugin"), { recursive: true });
