@@ -1,6 +1,6 @@
 /** The project as people install it: from a package and from Git, in folders outside the checkout. */
 import { spawnSync } from "node:child_process";
-import { cpSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { canMakeHosts, folder, makeFolder, mesos, pack, root, run } from "./support/installed";
 
@@ -125,7 +125,11 @@ test("the example programs compile, and add a site to other resources", () => {
         cpSync(join(root, "examples", "components", file), join(program, file));
     run(program, "npx", "tsc", "--noEmit", "-p", ".");
     expect(mesos(program, "preview", "--suppress-outputs")).toMatch(/shop:agent-w1/);
-    expect(mesos(program, "plan")).toMatch(/w1[^]*\/web/);
+    expect(mesos(program, "plan", "--cluster", "shop")).toMatch(/w1[^]*\/web/);
+    // The stack file still has the site of the first program.
+    expect(mesos(program, "plan")).toMatch(/^cluster dev\n/);
+    rmSync(join(program, "Pulumi.lab.yaml"));
+    expect(mesos(program, "plan", "-s", "lab")).toMatch(/w1[^]*\/web/);
 });
 
 test("the package has every file that the plans of workloads name", () => {
