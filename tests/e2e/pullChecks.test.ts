@@ -42,6 +42,7 @@ const waitForStatus = (commit: string, description: RegExp) =>
                 description.test(forge.statusOf(commit)?.["description"] ?? "") ? forge.statusOf(commit) : undefined,
             ),
         { timeoutSec: 180 },
+        () => JSON.stringify(forge.statuses.filter((status) => status["commit"] === commit)),
     );
 
 const QA = `set -e
