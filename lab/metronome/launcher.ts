@@ -95,7 +95,7 @@ export class JobLauncher implements TaskRunner {
             task_id: { value: task },
             agent_id: offer.agent_id,
             resources,
-            command: commandOf({ ...spec, fetch: spec["artifacts"] ?? [] }, { METRONOME_JOB_ID: run.job, METRONOME_JOB_RUN_ID: run.id }),
+            command: commandOf({ ...spec, fetch: spec["artifacts"] ?? [] }, { MESOS_TASK_ID: task, METRONOME_JOB_ID: run.job, METRONOME_JOB_RUN_ID: run.id }),
             ...(box && { container: box }),
             ...(typeof grace === "number" && { kill_policy: killPolicy(grace) }),
         };
