@@ -99,7 +99,8 @@ const faults: Record<string, (step: Step) => Promise<void>> = {
         const tasks = await site.listTasks();
         await lab("power-cut", lost);
         await site.declareSuccessor(lost);
-        await upWith(CONFIRM, "--refresh");
+        // If the host had the only Metronome, the preview and the update each wait 90 s for a new leader.
+        await upWith({ env: CONFIRM, timeoutSec: 900 }, "--refresh");
         await powerOn(lost);
         await pause(15_000);
         expect(await site.countMasterNodes()).toEqual({ candidates: 3, replicas: 3 });

@@ -23,7 +23,7 @@ async function expectReplaced(lost: string): Promise<void> {
     await site.declareSuccessor(lost);
     expect(await refusedPreview()).toMatch(/needs a short outage[^]*PULUMI_MESOS_CONFIRM=lab/);
     const twoLeaders = await site.findTwoLeaders(async () => {
-        await upWith(CONFIRM, "--refresh");
+        await upWith({ env: CONFIRM }, "--refresh");
         await site.waitUntilWorking();
         await powerOn(lost);
         const isMasterRunning = async () =>

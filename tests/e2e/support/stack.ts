@@ -6,7 +6,7 @@ import { declareDistribution, mesosDistribution } from "../../../lab/distributio
 import { checkAnnounced } from "./announced";
 import { PREFIX } from "./hosts";
 import { copyDir, encryptionSalt, LAB, ROOT } from "./places";
-import { Running, type Result } from "./processes";
+import { Running, type Result, type RunOptions } from "./processes";
 import { tell } from "./steps";
 
 /** The part of the site's declaration that the tests change. */
@@ -101,10 +101,13 @@ export const startUp = (...more: string[]): Running => startPulumi(["up", ...NOW
 /** `pulumi up` that must succeed, and must restart only what its preview has announced. @returns what it wrote after the preview */
 export const up = (...more: string[]): Promise<string> => upWith({}, ...more);
 
-/** The same with further variables. */
-export async function upWith(env: NodeJS.ProcessEnv, ...more: string[]): Promise<string> {
+/** The same with further variables, or another time limit. */
+export async function upWith(
+    { env, timeoutSec }: Pick<RunOptions, "env" | "timeoutSec">,
+    ...more: string[]
+): Promise<string> {
     const flags = more.includes("--expect-no-changes") ? NOW : NOW.filter((flag) => flag !== "--skip-preview");
-    const { code, text: all } = await startPulumi(["up", ...flags, ...more], env).ended;
+    const { code, text: all } = await startPulumi(["up", ...flags, ...more], env, timeoutSec).ended;
     if (code !== 0) {
         throw new Error(`pulumi up: exit status ${code}\n${all}`);
     }
