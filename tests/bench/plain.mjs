@@ -149,6 +149,15 @@ const RESTART = {
     agents: "systemctl restart mesos-agent",
 };
 
+/** Ansible's `copy` creates no folders, and the plan does not list those of systemd's drop-ins. */
+function listDirectories({ directories, files }) {
+    const dropIns = Object.keys(files)
+        .map((path) => dirname(path))
+        .filter((path) => path.startsWith("/etc/systemd/system/"))
+        .map((path) => [path, { mode: "0755", owner: "root", group: "root" }]);
+    return Object.entries({ ...Object.fromEntries(dropIns), ...directories }).map(([path, d]) => ({ path, ...d }));
+}
+
 /** Writes playbook, inventory and files; @returns the arguments after `ansible-playbook` */
 export function ansibleSite(dir, plan, secrets, settings) {
     const groups = {
@@ -180,7 +189,7 @@ export function ansibleSite(dir, plan, secrets, settings) {
                     files,
                     unit: Object.keys(spec.units)[0],
                     restart: RESTART[group],
-                    directories: Object.entries(spec.directories).map(([path, d]) => ({ path, ...d })),
+                    directories: listDirectories(spec),
                 },
             };
         }
