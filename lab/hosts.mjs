@@ -114,6 +114,9 @@ export async function prepareShared(settings = readSettings(), options = {}) {
   await withLabLock(settings, () => prepareMachine(settings, options));
 }
 
+/** On two cores, dozens of simultaneous boots or logins would time out. */
+const HOSTS_AT_ONCE = 6;
+
 /**
  * Creates, starts and reconnects hosts until hosts 1 … `count` accept SSH connections.
  * @returns {Promise<number>} how many had to be created or started
@@ -127,8 +130,11 @@ export async function up(count = 6, { settings = readSettings(), log = say } = {
     const names = Array.from({ length: count }, (_, i) => `${settings.prefix}${i + 1}`);
     let started = 0;
     await step(`hosts: ${names.join(" ")}`, async () => {
-      started = await startHosts(settings, names);
-      await Promise.all(names.map((name) => ssh(name, upgradeCommand(programs), { timeout: 120_000, settings })));
+      for (let first = 0; first < count; first += HOSTS_AT_ONCE) {
+        const batch = names.slice(first, first + HOSTS_AT_ONCE);
+        started += await startHosts(settings, batch);
+        await Promise.all(batch.map((name) => ssh(name, upgradeCommand(programs), { timeout: 120_000, settings })));
+      }
       return started > 0 ? `${started} started` : "all were running";
     }, { log });
     return started;

@@ -34,8 +34,7 @@ export async function pool() {
     try {
         await down({ disks: true, ...quietly });
         for (const [index, agents] of SIZES.entries()) {
-            // On two cores, hosts that all boot at once would miss their time limit.
-            for (let count = SERVERS + 3; count <= SERVERS + agents; count += 3) await up(count, quietly);
+            await up(SERVERS + agents, quietly);
             await apply(agents, 100 + index);
             const { wall, cpu, output } = await apply(agents, 101 + index);
             if (!output.includes(`${agents} updated`)) throw new Error(`not all agents were changed:\n${output}`);
