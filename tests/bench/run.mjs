@@ -9,6 +9,7 @@ import { fileURLToPath } from "node:url";
 import { projectDir } from "../../toolchain/places.mjs";
 import { pulumiVersion } from "../../toolchain/engine.mjs";
 import { Failure, main } from "../../toolchain/steps.mjs";
+import { ensureSshd } from "../runner/conda.mjs";
 import { cleanUp, note, scratch } from "./lib.mjs";
 
 const here = dirname(fileURLToPath(import.meta.url));
@@ -25,7 +26,10 @@ async function runTyped(file) {
 const parts = {
     preview: async () => (await import("./preview.mjs")).preview(),
     scale: async () => (await import("./scale.mjs")).scale(),
-    queries: () => runTyped("fleet/queries.ts"),
+    queries: async () => {
+        process.env.PULUMI_MESOS_SSHD ??= await ensureSshd();
+        return runTyped("fleet/queries.ts");
+    },
     changes: () => runTyped("fleet/changes.ts"),
     offers: () => runTyped("offers.ts"),
     check: async () => (await import("./check.mjs")).check(),
