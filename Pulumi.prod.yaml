@@ -24,7 +24,7 @@ config:
         mesos: {authUrl: "https://keystone.example.org/v3", tenant: ALICE Mesos}
         tests: {authUrl: "https://keystone.example.org/v3", tenant: ALICE Cloud Tests}
       networks:
-        campus: {id: 00000000-0000-0000-0000-000000000000, cidr: 192.0.2.0/24}
+        campus: {id: 00000000-0000-0000-0000-000000000000, cidr: 198.51.100.128/25} # the cloud assigns the addresses
       failureDomains:
         geneva-a: {volumeZone: ceph-1}
         geneva-b: {volumeZone: ceph-2}
@@ -33,17 +33,17 @@ config:
         debian12: {id: 00000000-0000-0000-0000-000000000001}
         alma9: {id: 00000000-0000-0000-0000-000000000002}
       keyPairs:
-        alice-mesos: {}
+        alice-mesos: {publicKey: ssh-ed25519 AAAA CHANGE-ME}
       security:
         admins: [203.0.113.0/25] # administrators and pipelines
         clients: [203.0.113.128/25] # physicists and the grid's gateways
+        hostNetworks: [198.51.100.0/24] # virtual machines and bare metal
     hosts:
       "alimesos[01-03]":
         kind: openstack
         project: mesos
         flavor: m2.large
         image: debian12
-        address: 192.0.2.[11-13]
         zone: [geneva-a, geneva-b, geneva-c]
         dataVolume: {sizeGiB: 200, mount: /data}
         protect: true
@@ -52,14 +52,12 @@ config:
         project: mesos
         flavor: m2.large
         image: debian12
-        address: 192.0.2.[21-22]
         zone: [geneva-a, geneva-b, geneva-c]
       alijenkins01:
         kind: openstack
         project: mesos
         flavor: m2.large
         image: alma9
-        address: 192.0.2.31
         zone: geneva-a
         dataVolume: {sizeGiB: 200, mount: /build}
         protect: true
@@ -68,7 +66,6 @@ config:
         project: mesos
         flavor: hep2.24
         image: alma9
-        address: 192.0.2.[101-112]
         zone: [geneva-a, geneva-b, geneva-c]
         dataVolume: {sizeGiB: 1000, type: io1, mount: /build}
         protect: [alibuild03, alibuild09] # their volumes hold the packages and the logs
@@ -77,7 +74,6 @@ config:
         project: tests
         flavor: hep2.24
         image: debian12
-        address: 192.0.2.[151-154]
         zone: [geneva-a, geneva-b, geneva-c]
         dataVolume: {sizeGiB: 500, mount: /build}
       "alimetal[01-03]": {kind: bareMetal, address: "198.51.100.[1-3]", zone: hall-c}

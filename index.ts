@@ -2,7 +2,8 @@
 import { quietShutdown } from "./components/shared/quietShutdown";
 import { packHostInputs } from "./components/shared/serviceHost";
 import { stackSecrets } from "./components/shared/stackConfig";
-import { Site } from "./components/site/site";
+import { createSite } from "./components/site/createSite";
+import type { Site } from "./components/site/site";
 import { wholeLayout } from "./components/site/wholeLayout";
 import "./workloads/components";
 
@@ -15,11 +16,14 @@ if (process.env["PULUMI_MESOS_STACK_TRACES"] === undefined) {
 quietShutdown();
 packHostInputs();
 
-const site = new Site({ secrets: stackSecrets }, wholeLayout());
+const site = createSite({ secrets: stackSecrets }, wholeLayout());
 
-export const cluster = site.cluster;
-export const endpoints = site.endpoints;
-export const operator = site.operator;
-export const authorities = site.authorities;
-export const frameworks = site.frameworks;
-export const workloads = site.workloads;
+const read = (field: keyof Site): unknown =>
+    site instanceof Promise ? site.then((later) => later.tie(later[field])) : site[field];
+
+export const cluster = read("cluster");
+export const endpoints = read("endpoints");
+export const operator = read("operator");
+export const authorities = read("authorities");
+export const frameworks = read("frameworks");
+export const workloads = read("workloads");

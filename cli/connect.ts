@@ -10,6 +10,7 @@ import type { ServerPlan, SitePlan } from "../site/plan/types";
 import type { SiteConfig } from "../site/schema";
 import { readMembers } from "./autoscale/members";
 import { ExcerptStack } from "./excerptStack";
+import { completeAddresses } from "./placedSite";
 import { locateSite } from "./recordedSite";
 import { completeConnections, connectBastion } from "./rescue/cloud/connections";
 import { PulumiStack } from "./rescue/pulumiStack";
@@ -44,7 +45,7 @@ export interface OpenSite {
  */
 export async function openSite(options: SiteOptions): Promise<OpenSite> {
     const location = await locateSite(options);
-    const { plan: declared, site } = requirePlan(location);
+    const { plan: declared, site } = await completeAddresses(requirePlan(location), location);
     const state = new PulumiStack(location.folder, location.stack);
     const present = keepMembers(declared, await readMembers(declared, state));
     const listHosts = async (): Promise<SiteHost[]> => {

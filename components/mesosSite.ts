@@ -11,14 +11,16 @@ import { countAsChild, withDependencies } from "./shared/outputs";
 import type { IScheduler } from "./shared/schedulerService";
 import { applyScope, createScope, enterScope, inheritScope, type Scope } from "./shared/scope";
 import type { SiteContext } from "./shared/serviceHost";
+import { readStackValue } from "./shared/stackConfig";
 import { type SecretInputs, SiteInputs, type WithInputs } from "./site/inputs";
 import type { Origins } from "./site/inspector";
 import { requireBeforeEnd } from "./site/programEnd";
-import { createProgramSite, keepMessage, type ProgramSite, recordSite, SiteOutputs } from "./site/programSite";
+import { createProgramSite, type ProgramSite, recordSite, SiteOutputs } from "./site/programSite";
 import type { Site } from "./site/site";
 import { wholeLayout } from "./site/wholeLayout";
 import type { WorkloadOutputs } from "./workload";
 import type { IZooKeeperEnsemble } from "./zookeeper/ensemble";
+import { keepMessage } from "./site/createSite";
 
 export interface MesosSiteArgs {
     /**
@@ -68,8 +70,8 @@ function afterScheduler(server: ServerArgs | undefined, scheduler: IScheduler | 
 /**
  * A Mesos site: ZooKeeper, masters, agent pools, schedulers, monitoring, backups, and the site's work.
  *
- * If its declaration has Outputs, it is planned when they are resolved. Its fields with plain values cannot be read then; each
- * names the Output to use instead.
+ * If its declaration has Outputs, or leaves addresses to OpenStack, it is planned when they are known. Its fields with plain values
+ * cannot be read then; each names the Output to use instead.
  */
 export class MesosSite extends pulumi.ComponentResource {
     /** The cluster's name, when all agents are registered with the engine. */
@@ -111,9 +113,9 @@ export class MesosSite extends pulumi.ComponentResource {
         const layout = wholeLayout(this, name === undefined ? this.optionsBeside(scope, opts) : { parent: this });
         const inputs = new SiteInputs(name, args.site, args.givenSecrets);
         const origins: Origins = name === undefined ? {} : { "": `MesosSite "${name}"` };
-        const create = (): ProgramSite<AgentPool> => createProgramSite(inputs, scope, layout, origins);
+        const create = () => createProgramSite(inputs, scope, layout, origins);
         const created = inputs.isPending ? undefined : create();
-        this.#site = created?.site;
+        this.#site = created instanceof Promise ? undefined : created?.site;
         this.#created =
             created === undefined
                 ? requireBeforeEnd(name ?? "site", inputs.resolve())
@@ -126,7 +128,7 @@ export class MesosSite extends pulumi.ComponentResource {
         this.operator = { principal: operatorPrincipal, secret: outputs.read((site) => site.operator.secret) };
         this.authorities = outputs.read((site) => site.authorities);
         this.frameworks =
-            this.#site?.frameworks ?? outputs.frameworks({ ...args.site?.frameworks, ...args.site?.readers });
+            this.#site?.frameworks ?? outputs.frameworks(listPrincipals(args.site));
         this.registerOutputs(outputs.describe((site) => ({ cluster: this.cluster, ...recordSite(site) })));
     }
 
@@ -207,9 +209,15 @@ export class MesosSite extends pulumi.ComponentResource {
     private requireSite(field: string, fix: string): Site<AgentPool> {
         if (this.#site !== undefined) return this.#site;
         throw new pulumi.RunError(
-            `\`${field}\` is not known before the Outputs in the site's declaration are\n  fix: ${fix}`,
+            `\`${field}\` is not known before the site's Outputs and assigned addresses are\n  fix: ${fix}`,
         );
     }
+}
+
+/** @param site by default, that of the stack file */
+function listPrincipals(site?: MesosSiteDeclaration["site"]): object {
+    const { frameworks, readers } = site ?? (JSON.parse(readStackValue("site") ?? "{}") as SiteDeclaration);
+    return { ...frameworks, ...readers };
 }
 
 function readWorkloads({ workloads, schedulers }: Site): WorkloadOutputs {

@@ -19,20 +19,18 @@ config:
         debian: {name: debian-12.1}
       keyPairs:
         hybrid: {publicKeyFile: /var/lib/pulumi-mesos/hybrid/id_ed25519.pub}
-      security: {admins: [10.77.0.1/32]}
+      security: {admins: [10.77.0.1/32], hostNetworks: [10.77.0.0/24, 10.214.0.0/24]}
     hosts:
       "os[1-3]":
         kind: openstack
         project: one
         flavor: m1.small
-        address: 10.77.0.[31-33]
         zone: [az1, az2, az3]
         dataVolume: {sizeGiB: 1, mount: /data}
       "vm[1-2]":
         kind: openstack
         project: two
         flavor: m1.tiny
-        address: 10.77.0.[41-42]
         zone: [az1, az2, az3]
       "hy[1-2]":
         kind: bareMetal
@@ -42,30 +40,20 @@ config:
     zookeeper:
       members: {os1: 1, os2: 2, os3: 3}
       dataDir: /data/zookeeper
-      tickTimeMs: 500
-      initLimit: 20
-      syncLimit: 10
       heapMiB: 128
-      healthTimeoutSec: 120
     masters:
       members: ["os[1-3]"]
       workDir: /data/master
-      recoveryAgentRemovalLimitPercent: 100 # of a few agents one may be away when the leader changes
-      healthTimeoutSec: 180
     pools:
       virtual:
         hosts: ["vm[1-2]"]
         attributes: {kind: virtual}
-        resources: {cpus: 1, memMiB: 256, diskMiB: 512, ports: [31000-31100]}
+        resources: {cpus: 1, memMiB: 256, diskMiB: 512}
         systemdSupport: false # the machines are containers
-        drainGraceSec: 30
-        healthTimeoutSec: 180
       metal:
         hosts: ["hy[1-2]"]
         attributes: {kind: metal}
-        resources: {cpus: 1, memMiB: 256, diskMiB: 512, ports: [31000-31100]}
+        resources: {cpus: 1, memMiB: 256, diskMiB: 512}
         systemdSupport: false
-        drainGraceSec: 30
-        healthTimeoutSec: 180
     frameworks:
       tester: {roles: ["*", tests], users: [root, nobody]}

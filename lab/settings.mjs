@@ -126,9 +126,6 @@ const openstackDefaults = { dir: "/var/lib/pulumi-mesos/openstack", net: "10.77.
 /** TCP ports of the control plane, from PULUMI_MESOS_OPENSTACK_PORT (15000) on. */
 const openstackPorts = ["identity", "image", "placement", "compute", "metadata", "network", "volume", "database", "messages", "cluster", "mapper", "cache"];
 
-/** Quotas of a project: small enough to be exceeded by a test. */
-const quota = { instances: 20, cores: 40, ramMiB: 24_576, volumes: 20, volumesGiB: 100, ports: 60, networks: 10, securityGroups: 20, securityGroupRules: 300, floatingAddresses: 10 };
-
 /** The lab's cloud: one control plane, a compute host and volumes in each zone, and a provider network with a route to the bare-metal hosts. */
 export function readOpenstackSettings(env = process.env) {
   const dir = env.PULUMI_MESOS_OPENSTACK || openstackDefaults.dir;
@@ -146,6 +143,7 @@ export function readOpenstackSettings(env = process.env) {
   if (!Number.isInteger(zones) || zones < 1 || zones > 5)
     throw new Failure(`PULUMI_MESOS_OPENSTACK_ZONES is "${env.PULUMI_MESOS_OPENSTACK_ZONES}": must be 1 to 5`);
   const firstPort = Number(env.PULUMI_MESOS_OPENSTACK_PORT || 15_000);
+  const projects = ["lab-one", "lab-two"];
   const compute = Array.from({ length: zones }, (_, i) => ({
     name: `${prefix}${i + 1}`, zone: `az${i + 1}`, number: i + 1, address: `${net}.${i + 1}`,
   }));
@@ -163,7 +161,9 @@ export function readOpenstackSettings(env = process.env) {
     ports: Object.fromEntries(openstackPorts.map((name, i) => [name, firstPort + i])),
     compute,
     network: { name: "provider", subnet: "provider-v4", cidr: `${net}.0/24`, pool: [`${net}.100`, `${net}.199`] },
-    projects: ["lab-one", "lab-two"],
+    projects,
+    // Each is also the name of a cloud in clouds.yaml.
+    users: projects.flatMap((project) => [project, `${project}-colleague`].map((name) => ({ name, project }))),
     adminCloud: "lab-admin",
     images: [{ name: "debian-12.1", generation: 1 }, { name: "debian-12.2", generation: 2 }],
     flavors: [
@@ -174,7 +174,6 @@ export function readOpenstackSettings(env = process.env) {
       { name: "m1.nowhere", vcpus: 1, ramMiB: 512, diskGiB: 1_000_000 },
     ],
     volumeTypes: ["standard", "io1"],
-    quota,
     config: join(dir, "etc"),
     records: join(dir, "run"),
     logs: join(dir, "log"),

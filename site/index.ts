@@ -1,11 +1,14 @@
 /** Public interface of `site/`: from the configuration in a stack file to a plan, or to all errors in it. */
 import type { Issue } from "../common/issue";
 import { mergeRepeated } from "./checks/report";
+import { checkStockQuotas } from "./checks/stockQuotas";
 import { readFolders } from "./definitionFolders";
 import { keepDeployedDefaults } from "./deployed/defaults";
 import { chooseMesosDnsDefaults } from "./deployed/mesosDns";
+import { type Place, readPlace } from "./deployed/place";
 import type { ReadResources, StackState } from "./deployed/state";
-import { expandNames } from "./plan/hosts";
+import type { SiteFiles } from "./plan/context";
+import { expandHosts, expandNames } from "./plan/hosts";
 import { type HostSetupPlan, planSetup } from "./plan/setup";
 import { makePlan } from "./plan/site";
 import { readSiteFiles } from "./plan/siteFiles";
@@ -28,8 +31,9 @@ export type PlanResult = { readonly plan: SitePlan; readonly site: SiteConfig } 
  * @param config as in the stack file, but with `~` in paths already expanded
  * @param readResources the state of the stack; by default, nothing is deployed
  * @param root the folder to which the paths of files for hosts refer; by default, the plan leaves these files out
+ * @param addresses those that OpenStack has assigned in this run; by default, those of the state
  */
-export function planSite(config: unknown, readResources: ReadResources = () => [], root?: string): PlanResult {
+export function planSite(config: unknown, readResources: ReadResources = () => [], root?: string, addresses?: Place["addresses"]): PlanResult {
     const { site, hosts, issues, warnings } = validateSite(config);
     if (site === undefined) return { issues };
     const read = root === undefined ? undefined : readSiteFiles(site, root);
@@ -38,7 +42,21 @@ export function planSite(config: unknown, readResources: ReadResources = () => [
     const kept = keepDeployedDefaults(site, hosts, readResources);
     const allWarnings = [...warnings, ...kept.warnings];
     const chosen = chooseMesosDnsDefaults(kept.site, readResources, allWarnings);
-    return { plan: makePlan(chosen, hosts, allWarnings, read?.files), site: chosen };
+    if (chosen.openstack === undefined) return { plan: makePlan(chosen, hosts, allWarnings, read?.files), site: chosen };
+    const place = readPlace(readResources() ?? []);
+    return placeSite(chosen, { ...place, addresses: addresses ?? place.addresses }, allWarnings, read?.files);
+}
+
+/** Plans a valid site with the addresses and regions that it has in OpenStack. */
+export function placeSite(
+    declared: SiteConfig,
+    place: Place,
+    warnings: readonly Issue[] = [],
+    files?: SiteFiles,
+): { readonly plan: SitePlan; readonly site: SiteConfig } {
+    const site = { ...declared, place };
+    const plan = makePlan(site, expandHosts(site).hosts, warnings, files);
+    return { site, plan: { ...plan, warnings: [...warnings, ...checkStockQuotas(site, plan)] } };
 }
 
 /**

@@ -23,6 +23,7 @@ import {
 } from "./schema/services";
 import { booleanField, nonEmptyText } from "./schema/values";
 import { zookeeperSchema } from "./schema/zookeeper";
+import type { Place } from "./deployed/place";
 
 const requirement = (meaning: string) =>
     z
@@ -172,7 +173,10 @@ export function makeSiteSchema(registered: readonly WorkloadFields[]): SiteSchem
 /** A site as written in the stack file. */
 export type SiteDeclaration = z.input<SiteSchema>;
 /** A site as declared in the stack file, with all defaults. */
-export type SiteConfig = z.output<SiteSchema>;
+export type SiteConfig = z.output<SiteSchema> & {
+    /** Not a field of the stack file. @default - nothing is deployed */
+    readonly place?: Place;
+};
 export type HostConfigEntry = SiteConfig["hosts"][string];
 export type Distribution = SiteConfig["distribution"];
 export type SshConfig = SiteConfig["ssh"];

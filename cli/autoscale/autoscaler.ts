@@ -67,7 +67,7 @@ export class Autoscaler {
         const snapshot = await this.readSnapshot();
         const { mesos, waiting: all, unread } = await snapshot.observer.observe();
         const { journal, now } = this.parts;
-        const members = findRecordedHosts(snapshot.state.resources);
+        const members = findRecordedHosts(snapshot.state.resources, snapshot.plan);
         const troubles = [...unread];
         const changes: PoolChange[] = [];
         const pools: PoolStatus[] = [];

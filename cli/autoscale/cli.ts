@@ -9,6 +9,7 @@ import { prepareCloudVariables } from "../cloudVariables";
 import { UsageError } from "../commandLine";
 import { holdLock } from "../lock/hold";
 import { findLockHosts } from "../lock/hosts";
+import { completeAddresses } from "../placedSite";
 import { locateStack, planStack, type StackLocation } from "../stack";
 import { Autoscaler } from "./autoscaler";
 import { updateCheckout } from "./checkout";
@@ -21,8 +22,7 @@ import type { AutoscaleOptions } from "./verb";
 
 const log = (line: string): void => void process.stderr.write(`${line}\n`);
 
-function readSettings({ stack, folder, file }: StackLocation) {
-    const { site, plan } = planStack(stack, folder);
+function readSettings({ stack, folder, file }: StackLocation, { site, plan } = planStack(stack, folder)) {
     if (site.autoscaler === undefined) throw new UsageError(`${file} declares no autoscaler; see docs/autoscaling.md`);
     return { ...site.autoscaler, cluster: site.cluster, address: plan.autoscaler?.connection.address };
 }
@@ -49,7 +49,8 @@ function createAutoscaler(location: StackLocation, bundle?: string): Autoscaler 
 export async function serve(location: StackLocation, bundle?: string): Promise<never> {
     await updateCheckout(location, log, bundle);
     Object.assign(process.env, prepareCloudVariables(location, "change"));
-    const { host, address, port, pollSec } = readSettings(location);
+    const planned = await completeAddresses(planStack(location.stack, location.folder), location);
+    const { host, address, port, pollSec } = readSettings(location, planned);
     const autoscaler = createAutoscaler(location, bundle);
     // Address and port also keep a second autoscaler from starting, on this host or on another.
     await startHttpServer({ host: address, port }, ({ path }) =>

@@ -26,9 +26,10 @@ function countNeeds({ instances, flavors }: ProjectFacts, hosts: readonly string
             ports: [host, ...extraNetworks.map(({ network }) => `${host}-${network}`)],
             floatingIp: floatingIpPool !== undefined,
         }));
+    const reserved = new Set(instances.filter(({ isAssigned }) => isAssigned).map(({ host }) => host));
     const none = new Set<string>();
     return {
-        ...countMachineNeeds(machines, flavors, { servers: none, volumes: none, ports: none }),
+        ...countMachineNeeds(machines, flavors, { servers: none, volumes: none, ports: reserved }),
         floatingIps: machines.filter(({ floatingIp }) => floatingIp).length,
     };
 }

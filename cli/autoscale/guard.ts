@@ -1,7 +1,7 @@
 /** What a run of the autoscaler may do: create the resources of the hosts that it adds, and delete those of the hosts that it removes. */
 import { nameOf } from "../../provider/urn";
 import type { SitePlan } from "../../site";
-import type { Resize } from "../../site/plan/elastic";
+import { MEMBER_TYPE, type Resize } from "../../site/plan/elastic";
 import type { Step } from "../report/steps";
 
 const PORT = "openstack:networking/port:Port";
@@ -16,8 +16,8 @@ export const agentResource = (host: string): string => `${HOST_CONFIG}::agent-${
 function listResources({ instances }: SitePlan, hosts: readonly string[]): string[] {
     return instances
         .filter(({ host }) => hosts.includes(host))
-        .flatMap(({ host, extraNetworks }) => [
-            `${PORT}::${host}-port`,
+        .flatMap(({ host, isAssigned, extraNetworks }) => [
+            isAssigned ? `${MEMBER_TYPE}::${host}-member` : `${PORT}::${host}-port`,
             `openstack:compute/instance:Instance::${host}-instance`,
             `openstack:networking/floatingIp:FloatingIp::${host}-floating-ip`,
             ...extraNetworks.flatMap(({ network }, index) => [

@@ -12,7 +12,7 @@ type StateSource = Pick<PulumiStack, "exportState">;
 export async function readMembers(plan: SitePlan, stack: StateSource): Promise<ReadonlySet<string>> {
     if (listElasticPools(plan).length === 0) return new Set();
     try {
-        return chooseMembers(plan, findRecordedHosts((await stack.exportState())?.resources ?? []));
+        return chooseMembers(plan, findRecordedHosts((await stack.exportState())?.resources ?? [], plan));
     } catch (error) {
         process.stderr.write(`continuing without the size of the elastic pools: ${firstLine(error)}\n`);
         return chooseMembers(plan, new Set());
@@ -23,7 +23,7 @@ export async function readMembers(plan: SitePlan, stack: StateSource): Promise<R
 export async function recoverMembers(plan: SitePlan, stack: StateSource): Promise<ReadonlySet<string>> {
     if (listElasticPools(plan).length === 0) return new Set();
     const state = await stack.exportState();
-    if (state !== undefined) return chooseMembers(plan, findRecordedHosts(state.resources));
+    if (state !== undefined) return chooseMembers(plan, findRecordedHosts(state.resources, plan));
     const projects = plan.openstack?.projects ?? [];
     const servers = await Promise.all(projects.map((project) => new HttpOpenStack(cloudRef(project)).listServers()));
     const own = servers.flat().filter(({ metadata }) => metadata["pulumi-mesos-site"]?.endsWith(` ${plan.cluster}`));

@@ -15,6 +15,7 @@ import { serviceKinds } from "../../site/serviceKinds";
 import type { DeclaredFramework } from "../../site/workloads/needs";
 import { listNeeds, listParts } from "../../site/workloads/workload";
 import { connectBastion } from "../rescue/cloud/connections";
+import { readPlacedSite } from "../placedSite";
 import { PulumiStack } from "../rescue/pulumiStack";
 import { planStack, type StackLocation } from "../stack";
 import type { AgentState, MesosState } from "../why/mesosState";
@@ -48,7 +49,7 @@ export function listSlots(
     { resources }: RecordedState,
     mesos: MesosState,
 ): Slot[] {
-    const recorded = findRecordedHosts(resources);
+    const recorded = findRecordedHosts(resources, plan);
     const capacities = agentCapacities(site, { ...plan, pools: [pool] });
     const stateOf = (host: string, hostname: string): Slot["state"] => {
         if (!recorded.has(host)) return "absent";
@@ -163,8 +164,8 @@ export interface ConnectedSite {
 }
 
 export async function connectToSite({ stack: name, folder }: StackLocation): Promise<ConnectedSite> {
-    const { plan: declared, site } = planStack(name, folder);
     const stack = new PulumiStack(folder, name);
+    const { plan: declared, site } = await readPlacedSite(planStack(name, folder), { stack: name, folder });
     const authorities = declared.certificates && (await stack.readOutputs()).authorities;
     const plan = await connectBastion(
         authorities === undefined ? declared : withAuthorities(declared, authorities),

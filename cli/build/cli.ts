@@ -17,6 +17,7 @@ import { runBuild } from "./runBuild";
 import { formatResult } from "./runState";
 import { selectBuild } from "./selectBuild";
 import type { BuildOptions } from "./verb";
+import { completeAddresses } from "../placedSite";
 
 function parseAssignments(option: string, form: string, assignments: readonly string[]): Record<string, string> {
     return Object.fromEntries(
@@ -29,9 +30,9 @@ function parseAssignments(option: string, form: string, assignments: readonly st
 }
 
 /** The plan of the site, with the certificates of its own authority where Metronome's are signed by it. */
-function planTrustingSite(location: StackLocation): { plan: SitePlan; site: SiteConfig } {
+async function planTrustingSite(location: StackLocation): Promise<{ plan: SitePlan; site: SiteConfig }> {
     const { stack, folder, recorded } = location;
-    const { plan, site } = requirePlan(location);
+    const { plan, site } = await completeAddresses(requirePlan(location), location);
     if (site.metronome?.tls?.issuer !== "site") return { plan, site };
     return {
         plan: withAuthorities(plan, recorded?.authorities ?? String(readStackOutput(stack, folder, "authorities"))),
@@ -52,7 +53,7 @@ export async function buildNow(
     { ref, defaults, package: packages, tag, env, wait, ...options }: BuildOptions,
 ): Promise<number> {
     const location = await locateSite(options);
-    const { plan: declared, site } = planTrustingSite(location);
+    const { plan: declared, site } = await planTrustingSite(location);
     const plan = await connectBastion(declared, new PulumiStack(location.folder, location.stack));
     const environment = env && parseAssignments("--env", "NAME=VALUE", env);
     const tags = tag && parseAssignments("--tag", "PACKAGE=TAG", tag);

@@ -10,6 +10,7 @@ import { asObject, type JsonObject, omitUndefined } from "../../common/json";
 import { listTree } from "../../common/listTree";
 import { PROJECT_DIR } from "../../common/project";
 import { readSourceFile } from "../../common/source/sourceFile";
+import { expandRange } from "../../site/hostRanges";
 import { preparePulumi, previewEnv } from "../engine/run";
 import { importSteps } from "../importModule";
 import { renderProject } from "../init/files";
@@ -40,8 +41,14 @@ function simplifyHosts(text: string): string {
     const stack = parse(text) as JsonObject;
     const site = SITE_PATH.reduce((parent, key) => asObject(parent[key]), stack);
     const hosts = asObject(site["hosts"]);
+    let next = 11;
+    const assignAddresses = (range: string): string => {
+        const first = next;
+        next += expandRange(range).span;
+        return `192.0.2.[${first}-${next - 1}]`;
+    };
     for (const [name, host] of Object.entries(hosts)) {
-        const { address, zone, protect, ssh } = asObject(host);
+        const { address = assignAddresses(name), zone, protect, ssh } = asObject(host);
         hosts[name] = omitUndefined({ kind: "bareMetal", address, zone, protect, ssh });
     }
     for (const pool of Object.values(asObject(site["pools"]))) delete asObject(pool)["setup"];

@@ -3,9 +3,6 @@ import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { createInterface } from "node:readline/promises";
-import { CloudApi } from "../../clients/openstack/api";
-import { currentEnvironment } from "../../clients/openstack/cloudFiles";
-import { readCloudSettings } from "../../clients/openstack/credentials";
 import { readOffer } from "../../clients/openstack/offer";
 import { findPulumiProject, type PulumiProject, stackFileOf } from "../../clients/pulumiProject";
 import { quoteForShell } from "../../common/formats/shell";
@@ -14,6 +11,7 @@ import { parseCidr } from "../../site/plan/addresses";
 import { UsageError } from "../commandLine";
 import { exampleAnswers, type SiteAnswers } from "./answers";
 import { chooseFromCloud } from "./cloudChoice";
+import { logIn } from "./cloudLogin";
 import { renderVirtualParts } from "./cloudStack";
 import { DEFAULT_SYSTEM, type HostSystem, hostSystems, isHostSystem } from "./distribution";
 import { EDITOR_SETTINGS_FILE, editorSettings, explainEditorSettings } from "./editor";
@@ -87,10 +85,11 @@ function writeSharedFiles(folder: string): readonly string[] {
     return Object.entries(files).flatMap(([file, text]) => writeNew(folder, file, text) ?? []);
 }
 
-function explainMissingKey(file: string): string {
+function explainMissingKey(file: string, hasRegisteredHosts: boolean): string {
     const path = file.replace(/^~(?=\/)/, homedir());
     if (existsSync(path)) return "";
-    return `\n${file} does not exist. Create it and allow it on each host:\n  ssh-keygen -t ed25519 -f ${file}\n  ssh-copy-id -i ${file}.pub USER@ADDRESS\n`;
+    if (!hasRegisteredHosts) return `\n${file} does not exist. Create it:\n  ssh-keygen -t ed25519 -f ${file}\n`;
+    return `\n${file} does not exist. Create it and allow it on each registered host:\n  ssh-keygen -t ed25519 -f ${file}\n  ssh-copy-id -i ${file}.pub USER@ADDRESS\n`;
 }
 
 function checkName(name: string, project: PulumiProject | undefined): void {
@@ -144,13 +143,15 @@ async function readCloudSite(
         throw new UsageError(
             `--admins is "${text}": give networks such as 10.1.2.0/24, or 10.1.2.3/32 for one address`,
         );
-    const api = new CloudApi(readCloudSettings({ cloud }, { ...currentEnvironment(), cwd: folder }));
+    const { api, project } = await logIn(cloud, folder);
     const choice = chooseFromCloud(await readOffer(api), answers, options);
+    const { image, flavor } = choice;
+    process.stdout.write(`machines get the image "${image.name ?? image.id}" and the flavor ${flavor.name}\n`);
     if (text === EXAMPLE_ADMINS)
         process.stderr.write(
             `warning: openstack.security.admins is an example; replace ${text} with your own network\n`,
         );
-    return renderStack(answers, renderVirtualParts(answers, { ...choice, cloud, admins }));
+    return renderStack(answers, renderVirtualParts(answers, { ...choice, project, admins }));
 }
 
 async function proposeStack(answers: SiteAnswers, options: InitOptions, folder: string): Promise<string> {
@@ -175,7 +176,7 @@ function explainInstall(folder: string): string {
 }
 
 async function explainNextSteps({ name, masters, agents, privateKeyFile, knownHostsFile }: SiteAnswers): Promise<void> {
-    process.stdout.write(explainMissingKey(privateKeyFile));
+    process.stdout.write(explainMissingKey(privateKeyFile, masters.length + agents.length > 0));
     const examples = [...exampleAnswers.masters, ...exampleAnswers.agents];
     const addresses = [...masters, ...agents];
     if (addresses.some((address) => examples.includes(address)))

@@ -1,7 +1,6 @@
-/** `init --cloud`: chooses zones, image, flavor, network and addresses from what a cloud offers. */
+/** `init --cloud`: chooses zones, image, flavor and network from what a cloud offers. */
 import type { CloudOffer, OfferedFlavor, OfferedImage, OfferedSubnet } from "../../clients/openstack/offer";
 import { UserError } from "../../common/errors";
-import { addressToNumber, numberToAddress } from "../../site/plan/addresses";
 import { UsageError } from "../commandLine";
 import { sortNames } from "../text";
 import type { SiteAnswers } from "./answers";
@@ -22,8 +21,8 @@ export type NetworkChoice =
           readonly kind: "existing";
           readonly id: string;
           readonly name: string;
-          readonly cidr: string;
-          readonly addresses: readonly string[];
+          /** Of its subnets. */
+          readonly cidrs: readonly string[];
       }
     | { readonly kind: "private"; readonly external: string };
 
@@ -57,28 +56,23 @@ function findNamed<Item extends Named>(option: string, wanted: string, offered: 
     return found[0] ?? refuseChoice(`${option} "${wanted}" is not available`, option, offered);
 }
 
+/** A snapshot has the data and the keys of its server. */
+const isSnapshot = ({ image_type: type, block_device_mapping: volumes }: OfferedImage): boolean =>
+    type === "snapshot" || type === "backup" || volumes !== undefined;
+
 function chooseImage({ images }: CloudOffer, system: HostSystem): OfferedImage {
-    const [newest] = images
+    const rank = ({ visibility }: OfferedImage): number => Number(visibility === "public");
+    const systems = images.filter((image) => !isSnapshot(image));
+    const [newest] = systems
         .filter(({ name }) => name !== null && imageNames[system]?.test(name) === true && !/arm64|aarch64/i.test(name))
-        .sort((a, b) => b.created_at.localeCompare(a.created_at));
-    return newest ?? refuseChoice(`no image is named like the system "${system}"`, "--image", images);
+        .sort((a, b) => rank(b) - rank(a) || b.created_at.localeCompare(a.created_at));
+    return newest ?? refuseChoice(`no image is named like the system "${system}"`, "--image", systems);
 }
 
 function chooseFlavor({ flavors }: CloudOffer): OfferedFlavor {
     const bySize = flavors.toSorted((a, b) => a.ram - b.ram || a.vcpus - b.vcpus || a.disk - b.disk);
     const chosen = bySize.find(({ vcpus, ram }) => vcpus >= 2 && ram >= 4096) ?? bySize.at(-1);
     return chosen ?? refuseChoice("a machine needs a flavor", "--flavor", flavors);
-}
-
-/** From the end, because routers and DHCP ports, which a project may not see, are at the start. */
-function findFreeAddresses(subnet: OfferedSubnet, used: ReadonlySet<string>, count: number): string[] {
-    const free: string[] = [];
-    for (const { start, end } of subnet.allocation_pools) {
-        const first = addressToNumber(start) ?? Infinity;
-        for (let number = addressToNumber(end) ?? 0; number >= first && free.length < count; number--)
-            if (!used.has(numberToAddress(number))) free.unshift(numberToAddress(number));
-    }
-    return free;
 }
 
 function chooseNetwork(offer: CloudOffer, { masters, agents }: SiteAnswers, wanted: string | undefined): NetworkChoice {
@@ -95,13 +89,7 @@ function chooseNetwork(offer: CloudOffer, { masters, agents }: SiteAnswers, want
     if (chosen === undefined)
         refuseChoice("the machines need a network that all other hosts can reach", "--network", usable);
     const { id, name } = findNamed("--network", chosen, usable);
-    const count = VIRTUAL_AGENTS + (masters.length === 0 ? VIRTUAL_MASTERS : 0);
-    const used = new Set([...offer.usedAddresses, ...registered]);
-    for (const subnet of subnetsOf(id)) {
-        const addresses = findFreeAddresses(subnet, used, count);
-        if (addresses.length === count) return { kind: "existing", id, name, cidr: subnet.cidr, addresses };
-    }
-    throw new UsageError(`no subnet of the network ${name} has ${count} free addresses; give another --network`);
+    return { kind: "existing", id, name, cidrs: subnetsOf(id).map(({ cidr }) => cidr) };
 }
 
 /** @throws {UsageError} with what the cloud offers, when an option is wrong or needed */

@@ -1,37 +1,45 @@
 /** `init --cloud`: the parts of a new stack file that are about OpenStack. */
+import type { CloudRef } from "../../clients/openstack/credentials";
 import type { OfferedFlavor } from "../../clients/openstack/offer";
+import { suggestNetworks } from "../../site/plan/addresses";
 import type { SiteAnswers } from "./answers";
 import { type CloudChoice, type NetworkChoice, VIRTUAL_AGENTS, VIRTUAL_MASTERS } from "./cloudChoice";
 import { formatGroup, quote, type VirtualParts } from "./files";
 
 export interface CloudAnswers extends CloudChoice {
-    /** Its name in clouds.yaml. */
-    readonly cloud: string;
+    readonly project: CloudRef;
     /** Networks that may use SSH. */
     readonly admins: readonly string[];
 }
 
-const PRIVATE_NET = "10.55.0";
+const PRIVATE_CIDR = "10.55.0.0/24";
 const BOOT_VOLUME_GIB = 40;
 
 function renderNetwork(network: NetworkChoice): string {
     if (network.kind === "existing")
-        return `{id: ${quote(network.id)}, cidr: ${network.cidr}} # ${quote(network.name)}; check that no other project has the addresses below`;
-    return `{cidr: ${PRIVATE_NET}.0/24, router: {external: ${quote(network.external)}}} # is created; add \`dns\` if the cloud sets no name servers`;
+        return `{id: ${quote(network.id)}${network.cidrs.length === 1 ? `, cidr: ${network.cidrs.join()}` : ""}} # ${quote(network.name)}`;
+    return `{cidr: ${PRIVATE_CIDR}, router: {external: ${quote(network.external)}}} # is created; add \`dns\` if the cloud sets no name servers`;
 }
 
+const renderProject = (project: CloudRef): string =>
+    Object.entries<string | undefined>({ ...project })
+        .flatMap(([field, value]) => (value === undefined ? [] : `${field}: ${quote(value)}`))
+        .join(", ");
+
 const renderSection = (
-    { name, privateKeyFile }: SiteAnswers,
-    { cloud, admins, zones, image, network }: CloudAnswers,
+    { name, privateKeyFile, masters, agents }: SiteAnswers,
+    { project, admins, zones, image, network }: CloudAnswers,
 ): string => `    openstack: # docs/openstack.md
-      projects: {main: {cloud: ${quote(cloud)}}}
+      projects: {main: {${renderProject(project)}}}
       networks:
         lan: ${renderNetwork(network)}
       failureDomains: {${zones.map((zone) => `${quote(zone)}: {}`).join(", ")}}
       images:
         base: {id: ${quote(image.id)}} # ${quote(image.name ?? "")}
       keyPairs: {${name}-admin: {publicKeyFile: ${quote(`${privateKeyFile}.pub`)}}}
-      security: {admins: [${admins.join(", ")}]} # the machine that runs Pulumi must be in one of these networks
+      security:
+        admins: [${admins.join(", ")}] # the machine that runs Pulumi must be in one of these networks
+        hostNetworks: [${suggestNetworks([], [...masters, ...agents]).join(", ")}] # of registered hosts; every address in them may reach the ports for the site's hosts
 `;
 
 /** A quarter of the memory and half of the disk are left to the system. */
@@ -54,10 +62,8 @@ export function renderVirtualParts(site: SiteAnswers, cloud: CloudAnswers): Virt
         .exec(`${image.name ?? ""} ${site.system ?? ""}`)?.[0]
         .toLowerCase();
     const hosts = names.map((name, index) => {
-        const address = network.kind === "private" ? `${PRIVATE_NET}.${11 + index}` : network.addresses[index];
         const fields = [
             `flavor: ${quote(flavor.name)}`,
-            `address: ${address ?? ""}`,
             `zone: ${quote(zones[index % zones.length] ?? "")}`,
         ];
         if (imageUser !== undefined && imageUser !== site.user) fields.push(`ssh: {user: ${imageUser}}`);

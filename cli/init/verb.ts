@@ -36,14 +36,14 @@ const declareInit = () =>
         .addOption(
             new Option(
                 "--cloud <NAME>",
-                "log in to this cloud of clouds.yaml, and declare virtual machines there: a pool, and the masters unless --masters is given",
+                "log in to this cloud of clouds.yaml, or with `envvars` to that of a sourced openrc file, and declare virtual machines there: a pool, and the masters unless --masters is given",
             ).conflicts("fromHosts"),
         )
         .option(
             "--network <NAME>",
             "their existing network; default: the only one, or a new one for a site without registered hosts",
         )
-        .option("--image <NAME>", "their image; default: the newest that is named like --system")
+        .option("--image <NAME>", "their image; default: the newest that is named like --system, preferably a public one")
         .option("--flavor <NAME>", "their flavor; default: the smallest with 2 CPUs and 4 GiB")
         .option("--admins <LIST>", "the networks that may reach them with SSH, such as 10.1.2.0/24")
         .addOption(

@@ -16,6 +16,7 @@ import type { RebootSettings } from "./hostSteps";
 import { Rebooter } from "./rebooter";
 import { type HostResult, isSuccess, RebootRun } from "./run";
 import type { RebootOptions } from "./verb";
+import { completeAddresses } from "../placedSite";
 
 function readSettings(
     names: readonly string[],
@@ -38,7 +39,7 @@ function readSettings(
 /** The state has the services as they run, with the passwords for their health checks. */
 async function readHosts(options: RebootOptions): Promise<DeployedHost[]> {
     const location = await locateSite(options);
-    const { plan } = requirePlan(location);
+    const { plan } = await completeAddresses(requirePlan(location), location);
     const stack = new PulumiStack(location.folder, location.stack).readOnly();
     const resources = (await stack.exportState()) === undefined ? [] : await stack.revealResources();
     const hosts = listDeployedHosts(resources, plan.cluster, listServices(plan));

@@ -30,6 +30,7 @@ const titles: Readonly<Record<string, string>> = {
     "openstack:networking/routerInterface:RouterInterface": "leg of a router",
     "openstack:networking/secGroup:SecGroup": "security group",
     "openstack:networking/secGroupRule:SecGroupRule": securityRule,
+    "openstack:networking/addressGroupV2:AddressGroupV2": "address group",
     "openstack:compute/serverGroup:ServerGroup": "server group",
     "openstack:compute/keypair:Keypair": "key pair",
     "openstack:compute/volumeAttach:VolumeAttach": "attachment of a volume",

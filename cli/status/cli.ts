@@ -36,6 +36,8 @@ import { formatTable } from "./table";
 import { readUndeclared } from "./undeclared";
 import type { StatusOptions } from "./verb";
 import { readWork } from "./work";
+import { selectSiteResources } from "../../site/deployed/record";
+import { requireAddresses } from "../placedSite";
 
 async function findDrift(stack: string, folder: string): Promise<string[]> {
     let report: Report;
@@ -122,7 +124,8 @@ export async function showStatus({
     const deployed = await readState();
     // The engine decrypts while the site is planned. `readStackSecrets` reports a failure.
     if (location.recorded === undefined) state.revealResources().catch(() => undefined);
-    const { plan: declared, site } = requirePlan(location, () => deployed);
+    const { plan: declared, site } = requirePlan(location, () => deployed && selectSiteResources(location.recorded?.name, deployed));
+    requireAddresses(declared, location);
     const plan = await connectBastion(declared, new PulumiStack(folder, stack));
     let secrets = await readStackSecrets(location, plan, state);
     let connect = await prepareServers(location, site, secrets, state);

@@ -91,6 +91,13 @@ export class CloudApi {
         return (await this.openSession()).project;
     }
 
+    /** The requested region, or else the first one of Nova in the catalog. */
+    public async getRegion(): Promise<string | undefined> {
+        const { region, endpointType } = this.settings;
+        const nova = (await this.openSession()).catalog.find(({ type }) => type === "compute");
+        return region ?? (nova?.endpoints.find((item) => item.interface === endpointType)?.region || undefined);
+    }
+
     public async hasService(service: Service): Promise<boolean> {
         const types: readonly string[] = SERVICES[service].types;
         return (await this.openSession()).catalog.some(({ type }) => types.includes(type));

@@ -6,6 +6,8 @@ import { type CloudRef, type PluginProject, readCloudSettings } from "./credenti
 export interface CloudResource {
     readonly id: string;
     readonly name: string;
+    /** The owner of a resource of Neutron. */
+    readonly project_id?: string;
 }
 
 export interface Server extends CloudResource {
@@ -47,6 +49,7 @@ export interface SecurityGroupRule {
     readonly port_range_max: number | null;
     readonly remote_ip_prefix: string | null;
     readonly remote_group_id: string | null;
+    readonly remote_address_group_id?: string | null;
 }
 
 export interface Usage {
@@ -62,12 +65,16 @@ const LISTS = {
     subnet: ["network", "/subnets", "subnets"],
     router: ["network", "/routers", "routers"],
     securityGroup: ["network", "/security-groups", "security_groups"],
+    addressGroup: ["network", "/address-groups", "address_groups"],
+    volumeType: ["volume", "/types", "volume_types"],
 } as const;
 
 export type CloudResourceKind = keyof typeof LISTS;
 
 /** The project of the credentials. */
 export interface CloudProject extends CloudResource {
+    /** @default - the cloud has no regions */
+    readonly region?: string;
     /** Why the OpenStack plugin would use another one. @default - it uses the same */
     readonly conflict?: PluginProject;
 }
@@ -81,7 +88,14 @@ export interface OpenStack {
     /** @returns the output; "" if the server has none or the cloud does not offer it @throws {CloudUnreachable} */
     getConsoleOutput(serverId: string): Promise<string>;
     listResources(kind: CloudResourceKind, name?: string): Promise<CloudResource[]>;
+    /** Whether it exists and is active. */
     hasImage(id: string): Promise<boolean>;
+    /** Names of the user's key pairs. Those of other members of the project cannot be used. */
+    listKeyPairs(): Promise<string[]>;
+    /** Names of Nova's zones that are available. */
+    listZones(): Promise<string[]>;
+    /** Aliases of Neutron's extensions. */
+    listNetworkExtensions(): Promise<string[]>;
     listFloatingIps(): Promise<FloatingIp[]>;
     listVolumes(): Promise<Volume[]>;
     listServerGroups(): Promise<CloudResource[]>;
@@ -126,6 +140,21 @@ const NETWORK_QUOTAS = {
     securityGroupRules: "security_group_rule",
 } as const;
 
+interface ZoneList {
+    readonly availabilityZoneInfo: readonly {
+        readonly zoneName: string;
+        readonly zoneState: { readonly available: boolean };
+    }[];
+}
+
+export async function listZones(api: CloudApi): Promise<string[]> {
+    const { availabilityZoneInfo } = await api.request<ZoneList>("compute", "/os-availability-zone");
+    return availabilityZoneInfo
+        .filter(({ zoneState }) => zoneState.available)
+        .map(({ zoneName }) => zoneName)
+        .sort();
+}
+
 export class HttpOpenStack implements OpenStack {
     private readonly api: CloudApi;
     private readonly pluginProject: PluginProject | undefined;
@@ -141,7 +170,7 @@ export class HttpOpenStack implements OpenStack {
         const { id, name } = await this.api.getProject();
         const other = this.pluginProject;
         const isSame = other === undefined || (other.id === undefined ? other.name === name : other.id === id);
-        return isSame ? { id, name } : { id, name, conflict: other };
+        return { id, name, region: await this.api.getRegion(), conflict: isSame ? undefined : other };
     }
 
     public listFlavors(): Promise<Flavor[]> {
@@ -178,7 +207,22 @@ export class HttpOpenStack implements OpenStack {
     }
 
     public async hasImage(id: string): Promise<boolean> {
-        return (await this.api.requestIfExists("image", `/images/${id}`)) !== undefined;
+        const image = await this.api.requestIfExists<{ status?: string }>("image", `/images/${id}`);
+        return image !== undefined && (image.status ?? "active") === "active";
+    }
+
+    public async listKeyPairs(): Promise<string[]> {
+        const { keypairs } = await this.api.request<{ keypairs: { keypair: { name: string } }[] }>("compute", "/os-keypairs");
+        return keypairs.map(({ keypair }) => keypair.name);
+    }
+
+    public listZones(): Promise<string[]> {
+        return listZones(this.api);
+    }
+
+    public async listNetworkExtensions(): Promise<string[]> {
+        const { extensions } = await this.api.request<{ extensions: { alias: string }[] }>("network", "/extensions");
+        return extensions.map(({ alias }) => alias);
     }
 
     public listFloatingIps(): Promise<FloatingIp[]> {

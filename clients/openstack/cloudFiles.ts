@@ -4,7 +4,7 @@ import { homedir } from "node:os";
 import { join } from "node:path";
 import type { Scalar } from "yaml";
 import { UserError } from "../../common/errors";
-import { asObject, isObject, type Json, type JsonObject, objectsIn } from "../../common/json";
+import { asObject, asString, isObject, type Json, type JsonObject, objectsIn } from "../../common/json";
 import type { Key } from "../../common/source/positions";
 import { parseYamlSettings, readSourceFile } from "../../common/source/sourceFile";
 import { YamlReader } from "../../common/source/yamlReader";
@@ -85,6 +85,12 @@ function readProfile(cloud: JsonObject, environment: Environment): JsonObject {
 export const readCloudsFile = (environment: Environment): CloudsFile =>
     readClouds("clouds", environment.env["OS_CLIENT_CONFIG_FILE"], "clouds", environment);
 
+/** The first one that a cloud's entry lists. Unlike openstacksdk, the OpenStack plugin prefers `region_name` to `regions`. */
+export function findDefaultRegion(cloud: JsonObject): string | undefined {
+    const [first] = [cloud["region_name"] ?? cloud["region-name"] ?? cloud["regions"]].flat();
+    return asString(isObject(first) ? first["name"] : first).split(",")[0] || undefined;
+}
+
 /** Settings for one of the cloud's regions. */
 function readRegion(cloud: JsonObject, region: string | undefined): JsonObject {
     const found = objectsIn(cloud["regions"]).find(({ name }) => name === region);
@@ -113,5 +119,5 @@ export function readCloud(name: string, region: string | undefined, environment:
         mergeObjects,
         mergeObjects(readProfile(cloud, environment), cloud),
     );
-    return mergeObjects(merged, readRegion(merged, region));
+    return mergeObjects(merged, readRegion(merged, region ?? findDefaultRegion(merged)));
 }

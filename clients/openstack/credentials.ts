@@ -6,13 +6,14 @@
  */
 import { UserError } from "../../common/errors";
 import { asObject, asString, type JsonObject } from "../../common/json";
-import { currentEnvironment, type Environment, readCloud } from "./cloudFiles";
+import { currentEnvironment, type Environment, findDefaultRegion, readCloud } from "./cloudFiles";
 
 /** A project in a region, without secrets, so that it can be in the state. */
 export interface CloudRef {
     readonly cloud?: string;
     readonly authUrl?: string;
     readonly tenant?: string;
+    /** Empty for a site that was deployed without one: neither `OS_REGION_NAME` nor `regions` applies to it. */
     readonly region?: string;
 }
 
@@ -246,7 +247,7 @@ export function readCloudSettings(ref: CloudRef, environment = currentEnvironmen
     return {
         authUrl: formatAuthUrl(authUrl),
         request: formatAuthRequest(auth),
-        region: requestedRegion ?? textOrUndefined(cloud["region_name"]),
+        region: requestedRegion ?? (ref.region === "" ? textOrUndefined(cloud["region_name"]) : findDefaultRegion(cloud)),
         endpointType: (textOrUndefined(endpointType) ?? "public").replace(/URL$/, ""),
         caFile: textOrUndefined(cloud["cacert"] ?? env["OS_CACERT"]),
         certFile: textOrUndefined(cloud["cert"] ?? env["OS_CERT"]),

@@ -28,5 +28,5 @@ export function readMembers(plan: SitePlan): ReadonlySet<string> {
             `cannot read the size of the elastic pools; nothing was changed\n  ${resources.message}`,
         );
     const resize = process.env[RESIZE_VARIABLE];
-    return chooseMembers(plan, findRecordedHosts(resources), resize ? (JSON.parse(resize) as Resize) : undefined);
+    return chooseMembers(plan, findRecordedHosts(resources, plan), resize ? (JSON.parse(resize) as Resize) : undefined);
 }

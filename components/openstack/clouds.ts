@@ -1,11 +1,16 @@
 /** Checks before the run that OpenStack can provide what the site needs. */
 import * as pulumi from "@pulumi/pulumi";
+import type { RecordedResource } from "../../clients/pulumiState";
+import { groupBy } from "../../common/groupBy";
 import { isLossConfirmed } from "../../provider/resources/resource";
 import { type CheckCloudArgs, type CheckCloudResult, checkCloud, cloudRef } from "../../provider/sdk";
+import { abbreviateList } from "../../site/checks/hosts";
 import type { RecordedMachine } from "../../site/deployed/machines";
-import type { InstancePlan, OpenStackPlan, ProjectPlan } from "../../site/plan/types";
+import type { InstancePlan, OpenStackPlan, ProjectPlan, SecurityGroupPlan } from "../../site/plan/types";
 import { hasPlaceholder } from "../../site/unknownValues";
+import { isDamaged } from "./firstLogin";
 import { siteMark } from "./hooks";
+import { nameRule } from "./securityRules";
 import { networkName } from "./siteNetwork";
 
 export type ExistingServer = CheckCloudResult["servers"][number];
@@ -26,6 +31,12 @@ export interface CloudQuestion {
     readonly imageIds: ReadonlyMap<string, string | undefined>;
     /** `maxUnavailable` of each agent's pool, by host. */
     readonly budgets: ReadonlyMap<string, number>;
+    /** By the name of the key pair. */
+    readonly publicKeys: ReadonlyMap<string, readonly string[]>;
+    /** The site's resources in the state, by their names without that of the site. */
+    readonly recorded: ReadonlyMap<string, RecordedResource>;
+    /** Hosts whose first port the program has created. */
+    readonly programPorts: ReadonlySet<string>;
     readonly confirmed: boolean;
     /** Selects the plugin that removes the site's services. */
     readonly parent: pulumi.Resource | undefined;
@@ -49,8 +60,11 @@ export async function checkClouds(plan: OpenStackPlan, question: CloudQuestion):
                     acceptsDoubt: pulumi.runtime.isDryRun() || isLossConfirmed({ cluster: plan.cluster, confirmed }),
                     machines: plan.instances
                         .filter((instance) => instance.project === project.name)
-                        .map((instance) => requiredMachine(instance, question)),
-                    surroundings: requiredNetworking(project, plan),
+                        .map((instance) => requiredMachine(instance, plan, question)),
+                    surroundings: requiredNetworking(project, plan, question),
+                    reservedPorts: plan.reserved?.filter((one) => one.project === project.name).map(({ host }) => host),
+                    networks: [...listChosenAddresses(project.name, plan, question).keys()],
+                    needsAddressGroups: plan.addressGroups?.some((group) => group.project === project.name),
                 },
                 { parent },
             )),
@@ -61,6 +75,12 @@ export async function checkClouds(plan: OpenStackPlan, question: CloudQuestion):
     for (const { project, unreached, unchecked } of results)
         if (unreached !== undefined) void log(`project ${project}: quotas and names were not checked: ${unreached}`);
         else if (unchecked !== undefined) void log(`project ${project}: some quotas were not checked: ${unchecked}`);
+    for (const { project, foreignNetworks = [] } of results)
+        for (const [network, ports] of listChosenAddresses(project, plan, question))
+            if (foreignNetworks.includes(network))
+                void pulumi.log.warn(
+                    `project ${project}: the network ${network} belongs to another project, so most clouds refuse the addresses declared for ${abbreviateList(ports.map(({ host }) => host)).join(", ")}\n  fix: remove their \`address\`, and OpenStack assigns one`,
+                );
     const problems = results.flatMap((result) => result.problems);
     if (problems.length > 0)
         throw new pulumi.RunError(
@@ -72,15 +92,47 @@ export async function checkClouds(plan: OpenStackPlan, question: CloudQuestion):
     };
 }
 
+/** The new ports that ask for an address in an existing network, by the network's id or name. */
+function listChosenAddresses(
+    project: string,
+    { instances, networks }: OpenStackPlan,
+    { recorded, programPorts }: CloudQuestion,
+): ReadonlyMap<string, readonly { readonly host: string }[]> {
+    const ports = instances
+        .filter((instance) => instance.project === project)
+        .flatMap(({ host, isAssigned, failureDomain, extraNetworks }) => [
+            ...(isAssigned || programPorts.has(host) ? [] : [{ host, port: host, network: failureDomain.network }]),
+            ...extraNetworks.filter(({ address }) => address).map(({ network }) => ({ host, port: `${host}-${network}`, network })),
+        ])
+        .flatMap(({ host, port, network }) => {
+            const existing = networks.find(({ name }) => name === network)?.existing;
+            if (existing === undefined || recorded.has(`${port}-port`)) return [];
+            return { host, network: "id" in existing ? existing.id : existing.name };
+        });
+    return groupBy(ports, ({ network }) => network);
+}
+
 function requiredMachine(
     instance: InstancePlan,
-    { machines, imageIds, budgets }: CloudQuestion,
+    { cluster, serverGroups }: OpenStackPlan,
+    { machines, imageIds, budgets, publicKeys, recorded }: CloudQuestion,
 ): CheckCloudArgs["machines"][number] {
-    const { host, flavor, bootVolume, dataVolume, extraNetworks, floatingIpPool } = instance;
+    const { host, project, tier, keyPair, flavor, bootVolume, dataVolume, extraNetworks, floatingIpPool } = instance;
     const machine = machines.get(host);
     const image = imageIds.get(instance.image);
+    // The state that a preview reads is not refreshed, so it may name what the run would create again.
+    const findId = (name: string): string | undefined => (pulumi.runtime.isDryRun() ? undefined : recorded.get(name)?.id);
+    const hasGroup = serverGroups.some((group) => group.project === project && group.tier === tier);
     return {
         name: host,
+        keyPair: publicKeys.has(keyPair) ? undefined : keyPair,
+        zone: instance.failureDomain.zone,
+        bootVolumeType: bootVolume?.type,
+        portId: findId(`${host}-port`),
+        serverGroupId: hasGroup ? findId(`${project}-${cluster}-${tier}`) : undefined,
+        obstacle: isDamaged(publicKeys.get(keyPair))
+            ? { reason: `a key in openstack.keyPairs.${keyPair} is incomplete`, fix: "copy the whole public key again" }
+            : undefined,
         recorded: machine && {
             id: machine.id,
             bootVolumeGiB: machine.bootVolumeGiB,
@@ -96,15 +148,19 @@ function requiredMachine(
     };
 }
 
-function requiredNetworking({ name: project }: ProjectPlan, plan: OpenStackPlan): CheckCloudArgs["surroundings"] {
+function requiredNetworking({ name: project }: ProjectPlan, plan: OpenStackPlan, { recorded }: CloudQuestion): CheckCloudArgs["surroundings"] {
     const created = plan.networks.filter((network) => network.project === project && network.existing === undefined);
     const names = created.map(({ name }) => networkName(plan.cluster, name));
+    const isNew = (name: string): boolean => !recorded.has(`${project}-${name}`);
+    // A group that only the cloud has is being adopted, with its rules.
+    const countNewRules = (group: SecurityGroupPlan): number | undefined =>
+        isNew(group.name) ? undefined : group.rules.filter((rule) => nameRule(plan, group, rule).every(isNew)).length;
     return {
         networks: names,
         subnets: names,
         routers: names.filter((_, index) => created[index]?.routerTo !== undefined),
         securityGroups: plan.securityGroups
             .filter((group) => group.project === project)
-            .map(({ name, rules }) => ({ name, rules: rules.length })),
+            .map((group) => ({ name: group.name, rules: group.rules.length, newRules: countNewRules(group) })),
     };
 }

@@ -1,16 +1,22 @@
 /** The virtual machines of a site, with their projects, networks and images. */
+import type * as openstack from "@pulumi/openstack";
 import * as pulumi from "@pulumi/pulumi";
 import type { RecordedResource } from "../../clients/pulumiState";
 import { Lookup } from "../../provider/sdk";
-import { readHostConditions, readImageIds, readMachines } from "../../site/deployed/machines";
-import type { HostSpec, InstancePlan, OpenStackPlan } from "../../site/plan/types";
+import { readHostConditions, readImageIds, readMachines, type RecordedMachine } from "../../site/deployed/machines";
+import { findPortAddress, localName } from "../../site/deployed/place";
+import { listAssigned, listElasticPools, listPoolHosts } from "../../site/plan/elastic";
+import type { InstancePlan, OpenStackPlan, PoolPlan } from "../../site/plan/types";
 import { resolveOutput, waitWithoutDependency } from "../shared/outputs";
 import { Turns } from "../shared/turns";
 import type { VolumeCheck } from "../shared/volumeGuard";
 import { checkClouds, type CloudState } from "./clouds";
+import { readPublicKeys } from "./firstLogin";
+import { createAssignedPort, type PortOwner } from "./ports";
 import type { ProgramCloud } from "./programCloud";
 import { Project } from "./project";
 import { listParticipants } from "./replacements";
+import { createSecurityRules } from "./securityRules";
 import { warnOfRecordedLists } from "./serverGroup";
 import { createNetwork, findNetwork, type SiteNetwork } from "./siteNetwork";
 import { NO_FAILURE, VirtualMachine } from "./virtualMachine";
@@ -24,11 +30,10 @@ export interface VirtualMachines {
     readonly turns: Turns;
 }
 
-export interface VirtualMachinesOptions {
+export interface SiteCloudOptions {
     /** Machines may be replaced to move them to another failure domain. */
     readonly confirmed: boolean;
-    /** Those of all pools. */
-    readonly agents: readonly HostSpec[];
+    readonly pools: readonly PoolPlan[];
     /** The bastion on the way to Marathon. Every agent's inputs name it, so it gets the first turn. @default - none */
     readonly marathonBastion?: string;
     /** The site's part of the state. */
@@ -43,79 +48,148 @@ export interface VirtualMachinesOptions {
     readonly parentOf?: (host: string) => pulumi.Resource | undefined;
 }
 
-/** Registers all virtual machines of a site, each in its project. */
-export function createVirtualMachines(
-    plan: OpenStackPlan,
-    { confirmed, agents, marathonBastion, recorded, checkVolumes, options, given, parentOf }: VirtualMachinesOptions,
-): VirtualMachines {
-    if (plan.serverGroups.length > 0) warnOfRecordedLists();
-    const machines = readMachines(recorded, plan);
-    const conditions = readHostConditions(recorded);
-    const clouds = checkClouds(plan, {
-        machines,
-        imageIds: readImageIds(recorded, plan),
-        budgets: new Map(agents.map(({ host, rollout }) => [host, rollout.maxUnavailable])),
-        confirmed,
-        parent: options.parent,
-    });
-    const gate = clouds.then(({ servers }) =>
-        checkVolumes?.([...servers.values()].filter(({ status }) => status === "ERROR").map(({ name }) => name)),
-    );
-    const projectOptions = pulumi.mergeOptions(options, { dependsOn: waitWithoutDependency(gate) });
-    const projects = new Map(
-        plan.projects.map((project) => [
-            project.name,
-            new Project(project, plan, projectOptions, given?.providers.get(project.name)),
-        ]),
-    );
-    const images = findImages(plan, projects);
-    const networks = createNetworks(plan, projects);
-    // The gate reports a refusal. In an input, the SDK would put the names of properties before its message.
-    const accepted = clouds.catch(() => new Promise<never>(() => undefined));
-    const instances = sortBastionsFirst(plan.instances, marathonBastion);
-    const turns = new Turns(
-        accepted.then((state) => listParticipants(instances, state, machines, conditions)),
-        new Set(conditions.keys()),
-    );
-    const hosts = new Map<string, VirtualMachine>();
-    for (const instance of instances) {
-        const { host } = instance;
-        const project = getPlanned(projects, instance.project);
-        const machine = new VirtualMachine({
-            plan: instance,
-            project,
-            parent: parentOf?.(host) ?? project,
-            cluster: plan.cluster,
-            hooks: project.hooks,
-            cloud: project.cloud,
-            networks,
-            port: given?.ports.get(host),
-            image: getPlanned(images, instance.image),
-            extraGroups: plan.extraGroups,
-            turn: Promise.all([accepted, turns.waitForTurn(host)]).then(([state]) => ({
-                trigger: replacementTrigger(instance, state),
-                flavor: state.servers.get(host)?.flavor ?? machines.get(host)?.flavor,
-            })),
+/** What OpenStack has answered to the request for a port. */
+export interface AssignedPort {
+    readonly port: openstack.networking.Port;
+    /** Undefined if this run does not create the port: it is a preview, or has other targets. */
+    readonly address: string | undefined;
+}
+
+/**
+ * A site's part of OpenStack. The constructor registers what no address depends on: projects, groups and networks. So the ports with
+ * assigned addresses can follow before the rest of the site is planned.
+ */
+export class SiteCloud {
+    private readonly machines: ReadonlyMap<string, RecordedMachine>;
+    private readonly publicKeys: ReadonlyMap<string, readonly string[]>;
+    private readonly clouds: Promise<CloudState>;
+    private readonly projects: Projects;
+    private readonly networks: ReadonlyMap<string, SiteNetwork>;
+    private readonly ports = new Map<string, AssignedPort>();
+    private gate: Promise<void> | undefined;
+
+    public constructor(
+        private readonly draft: OpenStackPlan,
+        private readonly settings: SiteCloudOptions,
+    ) {
+        const { confirmed, pools, recorded, options, given } = settings;
+        if (draft.serverGroups.length > 0) warnOfRecordedLists();
+        this.machines = readMachines(recorded, draft);
+        this.publicKeys = readPublicKeys(draft);
+        const agents = pools.flatMap((pool) => pool.agents);
+        this.clouds = checkClouds(draft, {
+            machines: this.machines,
+            imageIds: readImageIds(recorded, draft),
+            budgets: new Map(agents.map(({ host, rollout }) => [host, rollout.maxUnavailable])),
+            publicKeys: this.publicKeys,
+            recorded: new Map(recorded.map((resource) => [localName(resource), resource])),
+            programPorts: new Set(given?.ports.keys()),
             confirmed,
-            bastion: hosts.get(instance.connection.jump?.host ?? ""),
+            parent: options.parent,
         });
-        hosts.set(host, machine);
-        turns.addMachine(host, resolveOutput(machine.instanceId), machine.dependsOn);
+        // The check of volumes needs the whole site, which in turn needs its addresses.
+        const checked = listAssigned(draft).length > 0 ? this.clouds.then(() => undefined) : this.openGate();
+        const projectOptions = pulumi.mergeOptions(options, { dependsOn: waitWithoutDependency(checked) });
+        this.projects = new Map(
+            draft.projects.map((project) => [
+                project.name,
+                new Project(project, draft, recorded, projectOptions, given?.providers.get(project.name)),
+            ]),
+        );
+        this.networks = createNetworks(draft, this.projects);
     }
-    return { hosts: [...hosts.values()], gate, turns };
+
+    private openGate(): Promise<void> {
+        return (this.gate ??= this.clouds.then(({ servers }) =>
+            this.settings.checkVolumes?.(
+                [...servers.values()].filter(({ status }) => status === "ERROR").map(({ name }) => name),
+            ),
+        ));
+    }
+
+    private describeOwner(plan: InstancePlan): PortOwner {
+        const { cluster, extraGroups } = this.draft;
+        const project = getPlanned(this.projects, plan.project);
+        return { plan, project, parent: this.settings.parentOf?.(plan.host) ?? project, cluster, extraGroups };
+    }
+
+    /** Registers the ports of the hosts without a declared address. @returns by host */
+    public async assignAddresses(): Promise<ReadonlyMap<string, AssignedPort>> {
+        await this.clouds;
+        await Promise.all(
+            listAssigned(this.draft).map(async (instance) => {
+                const network = getPlanned(this.networks, instance.failureDomain.network);
+                const port = await createAssignedPort(this.describeOwner(instance), network);
+                // The engine reports a port that fails, and skips what needs it.
+                const addresses = await resolveOutput(port.allFixedIps).catch(() => undefined);
+                const address = findPortAddress(addresses);
+                if (address === undefined && Array.isArray(addresses) && !pulumi.runtime.isDryRun())
+                    throw new pulumi.RunError(
+                        `${instance.host}: OpenStack has given its port no IPv4 address\n  fix: set \`subnet\` in its network or failure domain, delete the port, and run up --refresh`,
+                    );
+                this.ports.set(instance.host, { port, address });
+            }),
+        );
+        return this.ports;
+    }
+
+    /** Registers the rules and all virtual machines. @param plan with the assigned addresses */
+    public createMachines(plan: OpenStackPlan): VirtualMachines {
+        const { confirmed, pools, marathonBastion, recorded, given } = this.settings;
+        const { machines, projects, networks } = this;
+        const gate = this.openGate();
+        for (const project of projects.values()) {
+            if (this.ports.size > 0) project.waitFor(gate);
+            createSecurityRules(plan, project);
+        }
+        const conditions = readHostConditions(recorded);
+        const images = findImages(plan, projects, gate);
+        // The gate reports a refusal. In an input, the SDK would put the names of properties before its message.
+        const accepted = gate.then(
+            () => this.clouds,
+            () => new Promise<never>(() => undefined),
+        );
+        const instances = sortBastionsFirst(plan.instances, marathonBastion);
+        const turns = new Turns(
+            accepted.then((state) => listParticipants(instances, state, machines, conditions)),
+            new Set(conditions.keys()),
+        );
+        const elastic = new Set(listElasticPools({ pools }).flatMap(listPoolHosts));
+        const hosts = new Map<string, VirtualMachine>();
+        for (const instance of instances) {
+            const { host } = instance;
+            const machine = new VirtualMachine({
+                ...this.describeOwner(instance),
+                networks,
+                port: given?.ports.get(host) ?? this.ports.get(host)?.port,
+                image: getPlanned(images, instance.image),
+                publicKeys: this.publicKeys.get(instance.keyPair),
+                isElastic: elastic.has(host),
+                turn: Promise.all([accepted, turns.waitForTurn(host)]).then(([state]) => ({
+                    trigger: replacementTrigger(instance, state),
+                    flavor: state.servers.get(host)?.flavor ?? machines.get(host)?.flavor,
+                })),
+                confirmed,
+                bastion: hosts.get(instance.connection.jump?.host ?? ""),
+            });
+            hosts.set(host, machine);
+            turns.addMachine(host, resolveOutput(machine.instanceId), machine.dependsOn);
+        }
+        return { hosts: [...hosts.values()], gate, turns };
+    }
 }
 
 type Projects = ReadonlyMap<string, Project>;
 
 /** @returns ids by the stack file's names */
-function findImages({ images }: OpenStackPlan, projects: Projects): ReadonlyMap<string, pulumi.Output<string>> {
+function findImages({ images }: OpenStackPlan, projects: Projects, gate: Promise<void>): ReadonlyMap<string, pulumi.Output<string>> {
     return new Map(
         images.map(({ name: alias, project: projectName, id, imageName, generation }) => {
             const project = getPlanned(projects, projectName);
             const args = { alias, cloud: project.cloud, generation, given: id, name: imageName };
             return [
                 alias,
-                new Lookup(scopedName(project, `image-${alias}`), { kind: "image", ...args }, { parent: project })
+                new Lookup(scopedName(project, `image-${alias}`), { kind: "image", ...args }, { parent: project, dependsOn: waitWithoutDependency(gate) })
                     .found,
             ];
         }),

@@ -18,7 +18,7 @@ export type OpenStackDeclaration = WithInputs<NonNullable<SiteDeclaration["opens
 export interface OpenStackHostArgs extends WithInputs<Omit<Entry, "kind" | "protect" | "address">> {
     /** With it, the host's project uses the OpenStack provider of the options, if they have one. */
     readonly site?: ComponentSite;
-    /** @default - OpenStack assigns one; the host then needs a provider, and a network with an `id` */
+    /** @default - OpenStack assigns one */
     readonly address?: pulumi.Input<string>;
     /** For a host without `site`: the same for all hosts of a site. */
     readonly openstack?: OpenStackDeclaration;
@@ -102,7 +102,7 @@ export class OpenStackHost extends pulumi.ComponentResource implements DeclaredH
 
     private read<T>(select: (machine: VirtualMachine) => pulumi.Input<T>): pulumi.Output<T> {
         const value = this.waitForSite().then(({ site, inputs }) =>
-            inputs.tie(select(site.context.hosts.get(this.name) as VirtualMachine)),
+            inputs.tie(site.tie(select(site.context.hosts.get(this.name) as VirtualMachine))),
         );
         return pulumi.output(value) as pulumi.Output<T>;
     }

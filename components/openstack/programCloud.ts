@@ -2,6 +2,8 @@
 import type * as openstack from "@pulumi/openstack";
 import * as pulumi from "@pulumi/pulumi";
 import { asString } from "../../common/json";
+import { checkCloud } from "../../provider/sdk";
+import { nameOf } from "../../provider/urn";
 import type { SiteDeclaration } from "../../site/schema";
 import type { DeclaredHost } from "../shared/host";
 import { resolveOutput } from "../shared/outputs";
@@ -67,12 +69,32 @@ async function findAssignedAddress({ component }: DeclaredHost): Promise<string 
     return asString(recorded?.outputs?.["assignedAddress"]) || undefined;
 }
 
-/** The plan needs the address, so this port comes before the site's own resources. It gets its security groups later. */
+/** A lost port gets its address back, except in another project's network, where Neutron refuses that. */
+async function findAddressToKeep(host: DeclaredHost, provider: openstack.Provider, network: pulumi.Input<string>): Promise<string | undefined> {
+    const [address, id, resources] = [await findAssignedAddress(host), await readText(network), readOwnResources()];
+    const name = scopedName(host.component, `${host.name}-port`);
+    if (address === undefined || id === undefined || resources instanceof Error || resources.some(({ urn }) => nameOf(urn) === name))
+        return address;
+    const { foreignNetworks = [] } = await checkCloud({
+        project: DEFAULT_PROJECT,
+        cloud: (await resolveOutput(pulumi.output(await describeProject(provider)))) ?? {},
+        machines: [],
+        surroundings: { networks: [], subnets: [], routers: [], securityGroups: [] },
+        networks: [id],
+    });
+    return foreignNetworks.length === 0 ? address : undefined;
+}
+
+/**
+ * The plan needs the address, so this port comes before the site's own resources. It gets its security groups later.
+ *
+ * @returns undefined if it needs the site's provider or network; the site then creates it
+ */
 async function createPort(
     host: DeclaredHost,
     { networks, failureDomains }: CloudSettings,
     cluster: pulumi.Input<string>,
-): Promise<openstack.networking.Port> {
+): Promise<openstack.networking.Port | undefined> {
     const { name, component: parent, declaration } = host;
     const { zone, address }: HostFields = declaration.fields;
     const choose = <T>(all: Readonly<Record<string, T>>, key: string | undefined): T | undefined =>
@@ -81,13 +103,15 @@ async function createPort(
     const network = choose(networks, await readText(domain?.network));
     const subnetId = domain?.subnet ?? network?.subnet;
     const { provider } = declaration;
-    if (provider === undefined || network?.id === undefined)
+    if (provider === undefined || network?.id === undefined) {
+        if ((await findAssignedAddress(host)) === undefined) return undefined;
         throw refuse(
             host,
-            "has no address",
-            "set `address`; or, to let OpenStack assign one, give the host `site`, a `zone` whose network has an `id`, and the option `provider`",
+            "has a port that was created with the program's provider",
+            "give the host the option `provider` again, and a `zone` whose network has an `id`",
         );
-    const ipAddress = address ?? (await findAssignedAddress(host));
+    }
+    const ipAddress = address ?? (await findAddressToKeep(host, provider as openstack.Provider, network.id));
     // Loaded only when it is needed: the OpenStack SDK takes most of the time that a program needs to start.
     // eslint-disable-next-line @typescript-eslint/no-require-imports
     const { networking } = require("@pulumi/openstack") as typeof openstack;
@@ -139,6 +163,7 @@ export async function completeCloud(
         }
         if (fields.address === undefined || (await findAssignedAddress(host)) !== undefined) {
             const port = await createPort(host, settings, cluster);
+            if (port === undefined) continue;
             ports.set(host.name, port);
             fields.address ??= port.allFixedIps.apply((all: string[] | undefined) =>
                 all?.find((one) => !one.includes(":")),

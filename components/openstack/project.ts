@@ -1,9 +1,12 @@
 import * as openstack from "@pulumi/openstack";
 import * as pulumi from "@pulumi/pulumi";
 import type { CloudRef } from "../../clients/openstack/credentials";
-import { readSourceFile } from "../../common/source/sourceFile";
+import type { RecordedResource } from "../../clients/pulumiState";
+import { asString } from "../../common/json";
 import { CloudProject, cloudRef } from "../../provider/sdk";
-import type { OpenStackPlan, ProjectPlan, SecurityGroupPlan, SecurityRulePlan } from "../../site/plan/types";
+import { localName, readPlace } from "../../site/deployed/place";
+import type { OpenStackPlan, ProjectPlan } from "../../site/plan/types";
+import { waitWithoutDependency } from "../shared/outputs";
 import { scopedName } from "../shared/scope";
 import { type CloudHooks, createCloudHooks } from "./hooks";
 import { createServerGroup } from "./serverGroup";
@@ -15,7 +18,7 @@ import { createServerGroup } from "./serverGroup";
 export const PLUGIN_VERSION = "5.4.0";
 
 /**
- * One OpenStack project in one region: its provider, key pairs, server groups and security groups.
+ * One OpenStack project in one region: its provider, server groups and security groups.
  *
  * The program never has a credential: the plugin reads it from clouds.yaml or the environment, and the state contains the cloud's
  * name at most.
@@ -24,12 +27,15 @@ export class Project extends pulumi.ComponentResource {
     public readonly provider: openstack.Provider;
     public readonly cloud: CloudRef;
     public readonly hooks: CloudHooks;
+    /** For its groups in OpenStack. */
+    public readonly description: string;
     /** By name. */
     private readonly securityGroups = new Map<string, openstack.networking.SecGroup>();
     /** By tier. */
     private readonly serverGroups = new Map<string, openstack.compute.ServerGroup>();
-    /** By name. */
-    private readonly keyPairs = new Map<string, openstack.compute.Keypair>();
+    /** By name, without that of the site. */
+    private readonly recorded: ReadonlyMap<string, RecordedResource>;
+    private gate: Promise<void> | undefined;
 
     /** The check of the project, where no provider waits for it. */
     private readonly checks: pulumi.Resource[];
@@ -38,15 +44,18 @@ export class Project extends pulumi.ComponentResource {
     public constructor(
         private readonly plan: ProjectPlan,
         site: OpenStackPlan,
+        recorded: readonly RecordedResource[],
         opts: pulumi.ComponentResourceOptions,
         given?: openstack.Provider,
     ) {
         super("pulumi-mesos:openstack:Project", scopedName(opts.parent, plan.name), {}, opts);
         this.cloud = cloudRef(plan);
+        this.description = `Made by pulumi-mesos for the site ${site.cluster}`;
+        this.recorded = new Map(recorded.map((resource) => [localName(resource), resource]));
         this.hooks = createCloudHooks(scopedName(this, plan.name), this.cloud, site.cluster);
         const identity = new CloudProject(
             scopedName(this, `project-${plan.name}`),
-            { project: plan.name, cloud: this.cloud },
+            { project: plan.name, cloud: this.cloud, region: readPlace(recorded).regions[plan.name] || undefined },
             { parent: this },
         );
         this.checks = given === undefined ? [] : [identity];
@@ -54,11 +63,11 @@ export class Project extends pulumi.ComponentResource {
             given ??
             new openstack.Provider(
                 scopedName(this, `openstack-${plan.name}`),
-                // Without the id, the plugin would use the project of the variable OS_PROJECT_ID.
-                { ...providerArgs(plan), tenantId: identity.projectId },
+                // Without these two, the plugin would follow the variables OS_PROJECT_ID and OS_REGION_NAME.
+                { ...providerArgs(plan), tenantId: identity.projectId, region: plan.region || identity.region },
                 { parent: this, version: PLUGIN_VERSION },
             );
-        this.createKeyPairs(site);
+        this.keepKeyPairs(site);
         this.createServerGroups(site);
         this.createSecurityGroups(site);
         this.registerOutputs({});
@@ -66,7 +75,18 @@ export class Project extends pulumi.ComponentResource {
 
     /** Options for OpenStack resources in the project. */
     public childOptions(): pulumi.CustomResourceOptions {
-        return { parent: this, provider: this.provider, dependsOn: this.checks };
+        const options = { parent: this, provider: this.provider, dependsOn: this.checks };
+        return this.gate ? pulumi.mergeOptions(options, { dependsOn: waitWithoutDependency(this.gate) }) : options;
+    }
+
+    /** Holds back the resources that are registered from now on. */
+    public waitFor(gate: Promise<void>): void {
+        this.gate = gate;
+    }
+
+    /** @param name of one of the site's resources */
+    public findRecorded(name: string): RecordedResource | undefined {
+        return this.recorded.get(localName({ urn: name }));
     }
 
     /** @throws {Error} if the plan does not list the group, which is a bug in the planner */
@@ -81,15 +101,12 @@ export class Project extends pulumi.ComponentResource {
         return this.serverGroups.get(tier)?.id;
     }
 
-    /** The name of a key pair, created by the site or existing. */
-    public keyPair(name: string): pulumi.Input<string> {
-        return this.keyPairs.get(name)?.name ?? name;
-    }
-
-    private createKeyPairs({ keyPairs }: OpenStackPlan): void {
-        for (const { name, publicKey, publicKeyFile } of this.selectOwn(keyPairs)) {
-            const args = { name, publicKey: publicKey ?? readSourceFile(publicKeyFile ?? "").trim() };
-            this.keyPairs.set(name, new openstack.compute.Keypair(this.resourceName(name), args, this.childOptions()));
+    /** Released versions created these in Nova. The site no longer needs them, but other machines may. */
+    private keepKeyPairs({ keyPairs }: OpenStackPlan): void {
+        for (const { name } of this.selectOwn(keyPairs)) {
+            const publicKey = asString(this.findRecorded(this.resourceName(name))?.inputs?.["publicKey"]);
+            if (publicKey !== "")
+                new openstack.compute.Keypair(this.resourceName(name), { name, publicKey }, this.childOptions());
         }
     }
 
@@ -102,50 +119,25 @@ export class Project extends pulumi.ComponentResource {
     }
 
     private createSecurityGroups(site: OpenStackPlan): void {
-        const groups = this.selectOwn(site.securityGroups);
-        for (const { name } of groups) {
-            const args = { name, description: `Made by pulumi-mesos for the site ${site.cluster}` };
+        for (const { name } of this.selectOwn(site.securityGroups)) {
+            const args = { name, description: this.description };
             const group = new openstack.networking.SecGroup(this.resourceName(name), args, this.childOptions());
             this.securityGroups.set(name, group);
         }
-        // After all groups, because rules refer to other groups.
-        for (const group of groups) for (const rule of group.rules) this.createSecurityRule(group, rule);
     }
 
-    private createSecurityRule({ name }: SecurityGroupPlan, { protocol, ports, remote }: SecurityRulePlan): void {
-        const [low, high] = ports;
-        const range = low === high ? `${low}` : `${low}-${high}`;
-        const service = protocol === "tcp" ? range : `${protocol}-${range}`;
-        const source = "group" in remote ? remote.group : remote.cidr;
-        new openstack.networking.SecGroupRule(
-            this.resourceName(`${name}-${service}-from-${source}`),
-            {
-                securityGroupId: this.securityGroup(name),
-                direction: "ingress",
-                ethertype: "IPv4",
-                protocol,
-                portRangeMin: low,
-                portRangeMax: high,
-                ...("group" in remote
-                    ? { remoteGroupId: this.securityGroup(remote.group) }
-                    : { remoteIpPrefix: remote.cidr }),
-            },
-            this.childOptions(),
-        );
-    }
-
-    private selectOwn<T extends { readonly project: string }>(items: readonly T[]): T[] {
+    public selectOwn<T extends { readonly project: string }>(items: readonly T[]): T[] {
         return items.filter(({ project }) => project === this.plan.name);
     }
 
     /** Names in OpenStack are unique in a project, those of resources in the whole stack. */
-    private resourceName(name: string): string {
+    public resourceName(name: string): string {
         return scopedName(this, `${this.plan.name}-${name}`);
     }
 }
 
-function providerArgs({ cloud, authUrl, tenant, region }: ProjectPlan): openstack.ProviderArgs {
-    const common = { tenantName: tenant, region };
+function providerArgs({ cloud, authUrl, tenant }: ProjectPlan): openstack.ProviderArgs {
+    const common = { tenantName: tenant };
     if (cloud !== undefined) return { ...common, cloud };
     // With an address, the cloud in the variable `OS_CLOUD` is another one. An empty name makes the plugin ignore it.
     return authUrl === undefined ? common : { ...common, cloud: "", authUrl };

@@ -1,12 +1,14 @@
 import * as openstack from "@pulumi/openstack";
 import * as pulumi from "@pulumi/pulumi";
 import { type ConnectionArgs, Machine } from "../../provider/sdk";
-import type { CloudRef } from "../../clients/openstack/credentials";
-import type { InstancePlan } from "../../site/plan/types";
+import { asString } from "../../common/json";
+import { MEMBER_TYPE } from "../../site/plan/elastic";
 import { connectionThrough, type IHost } from "../shared/host";
-import { type CloudHooks, siteMark } from "./hooks";
-import type { Project } from "./project";
+import { loginArgs } from "./firstLogin";
+import { siteMark } from "./hooks";
+import { createPort, listSecurityGroupIds, type PortOwner } from "./ports";
 import type { SiteNetwork } from "./siteNetwork";
+import { waitForRegistration } from "../shared/outputs";
 import { protectIf } from "../shared/protection";
 import { scopedName } from "../shared/scope";
 
@@ -23,22 +25,17 @@ interface PresentInstance {
     readonly flavor: string | undefined;
 }
 
-export interface VirtualMachineArgs {
-    readonly plan: InstancePlan;
-    readonly project: Project;
-    readonly parent: pulumi.Resource;
-    /** Name of the cluster. */
-    readonly cluster: string;
-    readonly cloud: CloudRef;
-    readonly hooks: CloudHooks;
+export interface VirtualMachineArgs extends PortOwner {
     /** By the stack file's names. */
     readonly networks: ReadonlyMap<string, SiteNetwork>;
-    /** A port without security groups, whose address the plan has. @default - it is created */
+    /** Its first port, whose address the plan has. If the program has created it, it has no security groups. @default - it is created */
     readonly port?: openstack.networking.Port;
     /** Id of the image. */
     readonly image: pulumi.Input<string>;
-    /** Ids of existing security groups for every port. */
-    readonly extraGroups: readonly string[];
+    /** @default - its key pair is in Nova */
+    readonly publicKeys?: readonly string[];
+    /** It belongs to an elastic pool. */
+    readonly isElastic: boolean;
     /** Resolves when the instance may be created or replaced. */
     readonly turn: Promise<PresentInstance>;
     /** The site's virtual machine that is the jump host. @default - a direct connection, or a jump host that the site did not create */
@@ -49,9 +46,6 @@ export interface VirtualMachineArgs {
 
 /** Replacement trigger of an instance that has never failed. It is in people's states. */
 export const NO_FAILURE = "nothing";
-
-/** Lets root log in with a key, which the plugin needs. All other configuration comes later, so this text never changes. */
-const USER_DATA = "#cloud-config\ndisable_root: false\nssh_pwauth: false\n";
 
 /**
  * An instance with a port, so that the address survives a replacement, and with its data volume and further networks.
@@ -66,20 +60,29 @@ export class VirtualMachine implements IHost {
     public readonly machine: NonNullable<IHost["machine"]>;
     public readonly port: openstack.networking.Port;
     public readonly address: string;
-    /** The same, if the port was given. */
+    /** The same, if the program has created the port. */
     public readonly assignedAddress: string | undefined;
     public readonly floatingIp: openstack.networking.FloatingIp | undefined;
 
     public constructor(private readonly args: VirtualMachineArgs) {
-        const { plan, parent, cloud, turn } = args;
+        const { plan, parent, project, turn } = args;
         const { host, address, failureDomain } = plan;
         this.name = host;
         this.address = address;
-        this.assignedAddress = args.port && address;
-        this.port = args.port ?? this.createPort(host, failureDomain.network, address, failureDomain.subnet);
-        const guards = args.port === undefined ? [] : [this.securePort()];
+        const isProgramPort = args.port !== undefined && plan.isAssigned !== true;
+        this.assignedAddress = isProgramPort ? address : undefined;
+        const network = this.findNetwork(failureDomain.network);
+        this.port = args.port ?? createPort(args, { name: host, network, address, subnet: failureDomain.subnet });
+        const guards = isProgramPort ? [this.securePort()] : [];
+        const mark =
+            args.isElastic && plan.isAssigned
+                ? new pulumi.ComponentResource(MEMBER_TYPE, this.resourceName(`${host}-member`), {}, { parent, dependsOn: this.options.dependsOn })
+                : undefined;
+        if (!args.confirmed) this.warnOfIgnoredChanges();
         // Its options depend on the cloud's answer, and cannot be promises.
-        const instance = pulumi.output(turn).apply((present) => this.createInstance(guards, present).id);
+        const instance = pulumi
+            .output(mark === undefined ? turn : waitForRegistration(mark).then(() => turn))
+            .apply((present) => this.createInstance(guards, present).id);
         this.instanceId = instance;
         const attachments = this.attachExtraNetworks(instance);
         const volume = this.createDataVolume(instance);
@@ -90,7 +93,7 @@ export class VirtualMachine implements IHost {
                 : { ...plan.connection, jump: undefined, address: this.floatingIp.address };
         const machine = new Machine(
             this.resourceName(`${host}-machine`),
-            { host, instance, cloud, connection },
+            { host, instance, cloud: project.cloud, connection },
             { parent },
         );
         this.dependsOn = [...attachments, machine];
@@ -112,44 +115,30 @@ export class VirtualMachine implements IHost {
         return scopedName(this.args.project, name);
     }
 
-    private get securityGroupIds(): pulumi.Input<string>[] {
-        const { plan, project, extraGroups } = this.args;
-        return [...plan.securityGroups.map((group) => project.securityGroup(group)), ...extraGroups];
+    /** These changes need `confirm`, because they may move or lose data. */
+    private warnOfIgnoredChanges(): void {
+        const { plan, project, cluster } = this.args;
+        const { host, failureDomain, dataVolume } = plan;
+        const compare = (part: string, key: string, declared: string | undefined, title: string, fix: string): void => {
+            const { inputs, outputs } = project.findRecorded(`${host}-${part}`) ?? {};
+            const deployed = asString(outputs?.[key]);
+            if (declared !== undefined && deployed !== "" && declared !== deployed && declared !== inputs?.[key])
+                void pulumi.log.warn(`${host}: ${title} stays ${deployed}, although ${declared} is declared\n  fix: ${fix}`);
+        };
+        const confirm = `set \`confirm: ${cluster}\` for one run`;
+        compare("instance", "availabilityZone", failureDomain.zone, "its zone", `to replace the machine, ${confirm}`);
+        if (dataVolume === undefined) return;
+        const retype = `run \`openstack volume set --retype-policy on-demand --type ${String(dataVolume.type)} ${host}-data\`, then refresh`;
+        compare("data", "volumeType", dataVolume.type, "the type of its data volume", retype);
+        compare("data", "availabilityZone", failureDomain.volumeZone, "the zone of its data volume", `to get an empty volume there, ${confirm}`);
     }
 
     private securePort(): pulumi.Resource {
         return new openstack.networking.PortSecGroupAssociate(
             this.resourceName(`${this.name}-port-groups`),
-            { portId: this.port.id, securityGroupIds: this.securityGroupIds, enforce: true },
+            { portId: this.port.id, securityGroupIds: listSecurityGroupIds(this.args), enforce: true },
             // Its deletion takes all groups from the port.
             { ...this.options, deleteBeforeReplace: true },
-        );
-    }
-
-    /** @param name name in OpenStack, which the resource's name begins with */
-    private createPort(
-        name: string,
-        networkName: string,
-        address: string | undefined,
-        subnet: string | undefined,
-    ): openstack.networking.Port {
-        const { cluster, hooks } = this.args;
-        const network = this.findNetwork(networkName);
-        // Without an id, Neutron uses the subnet that contains the address.
-        const subnetId = subnet ?? network.subnet ?? "";
-        const { securityGroupIds } = this;
-        return new openstack.networking.Port(
-            this.resourceName(`${name}-port`),
-            {
-                name,
-                description: siteMark(cluster),
-                networkId: network.id,
-                fixedIps: address === undefined ? undefined : [{ ipAddress: address, subnetId }],
-                // Security groups of an instance do not apply to existing ports. If both settings are missing, Neutron adds the
-                // project's default group.
-                ...(securityGroupIds.length > 0 ? { securityGroupIds } : { noSecurityGroups: true }),
-            },
-            { ...this.options, ...hooks.port },
         );
     }
 
@@ -157,20 +146,18 @@ export class VirtualMachine implements IHost {
         dependsOn: pulumi.Resource[],
         { trigger, flavor }: PresentInstance,
     ): openstack.compute.Instance {
-        const { plan, project, image, confirmed, cluster, hooks } = this.args;
+        const { plan, project, image, confirmed, cluster, publicKeys } = this.args;
         const group = project.serverGroup(plan.tier);
-        const isRootLogin = (plan.connection.user ?? "root") === "root";
         return new openstack.compute.Instance(
             this.resourceName(`${plan.host}-instance`),
             {
                 name: plan.host,
                 flavorName: plan.flavor,
                 ...this.bootSource(),
-                keyPair: project.keyPair(plan.keyPair),
+                ...loginArgs(plan, publicKeys),
                 availabilityZone: plan.failureDomain.zone,
                 networks: [{ port: this.port.id }],
                 schedulerHints: group && [{ group }],
-                userData: isRootLogin ? USER_DATA : undefined,
                 metadata: {
                     "pulumi-mesos-site": siteMark(cluster),
                     "pulumi-mesos-shape": plan.shape,
@@ -198,7 +185,7 @@ export class VirtualMachine implements IHost {
                     ...(plan.extraNetworks.length > 0 ? ["networks"] : []),
                 ],
                 replacementTrigger: trigger,
-                ...hooks.instance,
+                ...project.hooks.instance,
             },
         );
     }
@@ -230,7 +217,7 @@ export class VirtualMachine implements IHost {
         const { plan } = this.args;
         return plan.extraNetworks.map(({ network, address }, index) => {
             const name = `${plan.host}-${network}`;
-            const port = this.createPort(name, network, address, undefined);
+            const port = createPort(this.args, { name, network: this.findNetwork(network), address });
             return new openstack.compute.InterfaceAttach(
                 this.resourceName(`${name}-attachment${index === 0 ? "" : `-${index}`}`),
                 { instanceId, portId: port.id },
@@ -241,7 +228,7 @@ export class VirtualMachine implements IHost {
 
     /** The volume is attached by a resource of its own, so it survives a replacement of the instance. */
     private createDataVolume(instanceId: pulumi.Output<string>): DataVolume | undefined {
-        const { plan, confirmed, hooks } = this.args;
+        const { plan, confirmed, project } = this.args;
         const { dataVolume, failureDomain } = plan;
         if (dataVolume === undefined) return undefined;
         const { sizeGiB, type, mount, filesystem } = dataVolume;
@@ -266,7 +253,7 @@ export class VirtualMachine implements IHost {
             this.resourceName(`${name}-attachment`),
             { instanceId, volumeId: volume.id },
             // A volume can only be attached once.
-            { ...this.options, ...hooks.attachment, deleteBeforeReplace: true },
+            { ...this.options, ...project.hooks.attachment, deleteBeforeReplace: true },
         );
         return pulumi.all([volume.id, attachment.device]).apply(([id, device]) => ({ id, device, mount, filesystem }));
     }
@@ -278,7 +265,7 @@ export class VirtualMachine implements IHost {
         return new openstack.networking.FloatingIp(
             this.resourceName(`${plan.host}-floating-ip`),
             { pool: plan.floatingIpPool, portId: this.port.id },
-            { ...this.options, dependsOn: [...routerInterfaces] },
+            pulumi.mergeOptions(this.options, { dependsOn: [...routerInterfaces] }),
         );
     }
 

@@ -29,6 +29,8 @@ export interface SiteContext {
      * @default - the site has no virtual machines
      */
     readonly gate?: Promise<void>;
+    /** Some of its addresses are placeholders, and a text with one becomes unknown as a whole. @default false */
+    readonly lacksAddresses?: boolean;
     /** Order in which virtual machines are replaced. @default - the site has none */
     readonly turns?: Turns;
     /** The site's own scripts, which run before services are configured. @default - there are none */
@@ -87,7 +89,7 @@ export function createHostConfig(
     };
     const service = new HostConfig(
         scopedName(opts.parent, `${resourcePrefix(spec)}-${spec.host}`),
-        isPacking
+        isPacking && site.lacksAddresses !== true
             ? ({ ...packInputs(inputs), host: undefined, packages: undefined } as unknown as HostConfigArgs)
             : inputs,
         {

@@ -14,6 +14,7 @@ import {
 import { findKeyFault } from "../../site/checks/certificates";
 import { checkGivenSecrets } from "../../site/checks/givenSecrets";
 import { describeJobDeletions } from "../../site/deployed/deletedJobs";
+import type { Place } from "../../site/deployed/place";
 import type { StackState } from "../../site/deployed/state";
 import { formatPath } from "../../site/fieldPath";
 import { mergeHostFiles } from "../../site/hostFiles/merge";
@@ -44,10 +45,12 @@ export interface SiteSource {
     readonly state: StackState;
     /** Says where each issue was written. @default - in the stack file, if the site is declared there */
     readonly locate?: (issues: readonly Issue[]) => readonly Issue[];
+    /** From OpenStack, for a site that is planned a second time. Its warnings are not repeated. @default - those of the state */
+    readonly addresses?: Place["addresses"];
 }
 
 export type PlannedSite = Extract<PlanResult, { plan: unknown }> &
-    Required<Omit<SiteSource, "declaration">> & {
+    Required<Omit<SiteSource, "declaration" | "addresses">> & Pick<SiteSource, "addresses"> & {
         /** @default - the site is not declared in the stack file */
         readonly source?: StackSource;
     };
@@ -62,7 +65,7 @@ function readDeclaration(): unknown {
 }
 
 /** @throws {pulumi.RunError} with every error in the declaration */
-export function readSite({ declaration, secrets, state, locate: locateInProgram }: SiteSource): PlannedSite {
+export function readSite({ declaration, secrets, state, addresses, locate: locateInProgram }: SiteSource): PlannedSite {
     const root = pulumi.getRootDirectory();
     const merged = mergeHostFiles(declaration ?? readDeclaration(), root);
     const inFile = declaration === undefined ? readStackSource() : undefined;
@@ -70,13 +73,13 @@ export function readSite({ declaration, secrets, state, locate: locateInProgram 
     const locate = (issues: readonly Issue[]): readonly Issue[] =>
         locateInProgram?.(merged.locate(issues)) ?? source?.stack.locate(issues, source.file) ?? merged.locate(issues);
     if (merged.issues.length > 0) throw makeError(locate(merged.issues));
-    const result = planSite(expandHome(merged.config, homedir()), state.resources, root);
+    const result = planSite(expandHome(merged.config, homedir()), state.resources, root, addresses);
     if ("issues" in result) throw makeError(locate(result.issues));
     const secretIssues = checkGivenSecrets(result.plan.secrets, secrets.text);
     if (secretIssues.length > 0) throw makeError(secretIssues);
-    logWarnings(locate([...(source?.stack.warnings ?? merged.warnings), ...result.plan.warnings]));
+    if (addresses === undefined) logWarnings(locate([...(source?.stack.warnings ?? merged.warnings), ...result.plan.warnings]));
     const plan = fitMesosLaunchers(result.plan, secrets.text(zookeeperSecret));
-    return { site: result.site, plan, source, secrets, state, locate };
+    return { site: result.site, plan, source, secrets, state, locate, addresses };
 }
 
 function warnOfJobDeletions(work: WorkPlan, state: StackState): void {
@@ -85,7 +88,7 @@ function warnOfJobDeletions(work: WorkPlan, state: StackState): void {
 }
 
 /** @throws {pulumi.RunError} with every error in apps, jobs, quotas, other settings of the masters, and scripts for hosts */
-export function readWork({ site, plan, source, secrets, state, locate }: PlannedSite): {
+export function readWork({ site, plan, source, secrets, state, locate, addresses }: PlannedSite): {
     readonly work: WorkPlan;
     readonly setup: readonly HostSetupPlan[];
 } {
@@ -102,6 +105,7 @@ export function readWork({ site, plan, source, secrets, state, locate }: Planned
         state,
     );
     if ("issues" in result) throw makeError(locate(result.issues));
+    if (addresses !== undefined) return result;
     logWarnings(locate(result.work.warnings));
     if (pulumi.runtime.isDryRun()) warnOfJobDeletions(result.work, state);
     return result;

@@ -20,8 +20,9 @@ import { createServices } from "../shared/serviceGroup";
 import { createEnsemble } from "../zookeeper/ensemble";
 import { SiteInputs } from "./inputs";
 import { requireBeforeEnd, waitForProgramEnd } from "./programEnd";
-import { createProgramSite, keepMessage, type ProgramSite, SiteOutputs } from "./programSite";
+import { createProgramSite, type ProgramSite, SiteOutputs } from "./programSite";
 import type { Layout, Pool } from "./site";
+import { keepMessage } from "./createSite";
 
 /** The sections of a stack file that are components in a program. */
 export type Section = "zookeeper" | "masters" | "marathon" | "metronome" | "monitoring" | "loadBalancer" | "discovery";

@@ -69,6 +69,15 @@ function mapLeaves(value: unknown, replace: (leaf: unknown, path: Path) => unkno
     );
 }
 
+/** @returns the value with an Output in place of each text that has sources: it depends on them, and is unknown if one is */
+export function tieTexts<T>(value: T, findSources: (text: string) => pulumi.Output<unknown>[]): T {
+    return mapLeaves(value, (leaf) => {
+        if (isPending(leaf)) return toOutput(leaf).apply((inner) => pulumi.output(tieTexts(inner, findSources)));
+        const sources = typeof leaf === "string" ? findSources(leaf) : [];
+        return sources.length === 0 ? leaf : pulumi.all(sources).apply(() => leaf);
+    }) as T;
+}
+
 function listPending(value: unknown): { readonly input: unknown; readonly path: Path }[] {
     const found: { input: unknown; path: Path }[] = [];
     mapLeaves(value, (input, path) => isPending(input) && found.push({ input, path }));
@@ -183,15 +192,11 @@ export class SiteInputs {
     }
 
     /** @returns the value with an Output in place of each text that was planned from Outputs */
-    public readonly tie = <T>(value: T): T =>
-        this.pattern === undefined ? value : (mapLeaves(value, (leaf) => this.tieLeaf(leaf)) as T);
-
-    private tieLeaf(leaf: unknown): unknown {
-        if (isPending(leaf)) return toOutput(leaf).apply((value) => pulumi.output(this.tie(value)));
-        const texts = typeof leaf === "string" && this.pattern !== undefined ? leaf.match(this.pattern) : null;
-        if (texts === null) return leaf;
-        return pulumi.all([...new Set(texts)].flatMap((text) => this.outputsByText.get(text) ?? [])).apply(() => leaf);
-    }
+    public readonly tie = <T>(value: T): T => {
+        const { pattern, outputsByText } = this;
+        if (pattern === undefined) return value;
+        return tieTexts(value, (text) => [...new Set(text.match(pattern))].flatMap((one) => outputsByText.get(one) ?? []));
+    };
 
     /** A message must not show a placeholder. */
     public hidePlaceholders(issue: Issue): Issue {

@@ -7,9 +7,10 @@ import { withDependencies } from "../shared/outputs";
 import type { Scope } from "../shared/scope";
 import { makeError } from "../shared/stackFile";
 import { serverArgs } from "../shared/work";
+import { createSite } from "./createSite";
 import type { SiteInputs } from "./inputs";
 import { findInspector, findOrigin, type Origins } from "./inspector";
-import { type Layout, type Pool, Site } from "./site";
+import type { Layout, Pool, Site } from "./site";
 
 export interface ProgramSite<P extends Pool = Pool> {
     readonly site: Site<P>;
@@ -25,7 +26,7 @@ export function createProgramSite<P extends Pool>(
     scope: Scope,
     layout: Layout<P>,
     origins: Origins,
-): ProgramSite<P> {
+): ProgramSite<P> | Promise<ProgramSite<P>> {
     const { declaration, secrets } = inputs;
     const locate = (issues: readonly Issue[]): Issue[] =>
         issues.map((issue) => ({
@@ -36,19 +37,8 @@ export function createProgramSite<P extends Pool>(
     if (declaration !== undefined)
         findInspector()?.report({ name: scope.name, declaration, givenSecrets: inputs.givenTexts, origins });
     scope.tie = inputs.tie;
-    const site = new Site({ declaration, secrets, locate: declaration === undefined ? undefined : locate }, layout);
-    return { site, inputs };
-}
-
-/**
- * For the error of a site that is planned later. It reaches every resource that waits for the site, and the SDK would put the
- * names of their properties before its message, and print a stack without a line of the program.
- */
-export function keepMessage(error: unknown): never {
-    if (!pulumi.RunError.isInstance(error)) throw error;
-    const { message } = error;
-    error.stack = message;
-    throw Object.defineProperty(error, "message", { get: () => message, set: () => undefined });
+    const site = createSite({ declaration, secrets, locate: declaration === undefined ? undefined : locate }, layout);
+    return site instanceof Promise ? site.then((later) => ({ site: later, inputs })) : { site, inputs };
 }
 
 /** The outputs of a site's component, from which verbs know the site. */
@@ -81,7 +71,7 @@ export class SiteOutputs {
         select: (site: Site) => T,
         after: (site: Site) => readonly pulumi.Resource[] = () => [],
     ): pulumi.Output<pulumi.Unwrap<T>> {
-        const value = this.created.then(({ site, inputs }) => withDependencies(inputs.tie(select(site)), after(site)));
+        const value = this.created.then(({ site, inputs }) => withDependencies(inputs.tie(site.tie(select(site))), after(site)));
         return pulumi.output(value) as pulumi.Output<pulumi.Unwrap<T>>;
     }
 

@@ -1,15 +1,14 @@
-/** Plans a site and registers its resources. The stack file, `MesosSite` and the single components all come here. */
+/** Registers the resources of a planned site. */
 import * as pulumi from "@pulumi/pulumi";
 import type { MastersArgs, RouteArgs } from "../../provider/sdk";
 import type { HostSetupPlan, SchedulerPlan, SitePlan } from "../../site";
 import { findLeavingServers } from "../../site/deployed/leaving";
-import { findAbsentHosts, keepMembers, listElasticPools } from "../../site/plan/elastic";
+import { listElasticPools } from "../../site/plan/elastic";
 import { declaredPrincipals, principalSecret } from "../../site/plan/principals";
 import { routeTo, routeToScheduler } from "../../site/plan/routes";
 import { listServices } from "../../site/plan/services";
 import type { WorkPlan } from "../../site/plan/work";
 import { Autoscaler } from "../autoscale/autoscaler";
-import { readMembers } from "../autoscale/members";
 import { HostBackups } from "../backup/hostBackups";
 import { MarathonWork } from "../marathon/marathonWork";
 import { type AgentPoolArgs, type IAgentPool, waitForAgents } from "../mesos/agents";
@@ -18,6 +17,7 @@ import { OperatorSettings } from "../mesos/operatorSettings";
 import { MetronomeFirewall } from "../metronome/metronomeFirewall";
 import { MetronomeWork } from "../metronome/metronomeWork";
 import type { MonitoringArgs } from "../monitoring/monitors";
+import type { SiteCloud } from "../openstack";
 import type { ProgramCloud } from "../openstack/programCloud";
 import { SiteCertificates } from "../shared/certificates";
 import { type IHost, routeArgs } from "../shared/host";
@@ -30,13 +30,13 @@ import { SiteSecrets } from "../shared/secrets";
 import type { ServiceGroupArgs } from "../shared/serviceGroup";
 import type { SiteContext } from "../shared/serviceHost";
 import type { GivenSecrets } from "../shared/stackConfig";
-import { readSite, readWork, requireOwnKeys, requireSecrets, type SiteSource } from "../shared/stackFile";
-import { readRecorded, stateOf } from "../shared/stackState";
-import { guardVolumes, type VolumeCheck } from "../shared/volumeGuard";
+import type { PlannedSite } from "../shared/stackFile";
+import { readRecorded } from "../shared/stackState";
+import type { VolumeCheck } from "../shared/volumeGuard";
 import { endpointArgs, type PoolWait } from "../shared/work";
 import { workloadComponents, type WorkloadOutputs, type WorkloadSite } from "../workload";
 import type { IZooKeeperEnsemble, ZooKeeperEnsembleArgs } from "../zookeeper/ensemble";
-import { checkIdentity } from "./identity";
+import type { MissingAddresses } from "./missingAddresses";
 
 type Options = pulumi.ComponentResourceOptions;
 type SchedulerKind = "marathon" | "metronome";
@@ -60,29 +60,25 @@ export interface Layout<P extends Pool> {
     access(kind: "loadBalancer" | "discovery", args: Required<ServiceGroupArgs>, options: Options): void;
 }
 
-function createHosts(
-    plan: SitePlan,
-    layout: Layout<Pool>,
-    checkVolumes: VolumeCheck | undefined,
-    marathonBastion: string | undefined,
-): Pick<SiteContext, "hosts" | "gate" | "turns"> {
+/** A site that has passed its checks. */
+export interface PreparedSite {
+    readonly site: PlannedSite;
+    /** Without the absent hosts of elastic pools. */
+    readonly plan: SitePlan;
+    readonly work: WorkPlan;
+    /** Undefined if no host has steps, not even an absent one. */
+    readonly setup: readonly HostSetupPlan[] | undefined;
+    readonly cloud: SiteCloud | undefined;
+    readonly checkVolumes: VolumeCheck | undefined;
+    readonly missing: MissingAddresses;
+}
+
+function createHosts({ plan, cloud }: PreparedSite, layout: Layout<Pool>): Pick<SiteContext, "hosts" | "gate" | "turns"> {
     const hosts = new Map<string, IHost>(
         listServices(plan).map(({ host: name }) => [name, layout.hosts?.get(name) ?? { name, dependsOn: [] }]),
     );
-    if (plan.openstack === undefined) return { hosts };
-    // Loaded only when it is needed: the OpenStack SDK takes most of the time that a program needs to start.
-    // eslint-disable-next-line @typescript-eslint/no-require-imports
-    const { createVirtualMachines } = require("../openstack") as typeof import("../openstack");
-    const machines = createVirtualMachines(plan.openstack, {
-        confirmed: plan.confirm === plan.cluster,
-        agents: plan.pools.flatMap(({ agents }) => agents),
-        marathonBastion,
-        recorded: readRecorded(findScope(layout.owner)),
-        checkVolumes,
-        options: layout.optionsFor("site"),
-        given: layout.cloud,
-        parentOf: (host) => layout.hosts?.get(host)?.component,
-    });
+    const machines = plan.openstack && cloud?.createMachines(plan.openstack);
+    if (machines === undefined) return { hosts };
     for (const host of machines.hosts) hosts.set(host.name, host);
     return { hosts, gate: machines.gate, turns: machines.turns };
 }
@@ -111,40 +107,29 @@ export class Site<P extends Pool = Pool> {
     public readonly plan: SitePlan;
     /** Resolves when the checks before the run have passed. @default - there are none */
     public readonly gate: Promise<void> | undefined;
+    /** For values of the plan that leave the site: makes the texts with a missing address unknown. */
+    public readonly tie: MissingAddresses["tie"];
 
     private readonly work: WorkPlan;
     private readonly routes: Readonly<Record<"masters" | SchedulerKind, RouteArgs | undefined>>;
     private readonly given: GivenSecrets;
     private readonly secrets: SiteSecrets;
 
-    /** @throws {pulumi.RunError} with every error in the declaration, before any resource is registered */
     public constructor(
-        source: Omit<SiteSource, "state">,
+        prepared: PreparedSite,
         private readonly layout: Layout<P>,
     ) {
-        const scope = findScope(layout.owner);
-        const state = stateOf(scope, source.secrets);
-        const site = readSite({ ...source, state });
-        checkIdentity(site.plan, scope);
-        this.given = source.secrets;
-        const members = readMembers(site.plan);
-        const plan = keepMembers(site.plan, members);
+        const { site, plan, work, setup, checkVolumes, missing } = prepared;
+        this.given = site.secrets;
         this.plan = plan;
-        // Apps and jobs are checked against the agents that elastic pools can have.
-        const { work, setup: declaredSetup } = readWork(site);
-        const absent = findAbsentHosts(site.plan, members);
-        const setup = declaredSetup.filter(({ host }) => !absent.has(host));
         this.work = work;
-        requireSecrets(plan, work, this.given);
-        requireOwnKeys(site);
+        this.tie = missing.tie;
 
-        const checkVolumes = guardVolumes(plan, layout.owner);
-        const marathonRoute = routeToScheduler(site, "marathon");
-        const machines = createHosts(plan, layout, checkVolumes, marathonRoute.jump?.host);
+        const machines = createHosts(prepared, layout);
         this.gate = checkVolumes && (machines.gate ?? checkVolumes([]));
 
         const { options, scoped } = this;
-        const recorded = state.isOutdated === true ? [] : readRecorded(scope);
+        const recorded = site.state.isOutdated === true ? [] : readRecorded(findScope(layout.owner));
         const certificates =
             plan.certificates &&
             new SiteCertificates(scoped("certificates"), plan.certificates, findLaggingHosts(plan, recorded), options);
@@ -156,11 +141,11 @@ export class Site<P extends Pool = Pool> {
             findLeavingServers(plan, recorded),
             options,
         );
-        const hosts = { plan, secrets: this.secrets, ...machines };
-        this.context = { ...hosts, ...(declaredSetup.length > 0 && { setup: this.createSetup(setup, hosts) }) };
+        const hosts = { plan, secrets: this.secrets, lacksAddresses: !missing.isEmpty, ...machines };
+        this.context = { ...hosts, setup: setup && this.createSetup(setup, hosts) };
         this.routes = {
             masters: routeArgs(routeTo(site, plan.masters.members), machines.hosts),
-            marathon: routeArgs(marathonRoute, machines.hosts),
+            marathon: routeArgs(routeToScheduler(site, "marathon"), machines.hosts),
             metronome: routeArgs(routeToScheduler(site, "metronome"), machines.hosts),
         };
         this.zookeeper = this.createZooKeeper();

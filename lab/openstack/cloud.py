@@ -2,7 +2,7 @@
 """Requests to the lab's cloud, several in one process, because each call of the command line client takes seconds.
 
   cloud.py identity < wanted.json  creates users, projects and the catalog
-  cloud.py contents < wanted.json  creates images, flavors, networks, volume types, zones and quotas
+  cloud.py contents < wanted.json  creates images, flavors, networks, volume types and zones
   cloud.py list CLOUD …            lists servers, ports, volumes, … of each project, as JSON
   cloud.py delete CLOUD KIND NAME  deletes a server, volume or port, and waits until it is gone
   cloud.py empty CLOUD …           deletes everything that "list" shows, and waits until it is gone
@@ -35,7 +35,9 @@ def create_identity(cloud, want):
     users = {u.name: u for u in ident.users()}
 
     def project(name):
-        return projects.get(name) or ident.create_project(name=name, domain_id="default")
+        if name not in projects:
+            projects[name] = ident.create_project(name=name, domain_id="default")
+        return projects[name]
 
     def user(name, password, where, granted):
         got = users.get(name) or ident.create_user(
@@ -48,8 +50,8 @@ def create_identity(cloud, want):
     service = project("service")
     for name in SERVICES.values():
         user(name, want["passwords"]["service-" + name], service, ["admin", "service"])
-    for name in want["projects"]:
-        user(name, want["passwords"]["user-" + name], project(name), ["member", "reader"])
+    for member in want["users"]:
+        user(member["name"], want["passwords"]["user-" + member["name"]], project(member["project"]), ["member", "reader"])
 
     known = {s.type: s for s in ident.services()}
     have = {(e.service_id, e.interface, e.region_id) for e in ident.endpoints()}
@@ -148,14 +150,12 @@ def create_contents(cloud, want):
     wait_until("cinder-volume", 240, lambda: zones <= {
         s["zone"] for s in volume_services(cloud) if s["binary"] == "cinder-volume" and s["state"] == "up"})
 
-    limit = want["quota"]
+    # Back to the stock quotas, whatever an interrupted test has left.
     for name in want["projects"]:
         project = cloud.identity.find_project(name)
-        cloud.set_compute_quotas(project.id, instances=limit["instances"], cores=limit["cores"], ram=limit["ramMiB"], server_groups=20, server_group_members=20)
-        cloud.set_volume_quotas(project.id, volumes=limit["volumes"], gigabytes=limit["volumesGiB"], snapshots=limit["volumes"])
-        cloud.set_network_quotas(project.id, port=limit["ports"], network=limit["networks"], subnet=limit["networks"],
-                                 router=limit["networks"], security_group=limit["securityGroups"],
-                                 security_group_rule=limit["securityGroupRules"], floatingip=limit["floatingAddresses"])
+        cloud.compute.delete("/os-quota-sets/" + project.id)
+        cloud.block_storage.delete("/os-quota-sets/" + project.id)
+        cloud.network.delete_quota(project.id)
 
 
 def list_contents(cloud):
@@ -181,6 +181,7 @@ def list_contents(cloud):
         "routers": [{"id": r.id, "name": r.name} for r in cloud.network.routers(project_id=mine)],
         "floatingAddresses": [{"id": f.id, "address": f.floating_ip_address, "port": f.port_id} for f in cloud.network.ips(project_id=mine)],
         "securityGroups": [{"id": g.id, "name": g.name, "rules": len(g.security_group_rules)} for g in cloud.network.security_groups(project_id=mine)],
+        "addressGroups": [{"id": g.id, "name": g.name} for g in cloud.network.address_groups(project_id=mine)],
         "serverGroups": [{"id": g.id, "name": g.name, "members": g.member_ids} for g in cloud.compute.server_groups()],
         "keyPairs": [{"name": k.name} for k in cloud.compute.keypairs()],
     }
@@ -227,6 +228,8 @@ def empty_project(cloud):
     for group in network.security_groups(project_id=mine):
         if group.name != "default":
             network.delete_security_group(group)
+    for group in network.address_groups(project_id=mine):
+        network.delete_address_group(group)
     for group in compute.server_groups():
         compute.delete_server_group(group)
     for pair in compute.keypairs():

@@ -59,7 +59,7 @@ export function makeConfig(settings, secret) {
     DEFAULT: { use_stderr: true },
     database: database("keystone"),
     cache: { enabled: true, backend: "dogpile.cache.memcached", memcache_servers: `${loopback}:${ports.cache}` },
-    token: { provider: "fernet", expiration: 86_400 },
+    token: { provider: "fernet" },
     fernet_tokens: { key_repository: `${state}/keystone/fernet-keys` },
     fernet_receipts: { key_repository: `${state}/keystone/fernet-keys` },
     credential: { key_repository: `${state}/keystone/credential-keys` },
@@ -97,7 +97,6 @@ export function makeConfig(settings, secret) {
       volume_driver: "loop_volumes.LoopVolumeDriver", volume_backend_name: "loop", backend_availability_zone: zone,
       volumes_dir: `${state}/volumes/${zone}`, image_conversion_dir: `${state}/cinder/conversion`,
     }])),
-    backend_defaults: { reserved_percentage: 0, max_over_subscription_ratio: 20 },
     database: database("cinder"),
     oslo_concurrency: { lock_path: `${state}/cinder/lock` },
     nova: client("nova"),
@@ -114,9 +113,7 @@ export function makeConfig(settings, secret) {
       compute_driver: "libvirt.LibvirtDriver", force_config_drive: virt !== "lxc", config_drive_format: "iso9660", mkisofs_cmd: "genisoimage",
       // Each compute host reports the resources of the whole machine as its own.
       cpu_allocation_ratio: 16, ram_allocation_ratio: 1, disk_allocation_ratio: 16, reserved_host_memory_mb: 4096, reserved_host_disk_mb: 0,
-      vif_plugging_timeout: 120, resume_guests_state_on_host_boot: true, allow_resize_to_same_host: true,
-      // Deleted instances are removed at once, and their remains on the host within a minute.
-      reclaim_instance_interval: 0, running_deleted_instance_poll_interval: 60, sync_power_state_interval: 60, heal_instance_info_cache_interval: 600,
+      resume_guests_state_on_host_boot: true,
     },
     // Only the control plane uses the databases. A compute host would try to connect to them, and cannot reach them.
     ...(controls && { database: database("nova"), api_database: database("nova_api") }),
@@ -124,9 +121,6 @@ export function makeConfig(settings, secret) {
     wsgi: { api_paste_config: "/etc/nova/api-paste.ini" },
     conductor: { workers: 1 },
     scheduler: { workers: 1, discover_hosts_in_cells_interval: 5 },
-    filter_scheduler: {
-      enabled_filters: "AvailabilityZoneFilter,ComputeFilter,ComputeCapabilitiesFilter,ImagePropertiesFilter,ServerGroupAntiAffinityFilter,ServerGroupAffinityFilter,SameHostFilter,DifferentHostFilter,AggregateInstanceExtraSpecsFilter",
-    },
     glance: { api_servers: imageUrl },
     // A volume can be attached only in its own zone, as in most clouds with zones for volumes.
     cinder: { cross_az_attach: false, catalog_info: "volumev3::publicURL", os_region_name: region },
@@ -135,7 +129,7 @@ export function makeConfig(settings, secret) {
     oslo_concurrency: { lock_path: `${home}/lock` },
     libvirt: {
       virt_type: virt, cpu_mode: virt === "kvm" ? "host-passthrough" : "none", connection_uri: `${virt === "lxc" ? "lxc" : "qemu"}+unix:///system?socket=${socket}`,
-      images_type: virt === "lxc" ? "raw" : "qcow2", disk_cachemodes: "file=unsafe", inject_partition: -2, use_virtio_for_bridges: true, wait_soft_reboot_seconds: 20,
+      images_type: virt === "lxc" ? "raw" : "qcow2", disk_cachemodes: "file=unsafe", inject_partition: -2, use_virtio_for_bridges: true,
       // Volumes are vdb, vdc, … in containers too; their driver sends no event when one is gone, so check after a second.
       ...(virt === "lxc" && { disk_prefix: "vd", device_detach_timeout: 1 }),
     },
@@ -151,9 +145,8 @@ export function makeConfig(settings, secret) {
       host: name, state_path: home, bind_host: gateway, bind_port: ports.network, api_workers: 1, rpc_workers: 1, rpc_state_report_workers: 0,
       api_paste_config: "/etc/neutron/api-paste.ini", auth_strategy: "keystone", core_plugin: "ml2", service_plugins: "router", transport_url: messages,
       dhcp_agents_per_network: 1, dns_domain: "lab.", notify_nova_on_port_status_changes: true, notify_nova_on_port_data_changes: true,
-      interface_driver: "linuxbridge", global_physnet_mtu: 1500, max_allowed_address_pair: 50,
+      interface_driver: "linuxbridge", global_physnet_mtu: 1500,
     },
-    oslo_policy: { policy_file: `${settings.config}/neutron/policy.yaml` },
     database: database("neutron"),
     oslo_concurrency: { lock_path: `${home}/lock` },
     agent: { root_helper: "env" }, // the agents run as root already
@@ -172,7 +165,6 @@ export function makeConfig(settings, secret) {
     linux_bridge: { physical_interface_mappings: `provider:${settings.prefix}-phys` },
     vxlan: { enable_vxlan: true, local_ip: address, vxlan_group: "239.77.0.1" },
     securitygroup: { enable_security_group: true, firewall_driver: "iptables", enable_ipset: true },
-    agent: { polling_interval: 1 },
   });
 
   return { keystone, glance, placement, cinder, nova, neutron, ml2, files: fixedFiles(settings, secret) };
@@ -184,14 +176,12 @@ function fixedFiles(settings, secret) {
   return {
     "neutron/dhcp_agent.ini": ini({
       // One thread: when the agent starts with several networks at once, its privileged helper can deadlock.
-      DEFAULT: { num_sync_threads: 1, interface_driver: "linuxbridge", dhcp_driver: "neutron.agent.linux.dhcp.Dnsmasq", enable_isolated_metadata: true, force_metadata: true, dhcp_broadcast_reply: false, resync_interval: 10 },
+      DEFAULT: { num_sync_threads: 1, interface_driver: "linuxbridge", dhcp_driver: "neutron.agent.linux.dhcp.Dnsmasq", enable_isolated_metadata: true, force_metadata: true },
     }),
     "neutron/metadata_agent.ini": ini({
       DEFAULT: { nova_metadata_host: loopback, nova_metadata_port: ports.metadata, metadata_proxy_shared_secret: secret("metadata"), metadata_workers: 0 },
     }),
     "neutron/l3_agent.ini": ini({ DEFAULT: { interface_driver: "linuxbridge", agent_mode: "legacy", enable_metadata_proxy: false } }),
-    // By default only the owner of a network may assign addresses on it, but hosts of a site have declared addresses.
-    "neutron/policy.yaml": ["create", "update"].map((verb) => `"${verb}_port:fixed_ips:ip_address": "rule:context_is_advsvc or rule:network_owner or rule:admin_only or rule:shared"\n`).join(""),
     "my.cnf": ini({
       client: { socket: `${records}/mysql/mysql.sock`, user: "root" },
       mariadbd: {
@@ -218,12 +208,12 @@ export const qemuConfig = [
   'user = "root"', 'group = "root"', "dynamic_ownership = 0", "remember_owner = 0", 'security_driver = "none"', "namespaces = [ ]", "cgroup_controllers = [ ]", 'stdio_handler = "file"', "",
 ].join("\n");
 
-/** clouds.yaml, with a user for each project and the administrator. */
+/** clouds.yaml, with two users for each project and the administrator. */
 export function cloudsYaml(settings, secret) {
   const cloud = (name, username, project, password) => [
     `  ${name}:`, `    region_name: ${settings.region}`, "    auth:", `      auth_url: ${endpoints(settings).identity}`, `      username: ${username}`,
     `      password: ${password}`, `      project_name: ${project}`, "      user_domain_name: Default", "      project_domain_name: Default",
   ].join("\n");
-  const all = [...settings.projects.map((name) => cloud(name, name, name, secret(`user-${name}`))), cloud(settings.adminCloud, "admin", "admin", secret("admin"))];
+  const all = [...settings.users.map(({ name, project }) => cloud(name, name, project, secret(`user-${name}`))), cloud(settings.adminCloud, "admin", "admin", secret("admin"))];
   return `clouds:\n${all.join("\n")}\n`;
 }

@@ -49,7 +49,7 @@ export function control(settings) {
       name: "placement", command: uwsgi(settings, ports.placement, 1, "/usr/bin/placement-api"),
       env: { OS_PLACEMENT_CONFIG_DIR: `${config}/placement` }, files: [`${config}/placement/placement.conf`],
     },
-    neutron: { ...own("neutron-server", "neutron-server", ...neutron), files: [...neutron, "neutron/policy.yaml"].map((file) => join(config, file)) },
+    neutron: { ...own("neutron-server", "neutron-server", ...neutron), files: neutron.map((file) => join(config, file)) },
     novaApi: own("nova-api", "nova-api", ...nova),
     novaConductor: own("nova-conductor", "nova-conductor", ...nova),
     novaScheduler: own("nova-scheduler", "nova-scheduler", ...nova),

@@ -145,11 +145,11 @@ async function createTables(settings) {
 async function startIdentity(settings, startAll) {
   await startAll(control(settings).keystone);
   await waitForApi(settings, "keystone");
-  const { adminCloud, projects, regions } = settings;
-  const wanted = { adminCloud, projects, regions, endpoints: endpoints(settings) };
+  const { adminCloud, users, regions } = settings;
+  const wanted = { adminCloud, users, regions, endpoints: endpoints(settings) };
   const stamp = digest({ texts: [JSON.stringify(wanted)] });
   if (isDone(settings, "identity", stamp)) return;
-  const names = [...Object.values(serviceUsers).map((user) => `service-${user}`), ...projects.map((name) => `user-${name}`)];
+  const names = [...Object.values(serviceUsers).map((user) => `service-${user}`), ...users.map(({ name }) => `user-${name}`)];
   const passwords = Object.fromEntries(names.map((name) => [name, readSecret(settings, name)]));
   await runCloudScript(settings, ["identity"], { ...wanted, passwords });
   markDone(settings, "identity", stamp);
@@ -184,8 +184,8 @@ async function startComputeHosts(settings, startAll) {
 
 /** Creates images, flavors, networks and zones, after a start of any service or a change of what is wanted. */
 async function createContents(settings, directory, virt, started, { log }) {
-  const { compute, network, gateway, images, flavors, volumeTypes, projects, quota, adminCloud } = settings;
-  const wanted = { adminCloud, compute, network, gateway, images, flavors, volumeTypes, projects, quota, virt, directory, build: directory.split("/").pop() };
+  const { compute, network, gateway, images, flavors, volumeTypes, projects, adminCloud } = settings;
+  const wanted = { adminCloud, compute, network, gateway, images, flavors, volumeTypes, projects, virt, directory, build: directory.split("/").pop() };
   const stamp = digest({ texts: [JSON.stringify(wanted)], files: [cloudScript] });
   if (started === 0 && isDone(settings, "contents", stamp)) return;
   clearMark(settings, "contents");

@@ -3,24 +3,28 @@ import type { Flavor, OpenStack, Server, Usage } from "../../clients/openstack/c
 import type { CloudRef } from "../../clients/openstack/credentials";
 import { type Lookup, lookUp } from "../../common/lookup";
 import { suggestName } from "../../common/nearest";
-import { type ReplacementTerms, replacementTerms } from "../gate/machines";
+import { type Obstacle, replacementTerms } from "../gate/machines";
 import { listNames } from "../resources/lookup";
 import type { PluginFunction } from "../resources/resource";
 import {
     countFloatingIps,
     countMachineNeeds,
+    countMissing,
     findShortfalls,
     namesOf,
     readNetworkNeeds,
     type RequiredMachine,
     type RequiredNetworking,
 } from "./cloudQuotas";
+import { checkAddressGroups, findForeignNetworks, type MachineReferences, readReferences, type ReferenceCheck } from "./cloudReferences";
 
-export interface CheckedMachine extends RequiredMachine {
+export interface CheckedMachine extends RequiredMachine, MachineReferences {
     /** That of its agent's pool. */
     readonly maxUnavailable?: number;
     /** Id of the image for its next instance. @default - it has yet to be looked up */
     readonly image?: string;
+    /** What the program itself knows against a successor. @default - nothing */
+    readonly obstacle?: Obstacle;
     /** @default - the state has no instance */
     readonly recorded?: {
         readonly id: string;
@@ -34,12 +38,18 @@ export interface CheckCloudArgs {
     /** The stack file's name for the project. */
     readonly project: string;
     readonly cloud: CloudRef;
-    /** The site's mark in the metadata of its servers. */
-    readonly mark: string;
+    /** The site's mark in the metadata of its servers. @default - only recorded servers are the site's */
+    readonly mark?: string;
     /** Machines may be replaced although the cloud's answers leave it open whether their successors fit. @default false */
     readonly acceptsDoubt?: boolean;
     readonly machines: readonly CheckedMachine[];
     readonly surroundings: RequiredNetworking;
+    /** Names of ports without a machine. @default - none */
+    readonly reservedPorts?: readonly string[];
+    /** Ids or names of networks whose owner matters. @default - none */
+    readonly networks?: readonly string[];
+    /** @default false */
+    readonly needsAddressGroups?: boolean;
 }
 
 export interface ServerSummary {
@@ -59,6 +69,8 @@ export interface CheckCloudResult {
     /** Why other checks were left out. */
     readonly unchecked?: string;
     readonly problems: readonly string[];
+    /** Those of `networks` that belong to another project. @default - none */
+    readonly foreignNetworks?: readonly string[];
     /** The existing servers of the plan's hosts. */
     readonly servers: readonly ServerSummary[];
 }
@@ -69,6 +81,7 @@ interface ComputeFacts {
     readonly flavors: ReadonlyMap<string, Flavor>;
     readonly usage: Readonly<Record<string, Usage>>;
     readonly missingImages: ReadonlySet<string>;
+    readonly references: ReferenceCheck;
 }
 
 /** By host. */
@@ -79,7 +92,7 @@ type Needs = Record<string, number>;
 function matchServers(servers: readonly Server[], { machines, mark }: CheckCloudArgs): Servers {
     const byId = new Map(servers.map((server) => [server.id, server]));
     const marked = new Map(
-        servers.filter(({ metadata }) => metadata["pulumi-mesos-site"] === mark).map((server) => [server.name, server]),
+        servers.filter(({ metadata }) => mark !== undefined && metadata["pulumi-mesos-site"] === mark).map((server) => [server.name, server]),
     );
     return new Map(
         machines.flatMap(({ name, recorded }) => {
@@ -95,14 +108,16 @@ async function readComputeFacts(
     onMissing: (reason: string) => void,
 ): Promise<ComputeFacts> {
     const images = [...new Set(machines.flatMap(({ image, recorded }) => (recorded && image) ?? []))];
-    const [flavors, usage, exist] = await Promise.all([
+    const [flavors, usage, exist, references] = await Promise.all([
         api.listFlavors(),
         api.getUsage(onMissing),
         Promise.all(images.map((id) => api.hasImage(id))),
+        readReferences(api, machines),
     ]);
     return {
         flavors: new Map(flavors.map((flavor) => [flavor.name, flavor])),
         usage,
+        references,
         missingImages: new Set(images.filter((_, index) => exist[index] !== true)),
     };
 }
@@ -151,7 +166,7 @@ const addNeeds = (needs: Needs, more: Needs): Needs =>
 /** What must be created, by quota. Whatever cannot be listed is taken to exist: creating it later endangers nothing. */
 async function readNeeds(
     api: OpenStack,
-    { machines, surroundings }: CheckCloudArgs,
+    { machines, surroundings, reservedPorts = [] }: CheckCloudArgs,
     servers: Servers,
     { flavors }: ComputeFacts,
     onMissing: (reason: string) => void,
@@ -171,8 +186,9 @@ async function readNeeds(
         return countMachineNeeds(instances, flavors, { servers: hosts, volumes: new Set(), ports: new Set() });
     }
     const [ports, volumes, floatingIps, networkNeeds] = lists.value;
+    const present = { servers: hosts, volumes: namesOf(volumes), ports: namesOf(ports) };
     return {
-        ...countMachineNeeds(machines, flavors, { servers: hosts, volumes: namesOf(volumes), ports: namesOf(ports) }),
+        ...addNeeds(countMachineNeeds(machines, flavors, present), { ports: countMissing(reservedPorts, present.ports) }),
         ...networkNeeds,
         floatingIps: countFloatingIps(machines, ports, floatingIps),
     };
@@ -189,11 +205,13 @@ function findExceededQuota({ usage }: ComputeFacts): string | undefined {
 
 /** Tells the gate about every machine: only the engine knows which of them it will replace. */
 function noteTerms({ machines, acceptsDoubt }: CheckCloudArgs, doubt: string | undefined, facts?: ComputeFacts): void {
-    function findObstacle(machine: CheckedMachine): ReplacementTerms["obstacle"] {
+    function findObstacle(machine: CheckedMachine): Obstacle | undefined {
         const missing = facts && findMissingPart(machine, facts);
         if (missing !== undefined) return { reason: missing, fix: "declare a flavor and an image that exist" };
+        const dangling = machine.obstacle ?? facts?.references.findMissing(machine);
+        if (dangling !== undefined) return dangling;
         const lacksVolumeQuota = machine.bootVolumeGiB !== undefined && facts?.usage["gigabytes"] === undefined;
-        const reason = doubt ?? (lacksVolumeQuota ? "the quota of volumes could not be read" : undefined);
+        const reason = doubt ?? facts?.references.doubt ?? (lacksVolumeQuota ? "the quota of volumes could not be read" : undefined);
         if (reason === undefined || acceptsDoubt === true) return undefined;
         return {
             reason: `could not check whether the cloud can create its successor: ${reason}`,
@@ -219,7 +237,7 @@ const summarizeServers = (servers: Servers, facts: Lookup<ComputeFacts>): Server
 
 /** Checks one project. Failed requests are part of the result, not an error. */
 export async function inspectProject(openstack: () => OpenStack, args: CheckCloudArgs): Promise<CheckCloudResult> {
-    const { machines, project } = args;
+    const { machines, project, networks = [] } = args;
     const unchecked: string[] = [];
     const onMissing = (reason: string): void => void unchecked.push(reason);
     const session = Promise.resolve().then(openstack);
@@ -236,7 +254,8 @@ export async function inspectProject(openstack: () => OpenStack, args: CheckClou
         noteTerms(args, facts.reason);
         return { unchecked: facts.reason, problems: [], servers: summarizeServers(servers, facts) };
     }
-    const needs = await readNeeds(await session, args, servers, facts.value, onMissing);
+    const api = await session;
+    const needs = await readNeeds(api, args, servers, facts.value, onMissing);
     const listShortfalls = (bound: "least" | "most"): string[] =>
         findShortfalls(addNeeds(needs, countGrowth(machines, servers, facts.value, bound)), facts.value.usage);
     const [shortfall] = listShortfalls("most");
@@ -245,8 +264,16 @@ export async function inspectProject(openstack: () => OpenStack, args: CheckClou
         ({ name, recorded }) => recorded?.isOutdated === true || (servers.get(name)?.status ?? "ERROR") === "ERROR",
     );
     const missing = new Set(created.flatMap((machine) => findMissingPart(machine, facts.value) ?? []));
+    const { references } = facts.value;
+    const obstacles = [
+        // A refresh in this run may yet create a port or a server group again. Otherwise the gate refuses the deletion.
+        ...created.map(({ keyPair, zone, bootVolumeType }) => references.findMissing({ keyPair, zone, bootVolumeType })),
+        args.needsAddressGroups === true ? await checkAddressGroups(api) : undefined,
+    ];
+    for (const obstacle of obstacles) if (obstacle !== undefined) missing.add(`${obstacle.reason}\n  fix: ${obstacle.fix}`);
     return {
         unchecked: unchecked[0],
+        foreignNetworks: networks.length === 0 ? undefined : await findForeignNetworks(api, networks),
         problems: [...missing, ...listShortfalls("least")].map((problem) => `project ${project}: ${problem}`),
         servers: summarizeServers(servers, facts),
     };

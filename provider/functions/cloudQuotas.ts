@@ -1,5 +1,6 @@
 /** What a plan needs of an OpenStack project's quotas. */
 import type { CloudResourceKind, Flavor, FloatingIp, OpenStack, Port, Usage } from "../../clients/openstack/client";
+import { DEFAULT_GROUP_RULES } from "../../site/plan/securityRules";
 
 export interface RequiredMachine {
     readonly name: string;
@@ -16,7 +17,9 @@ export interface RequiredNetworking {
     readonly networks: readonly string[];
     readonly subnets: readonly string[];
     readonly routers: readonly string[];
-    readonly securityGroups: readonly { readonly name: string; readonly rules: number }[];
+    readonly securityGroups: readonly { readonly name: string; readonly rules: number;
+        /** Those that an existing group gains. The rules that it loses are deleted later, so they free nothing. @default 0 */
+        readonly newRules?: number }[];
 }
 
 const QUOTA_TITLES: Readonly<Record<string, string>> = {
@@ -27,13 +30,10 @@ const QUOTA_TITLES: Readonly<Record<string, string>> = {
     securityGroupRules: "security group rules",
 };
 
-/** Neutron adds these to every new security group: egress by IPv4 and by IPv6. */
-const DEFAULT_GROUP_RULES = 2;
-
 export const namesOf = (items: readonly { readonly name: string }[]): ReadonlySet<string> =>
     new Set(items.map(({ name }) => name));
 
-const countMissing = (names: readonly string[], present: ReadonlySet<string>): number =>
+export const countMissing = (names: readonly string[], present: ReadonlySet<string>): number =>
     names.filter((name) => !present.has(name)).length;
 
 /** What must be created for the machines, by quota. */
@@ -76,7 +76,7 @@ export function countNetworkNeeds(
         subnets: countMissing(subnets, present.subnets),
         routers: countMissing(routers, present.routers),
         securityGroups: newGroups.length,
-        securityGroupRules: newGroups.reduce((sum, { rules }) => sum + rules + DEFAULT_GROUP_RULES, 0),
+        securityGroupRules: securityGroups.reduce((sum, { name, rules, newRules = 0 }) => sum + (present.securityGroups.has(name) ? newRules : rules + DEFAULT_GROUP_RULES), 0),
     };
 }
 

@@ -3,12 +3,17 @@ import { HostError } from "../../common/errors";
 import { zookeeperPaths } from "../../site/plan/paths";
 import type { HostConfigInputs } from "../host/config";
 
+export interface Obstacle {
+    readonly reason: string;
+    readonly fix: string;
+}
+
 /** What this run knows about a machine's successor. A deletion itself gets only the inputs of the last run. */
 export interface ReplacementTerms {
     /** That of its pool, as declared now. */
     readonly maxUnavailable?: number;
     /** Why the successor could not be created, or why that is unknown. */
-    readonly obstacle?: { readonly reason: string; readonly fix: string };
+    readonly obstacle?: Obstacle;
 }
 
 /** By Nova's id. The check of the cloud fills it before the program registers any machine. */

@@ -1,11 +1,12 @@
 /**
- * The OpenStack project that the site's machines are in. Its id is recorded at the first run with credentials; a run with those of another
- * project is refused, because it would take all machines for lost.
+ * The OpenStack project that the site's machines are in. Its id and region are recorded at the first run with credentials; a run in
+ * another project or region is refused, because it would take all machines for lost.
  */
 import { CloudUnreachable } from "../../clients/openstack/api";
 import type { CloudProject, OpenStack } from "../../clients/openstack/client";
 import type { CloudRef } from "../../clients/openstack/credentials";
 import { firstLine, UserError } from "../../common/errors";
+import { omitUndefined } from "../../common/json";
 import type { Properties } from "../wire";
 import {
     checkThat,
@@ -23,11 +24,13 @@ interface Inputs {
     readonly cloud: CloudRef;
     /** Added by `check`. */
     readonly projectId?: string;
+    /** The one that the site is deployed in; `check` adds it at the first run. */
+    readonly region?: string;
 }
 
 const parseInputs = (properties: Properties): Inputs => properties as unknown as Inputs;
 
-function formatTarget({ name, id }: CloudProject, { cloud, authUrl = "OS_AUTH_URL", region }: CloudRef): string {
+function formatTarget({ name, id, region }: CloudProject, { cloud, authUrl = "OS_AUTH_URL" }: CloudRef): string {
     const place = cloud === undefined ? `at ${authUrl}` : `in the cloud ${cloud}`;
     return `${name} (${id}) ${place}${region === undefined ? "" : `, region ${region}`}`;
 }
@@ -48,10 +51,17 @@ function checkProject(inputs: Inputs, recorded: string | undefined, found: Cloud
     );
 }
 
+const checkRegion = ({ project, region, cloud }: Inputs): CheckFailure[] =>
+    checkThat(
+        !region || !cloud.region || cloud.region === region,
+        "",
+        `project ${project} is now in the region ${String(cloud.region)}, but the site's machines are in ${String(region)}; nothing was changed\n  fix: set \`region: ${String(region)}\`; for machines in another region, declare a second project`,
+    );
+
 export function cloudProjectType(connect: (cloud: CloudRef) => OpenStack): ResourceType {
     const createState = (properties: Properties): State => {
-        const { project, projectId = "" } = parseInputs(properties);
-        return { id: `project/${project}`, outputs: { project, projectId } };
+        const { project, projectId = "", region = "" } = parseInputs(properties);
+        return { id: `project/${project}`, outputs: { project, projectId, region } };
     };
 
     async function findProject(inputs: Inputs, context: Context): Promise<CloudProject | undefined> {
@@ -76,8 +86,8 @@ export function cloudProjectType(connect: (cloud: CloudRef) => OpenStack): Resou
                 context.log("info", `project ${inputs.project}: ${formatTarget(found, inputs.cloud)}`);
             const projectId = found?.id ?? recorded;
             return {
-                failures: found === undefined ? [] : checkProject(inputs, recorded, found),
-                inputs: { ...properties, ...(projectId !== undefined && { projectId }) },
+                failures: [...(found === undefined ? [] : checkProject(inputs, recorded, found)), ...checkRegion(inputs)],
+                inputs: { ...properties, ...omitUndefined({ projectId, region: inputs.region ?? found?.region }) },
             };
         },
 

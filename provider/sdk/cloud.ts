@@ -52,13 +52,15 @@ export class Lookup extends pulumi.CustomResource {
 export class CloudProject extends pulumi.CustomResource {
     /** Its id; empty if the cloud has not answered yet. */
     declare public readonly projectId: pulumi.Output<string>;
+    /** Empty if the cloud has not answered yet, or has no regions. */
+    declare public readonly region: pulumi.Output<string>;
 
     public constructor(
         name: string,
-        args: { readonly project: string; readonly cloud: CloudRef },
+        args: { readonly project: string; readonly cloud: CloudRef; readonly region?: string },
         opts?: pulumi.CustomResourceOptions,
     ) {
-        super("mesos:index:CloudProject", name, { ...args, projectId: undefined }, opts);
+        super("mesos:index:CloudProject", name, { region: undefined, ...args, projectId: undefined }, opts);
     }
 }
 

@@ -1,6 +1,7 @@
 /** `openstack`: projects, networks, failure domains, images, key pairs and security groups. */
 import { formatPath } from "../fieldPath";
 import { isHostIn, parseCidr } from "../plan/addresses";
+import { parsePublicKeys, PUBLIC_KEY_FORM } from "../plan/publicKeys";
 import type { SiteConfig } from "../schema";
 import { reportUnknownName } from "./names";
 import type { CheckInput, Report } from "./report";
@@ -135,8 +136,13 @@ function checkSecurity({ security }: OpenStackConfig, report: Report): void {
             allowed: "the networks of the administrators and of the machine that runs Pulumi",
             fix: "e.g. admins: [10.0.0.0/8]; or use your own security groups, with manage: false",
         });
-    for (const field of ["admins", "clients"] as const)
-        security[field].forEach((cidr, index) => {
+    for (const field of ["hostNetworks", "addressGroups"] as const)
+        if (!manage && security[field] !== undefined)
+            report.addWarning("GROUPS_UNMANAGED", `openstack.security.${field}`, "has no effect with `manage: false`", {
+                fix: "remove it",
+            });
+    for (const field of ["admins", "clients", "hostNetworks"] as const)
+        security[field]?.forEach((cidr, index) => {
             const path = `openstack.security.${field}[${index}]`;
             checkCidr(path, cidr, report);
             if (cidr === "0.0.0.0/0")
@@ -181,5 +187,11 @@ export function checkOpenStack(input: CheckInput, report: Report): void {
         if (publicKey !== undefined && publicKeyFile !== undefined)
             report.addError("KEY_TWICE", formatPath(["openstack", "keyPairs", name]), "a key pair has only one key", {
                 fix: "set either `publicKey` or `publicKeyFile`",
+            });
+        // The value is not shown: it may be a private key.
+        else if (publicKey !== undefined && parsePublicKeys(publicKey) === undefined)
+            report.addError("PUBLIC_KEY", formatPath(["openstack", "keyPairs", name, "publicKey"]), "is not a public key", {
+                allowed: PUBLIC_KEY_FORM,
+                fix: "copy the text of the file that ends in .pub, or name that file in `publicKeyFile`",
             });
 }

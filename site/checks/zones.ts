@@ -11,7 +11,9 @@ export function checkZoneSpread(
 ): void {
     const members = uses.filter((use) => use.role === role).flatMap(({ host }) => hosts.get(host) ?? []);
     const zones = [...new Set(Array.from(hosts.values(), ({ zone }) => zone))].sort();
-    if (members.length < 3 || zones.length < 2) return;
+    // "default" is no place to move a host to: it stands for those without a zone.
+    const named = zones.filter((zone) => zone !== "default");
+    if (members.length < 3 || named.length < 2) return;
     const quorum = majority(members.length);
     for (const zone of zones) {
         const names = members.filter((member) => member.zone === zone).map(({ name }) => name);
@@ -19,7 +21,7 @@ export function checkZoneSpread(
             report.addWarning("ZONE_MAJORITY", path, `the zone ${zone} has a majority: the cluster stops if it fails`, {
                 value: names,
                 allowed: `at most ${quorum - 1} of ${members.length} in a zone`,
-                fix: `spread them over ${zones.join(", ")}`,
+                fix: `spread them over ${named.join(", ")}`,
             });
     }
 }

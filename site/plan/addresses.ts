@@ -1,5 +1,7 @@
 /** IPv4 addresses as numbers, and networks of them. */
 import { isIPv4 } from "node:net";
+import { mergeRanges } from "../../common/ranges";
+import { hasPlaceholder } from "../unknownValues";
 
 /** Whether a host's `address` is a DNS name. */
 export const isDnsName = (address: string): boolean => /^[\w.-]+$/.test(address) && /[a-z]/i.test(address);
@@ -36,22 +38,33 @@ export function isHostIn({ first, last }: Network, address: string): boolean {
     return last - first < 2 ? number >= first && number <= last : number > first && number < last;
 }
 
-/** The fewest networks that contain these addresses and no others. Texts that are not IPv4 addresses are ignored. */
-export function coveringNetworks(addresses: readonly string[]): string[] {
-    const numbers = [...new Set(addresses.flatMap((address) => addressToNumber(address) ?? []))].sort((a, b) => a - b);
-    const present = new Set(numbers);
+/** The fewest networks that contain the same addresses. Texts that are not networks are ignored. */
+export function mergeNetworks(cidrs: readonly string[]): string[] {
+    const ranges = cidrs.flatMap((cidr) => parseCidr(cidr) ?? []).map(({ first, last }) => [first, last] as const);
     const networks: string[] = [];
-    for (let index = 0; index < numbers.length;) {
-        const first = numbers[index] ?? 0;
-        let size = 1;
-        while (first % (size * 2) === 0 && hasAll(present, first + size, size)) size *= 2;
-        networks.push(`${numberToAddress(first)}/${32 - Math.log2(size)}`);
-        index += size;
-    }
+    for (const [start, last] of mergeRanges(ranges))
+        for (let first = start; first <= last;) {
+            let size = 1;
+            while (first % (size * 2) === 0 && first + size * 2 - 1 <= last) size *= 2;
+            networks.push(`${numberToAddress(first)}/${32 - Math.log2(size)}`);
+            first += size;
+        }
     return networks;
 }
 
-function hasAll(present: ReadonlySet<number>, first: number, count: number): boolean {
-    for (let number = first; number < first + count; number++) if (!present.has(number)) return false;
-    return true;
+/** The fewest networks that contain these addresses and no others. Texts that are not IPv4 addresses are ignored. */
+export const coveringNetworks = (addresses: readonly string[]): string[] =>
+    mergeNetworks(addresses.map((address) => `${address}/32`));
+
+/** Whether a network lies within one of the others. */
+export function isWithin(cidr: string, others: readonly string[]): boolean {
+    const inner = parseCidr(cidr);
+    const outers = others.flatMap((other) => parseCidr(other) ?? []);
+    return inner !== undefined && outers.some(({ first, last }) => first <= inner.first && inner.last <= last);
+}
+
+/** The known networks, and a guess of 256 addresses around each host outside them. */
+export function suggestNetworks(known: readonly string[], addresses: readonly string[]): string[] {
+    const outside = addresses.filter((address) => !hasPlaceholder(address) && !isWithin(`${address}/32`, known));
+    return mergeNetworks([...known, ...outside.map((address) => address.replace(/\d+$/, "0/24"))]);
 }

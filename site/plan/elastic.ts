@@ -5,7 +5,7 @@
  * depend on the size of a pool.
  */
 import type { AutoscaleLimits } from "../schema/autoscale";
-import type { PoolPlan, SitePlan } from "./types";
+import type { InstancePlan, OpenStackPlan, PoolPlan, SitePlan } from "./types";
 
 export type ElasticPool = PoolPlan & { readonly autoscale: AutoscaleLimits };
 
@@ -23,13 +23,20 @@ export const listElasticPools = ({ pools }: Pick<SitePlan, "pools">): ElasticPoo
 
 export const listPoolHosts = ({ agents }: PoolPlan): string[] => agents.map(({ host }) => host);
 
-/** Hosts that have a machine in a state, or a part of one: the port is created first and deleted last. */
-export function findRecordedHosts(resources: readonly { readonly urn: string }[]): Set<string> {
-    const pattern = /openstack:(?:networking\/port:Port::(.+)-port|compute\/instance:Instance::(.+)-instance)$/;
+/** Marks a member of an elastic pool whose port exists at all times, to hold its assigned address. */
+export const MEMBER_TYPE = "pulumi-mesos:openstack:PoolMember";
+
+/** Hosts that have a machine in a state, or a part of one: the port, or else the mark, is created first. */
+export function findRecordedHosts(
+    resources: readonly { readonly urn: string }[],
+    { instances }: Pick<SitePlan, "instances">,
+): Set<string> {
+    const assigned = new Set(instances.filter(({ isAssigned }) => isAssigned).map(({ host }) => host));
+    const pattern = /openstack:(?:networking\/port:Port|compute\/instance:Instance|PoolMember)::(.+)-(\w+)$/;
     return new Set(
         resources.flatMap(({ urn }) => {
-            const match = pattern.exec(urn);
-            return match?.[1] ?? match?.[2] ?? [];
+            const [, host, part] = pattern.exec(urn) ?? [];
+            return host === undefined || (part === "port" && assigned.has(host)) ? [] : host;
         }),
     );
 }
@@ -52,6 +59,10 @@ export function chooseMembers(plan: SitePlan, recorded: ReadonlySet<string>, res
 export const findAbsentHosts = (plan: SitePlan, members: ReadonlySet<string>): Set<string> =>
     new Set(listElasticPools(plan).flatMap((pool) => listPoolHosts(pool).filter((host) => !members.has(host))));
 
+/** The hosts whose addresses OpenStack assigns, including the absent ones of elastic pools. */
+export const listAssigned = (plan: OpenStackPlan | undefined): InstancePlan[] =>
+    [...(plan?.instances ?? []), ...(plan?.reserved ?? [])].filter(({ isAssigned }) => isAssigned);
+
 /** The plan without the machines and services of absent hosts. */
 export function keepMembers(plan: SitePlan, members: ReadonlySet<string>): SitePlan {
     const absent = findAbsentHosts(plan, members);
@@ -59,10 +70,11 @@ export function keepMembers(plan: SitePlan, members: ReadonlySet<string>): SiteP
     const exists = ({ host }: { readonly host: string }): boolean => !absent.has(host);
     const { openstack, monitoring, endpoints } = plan;
     const instances = plan.instances.filter(exists);
+    const reserved = plan.instances.filter((instance) => instance.isAssigned && !exists(instance));
     return {
         ...plan,
         instances,
-        openstack: openstack && { ...openstack, instances },
+        openstack: openstack && { ...openstack, instances, reserved },
         pools: plan.pools.map((pool) => ({ ...pool, agents: pool.agents.filter(exists) })),
         monitoring: monitoring && { ...monitoring, nodes: monitoring.nodes.filter(exists) },
         endpoints: { ...endpoints, agents: endpoints.agents.filter(({ name }) => !absent.has(name)) },

@@ -5,6 +5,7 @@ import { omitUndefined } from "../../common/json";
 import { formatPath } from "../fieldPath";
 import { expandRange, type RangeItem } from "../hostRanges";
 import type { Distribution, HostConfigEntry, SiteConfig, SshConfig } from "../schema";
+import { unassignedAddress } from "../unknownValues";
 import type { FaultDomain, QuorumMember } from "./types";
 
 /** An entry of kind `openstack`. */
@@ -13,6 +14,7 @@ export type VirtualMachineEntry = Extract<HostConfigEntry, { kind: "openstack" }
 /** One host of the stack file. */
 export interface Host {
     readonly name: string;
+    /** A placeholder until OpenStack has assigned one. */
     readonly address: string;
     /** Name under which it registers with Mesos. */
     readonly hostname: string;
@@ -118,7 +120,11 @@ export function expandHosts(site: SiteConfig): ExpandedHosts {
     for (const [range, entry] of Object.entries(site.hosts)) {
         const path = formatPath(["hosts", range]);
         issues.push(...checkRanges(range, entry, path));
-        const addresses = new Map(expandRange(entry.address).items.map((item) => [item.offset, item.text]));
+        const addresses = new Map(expandRange(entry.address ?? "").items.map((item) => [item.offset, item.text]));
+        const addressOf = ({ text, offset }: RangeItem): string =>
+            entry.address === undefined
+                ? (site.place?.addresses[text] ?? unassignedAddress(hosts.size))
+                : (addresses.get(offset) ?? "");
         for (const item of expandRange(range).items)
             if (hosts.has(item.text))
                 issues.push(
@@ -127,7 +133,7 @@ export function expandHosts(site: SiteConfig): ExpandedHosts {
                         fix: "remove it from one of the entries",
                     }),
                 );
-            else hosts.set(item.text, makeHost(item, addresses.get(item.offset) ?? "", entry, site, path));
+            else hosts.set(item.text, makeHost(item, addressOf(item), entry, site, path));
     }
     assignHostnames(site, hosts);
     assignDistributions(site, hosts);
@@ -138,12 +144,12 @@ export function expandHosts(site: SiteConfig): ExpandedHosts {
 
 /** Names that do not pair up with their hosts are left out: a check reports them. */
 function assignHostnames(site: SiteConfig, hosts: Map<string, Host>): void {
-    for (const [range, { hostname, address }] of Object.entries(site.hosts)) {
+    for (const [range, { hostname }] of Object.entries(site.hosts)) {
         if (hostname === undefined) continue;
-        const { items } = expandRange(hostname === "address" ? address : hostname);
+        const { items } = expandRange(hostname);
         const names = new Map(items.map(({ offset, text }) => [offset, text]));
         for (const host of resolveHosts([range], hosts))
-            hosts.set(host.name, { ...host, hostname: names.get(host.offset) ?? host.name });
+            hosts.set(host.name, { ...host, hostname: hostname === "address" ? host.address : (names.get(host.offset) ?? host.name) });
     }
 }
 
@@ -166,7 +172,7 @@ export function sampleAgentNames(site: SiteConfig, hosts: ReadonlyMap<string, Ho
 
 function checkRanges(range: string, { address, protect, offline }: HostConfigEntry, path: string): Issue[] {
     const names = expandRange(range);
-    const addresses = expandRange(address);
+    const addresses = address === undefined ? names : expandRange(address);
     if (names.fault !== undefined)
         return [
             makeIssue("RANGE_SYNTAX", path, `the range cannot be read: ${names.fault}`, {

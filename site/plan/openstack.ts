@@ -6,9 +6,10 @@ import type { SiteConfig } from "../schema";
 import { uuidPattern } from "../schema/openstack";
 import { type Tier, tiers } from "../serviceKind";
 import { serviceKinds } from "../serviceKinds";
+import { hasPlaceholder } from "../unknownValues";
 import type { PlanContext } from "./context";
 import { type Host, onlyKey } from "./hosts";
-import { type GroupedHost, planSecurityGroups, securityGroupNames } from "./securityGroups";
+import { type GroupedHost, ProjectGroups } from "./securityGroups";
 import type { FailureDomainPlan, HostSpec, InstancePlan, NetworkPlan, OpenStackPlan } from "./types";
 
 type OpenStackConfig = NonNullable<SiteConfig["openstack"]>;
@@ -44,6 +45,7 @@ function planInstance(
     config: OpenStackConfig,
     host: Host,
     services: HostServices,
+    securityGroups: readonly string[],
 ): InstancePlan | undefined {
     const { vm, offset } = host;
     const failureDomain = resolveFailureDomain(config, host.zone);
@@ -55,6 +57,7 @@ function planInstance(
         host: host.name,
         project: resolveName(vm.project, config.projects),
         address: host.address,
+        isAssigned: vm.address === undefined || undefined,
         failureDomain,
         flavor,
         image: resolveName(vm.image, config.images),
@@ -66,12 +69,24 @@ function planInstance(
         ),
         floatingIpPool: vm.floatingIp?.pool,
         tier,
-        securityGroups: securityGroupNames(site, services.tiers),
+        securityGroups,
         protect: host.protect,
         connection: host.connection,
         maxUnavailable: tier === "quorum" ? 1 : (site.pools[tier]?.maxUnavailable ?? 1),
         shape: createHash("sha256").update(shape).digest("hex").slice(0, 16),
     });
+}
+
+function describeForGroups(config: OpenStackConfig, host: Host, services: HostServices): GroupedHost {
+    const { name, address, vm, offset } = host;
+    if (vm === undefined) return { name, address, ranges: [`${address}/32`], ...services };
+    const first = { network: resolveFailureDomain(config, host.zone)?.network ?? "", address: vm.address && address };
+    const extra = vm.extraNetworks.map((port) => ({ ...port, address: pairedAddress(port.address, offset) }));
+    const ranges = [first, ...extra].map((port) =>
+        port.address === undefined || hasPlaceholder(port.address) ? (config.networks[port.network]?.cidr ?? "0.0.0.0/0") : `${port.address}/32`,
+    );
+    const project = resolveName(vm.project, config.projects);
+    return { name, address, isAssigned: vm.address === undefined, project, ranges, ...services };
 }
 
 const networkReference = (text: string): { readonly id: string } | { readonly name: string } =>
@@ -106,18 +121,20 @@ export function planOpenStack({ site, hosts }: PlanContext, services: readonly H
     const { openstack: config } = site;
     if (config === undefined) return undefined;
     const used = servicesByHost(services, hosts);
-    const instances: InstancePlan[] = [];
-    const members: GroupedHost[] = [];
-    for (const [name, host] of hosts) {
-        const hostServices = used.get(name);
-        if (hostServices === undefined) continue;
-        const project = host.vm && resolveName(host.vm.project, config.projects);
-        members.push({ name, address: host.address, project, ...hostServices });
-        const instance = planInstance(site, config, host, hostServices);
-        if (instance !== undefined) instances.push(instance);
-    }
+    const members = [...hosts.values()].flatMap((host) => {
+        const hostServices = used.get(host.name);
+        return hostServices === undefined ? [] : { host, ...describeForGroups(config, host, hostServices) };
+    });
+    const projects = sortedUnique(members.flatMap(({ project }) => project ?? []));
+    const groups = new Map(
+        config.security.manage ? projects.map((name) => [name, new ProjectGroups(site, members, name)]) : [],
+    );
+    const instances = members.flatMap((member) => {
+        const securityGroups = groups.get(member.project ?? "")?.groupsOf(member) ?? [];
+        return planInstance(site, config, member.host, member, securityGroups) ?? [];
+    });
     if (instances.length === 0) return undefined;
-    const projects = sortedUnique(instances.map(({ project }) => project));
+    const addressGroups = [...groups.values()].flatMap((project) => project.addressGroups);
     const images = new Set(instances.map(({ image }) => image));
     const networks = new Set(
         instances.flatMap(({ failureDomain, extraNetworks }) => [
@@ -127,7 +144,7 @@ export function planOpenStack({ site, hosts }: PlanContext, services: readonly H
     );
     return {
         cluster: site.cluster,
-        projects: projects.map((name) => ({ name, ...config.projects[name] })),
+        projects: projects.map((name) => omitUndefined({ name, region: site.place?.regions[name], ...config.projects[name] })),
         networks: Object.entries(config.networks)
             .filter(([name]) => networks.has(name))
             .map(([name, network]) => planNetwork(name, network, projects[0] ?? "")),
@@ -147,7 +164,8 @@ export function planOpenStack({ site, hosts }: PlanContext, services: readonly H
         serverGroups: sortedUnique(instances.map(({ tier, project }) => ({ tier, project })))
             .map((group) => ({ ...group, policy: serverGroupPolicy(config, group.tier) }))
             .filter(({ policy }) => policy !== "none"),
-        securityGroups: planSecurityGroups(site, members),
+        securityGroups: [...groups.values()].flatMap((project) => project.securityGroups),
+        addressGroups: addressGroups.length > 0 ? addressGroups : undefined,
         extraGroups: config.security.groups,
         instances,
     };

@@ -2,144 +2,165 @@
  * Plans security groups for the declared hosts and services.
  *
  * Every machine of a project has one common group, and one more for each kind of service on it. Rules refer to machines of the
- * same project by their group, and to all others (bare metal, other projects) by the fewest networks that contain them.
+ * same project by their group, and to all others (bare metal, other projects) by their addresses. With `hostNetworks` or
+ * `addressGroups`, the rules are compact: as few as admit the same connections.
+ *
+ * Address groups are not the default, because some of Neutron's firewall drivers ignore them and admit everybody (Neutron bug 2058138).
  */
-import { groupBy } from "../../common/groupBy";
-import { mergeRanges, type NumberRange, parseRange } from "../../common/ranges";
-import { type Audience, type Port, valueOf } from "../ports";
+import { isIPv4 } from "node:net";
 import type { SiteConfig } from "../schema";
 import { type Tier, tiers } from "../serviceKind";
 import { serviceKinds } from "../serviceKinds";
-import { listNeeds } from "../workloads/workload";
-import { coveringNetworks } from "./addresses";
+import { hasPlaceholder } from "../unknownValues";
+import { coveringNetworks, isWithin, mergeNetworks, parseCidr } from "./addresses";
+import { type Audiences, COMMON_TIER, type GroupTier, listAudiences, type Source } from "./audiences";
 import { listPlacements, nodeExporterPort } from "./placements";
-import type { SecurityGroupPlan, SecurityRulePlan } from "./types";
+import { makeRules, mergeRules, openPorts, type Remote, removeRepeated } from "./securityRules";
+import type { AddressGroupPlan, SecurityGroupPlan, SecurityRulePlan } from "./types";
 
-/** The group that all machines have. */
-const commonTier = "hosts";
+/** Neutron's stock quota of ten includes the project's group `default`. */
+const MAX_GROUPS = 9;
 
 /** What the rules depend on of a host. */
 export interface GroupedHost {
     readonly name: string;
     readonly address: string;
+    /** OpenStack chooses the address. @default false */
+    readonly isAssigned?: boolean;
     /** Undefined for a host that is not in OpenStack. */
     readonly project?: string;
+    /** For each port of a machine, the smallest network that its address is declared to be in. */
+    readonly ranges: readonly string[];
     readonly tiers: readonly Tier[];
     /** Pools that it belongs to. */
     readonly pools: readonly string[];
 }
 
-type Remote = SecurityRulePlan["remote"];
+const isInTier = (host: GroupedHost, tier: GroupTier): boolean => tier === COMMON_TIER || host.tiers.includes(tier);
 
-type Remotes = Readonly<Record<Audience | "operators", readonly Remote[]>>;
+/** A cloud may assign an address from another subnet than the declared one. */
+const isCovered = ({ address, ranges }: GroupedHost, networks: readonly string[]): boolean =>
+    (hasPlaceholder(address) ? ranges : [...ranges, `${address}/32`]).every((range) => isWithin(range, networks));
 
-const groupName = (cluster: string, tier: string): string => `${cluster}-${tier}`;
-
-export function securityGroupNames(site: SiteConfig, hostTiers: readonly Tier[]): string[] {
-    if (site.openstack?.security.manage !== true) return [];
-    return [commonTier, ...hostTiers].map((tier) => groupName(site.cluster, tier));
-}
-
-/** Plans the groups of every project that has machines. */
-export function planSecurityGroups(site: SiteConfig, hosts: readonly GroupedHost[]): SecurityGroupPlan[] {
-    if (site.openstack?.security.manage !== true) return [];
-    const projects = [...new Set(hosts.flatMap(({ project }) => project ?? []))].sort();
-    return projects.flatMap((project) => {
-        const members = hosts.filter((host) => host.project === project);
-        const used = new Set<string>([commonTier, ...members.flatMap((host) => host.tiers)]);
-        const pools = new Set(members.flatMap((host) => host.pools));
-        const placements = listPlacements(site).filter(
-            ({ role, section }) => role !== "mesosAgent" || pools.has(section[1] ?? ""),
-        );
-        const portsOf = (tier: string): Port[] =>
-            placements
-                .filter(({ role }) => serviceKinds()[role === "task" ? "mesosAgent" : role].securityGroup === tier)
-                .flatMap(({ ports }) => ports);
-        const remotes = projectRemotes(site, hosts, project);
-        const common = [
-            ...makeRules("tcp", site.ssh.port ?? 22, remotes.operators),
-            ...openPorts([nodeExporterPort(site)], remotes),
-        ];
-        return [commonTier, ...tiers]
-            .filter((tier) => used.has(tier))
-            .map((tier) => ({
-                name: groupName(site.cluster, tier),
-                project,
-                rules: removeRepeated(tier === commonTier ? common : openPorts(portsOf(tier), remotes)),
-            }));
-    });
-}
-
-const removeRepeated = (rules: readonly SecurityRulePlan[]): SecurityRulePlan[] => [
-    ...new Map(rules.map((rule) => [JSON.stringify(rule), rule])).values(),
+/** An assigned address gets a rule of its own, so that a preview knows the rules before it knows the addresses. */
+const listAddresses = (hosts: readonly GroupedHost[]): string[] => [
+    ...coveringNetworks(hosts.filter(({ isAssigned }) => isAssigned !== true).map(({ address }) => address)),
+    ...hosts.filter(({ isAssigned }) => isAssigned === true).map(({ address }) => `${address}/32`),
 ];
 
-function makeRules(
-    protocol: SecurityRulePlan["protocol"],
-    ports: number | NumberRange,
-    remotes: readonly Remote[],
-): SecurityRulePlan[] {
-    const range = typeof ports === "number" ? ([ports, ports] as const) : ports;
-    return remotes.map((remote) => ({ protocol, ports: range, remote }));
-}
+/** The groups of one project. */
+export class ProjectGroups {
+    public readonly securityGroups: readonly SecurityGroupPlan[];
+    public readonly addressGroups: AddressGroupPlan[] = [];
 
-/** Ranges are merged. Single ports are not: a rule that changes is replaced, which closes its ports for a moment. */
-function openPorts(ports: readonly Port[], remotes: Remotes): SecurityRulePlan[] {
-    const singles = ports.flatMap((port) => {
-        const value = valueOf(port);
-        if (typeof value !== "number") return [];
-        const protocols = port.hasUdp ? (["udp", "tcp"] as const) : (["tcp"] as const);
-        return protocols.flatMap((protocol) => makeRules(protocol, value, remotes[port.audience]));
-    });
-    const ranges = [...groupBy(ports, ({ audience }) => audience)].flatMap(([audience, group]) =>
-        mergeRanges(group.flatMap(({ value }) => (typeof value === "string" ? [parseRange(value)] : []))).flatMap(
-            (range) => makeRules("tcp", range, remotes[audience]),
-        ),
-    );
-    return [...singles, ...ranges];
-}
+    private readonly members: readonly GroupedHost[];
+    private readonly isCompact: boolean;
+    /** The group of each tier that has machines in the project. */
+    private readonly names: ReadonlyMap<GroupTier, string>;
+    private readonly audiences: Audiences;
+    private readonly remotes = new Map<keyof Audiences, readonly Remote[]>();
 
-const networkRemotes = (addresses: readonly string[]): Remote[] =>
-    coveringNetworks(addresses).map((cidr) => ({ cidr }));
+    public constructor(
+        private readonly site: SiteConfig,
+        private readonly hosts: readonly GroupedHost[],
+        private readonly project: string,
+    ) {
+        const { hostNetworks, addressGroups } = site.openstack?.security ?? {};
+        this.isCompact = hostNetworks !== undefined || addressGroups === true;
+        this.members = hosts.filter((host) => host.project === project);
+        this.audiences = listAudiences(site);
+        this.names = this.nameGroups();
+        this.securityGroups = [...new Set(this.names.values())].map((name) => {
+            const rules = [...this.names].flatMap(([tier, group]) => (group === name ? this.planRules(tier) : []));
+            return { name, project, rules: this.isCompact ? mergeRules(rules) : removeRepeated(rules) };
+        });
+    }
 
-/** Groups and networks that rules of a project refer to. */
-function projectRemotes(site: SiteConfig, hosts: readonly GroupedHost[], project: string): Remotes {
-    const { cluster, openstack, metronome } = site;
-    /** The hosts of a tier, or all hosts of the site. */
-    const hostsOf = (tier?: Tier): Remote[] => {
-        const peers = hosts.filter((host) => tier === undefined || host.tiers.includes(tier));
-        const outside = peers.filter((host) => host.project !== project).map(({ address }) => address);
-        const group = { group: groupName(cluster, tier ?? commonTier) };
-        return [...(outside.length < peers.length ? [group] : []), ...networkRemotes(outside)];
+    /** Names of the groups of a machine. */
+    public groupsOf(host: GroupedHost): string[] {
+        return [...new Set([...this.names].flatMap(([tier, name]) => (isInTier(host, tier) ? name : [])))];
+    }
+
+    /**
+     * Where there would be too many groups, tiers with the same machines share one. A group that exists stays: its ports would leave it
+     * before the other group has its rules.
+     */
+    private nameGroups(): Map<GroupTier, string> {
+        const { site, project, members } = this;
+        const nameOf = (tier: GroupTier): string => `${site.cluster}-${tier}`;
+        const used = ([COMMON_TIER, ...tiers] as const).filter((tier) => members.some((host) => isInTier(host, tier)));
+        const kept = new Set(used);
+        const findTwin = (tier: GroupTier): GroupTier | undefined =>
+            [...kept].find(
+                (other) => other !== tier && members.every((host) => isInTier(host, other) === isInTier(host, tier)),
+            );
+        for (const tier of this.isCompact ? used.slice(1).reverse() : []) {
+            const exists = site.place?.securityGroups.includes(`${project}-${nameOf(tier)}`) === true;
+            if (kept.size > MAX_GROUPS && !exists && findTwin(tier) !== undefined) kept.delete(tier);
+        }
+        return new Map(used.map((tier) => [tier, nameOf(kept.has(tier) ? tier : (findTwin(tier) ?? tier))]));
+    }
+
+    private planRules(tier: GroupTier): SecurityRulePlan[] {
+        const { site, remotesOf } = this;
+        if (tier === COMMON_TIER)
+            return [
+                ...makeRules("tcp", site.ssh.port ?? 22, remotesOf("operators")),
+                ...openPorts([nodeExporterPort(site)], remotesOf),
+            ];
+        const pools = new Set(this.members.flatMap((host) => host.pools));
+        const ports = listPlacements(site)
+            .filter(({ role, section }) => role !== "mesosAgent" || pools.has(section[1] ?? ""))
+            .filter(({ role }) => serviceKinds()[role === "task" ? "mesosAgent" : role].securityGroup === tier)
+            .flatMap((placement) => placement.ports);
+        return openPorts(ports, remotesOf);
+    }
+
+    private readonly remotesOf = (audience: keyof Audiences): readonly Remote[] => {
+        const remotes =
+            this.remotes.get(audience) ??
+            (this.isCompact
+                ? this.compactRemotes(audience)
+                : this.audiences[audience].flatMap((source) => this.plainRemotes(source)));
+        this.remotes.set(audience, remotes);
+        return remotes;
     };
-    const admins = (openstack?.security.admins ?? []).map((cidr): Remote => ({ cidr }));
-    const clients = (openstack?.security.clients ?? []).map((cidr): Remote => ({ cidr }));
-    const siteHosts = hostsOf();
-    const { existing } = site.masters;
-    const masters = existing ? networkRemotes(Object.values(existing.addresses)) : hostsOf("masters");
-    const operators = [...admins, ...hostsOf("bastions"), ...hostsOf("autoscaler")];
-    const taskHosts = listNeeds(site, "metronomeClients").map(({ host }) => host);
-    return {
-        operators,
-        everybody: [...siteHosts, ...admins, ...clients],
-        hosts: [...siteHosts, ...masters],
-        hostsAndClients: [...siteHosts, ...clients],
-        people: [...admins, ...clients],
-        monitors: [...hostsOf("monitors"), ...operators],
-        agentClients: [...masters, ...operators, ...hostsOf("monitors")],
-        metronomeClients: [
-            ...(["metronome", "balancers", "monitors", "bastions", "autoscaler"] as const).flatMap((tier) =>
-                hostsOf(tier),
-            ),
-            // The firewalls of these hosts keep their other tasks away.
-            ...networkRemotes(hosts.filter(({ name }) => taskHosts.includes(name)).map(({ address }) => address)),
-            ...admins,
-            ...clients,
-            ...(metronome?.access.networks ?? []).map((cidr): Remote => ({ cidr })),
-        ],
-        ensemble: hostsOf("zookeeper"),
-        ensembleAndMonitors: [...hostsOf("zookeeper"), ...hostsOf("monitors")],
-        ownHost: [],
-        loopback: [],
-    };
+
+    /** The hosts of a source that no group of the project stands for. */
+    private listUngrouped(source: Source): GroupedHost[] {
+        if ("cidr" in source) return [];
+        return this.hosts.filter((host) =>
+            "hosts" in source
+                ? source.hosts.includes(host.name)
+                : host.project !== this.project && isInTier(host, source.tier),
+        );
+    }
+
+    private plainRemotes(source: Source): Remote[] {
+        if ("cidr" in source) return [source];
+        const group = "tier" in source ? this.names.get(source.tier) : undefined;
+        const others = listAddresses(this.listUngrouped(source)).map((cidr) => ({ cidr }));
+        return group === undefined ? others : [{ group }, ...others];
+    }
+
+    private compactRemotes(audience: keyof Audiences): Remote[] {
+        const { site, project } = this;
+        const sources = this.audiences[audience];
+        const declared = sources.flatMap((source) => ("cidr" in source ? source.cidr : []));
+        const networks = [...mergeNetworks(declared), ...declared.filter((cidr) => parseCidr(cidr) === undefined)];
+        const sourceTiers = sources.flatMap((source) => ("tier" in source ? source.tier : []));
+        const groups = (sourceTiers.includes(COMMON_TIER) ? ([COMMON_TIER] as const) : sourceTiers)
+            .filter((tier) => this.members.some((host) => isInTier(host, tier) && !isCovered(host, networks)))
+            .map((tier) => ({ group: this.names.get(tier) ?? "" }));
+        const others = [...new Set(sources.flatMap((source) => this.listUngrouped(source)))].filter(
+            (host) => isIPv4(host.address) && !isCovered({ ...host, ranges: host.ranges.slice(0, 1) }, networks),
+        );
+        if (site.openstack?.security.addressGroups !== true || declared.length + others.length === 0)
+            return [...groups, ...[...networks, ...listAddresses(others)].map((cidr) => ({ cidr }))];
+        const name = `${site.cluster}-${audience.replace(/[A-Z]/g, "-$&").toLowerCase()}-addresses`;
+        // Nothing is merged here: the OpenStack plugin removes the old entries before it adds the new ones.
+        const entries = new Set([...declared, ...others.map(({ address }) => `${address}/32`)]);
+        this.addressGroups.push({ name, project, networks: [...entries] });
+        return [...groups, { group: name }];
+    }
 }

@@ -38,6 +38,8 @@ export interface InstancePlan {
     readonly host: string;
     readonly project: string;
     readonly address: string;
+    /** OpenStack chooses the address; until then it is a placeholder. @default - it is declared */
+    readonly isAssigned?: true;
     readonly failureDomain: FailureDomainPlan;
     readonly flavor: string;
     readonly image: string;
@@ -96,6 +98,13 @@ export interface SecurityRulePlan {
     readonly remote: { readonly cidr: string } | { readonly group: string };
 }
 
+/** Sources that several rules share. Such a rule has the name of the address group as its `remote.group`. */
+export interface AddressGroupPlan {
+    readonly name: string;
+    readonly project: string;
+    readonly networks: readonly string[];
+}
+
 export interface SecurityGroupPlan {
     readonly name: string;
     readonly project: string;
@@ -107,7 +116,7 @@ export interface OpenStackPlan {
     readonly projects: readonly ProjectPlan[];
     readonly networks: readonly NetworkPlan[];
     readonly images: readonly ImagePlan[];
-    /** Key pairs that the site creates, in each project that uses them. */
+    /** Key pairs whose keys are declared, for each project that uses them. */
     readonly keyPairs: readonly {
         readonly name: string;
         readonly project: string;
@@ -116,9 +125,13 @@ export interface OpenStackPlan {
     }[];
     readonly serverGroups: readonly { readonly tier: string; readonly project: string; readonly policy: string }[];
     readonly securityGroups: readonly SecurityGroupPlan[];
+    /** @default - the site uses none */
+    readonly addressGroups?: readonly AddressGroupPlan[];
     /** Ids of existing security groups for every port. */
     readonly extraGroups: readonly string[];
     readonly instances: readonly InstancePlan[];
+    /** Absent hosts of elastic pools that have a port all the same, which holds their assigned address. @default - none */
+    readonly reserved?: readonly InstancePlan[];
 }
 
 /** A secret that is generated once and kept in the state. */

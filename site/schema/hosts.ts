@@ -75,6 +75,9 @@ export const hostSchema = z
         z.strictObject({
             kind: z.literal("openstack").describe("A virtual machine that is created and deleted."),
             ...hostFields,
+            address: nonEmptyText(
+                "IPv4 address in its network; a range of hosts needs a range of addresses. Most clouds let only the network's owner choose one. Default: OpenStack assigns one, which the host keeps when its machine is replaced.",
+            ).optional(),
             ...openstackHostFields,
         }),
     ])

@@ -36,9 +36,9 @@ const networkSchema = z
         name: nonEmptyText(
             "Name of an existing network, which must exist exactly once. Its id is recorded. Default: the network is created.",
         ).optional(),
-        subnet: uuidText("Subnet of the hosts' addresses. Default: the subnet that contains the address.").optional(),
+        subnet: uuidText("Subnet of the hosts' addresses. Default: the subnet that contains the address, or one that OpenStack chooses.").optional(),
         cidr: cidrText(
-            "Range of addresses. Required for a network that is created. For an existing one, it is only used to check addresses. Default: none.",
+            "Range of addresses. Required for a network that is created. For an existing one, it is used to check addresses and to plan security groups. Default: none.",
         ).optional(),
         gateway: nonEmptyText("Address of the gateway. Default: the first address of `cidr`.").optional(),
         dns: z.array(z.string().min(1)).default([]).describe("DNS servers for the hosts."),
@@ -73,9 +73,9 @@ const imageSchema = z
 
 const keyPairSchema = z
     .strictObject({
-        publicKey: nonEmptyText("Public key, to create the key pair. Default: none.").optional(),
+        publicKey: nonEmptyText("Public keys, one on each line. Machines get them from cloud-init, so any member of the project can deploy. Default: none.").optional(),
         publicKeyFile: nonEmptyText(
-            "File with the public key, on the machine that runs Pulumi, to create the key pair. Default: none; the key pair already exists.",
+            "File with the public keys, on the machine that runs Pulumi. Default: none; every user who deploys needs a key pair of this name in Nova.",
         ).optional(),
     })
     .describe("A key pair for the first login.");
@@ -101,6 +101,18 @@ const securitySchema = z
             .describe(
                 "Networks that may use ZooKeeper, the masters and the ports of tasks, e.g. for frameworks outside the site.",
             ),
+        hostNetworks: z
+            .array(cidrText("Network."))
+            .optional()
+            .describe(
+                "Networks of the site's hosts. Every address in them may use the ports that are open to all hosts, so a new host there needs no rule. Adjacent ports then share a rule. Default: hosts outside the project are admitted by their own addresses.",
+            ),
+        addressGroups: z
+            .boolean()
+            .optional()
+            .describe(
+                "Keep the sources of rules in Neutron's address groups, so that a new host needs no rule. Some clouds accept such rules but then admit everybody: read docs/openstack.md first. Default: `false`.",
+            ),
         groups: z
             .array(uuidText("Id."))
             .default([])
@@ -116,7 +128,7 @@ export const openstackSchema = z
             .record(z.string(), failureDomainSchema)
             .describe("Failure domains, by the names that hosts use in `zone`."),
         images: z.record(z.string(), imageSchema).describe("Images, by names of your choice."),
-        keyPairs: z.record(z.string(), keyPairSchema).describe("Key pairs, by their names in OpenStack."),
+        keyPairs: z.record(z.string(), keyPairSchema).describe("Key pairs, by name."),
         serverGroups: z
             .record(z.string(), serverGroupPolicy)
             .default({})

@@ -12,22 +12,21 @@ config:
       keyPairs: {elastic: {publicKeyFile: /var/lib/pulumi-mesos/hybrid/id_ed25519.pub}}
       security: {admins: [10.77.0.1/32]}
     hosts:
-      vm1: {kind: openstack, flavor: m1.tiny, address: 10.77.0.41}
-      vm2: {kind: openstack, flavor: m1.nowhere, address: 10.77.0.42} # fits on no compute host
+      vm1: {kind: openstack, flavor: m1.tiny}
+      vm2: {kind: openstack, flavor: m1.nowhere} # fits on no compute host
       "hy[1-2]":
         kind: bareMetal
         address: 10.214.0.[11-12]
         ssh: {knownHostsFile: /var/lib/pulumi-mesos/hybrid/known_hosts}
     zookeeper: {members: {hy1: 1}, heapMiB: 128}
-    masters: {members: [hy1], recoveryAgentRemovalLimitPercent: 100}
+    masters: {members: [hy1]}
     pools:
       burst:
         hosts: ["vm[1-2]"]
         autoscale: {min: 0, max: 2, idleSec: 10, waitSec: 5, cooldownSec: 10}
-        resources: {cpus: 1, memMiB: 300, diskMiB: 512, ports: [31000-31100]}
+        resources: {cpus: 1, memMiB: 300, diskMiB: 512}
         packages: [coop-computing-tools]
         systemdSupport: false # the machines are containers
-        drainGraceSec: 30
         setup: [{name: mark, script: touch /etc/elastic-setup}]
     autoscaler:
       host: hy2

@@ -37,13 +37,11 @@ config:
                 dataVolume: { sizeGiB: 1, mount: /data, filesystem: xfs }
                 extraNetworks: [{ network: storage, address: 10.56.0.21 }]
 
-        zookeeper: { members: { head1: 1 }, tickTimeMs: 500, heapMiB: 128, healthTimeoutSec: 120 }
-        masters: { members: [head1], healthTimeoutSec: 180 }
+        zookeeper: { members: { head1: 1 }, heapMiB: 128 }
+        masters: { members: [head1] }
         pools:
             work:
                 hosts: [work1]
-                resources: { cpus: 1, memMiB: 256, diskMiB: 512, ports: [31000-31100] }
+                resources: { cpus: 1, memMiB: 256, diskMiB: 512 }
                 dataDir: /data/mesos
                 systemdSupport: false # the machines are containers
-                drainGraceSec: 10
-                healthTimeoutSec: 180

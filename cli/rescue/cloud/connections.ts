@@ -1,8 +1,9 @@
 /** Connections to virtual machines. Their host keys and external addresses are only in Pulumi's state. */
 import type { Connection } from "../../../clients/ssh/connection";
 import type { SitePlan } from "../../../site/plan/types";
+import { withPlace } from "../../placedSite";
 import type { PulumiStack, StateResource } from "../pulumiStack";
-import type { RescueSite } from "../site";
+import { findMembers, type RescueSite } from "../site";
 
 interface ConnectedHost {
     readonly host: string;
@@ -20,10 +21,11 @@ function mapConnections<T>(value: T, change: (host: ConnectedHost) => Connection
     return copy as T;
 }
 
-/** The site with the connections to its virtual machines from the state. Everything else is as declared. */
+/** The site with the addresses, regions and host keys of its virtual machines from the state. Everything else is as declared. */
 export function addMachineConnections(site: RescueSite, resources: readonly StateResource[]): RescueSite {
-    const { plan, members } = site;
-    return { ...site, ...completeConnections({ plan, members }, resources) };
+    const { plan, site: config } = withPlace(site, site, resources);
+    const members = plan === site.plan ? site.members : findMembers(config, plan);
+    return { ...site, site: config, ...completeConnections({ plan, members }, resources) };
 }
 
 /** The plan with the address and the host keys of its bastion, if that is a virtual machine. */

@@ -28,6 +28,7 @@ function isSameRule(rule: SecurityGroupRule, inputs: Inputs): boolean {
         portRangeMax: rule.port_range_max,
         remoteIpPrefix: rule.remote_ip_prefix,
         remoteGroupId: rule.remote_group_id,
+        remoteAddressGroupId: rule.remote_address_group_id ?? null,
     };
     return Object.entries(expected).every(([key, value]) => (inputs[key] ?? null) === value);
 }
@@ -72,6 +73,7 @@ const finders: Readonly<Record<string, Finder>> = {
         Promise.resolve([readText(inputs, "portId")]),
     "networking/floatingIp:FloatingIp": async (api, inputs) =>
         (await api.listFloatingIps()).filter(({ port_id: port }) => port === inputs["portId"]).map(({ id }) => id),
+    "networking/addressGroupV2:AddressGroupV2": findNamed("addressGroup"),
     "networking/secGroup:SecGroup": findNamed("securityGroup"),
     "networking/secGroupRule:SecGroupRule": async (api, inputs) =>
         (await api.listSecurityGroupRules(readText(inputs, "securityGroupId")))

@@ -1,7 +1,9 @@
 /** Recreates lost virtual machines from Pulumi's state, before their hosts are inspected. */
 import { cloudRef } from "../../../provider/sdk/cloudRef";
 import { SEPARATOR } from "../../../site/deployed/record";
+import { listAssigned } from "../../../site/plan/elastic";
 import type { OpenStackPlan } from "../../../site/plan/types";
+import { hasPlaceholder } from "../../../site/unknownValues";
 import { isReal, listFoundation } from "../../program/targets";
 import { listVolumes } from "../backup";
 import { type HostPart, hostParts } from "../manifest";
@@ -87,29 +89,30 @@ export async function recoverMachines(
     const state = await stack.exportState();
     const stateText = state?.text ?? (await options.openParts(["pulumi"])).pulumi?.state ?? "";
     const resources = state?.resources ?? parseOwnState(site, stateText);
+    const recordedSite = addMachineConnections(site, resources);
     const lost = await progress.runStep(
         "virtual machines",
-        () => findLostResources(openstack ?? { projects: [], instances: [] }, resources, connect),
+        () => findLostResources(recordedSite.plan.openstack ?? { projects: [], instances: [] }, resources, connect),
         ({ machines }) => (machines.size === 0 ? "all exist" : `lost: ${[...machines].sort().join(", ")}`),
     );
     // Only a refresh can tell whether the machines that a program creates itself still exist.
-    const silent = hasFoundation ? await findSilentHosts(addMachineConnections(site, resources)) : [];
+    const silent = hasFoundation ? await findSilentHosts(recordedSite) : [];
     if (silent.length > 0)
         progress.log(
             `no answer from ${silent.join(", ")}: the program's own machines are refreshed, and created again if they are lost`,
         );
     // A check needs only the hosts with data, so a dead agent does not cut it short.
     const needed = silent.filter((host) => !options.check || holdsData(site, host));
-    if (lost.machines.size + needed.length === 0 && !hasUnknowns(site)) {
-        const connectedSite = addMachineConnections(site, resources);
-        if (!options.check) await mountAndLog(connectedSite, resources, progress);
-        return { site: connectedSite, isImported: false };
+    const lacksAddresses = listAssigned(recordedSite.plan.openstack).some(({ address }) => hasPlaceholder(address));
+    if (lost.machines.size + needed.length === 0 && !hasUnknowns(site) && !lacksAddresses) {
+        if (!options.check) await mountAndLog(recordedSite, resources, progress);
+        return { site: recordedSite, isImported: false };
     }
     const parts = options.survivor === undefined ? findLostParts(site, lost) : [];
     if (parts.length > 0) await progress.runStep("backup opened and verified", () => options.openParts(parts));
     if (options.check) {
         const missing = { lostMachines: lost.machines, parts, stateText };
-        return { site: addMachineConnections(site, resources), isImported: false, missing };
+        return { site: recordedSite, isImported: false, missing };
     }
     if (state === undefined) await progress.runStep("Pulumi's state: imported", () => stack.importState(stateText));
     await progress.runStep("virtual machines recreated", () => stack.recreateMachines());

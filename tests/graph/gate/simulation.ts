@@ -6,7 +6,7 @@ import * as runtimeState from "@pulumi/pulumi/runtime/state";
 import { realClock } from "../../../common/clock";
 import { UNKNOWN } from "../../../common/json";
 import { stackSecrets } from "../../../components/shared/stackConfig";
-import { Site } from "../../../components/site/site";
+import { createSite } from "../../../components/site/createSite";
 import { wholeLayout } from "../../../components/site/wholeLayout";
 import { encodeStruct } from "../../../provider/structs";
 import type { Properties } from "../../../provider/wire";
@@ -116,7 +116,7 @@ async function runProgram(site: object, engine: Engine, plugins: Plugins, isPrev
     });
     sdk.runtime.setAllConfig({ "pulumi-mesos:site": JSON.stringify(site) });
     await sdk.runtime.runInPulumiStack(() => Promise.resolve());
-    new Site({ secrets: stackSecrets }, wholeLayout());
+    await createSite({ secrets: stackSecrets }, wholeLayout());
     await waitForRPCs();
 }
 

@@ -1,0 +1,62 @@
+/** The rules of a project's security groups, and the address groups that they refer to. */
+import * as pulumi from "@pulumi/pulumi";
+import type { OpenStackPlan, SecurityGroupPlan, SecurityRulePlan } from "../../site/plan/types";
+import type { Project } from "./project";
+
+// The npm package is older than the plugin: it has no address groups, and its class of rules drops references to them.
+const ADDRESS_GROUP = "openstack:networking/addressGroupV2:AddressGroupV2";
+const RULE = "openstack:networking/secGroupRule:SecGroupRule";
+
+class CloudResource extends pulumi.CustomResource {}
+
+/**
+ * The name of a rule's resource, and then the one that it may have had. A preview must know it, so an assigned address goes by the name
+ * of its host. Neutron refuses a second rule with the same content, which is why a new name needs the old one as an alias.
+ */
+export function nameRule(
+    { instances, reserved = [] }: OpenStackPlan,
+    { name }: SecurityGroupPlan,
+    { protocol, ports: [low, high], remote }: SecurityRulePlan,
+): string[] {
+    const range = low === high ? `${low}` : `${low}-${high}`;
+    const prefix = `${name}-${protocol === "tcp" ? range : `${protocol}-${range}`}-from-`;
+    if ("group" in remote) return [prefix + remote.group];
+    const machine = [...instances, ...reserved].find(({ address }) => `${address}/32` === remote.cidr);
+    if (machine === undefined) return [prefix + remote.cidr];
+    const names = [prefix + remote.cidr, prefix + machine.host];
+    return machine.isAssigned ? names.reverse() : names;
+}
+
+export function createSecurityRules(plan: OpenStackPlan, project: Project): void {
+    const addressGroups = new Map(
+        project.selectOwn(plan.addressGroups ?? []).map(({ name, networks }) => {
+            const args = { name, description: project.description, addresses: networks };
+            return [name, new CloudResource(ADDRESS_GROUP, project.resourceName(name), args, project.childOptions())];
+        }),
+    );
+    function remoteArgs({ remote }: SecurityRulePlan): pulumi.Inputs {
+        if ("cidr" in remote) return { remoteIpPrefix: remote.cidr };
+        const addresses = addressGroups.get(remote.group);
+        return addresses ? { remoteAddressGroupId: addresses.id } : { remoteGroupId: project.securityGroup(remote.group) };
+    }
+    for (const group of project.selectOwn(plan.securityGroups))
+        for (const rule of group.rules) {
+            const [name = "", ...former] = nameRule(plan, group, rule).map((one) => project.resourceName(one));
+            const args = {
+                securityGroupId: project.securityGroup(group.name),
+                direction: "ingress",
+                ethertype: "IPv4",
+                protocol: rule.protocol,
+                portRangeMin: rule.ports[0],
+                portRangeMax: rule.ports[1],
+                ...remoteArgs(rule),
+            };
+            new CloudResource(RULE, name, args, {
+                ...project.childOptions(),
+                // An alias that a preview does not know would break a saved plan.
+                aliases: former.filter((alias) => project.findRecorded(alias)).map((alias) => ({ name: alias })),
+                // Another host may have got the old address.
+                deleteBeforeReplace: former.length > 0 || undefined,
+            });
+        }
+}

@@ -1,0 +1,96 @@
+/** Checks and plans a site, and has it registered. The stack file, `MesosSite` and the single components all come here. */
+import * as pulumi from "@pulumi/pulumi";
+import { findAbsentHosts, keepMembers, listAssigned } from "../../site/plan/elastic";
+import { routeToScheduler } from "../../site/plan/routes";
+import { readMembers } from "../autoscale/members";
+import type { SiteCloud } from "../openstack";
+import { findScope } from "../shared/scope";
+import { type PlannedSite, readSite, readWork, requireOwnKeys, requireSecrets, type SiteSource } from "../shared/stackFile";
+import { readRecorded, stateOf } from "../shared/stackState";
+import { guardVolumes } from "../shared/volumeGuard";
+import { checkIdentity } from "./identity";
+import { MissingAddresses } from "./missingAddresses";
+import { type Layout, type Pool, type PreparedSite, Site } from "./site";
+
+type Plans = Pick<PreparedSite, "site" | "plan" | "work" | "setup">;
+
+function completePlans(site: PlannedSite, members: ReadonlySet<string>): Plans {
+    // Apps and jobs are checked against the agents that elastic pools can have.
+    const { work, setup } = readWork(site);
+    const absent = findAbsentHosts(site.plan, members);
+    const present = setup.length === 0 ? undefined : setup.filter(({ host }) => !absent.has(host));
+    return { site, plan: keepMembers(site.plan, members), work, setup: present };
+}
+
+function openCloud({ site, plan }: Plans, layout: Layout<Pool>, checkVolumes: PreparedSite["checkVolumes"]): SiteCloud | undefined {
+    if (plan.openstack === undefined) return undefined;
+    // Loaded only when it is needed: the OpenStack SDK takes most of the time that a program needs to start.
+    // eslint-disable-next-line @typescript-eslint/no-require-imports
+    const loaded = require("../openstack") as typeof import("../openstack");
+    return new loaded.SiteCloud(plan.openstack, {
+        confirmed: plan.confirm === plan.cluster,
+        pools: plan.pools,
+        marathonBastion: routeToScheduler(site, "marathon").jump?.host,
+        recorded: readRecorded(findScope(layout.owner)),
+        checkVolumes,
+        options: layout.optionsFor("site"),
+        given: layout.cloud,
+        parentOf: (host) => layout.hosts?.get(host)?.component,
+    });
+}
+
+/** Keeps placeholders out of the inputs of all the site's resources. */
+function tieInputs<P extends Pool>(layout: Layout<P>, { tie }: MissingAddresses): Layout<P> {
+    const scope = findScope(layout.owner);
+    if (scope !== undefined) {
+        const tieOutputs = scope.tie;
+        scope.tie = (props) => tie(tieOutputs?.(props) ?? props);
+        return layout;
+    }
+    const transformations: pulumi.ResourceTransformation[] = [({ props, opts }) => ({ props: tie(props), opts })];
+    return { ...layout, optionsFor: (part) => pulumi.mergeOptions(layout.optionsFor(part), { transformations }) };
+}
+
+/**
+ * For the error of a site that is planned later. It reaches every resource that waits for the site, and the SDK would put the
+ * names of their properties before its message, and print a stack without a line of the program.
+ */
+export function keepMessage(error: unknown): never {
+    if (!pulumi.RunError.isInstance(error)) throw error;
+    const { message } = error;
+    error.stack = message;
+    throw Object.defineProperty(error, "message", { get: () => message, set: () => undefined });
+}
+
+/**
+ * @returns a promise if OpenStack assigns addresses: their ports then come first, and the site is planned again if one is new
+ * @throws {pulumi.RunError} with every error in the declaration, before any resource is registered
+ */
+export function createSite<P extends Pool>(source: Omit<SiteSource, "state">, given: Layout<P>): Site<P> | Promise<Site<P>> {
+    const scope = findScope(given.owner);
+    const state = stateOf(scope, source.secrets);
+    const site = readSite({ ...source, state });
+    checkIdentity(site.plan, scope);
+    const members = readMembers(site.plan);
+    const draft = completePlans(site, members);
+    requireSecrets(draft.plan, draft.work, source.secrets);
+    requireOwnKeys(site);
+
+    const missing = new MissingAddresses();
+    const isWaiting = listAssigned(draft.plan.openstack).length > 0;
+    const layout = isWaiting ? tieInputs(given, missing) : given;
+    const checkVolumes = guardVolumes(draft.plan, layout.owner);
+    const cloud = openCloud(draft, layout, checkVolumes);
+    const register = (plans: Plans): Site<P> => new Site({ ...plans, cloud, checkVolumes, missing }, layout);
+    if (cloud === undefined || !isWaiting) return register(draft);
+    return cloud
+        .assignAddresses()
+        .then((ports) => {
+            const addresses = Object.fromEntries(Array.from(ports, ([host, { address }]) => [host, address]));
+            const isAsRecorded = [...ports].every(([host, { address }]) => site.site.place?.addresses[host] === address);
+            const plans = isAsRecorded ? draft : completePlans(readSite({ ...source, state, addresses }), members);
+            missing.note(plans.plan, ports);
+            return register(plans);
+        })
+        .catch(keepMessage);
+}

@@ -1,0 +1,45 @@
+/** Where a site lives in OpenStack, as far as its declaration leaves that open. */
+import type { RecordedResource } from "../../clients/pulumiState";
+import { asString } from "../../common/json";
+
+export interface Place {
+    /** Those of the ports, by their names. A host's first port has the name of the host. */
+    readonly addresses: Readonly<Record<string, string | undefined>>;
+    /** By the stack file's name for the project; empty for the first region in Keystone's catalog. */
+    readonly regions: Readonly<Record<string, string | undefined>>;
+    /** `PROJECT-NAME` of the security groups that exist. */
+    readonly securityGroups: readonly string[];
+}
+
+interface PlacedResource extends Pick<RecordedResource, "urn" | "type" | "provider"> {
+    readonly outputs?: Readonly<Record<string, unknown>>;
+}
+
+export const PORT_TYPE = "openstack:networking/port:Port";
+
+/** Without the name of the site. */
+export const localName = ({ urn }: Pick<RecordedResource, "urn">): string => urn.slice(urn.lastIndexOf(":") + 1);
+
+/** @param allFixedIps the output of a port, which may have IPv6 addresses too */
+export const findPortAddress = (allFixedIps: unknown): string | undefined =>
+    [allFixedIps].flat().find((one): one is string => typeof one === "string" && /^[\d.]+$/.test(one));
+
+/** @param resources those of one site */
+export function readPlace(resources: readonly PlacedResource[]): Place {
+    const addresses: Record<string, string | undefined> = {};
+    const regions: Record<string, string | undefined> = {};
+    const securityGroups: string[] = [];
+    for (const resource of resources) {
+        const { type, provider = "", outputs = {} } = resource;
+        const region = asString(outputs["region"]);
+        if (type === "mesos:index:CloudProject" && region !== "") regions[asString(outputs["project"])] = region;
+        if (type === "openstack:networking/secGroup:SecGroup") securityGroups.push(localName(resource));
+        if (type !== PORT_TYPE) continue;
+        // A port that awaits its deletion comes after its successor.
+        addresses[localName(resource).replace(/-port$/, "")] ??= findPortAddress(outputs["allFixedIps"]);
+        // In the states of released versions, only the OpenStack plugin has recorded the region.
+        const project = /:openstack:Project\$.*:openstack-([^:]+)::/.exec(provider)?.[1];
+        if (project !== undefined && "region" in outputs) regions[project] ??= region;
+    }
+    return { addresses, regions, securityGroups };
+}

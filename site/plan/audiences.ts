@@ -1,0 +1,48 @@
+/** The hosts and networks that each audience of a port consists of. */
+import type { Audience } from "../ports";
+import type { SiteConfig } from "../schema";
+import type { Tier } from "../serviceKind";
+import { listNeeds } from "../workloads/workload";
+import { coveringNetworks } from "./addresses";
+
+/** The tier that all hosts are in. */
+export const COMMON_TIER = "hosts";
+export type GroupTier = Tier | typeof COMMON_TIER;
+
+export type Source = { readonly tier: GroupTier } | { readonly hosts: readonly string[] } | { readonly cidr: string };
+
+export type Audiences = Readonly<Record<Audience | "operators", readonly Source[]>>;
+
+const ofTiers = (...tiers: readonly GroupTier[]): Source[] => tiers.map((tier) => ({ tier }));
+const ofNetworks = (cidrs: readonly string[] = []): Source[] => cidrs.map((cidr) => ({ cidr }));
+
+export function listAudiences(site: SiteConfig): Audiences {
+    const security = site.openstack?.security;
+    const admins = ofNetworks(security?.admins);
+    const clients = ofNetworks(security?.clients);
+    const siteHosts = [...ofTiers(COMMON_TIER), ...ofNetworks(security?.hostNetworks)];
+    const { existing } = site.masters;
+    const masters = existing ? ofNetworks(coveringNetworks(Object.values(existing.addresses))) : ofTiers("masters");
+    const operators = [...admins, ...ofTiers("bastions", "autoscaler")];
+    return {
+        operators,
+        everybody: [...siteHosts, ...admins, ...clients],
+        hosts: [...siteHosts, ...masters],
+        hostsAndClients: [...siteHosts, ...clients],
+        people: [...admins, ...clients],
+        monitors: [...ofTiers("monitors"), ...operators],
+        agentClients: [...masters, ...operators, ...ofTiers("monitors")],
+        metronomeClients: [
+            ...ofTiers("metronome", "balancers", "monitors", "bastions", "autoscaler"),
+            // The firewalls of these hosts keep their other tasks away.
+            { hosts: listNeeds(site, "metronomeClients").map(({ host }) => host) },
+            ...admins,
+            ...clients,
+            ...ofNetworks(site.metronome?.access.networks),
+        ],
+        ensemble: ofTiers("zookeeper"),
+        ensembleAndMonitors: ofTiers("zookeeper", "monitors"),
+        ownHost: [],
+        loopback: [],
+    };
+}
