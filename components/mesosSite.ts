@@ -127,8 +127,7 @@ export class MesosSite extends pulumi.ComponentResource {
         this.cluster = outputs.read((site) => site.cluster);
         this.operator = { principal: operatorPrincipal, secret: outputs.read((site) => site.operator.secret) };
         this.authorities = outputs.read((site) => site.authorities);
-        this.frameworks =
-            this.#site?.frameworks ?? outputs.frameworks(listPrincipals(args.site));
+        this.frameworks = this.#site?.frameworks ?? outputs.frameworks(listPrincipals(args.site));
         this.registerOutputs(outputs.describe((site) => ({ cluster: this.cluster, ...recordSite(site) })));
     }
 

@@ -33,7 +33,12 @@ export type PlanResult = { readonly plan: SitePlan; readonly site: SiteConfig } 
  * @param root the folder to which the paths of files for hosts refer; by default, the plan leaves these files out
  * @param addresses those that OpenStack has assigned in this run; by default, those of the state
  */
-export function planSite(config: unknown, readResources: ReadResources = () => [], root?: string, addresses?: Place["addresses"]): PlanResult {
+export function planSite(
+    config: unknown,
+    readResources: ReadResources = () => [],
+    root?: string,
+    addresses?: Place["addresses"],
+): PlanResult {
     const { site, hosts, issues, warnings } = validateSite(config);
     if (site === undefined) return { issues };
     const read = root === undefined ? undefined : readSiteFiles(site, root);
@@ -42,7 +47,8 @@ export function planSite(config: unknown, readResources: ReadResources = () => [
     const kept = keepDeployedDefaults(site, hosts, readResources);
     const allWarnings = [...warnings, ...kept.warnings];
     const chosen = chooseMesosDnsDefaults(kept.site, readResources, allWarnings);
-    if (chosen.openstack === undefined) return { plan: makePlan(chosen, hosts, allWarnings, read?.files), site: chosen };
+    if (chosen.openstack === undefined)
+        return { plan: makePlan(chosen, hosts, allWarnings, read?.files), site: chosen };
     const place = readPlace(readResources() ?? []);
     return placeSite(chosen, { ...place, addresses: addresses ?? place.addresses }, allWarnings, read?.files);
 }

@@ -19,7 +19,8 @@ export async function logIn(cloud: string, folder: string): Promise<{ api: Cloud
         throw new UsageError(
             `--cloud is "${cloud}": to use an openrc file, run \`source ${isFile ? cloud : "FILE"}\`, then give --cloud ${VARIABLES}`,
         );
-    const usesVariables = !isListed && authUrl !== undefined && (cloud === VARIABLES || Object.keys(clouds).length === 0);
+    const usesVariables =
+        !isListed && authUrl !== undefined && (cloud === VARIABLES || Object.keys(clouds).length === 0);
     const api = new CloudApi(readCloudSettings(usesVariables ? { authUrl } : { cloud }, environment));
     const region = await api.getRegion();
     return { api, project: usesVariables ? { authUrl, region } : { cloud, region } };

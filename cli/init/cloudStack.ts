@@ -62,10 +62,7 @@ export function renderVirtualParts(site: SiteAnswers, cloud: CloudAnswers): Virt
         .exec(`${image.name ?? ""} ${site.system ?? ""}`)?.[0]
         .toLowerCase();
     const hosts = names.map((name, index) => {
-        const fields = [
-            `flavor: ${quote(flavor.name)}`,
-            `zone: ${quote(zones[index % zones.length] ?? "")}`,
-        ];
+        const fields = [`flavor: ${quote(flavor.name)}`, `zone: ${quote(zones[index % zones.length] ?? "")}`];
         if (imageUser !== undefined && imageUser !== site.user) fields.push(`ssh: {user: ${imageUser}}`);
         if (flavor.disk === 0) fields.push(`bootVolume: {sizeGiB: ${BOOT_VOLUME_GIB}}`);
         if (network.kind === "private" && name === bastion)

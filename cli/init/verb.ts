@@ -43,7 +43,10 @@ const declareInit = () =>
             "--network <NAME>",
             "their existing network; default: the only one, or a new one for a site without registered hosts",
         )
-        .option("--image <NAME>", "their image; default: the newest that is named like --system, preferably a public one")
+        .option(
+            "--image <NAME>",
+            "their image; default: the newest that is named like --system, preferably a public one",
+        )
         .option("--flavor <NAME>", "their flavor; default: the smallest with 2 CPUs and 4 GiB")
         .option("--admins <LIST>", "the networks that may reach them with SSH, such as 10.1.2.0/24")
         .addOption(

@@ -1,7 +1,7 @@
 /** What changed security groups open to whom. */
 import { groupBy } from "../../common/groupBy";
 import { asString, UNKNOWN } from "../../common/json";
-import { sortNames } from "../text";
+import { compareNames, sortNames } from "../text";
 import type { ResourceState } from "./events";
 import type { Step } from "./steps";
 
@@ -53,25 +53,32 @@ function describeRules(rules: readonly Rule[], change: AccessChange["change"]): 
     return Array.from(
         groupBy(groups, ({ access }) => access.join()),
         ([, same]) => ({ groups: sortNames(same.map(({ group }) => group)), change, access: same[0].access }),
-    );
+    ).sort((a, b) => compareNames(a.groups.join(), b.groups.join()));
 }
 
 /** The rules of an address group stay the same when it gains or loses entries. */
 function listEntries(steps: readonly Step[], side: "before" | "after"): Rule[] {
-    const read = (state: ResourceState | undefined): string[] => [state?.inputs?.["addresses"] ?? []].flat().map(asString);
+    const read = (state: ResourceState | undefined): string[] =>
+        [state?.inputs?.["addresses"] ?? []].flat().map(asString);
     return steps
         .filter(({ type }) => type === "openstack:networking/addressGroupV2:AddressGroupV2")
         .flatMap((step) => {
             const others = new Set(read(side === "after" ? step.before : step.after));
             return read(step[side])
                 .filter((entry) => !others.has(entry))
-                .map((entry) => ({ group: step.name, service: "its ports", source: entry === UNKNOWN ? "a new address" : entry }));
+                .map((entry) => ({
+                    group: step.name,
+                    service: "its ports",
+                    source: entry === UNKNOWN ? "a new address" : entry,
+                }));
         });
 }
 
 export function findAccessChanges(steps: readonly Step[]): AccessChange[] {
     const changed = steps.filter((step) => isSecurityRule(step) && step.change !== "same");
-    const readRules = (side: "before" | "after"): Rule[] =>
-        [...changed.flatMap(({ name, [side]: state }) => (state === undefined ? [] : [parseRule(name, state)])), ...listEntries(steps, side)];
+    const readRules = (side: "before" | "after"): Rule[] => [
+        ...changed.flatMap(({ name, [side]: state }) => (state === undefined ? [] : [parseRule(name, state)])),
+        ...listEntries(steps, side),
+    ];
     return [...describeRules(readRules("after"), "opens"), ...describeRules(readRules("before"), "closes")];
 }

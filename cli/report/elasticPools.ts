@@ -14,7 +14,10 @@ export async function readElasticPools(preview: Preview, canConnect: boolean): P
     if (!hasAutoscaler || isPartial(preview)) return undefined;
     const result = planSite(preview.site);
     if ("issues" in result) return undefined;
-    const members = findRecordedHosts(preview.steps.filter(({ change }) => change !== "delete"), result.plan);
+    const members = findRecordedHosts(
+        preview.steps.filter(({ change }) => change !== "delete"),
+        result.plan,
+    );
     return Promise.all(
         listElasticPools(result.plan).map(async (pool) => {
             // The page then says "not checked", and the preview has the reason.

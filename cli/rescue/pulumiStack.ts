@@ -41,7 +41,7 @@ export interface StackOutputs {
 
 const UNATTENDED = ["--yes", "--non-interactive", "--skip-preview", "--suppress-outputs"];
 const READING_COMMANDS = ["pulumi stack export", "pulumi stack output", "pulumi config", "pulumi config get"];
-/** These runs change no app and no agent, so the check of persistent volumes is left to the last one. */
+/** These runs change no app and remove no agent, so the check of persistent volumes is left to the last one. */
 const REPAIR = { showOutput: true, env: { [REPAIR_VARIABLE]: "true" } };
 const COMMAND_SEC = 120;
 const DEPLOYMENT_SEC = 4 * 3600;

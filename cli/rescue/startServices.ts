@@ -10,6 +10,7 @@ import { resourcesOf } from "./catchUp/evidence";
 import { isOwnFramework } from "./catchUp/frameworks";
 import { controlHolds } from "./catchUp/holds";
 import { removeSettings, settingTypes } from "./catchUp/registry";
+import { followMovedMachines } from "./cloud/movedMachines";
 import { connectToMasters, endFrameworks, forgetMasters, removeLostAgents } from "./masters";
 import { reclaimPaths } from "./owners";
 import { findResource, type StackState } from "./pulumiStack";
@@ -61,6 +62,17 @@ async function startQuorum(
             () => removeLostAgents(context, removedAgents),
             (hosts) => (hosts.length === 0 ? "none" : `marked as gone: ${hosts.join(", ")}`),
         );
+}
+
+/** Running agents still look for ZooKeeper at its old addresses, and must register before the schedulers ask for their tasks. */
+async function redirectAgents({ site, stack, progress }: RescueContext, urns: readonly string[]): Promise<void> {
+    const running = new Set((await surveyAgents(site, [])).found.map(({ agent }) => agent.hostname));
+    const names = site.plan.pools
+        .flatMap(({ agents }) => agents)
+        .filter(({ service }) => service.kind === "mesosAgent" && running.has(service.hostname))
+        .map(({ host }) => qualifyName(site.recorded?.name, `agent-${host}`));
+    const targets = urns.filter((urn) => names.includes(nameOf(urn)));
+    await progress.runStep("surviving agents", () => stack.repairResources(targets), describeChanges);
 }
 
 /** Ends the holds once the frameworks' state is up to date. @returns the problems that remain */
@@ -118,9 +130,15 @@ export async function startServices(
     const { urns, unreachable } = await findReachableServices(site, state);
     if (unreachable.length > 0) progress.log(`unreachable, left for a later run: ${unreachable.join(", ")}`);
     const problems: string[] = [];
+    const moved = followMovedMachines(site, state.text);
     try {
+        if (moved !== undefined)
+            await progress.runStep("new addresses recorded", () =>
+                stack.runCommand(["stack", "import"], { input: moved }),
+            );
         await progress.runStep("services refreshed", () => stack.refreshResources(urns));
         await startQuorum(context, plan, state, urns, comparison?.removedAgents ?? []);
+        if (moved !== undefined && comparison !== undefined) await redirectAgents(context, urns);
         if (comparison !== undefined) problems.push(...(await startSchedulers(context, plan, urns, comparison)));
     } catch (error) {
         if (comparison === undefined || plan.holds.reachable.length === 0 || !(error instanceof UserError)) throw error;

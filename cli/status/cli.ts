@@ -124,7 +124,10 @@ export async function showStatus({
     const deployed = await readState();
     // The engine decrypts while the site is planned. `readStackSecrets` reports a failure.
     if (location.recorded === undefined) state.revealResources().catch(() => undefined);
-    const { plan: declared, site } = requirePlan(location, () => deployed && selectSiteResources(location.recorded?.name, deployed));
+    const { plan: declared, site } = requirePlan(
+        location,
+        () => deployed && selectSiteResources(location.recorded?.name, deployed),
+    );
     requireAddresses(declared, location);
     const plan = await connectBastion(declared, new PulumiStack(folder, stack));
     let secrets = await readStackSecrets(location, plan, state);

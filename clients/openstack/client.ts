@@ -212,7 +212,10 @@ export class HttpOpenStack implements OpenStack {
     }
 
     public async listKeyPairs(): Promise<string[]> {
-        const { keypairs } = await this.api.request<{ keypairs: { keypair: { name: string } }[] }>("compute", "/os-keypairs");
+        const { keypairs } = await this.api.request<{ keypairs: { keypair: { name: string } }[] }>(
+            "compute",
+            "/os-keypairs",
+        );
         return keypairs.map(({ keypair }) => keypair.name);
     }
 

@@ -247,7 +247,8 @@ export function readCloudSettings(ref: CloudRef, environment = currentEnvironmen
     return {
         authUrl: formatAuthUrl(authUrl),
         request: formatAuthRequest(auth),
-        region: requestedRegion ?? (ref.region === "" ? textOrUndefined(cloud["region_name"]) : findDefaultRegion(cloud)),
+        region:
+            requestedRegion ?? (ref.region === "" ? textOrUndefined(cloud["region_name"]) : findDefaultRegion(cloud)),
         endpointType: (textOrUndefined(endpointType) ?? "public").replace(/URL$/, ""),
         caFile: textOrUndefined(cloud["cacert"] ?? env["OS_CACERT"]),
         certFile: textOrUndefined(cloud["cert"] ?? env["OS_CERT"]),

@@ -37,6 +37,8 @@ export interface CloudQuestion {
     readonly recorded: ReadonlyMap<string, RecordedResource>;
     /** Hosts whose first port the program has created. */
     readonly programPorts: ReadonlySet<string>;
+    /** A program declares the site, and may create key pairs in the same run. */
+    readonly isProgram: boolean;
     readonly confirmed: boolean;
     /** Selects the plugin that removes the site's services. */
     readonly parent: pulumi.Resource | undefined;
@@ -102,7 +104,9 @@ function listChosenAddresses(
         .filter((instance) => instance.project === project)
         .flatMap(({ host, isAssigned, failureDomain, extraNetworks }) => [
             ...(isAssigned || programPorts.has(host) ? [] : [{ host, port: host, network: failureDomain.network }]),
-            ...extraNetworks.filter(({ address }) => address).map(({ network }) => ({ host, port: `${host}-${network}`, network })),
+            ...extraNetworks
+                .filter(({ address }) => address)
+                .map(({ network }) => ({ host, port: `${host}-${network}`, network })),
         ])
         .flatMap(({ host, port, network }) => {
             const existing = networks.find(({ name }) => name === network)?.existing;
@@ -115,17 +119,19 @@ function listChosenAddresses(
 function requiredMachine(
     instance: InstancePlan,
     { cluster, serverGroups }: OpenStackPlan,
-    { machines, imageIds, budgets, publicKeys, recorded }: CloudQuestion,
+    { machines, imageIds, budgets, publicKeys, recorded, isProgram }: CloudQuestion,
 ): CheckCloudArgs["machines"][number] {
     const { host, project, tier, keyPair, flavor, bootVolume, dataVolume, extraNetworks, floatingIpPool } = instance;
     const machine = machines.get(host);
     const image = imageIds.get(instance.image);
     // The state that a preview reads is not refreshed, so it may name what the run would create again.
-    const findId = (name: string): string | undefined => (pulumi.runtime.isDryRun() ? undefined : recorded.get(name)?.id);
+    const findId = (name: string): string | undefined =>
+        pulumi.runtime.isDryRun() ? undefined : recorded.get(name)?.id;
+    const mayGetKeyPair = isProgram && (machine === undefined || pulumi.runtime.isDryRun());
     const hasGroup = serverGroups.some((group) => group.project === project && group.tier === tier);
     return {
         name: host,
-        keyPair: publicKeys.has(keyPair) ? undefined : keyPair,
+        keyPair: publicKeys.has(keyPair) || mayGetKeyPair ? undefined : keyPair,
         zone: instance.failureDomain.zone,
         bootVolumeType: bootVolume?.type,
         portId: findId(`${host}-port`),
@@ -148,7 +154,11 @@ function requiredMachine(
     };
 }
 
-function requiredNetworking({ name: project }: ProjectPlan, plan: OpenStackPlan, { recorded }: CloudQuestion): CheckCloudArgs["surroundings"] {
+function requiredNetworking(
+    { name: project }: ProjectPlan,
+    plan: OpenStackPlan,
+    { recorded }: CloudQuestion,
+): CheckCloudArgs["surroundings"] {
     const created = plan.networks.filter((network) => network.project === project && network.existing === undefined);
     const names = created.map(({ name }) => networkName(plan.cluster, name));
     const isNew = (name: string): boolean => !recorded.has(`${project}-${name}`);

@@ -33,6 +33,8 @@ export interface VirtualMachines {
 export interface SiteCloudOptions {
     /** Machines may be replaced to move them to another failure domain. */
     readonly confirmed: boolean;
+    /** A program declares the site, not the stack file alone. */
+    readonly isProgram: boolean;
     readonly pools: readonly PoolPlan[];
     /** The bastion on the way to Marathon. Every agent's inputs name it, so it gets the first turn. @default - none */
     readonly marathonBastion?: string;
@@ -84,6 +86,7 @@ export class SiteCloud {
             publicKeys: this.publicKeys,
             recorded: new Map(recorded.map((resource) => [localName(resource), resource])),
             programPorts: new Set(given?.ports.keys()),
+            isProgram: settings.isProgram,
             confirmed,
             parent: options.parent,
         });
@@ -182,15 +185,22 @@ export class SiteCloud {
 type Projects = ReadonlyMap<string, Project>;
 
 /** @returns ids by the stack file's names */
-function findImages({ images }: OpenStackPlan, projects: Projects, gate: Promise<void>): ReadonlyMap<string, pulumi.Output<string>> {
+function findImages(
+    { images }: OpenStackPlan,
+    projects: Projects,
+    gate: Promise<void>,
+): ReadonlyMap<string, pulumi.Output<string>> {
     return new Map(
         images.map(({ name: alias, project: projectName, id, imageName, generation }) => {
             const project = getPlanned(projects, projectName);
             const args = { alias, cloud: project.cloud, generation, given: id, name: imageName };
             return [
                 alias,
-                new Lookup(scopedName(project, `image-${alias}`), { kind: "image", ...args }, { parent: project, dependsOn: waitWithoutDependency(gate) })
-                    .found,
+                new Lookup(
+                    scopedName(project, `image-${alias}`),
+                    { kind: "image", ...args },
+                    { parent: project, dependsOn: waitWithoutDependency(gate) },
+                ).found,
             ];
         }),
     );

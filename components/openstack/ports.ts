@@ -46,7 +46,10 @@ export function createPort(
             name,
             description: siteMark(cluster),
             // A port that is created before the subnet gets no address.
-            networkId: (address ?? subnet) === undefined ? pulumi.all([network.id, network.subnet]).apply(([id]) => id) : network.id,
+            networkId:
+                (address ?? subnet) === undefined
+                    ? pulumi.all([network.id, network.subnet]).apply(([id]) => id)
+                    : network.id,
             fixedIps: (address ?? subnet) === undefined ? undefined : [{ ipAddress: address, subnetId }],
             // Security groups of an instance do not apply to existing ports. If both settings are missing, Neutron adds the
             // project's default group.

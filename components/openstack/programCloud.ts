@@ -70,10 +70,19 @@ async function findAssignedAddress({ component }: DeclaredHost): Promise<string 
 }
 
 /** A lost port gets its address back, except in another project's network, where Neutron refuses that. */
-async function findAddressToKeep(host: DeclaredHost, provider: openstack.Provider, network: pulumi.Input<string>): Promise<string | undefined> {
+async function findAddressToKeep(
+    host: DeclaredHost,
+    provider: openstack.Provider,
+    network: pulumi.Input<string>,
+): Promise<string | undefined> {
     const [address, id, resources] = [await findAssignedAddress(host), await readText(network), readOwnResources()];
     const name = scopedName(host.component, `${host.name}-port`);
-    if (address === undefined || id === undefined || resources instanceof Error || resources.some(({ urn }) => nameOf(urn) === name))
+    if (
+        address === undefined ||
+        id === undefined ||
+        resources instanceof Error ||
+        resources.some(({ urn }) => nameOf(urn) === name)
+    )
         return address;
     const { foreignNetworks = [] } = await checkCloud({
         project: DEFAULT_PROJECT,

@@ -37,7 +37,9 @@ export function createSecurityRules(plan: OpenStackPlan, project: Project): void
     function remoteArgs({ remote }: SecurityRulePlan): pulumi.Inputs {
         if ("cidr" in remote) return { remoteIpPrefix: remote.cidr };
         const addresses = addressGroups.get(remote.group);
-        return addresses ? { remoteAddressGroupId: addresses.id } : { remoteGroupId: project.securityGroup(remote.group) };
+        return addresses
+            ? { remoteAddressGroupId: addresses.id }
+            : { remoteGroupId: project.securityGroup(remote.group) };
     }
     for (const group of project.selectOwn(plan.securityGroups))
         for (const rule of group.rules) {

@@ -76,7 +76,12 @@ export class VirtualMachine implements IHost {
         const guards = isProgramPort ? [this.securePort()] : [];
         const mark =
             args.isElastic && plan.isAssigned
-                ? new pulumi.ComponentResource(MEMBER_TYPE, this.resourceName(`${host}-member`), {}, { parent, dependsOn: this.options.dependsOn })
+                ? new pulumi.ComponentResource(
+                      MEMBER_TYPE,
+                      this.resourceName(`${host}-member`),
+                      {},
+                      { parent, dependsOn: this.options.dependsOn },
+                  )
                 : undefined;
         if (!args.confirmed) this.warnOfIgnoredChanges();
         // Its options depend on the cloud's answer, and cannot be promises.
@@ -123,14 +128,22 @@ export class VirtualMachine implements IHost {
             const { inputs, outputs } = project.findRecorded(`${host}-${part}`) ?? {};
             const deployed = asString(outputs?.[key]);
             if (declared !== undefined && deployed !== "" && declared !== deployed && declared !== inputs?.[key])
-                void pulumi.log.warn(`${host}: ${title} stays ${deployed}, although ${declared} is declared\n  fix: ${fix}`);
+                void pulumi.log.warn(
+                    `${host}: ${title} stays ${deployed}, although ${declared} is declared\n  fix: ${fix}`,
+                );
         };
         const confirm = `set \`confirm: ${cluster}\` for one run`;
         compare("instance", "availabilityZone", failureDomain.zone, "its zone", `to replace the machine, ${confirm}`);
         if (dataVolume === undefined) return;
         const retype = `run \`openstack volume set --retype-policy on-demand --type ${String(dataVolume.type)} ${host}-data\`, then refresh`;
         compare("data", "volumeType", dataVolume.type, "the type of its data volume", retype);
-        compare("data", "availabilityZone", failureDomain.volumeZone, "the zone of its data volume", `to get an empty volume there, ${confirm}`);
+        compare(
+            "data",
+            "availabilityZone",
+            failureDomain.volumeZone,
+            "the zone of its data volume",
+            `to get an empty volume there, ${confirm}`,
+        );
     }
 
     private securePort(): pulumi.Resource {

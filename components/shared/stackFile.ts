@@ -50,7 +50,8 @@ export interface SiteSource {
 }
 
 export type PlannedSite = Extract<PlanResult, { plan: unknown }> &
-    Required<Omit<SiteSource, "declaration" | "addresses">> & Pick<SiteSource, "addresses"> & {
+    Required<Omit<SiteSource, "declaration" | "addresses">> &
+    Pick<SiteSource, "addresses"> & {
         /** @default - the site is not declared in the stack file */
         readonly source?: StackSource;
     };
@@ -77,7 +78,8 @@ export function readSite({ declaration, secrets, state, addresses, locate: locat
     if ("issues" in result) throw makeError(locate(result.issues));
     const secretIssues = checkGivenSecrets(result.plan.secrets, secrets.text);
     if (secretIssues.length > 0) throw makeError(secretIssues);
-    if (addresses === undefined) logWarnings(locate([...(source?.stack.warnings ?? merged.warnings), ...result.plan.warnings]));
+    if (addresses === undefined)
+        logWarnings(locate([...(source?.stack.warnings ?? merged.warnings), ...result.plan.warnings]));
     const plan = fitMesosLaunchers(result.plan, secrets.text(zookeeperSecret));
     return { site: result.site, plan, source, secrets, state, locate, addresses };
 }

@@ -5,7 +5,14 @@ import { routeToScheduler } from "../../site/plan/routes";
 import { readMembers } from "../autoscale/members";
 import type { SiteCloud } from "../openstack";
 import { findScope } from "../shared/scope";
-import { type PlannedSite, readSite, readWork, requireOwnKeys, requireSecrets, type SiteSource } from "../shared/stackFile";
+import {
+    type PlannedSite,
+    readSite,
+    readWork,
+    requireOwnKeys,
+    requireSecrets,
+    type SiteSource,
+} from "../shared/stackFile";
 import { readRecorded, stateOf } from "../shared/stackState";
 import { guardVolumes } from "../shared/volumeGuard";
 import { checkIdentity } from "./identity";
@@ -22,13 +29,18 @@ function completePlans(site: PlannedSite, members: ReadonlySet<string>): Plans {
     return { site, plan: keepMembers(site.plan, members), work, setup: present };
 }
 
-function openCloud({ site, plan }: Plans, layout: Layout<Pool>, checkVolumes: PreparedSite["checkVolumes"]): SiteCloud | undefined {
+function openCloud(
+    { site, plan }: Plans,
+    layout: Layout<Pool>,
+    checkVolumes: PreparedSite["checkVolumes"],
+): SiteCloud | undefined {
     if (plan.openstack === undefined) return undefined;
     // Loaded only when it is needed: the OpenStack SDK takes most of the time that a program needs to start.
     // eslint-disable-next-line @typescript-eslint/no-require-imports
     const loaded = require("../openstack") as typeof import("../openstack");
     return new loaded.SiteCloud(plan.openstack, {
         confirmed: plan.confirm === plan.cluster,
+        isProgram: layout.owner !== undefined,
         pools: plan.pools,
         marathonBastion: routeToScheduler(site, "marathon").jump?.host,
         recorded: readRecorded(findScope(layout.owner)),
@@ -66,7 +78,10 @@ export function keepMessage(error: unknown): never {
  * @returns a promise if OpenStack assigns addresses: their ports then come first, and the site is planned again if one is new
  * @throws {pulumi.RunError} with every error in the declaration, before any resource is registered
  */
-export function createSite<P extends Pool>(source: Omit<SiteSource, "state">, given: Layout<P>): Site<P> | Promise<Site<P>> {
+export function createSite<P extends Pool>(
+    source: Omit<SiteSource, "state">,
+    given: Layout<P>,
+): Site<P> | Promise<Site<P>> {
     const scope = findScope(given.owner);
     const state = stateOf(scope, source.secrets);
     const site = readSite({ ...source, state });
@@ -87,7 +102,9 @@ export function createSite<P extends Pool>(source: Omit<SiteSource, "state">, gi
         .assignAddresses()
         .then((ports) => {
             const addresses = Object.fromEntries(Array.from(ports, ([host, { address }]) => [host, address]));
-            const isAsRecorded = [...ports].every(([host, { address }]) => site.site.place?.addresses[host] === address);
+            const isAsRecorded = [...ports].every(
+                ([host, { address }]) => site.site.place?.addresses[host] === address,
+            );
             const plans = isAsRecorded ? draft : completePlans(readSite({ ...source, state, addresses }), members);
             missing.note(plans.plan, ports);
             return register(plans);

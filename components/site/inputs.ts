@@ -195,7 +195,9 @@ export class SiteInputs {
     public readonly tie = <T>(value: T): T => {
         const { pattern, outputsByText } = this;
         if (pattern === undefined) return value;
-        return tieTexts(value, (text) => [...new Set(text.match(pattern))].flatMap((one) => outputsByText.get(one) ?? []));
+        return tieTexts(value, (text) =>
+            [...new Set(text.match(pattern))].flatMap((one) => outputsByText.get(one) ?? []),
+        );
     };
 
     /** A message must not show a placeholder. */

@@ -71,7 +71,9 @@ export class SiteOutputs {
         select: (site: Site) => T,
         after: (site: Site) => readonly pulumi.Resource[] = () => [],
     ): pulumi.Output<pulumi.Unwrap<T>> {
-        const value = this.created.then(({ site, inputs }) => withDependencies(inputs.tie(site.tie(select(site))), after(site)));
+        const value = this.created.then(({ site, inputs }) =>
+            withDependencies(inputs.tie(site.tie(select(site))), after(site)),
+        );
         return pulumi.output(value) as pulumi.Output<pulumi.Unwrap<T>>;
     }
 

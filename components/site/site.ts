@@ -73,7 +73,10 @@ export interface PreparedSite {
     readonly missing: MissingAddresses;
 }
 
-function createHosts({ plan, cloud }: PreparedSite, layout: Layout<Pool>): Pick<SiteContext, "hosts" | "gate" | "turns"> {
+function createHosts(
+    { plan, cloud }: PreparedSite,
+    layout: Layout<Pool>,
+): Pick<SiteContext, "hosts" | "gate" | "turns"> {
     const hosts = new Map<string, IHost>(
         listServices(plan).map(({ host: name }) => [name, layout.hosts?.get(name) ?? { name, dependsOn: [] }]),
     );

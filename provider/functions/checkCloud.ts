@@ -16,7 +16,13 @@ import {
     type RequiredMachine,
     type RequiredNetworking,
 } from "./cloudQuotas";
-import { checkAddressGroups, findForeignNetworks, type MachineReferences, readReferences, type ReferenceCheck } from "./cloudReferences";
+import {
+    checkAddressGroups,
+    findForeignNetworks,
+    type MachineReferences,
+    readReferences,
+    type ReferenceCheck,
+} from "./cloudReferences";
 
 export interface CheckedMachine extends RequiredMachine, MachineReferences {
     /** That of its agent's pool. */
@@ -92,7 +98,9 @@ type Needs = Record<string, number>;
 function matchServers(servers: readonly Server[], { machines, mark }: CheckCloudArgs): Servers {
     const byId = new Map(servers.map((server) => [server.id, server]));
     const marked = new Map(
-        servers.filter(({ metadata }) => mark !== undefined && metadata["pulumi-mesos-site"] === mark).map((server) => [server.name, server]),
+        servers
+            .filter(({ metadata }) => mark !== undefined && metadata["pulumi-mesos-site"] === mark)
+            .map((server) => [server.name, server]),
     );
     return new Map(
         machines.flatMap(({ name, recorded }) => {
@@ -188,7 +196,9 @@ async function readNeeds(
     const [ports, volumes, floatingIps, networkNeeds] = lists.value;
     const present = { servers: hosts, volumes: namesOf(volumes), ports: namesOf(ports) };
     return {
-        ...addNeeds(countMachineNeeds(machines, flavors, present), { ports: countMissing(reservedPorts, present.ports) }),
+        ...addNeeds(countMachineNeeds(machines, flavors, present), {
+            ports: countMissing(reservedPorts, present.ports),
+        }),
         ...networkNeeds,
         floatingIps: countFloatingIps(machines, ports, floatingIps),
     };
@@ -211,7 +221,10 @@ function noteTerms({ machines, acceptsDoubt }: CheckCloudArgs, doubt: string | u
         const dangling = machine.obstacle ?? facts?.references.findMissing(machine);
         if (dangling !== undefined) return dangling;
         const lacksVolumeQuota = machine.bootVolumeGiB !== undefined && facts?.usage["gigabytes"] === undefined;
-        const reason = doubt ?? facts?.references.doubt ?? (lacksVolumeQuota ? "the quota of volumes could not be read" : undefined);
+        const reason =
+            doubt ??
+            facts?.references.doubt ??
+            (lacksVolumeQuota ? "the quota of volumes could not be read" : undefined);
         if (reason === undefined || acceptsDoubt === true) return undefined;
         return {
             reason: `could not check whether the cloud can create its successor: ${reason}`,
@@ -267,10 +280,13 @@ export async function inspectProject(openstack: () => OpenStack, args: CheckClou
     const { references } = facts.value;
     const obstacles = [
         // A refresh in this run may yet create a port or a server group again. Otherwise the gate refuses the deletion.
-        ...created.map(({ keyPair, zone, bootVolumeType }) => references.findMissing({ keyPair, zone, bootVolumeType })),
+        ...created.map(({ keyPair, zone, bootVolumeType }) =>
+            references.findMissing({ keyPair, zone, bootVolumeType }),
+        ),
         args.needsAddressGroups === true ? await checkAddressGroups(api) : undefined,
     ];
-    for (const obstacle of obstacles) if (obstacle !== undefined) missing.add(`${obstacle.reason}\n  fix: ${obstacle.fix}`);
+    for (const obstacle of obstacles)
+        if (obstacle !== undefined) missing.add(`${obstacle.reason}\n  fix: ${obstacle.fix}`);
     return {
         unchecked: unchecked[0],
         foreignNetworks: networks.length === 0 ? undefined : await findForeignNetworks(api, networks),

@@ -17,9 +17,12 @@ export interface RequiredNetworking {
     readonly networks: readonly string[];
     readonly subnets: readonly string[];
     readonly routers: readonly string[];
-    readonly securityGroups: readonly { readonly name: string; readonly rules: number;
+    readonly securityGroups: readonly {
+        readonly name: string;
+        readonly rules: number;
         /** Those that an existing group gains. The rules that it loses are deleted later, so they free nothing. @default 0 */
-        readonly newRules?: number }[];
+        readonly newRules?: number;
+    }[];
 }
 
 const QUOTA_TITLES: Readonly<Record<string, string>> = {
@@ -76,7 +79,11 @@ export function countNetworkNeeds(
         subnets: countMissing(subnets, present.subnets),
         routers: countMissing(routers, present.routers),
         securityGroups: newGroups.length,
-        securityGroupRules: securityGroups.reduce((sum, { name, rules, newRules = 0 }) => sum + (present.securityGroups.has(name) ? newRules : rules + DEFAULT_GROUP_RULES), 0),
+        securityGroupRules: securityGroups.reduce(
+            (sum, { name, rules, newRules = 0 }) =>
+                sum + (present.securityGroups.has(name) ? newRules : rules + DEFAULT_GROUP_RULES),
+            0,
+        ),
     };
 }
 

@@ -86,7 +86,10 @@ export function cloudProjectType(connect: (cloud: CloudRef) => OpenStack): Resou
                 context.log("info", `project ${inputs.project}: ${formatTarget(found, inputs.cloud)}`);
             const projectId = found?.id ?? recorded;
             return {
-                failures: [...(found === undefined ? [] : checkProject(inputs, recorded, found)), ...checkRegion(inputs)],
+                failures: [
+                    ...(found === undefined ? [] : checkProject(inputs, recorded, found)),
+                    ...checkRegion(inputs),
+                ],
                 inputs: { ...properties, ...omitUndefined({ projectId, region: inputs.region ?? found?.region }) },
             };
         },

@@ -11,6 +11,7 @@ import { checkSchedulerChange } from "../../site/change/schedulerChange";
 import { checkSecretsTogether } from "../../site/change/secretChange";
 import { checkTlsStep, mesosLadder, zookeeperLadder } from "../../site/change/tlsChange";
 import { checkVersionChange } from "../../site/change/versionChange";
+import { REPAIR_VARIABLE } from "../../site/change/volumes/deployment";
 import { checkZooKeeperChange } from "../../site/change/zookeeperChange";
 import { agentPaths } from "../../site/plan/paths";
 import type { HostConfigInputs } from "../host/config";
@@ -97,12 +98,22 @@ function checkServiceChange(before: HostConfigInputs, after: HostConfigInputs): 
 /** Refusals that ask for several runs. A host that was down during those runs has to take all steps at once. */
 const STEP_CODES: readonly string[] = ["SECRETS_TOGETHER", "TLS_STEP", "VERSION_MIXED"];
 
+/** A restore starts a quorum that is down already, and OpenStack may have given its machines new addresses. */
+const isRestoredMove = ({ code, path }: Issue, { machine }: HostConfigInputs): boolean =>
+    Boolean(process.env[REPAIR_VARIABLE]) &&
+    machine !== undefined &&
+    code === "MOVE_OUTAGE" &&
+    /^(zookeeper|hosts\..*)$/.test(path);
+
 export function checkChange(before: HostConfigInputs, after: HostConfigInputs): Issue[] {
     const applies = ({ code }: Issue): boolean => before.isBehind !== true || !STEP_CODES.includes(code);
     // The other flavour has its programs elsewhere, so its unit cannot change in a run of its own.
     const mayMix = isLossConfirmed(after) || describeFlavourChange(before, after) !== undefined;
     const issues = [...checkZone(before, after), ...checkVersionChange(before, after, mayMix, UNKNOWN)].filter(applies);
     if (!isLossConfirmed(after))
-        issues.push(...checkRunningMachine(before, after), ...checkMoves(before, after, after.cluster));
+        issues.push(
+            ...checkRunningMachine(before, after),
+            ...checkMoves(before, after, after.cluster).filter((issue) => !isRestoredMove(issue, after)),
+        );
     return issues.length > 0 ? issues : checkServiceChange(before, after).filter(applies);
 }

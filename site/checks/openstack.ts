@@ -190,8 +190,13 @@ export function checkOpenStack(input: CheckInput, report: Report): void {
             });
         // The value is not shown: it may be a private key.
         else if (publicKey !== undefined && parsePublicKeys(publicKey) === undefined)
-            report.addError("PUBLIC_KEY", formatPath(["openstack", "keyPairs", name, "publicKey"]), "is not a public key", {
-                allowed: PUBLIC_KEY_FORM,
-                fix: "copy the text of the file that ends in .pub, or name that file in `publicKeyFile`",
-            });
+            report.addError(
+                "PUBLIC_KEY",
+                formatPath(["openstack", "keyPairs", name, "publicKey"]),
+                "is not a public key",
+                {
+                    allowed: PUBLIC_KEY_FORM,
+                    fix: "copy the text of the file that ends in .pub, or name that file in `publicKeyFile`",
+                },
+            );
 }

@@ -23,7 +23,9 @@ const personalKeys: ReadonlySet<string> = new Set(["privateKeyFile", "knownHosts
  * declaration changes the unit, so the autoscaler refuses it.
  */
 function digestDeclaration(site: SiteConfig): string {
-    const text = JSON.stringify({ ...site, place: undefined }, (key, value: unknown) => (personalKeys.has(key) ? undefined : value));
+    const text = JSON.stringify({ ...site, place: undefined }, (key, value: unknown) =>
+        personalKeys.has(key) ? undefined : value,
+    );
     return createHash("sha256").update(text).digest("hex").slice(0, 16);
 }
 

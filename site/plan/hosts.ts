@@ -149,7 +149,10 @@ function assignHostnames(site: SiteConfig, hosts: Map<string, Host>): void {
         const { items } = expandRange(hostname);
         const names = new Map(items.map(({ offset, text }) => [offset, text]));
         for (const host of resolveHosts([range], hosts))
-            hosts.set(host.name, { ...host, hostname: hostname === "address" ? host.address : (names.get(host.offset) ?? host.name) });
+            hosts.set(host.name, {
+                ...host,
+                hostname: hostname === "address" ? host.address : (names.get(host.offset) ?? host.name),
+            });
     }
 }
 

@@ -83,7 +83,9 @@ function describeForGroups(config: OpenStackConfig, host: Host, services: HostSe
     const first = { network: resolveFailureDomain(config, host.zone)?.network ?? "", address: vm.address && address };
     const extra = vm.extraNetworks.map((port) => ({ ...port, address: pairedAddress(port.address, offset) }));
     const ranges = [first, ...extra].map((port) =>
-        port.address === undefined || hasPlaceholder(port.address) ? (config.networks[port.network]?.cidr ?? "0.0.0.0/0") : `${port.address}/32`,
+        port.address === undefined || hasPlaceholder(port.address)
+            ? (config.networks[port.network]?.cidr ?? "0.0.0.0/0")
+            : `${port.address}/32`,
     );
     const project = resolveName(vm.project, config.projects);
     return { name, address, isAssigned: vm.address === undefined, project, ranges, ...services };
@@ -144,7 +146,9 @@ export function planOpenStack({ site, hosts }: PlanContext, services: readonly H
     );
     return {
         cluster: site.cluster,
-        projects: projects.map((name) => omitUndefined({ name, region: site.place?.regions[name], ...config.projects[name] })),
+        projects: projects.map((name) =>
+            omitUndefined({ name, region: site.place?.regions[name], ...config.projects[name] }),
+        ),
         networks: Object.entries(config.networks)
             .filter(([name]) => networks.has(name))
             .map(([name, network]) => planNetwork(name, network, projects[0] ?? "")),

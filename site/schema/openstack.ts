@@ -36,7 +36,9 @@ const networkSchema = z
         name: nonEmptyText(
             "Name of an existing network, which must exist exactly once. Its id is recorded. Default: the network is created.",
         ).optional(),
-        subnet: uuidText("Subnet of the hosts' addresses. Default: the subnet that contains the address, or one that OpenStack chooses.").optional(),
+        subnet: uuidText(
+            "Subnet of the hosts' addresses. Default: the subnet that contains the address, or one that OpenStack chooses.",
+        ).optional(),
         cidr: cidrText(
             "Range of addresses. Required for a network that is created. For an existing one, it is used to check addresses and to plan security groups. Default: none.",
         ).optional(),
@@ -73,7 +75,9 @@ const imageSchema = z
 
 const keyPairSchema = z
     .strictObject({
-        publicKey: nonEmptyText("Public keys, one on each line. Machines get them from cloud-init, so any member of the project can deploy. Default: none.").optional(),
+        publicKey: nonEmptyText(
+            "Public keys, one on each line. Machines get them from cloud-init, so any member of the project can deploy. Default: none.",
+        ).optional(),
         publicKeyFile: nonEmptyText(
             "File with the public keys, on the machine that runs Pulumi. Default: none; every user who deploys needs a key pair of this name in Nova.",
         ).optional(),

@@ -8,13 +8,15 @@ type Properties = Record<string, unknown>;
 
 const items = (value: unknown): Properties[] => (Array.isArray(value) ? (value as Properties[]) : []);
 
+let assigned = 0;
+
 /** What OpenStack itself says of a thing that is made: without it the real plugin would find all of them changed. */
 const told: Readonly<Record<string, (inputs: Properties) => Properties>> = {
     "openstack:blockstorage/volume:Volume": () => ({ attachments: [], metadata: {}, volumeRetypePolicy: "never" }),
     "openstack:networking/secGroup:SecGroup": () => ({ allTags: [] }),
     "openstack:compute/serverGroup:ServerGroup": () => ({ members: [] }),
     "openstack:networking/port:Port": ({ fixedIps, securityGroupIds = [] }) => ({
-        allFixedIps: items(fixedIps).map(({ ipAddress }) => ipAddress),
+        allFixedIps: [items(fixedIps)[0]?.["ipAddress"] ?? `198.51.100.${128 + ++assigned}`],
         allSecurityGroupIds: securityGroupIds,
         allTags: [],
         dnsAssignments: [],

@@ -24,6 +24,9 @@ const masters = { members: ["m[1-3]"], maxCompletedFrameworks: 7 };
 const scenarios: Record<string, Scenario> = {
     "a pool's replacement": { change: { workers: { flavor: "large" } } },
     "the masters' replacement": { change: { heads: { flavor: "large" } } },
+    "a replacement that leaves the addresses to the cloud": {
+        change: { heads: { address: undefined }, workers: { flavor: "large", address: undefined } },
+    },
     "a rolling change": {
         change: { site: { zookeeper, masters }, pool: { resources: { cpus: 1, memMiB: 128, diskMiB: 512 } } },
     },

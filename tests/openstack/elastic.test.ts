@@ -138,7 +138,7 @@ test("when the work is done, the agent is drained and its machine deleted", asyn
     );
     await waitForHosts();
     expect(await readLog()).toMatch(/removing vm1[^]*vm1: drained[^]*is marked gone[^]*vm1-instance deleting/);
-    expect(await expectNoOrphans(stack)).toMatchObject({ servers: [], ports: [] });
+    expect(await expectNoOrphans(stack)).toMatchObject({ servers: [], ports: [{ device: "" }, { device: "" }] });
     await stack.preview("--expect-no-changes");
 });
 

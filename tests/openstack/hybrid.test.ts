@@ -20,7 +20,7 @@ function declareSite(count = 1, more: (site: CloudSite) => void = () => undefine
         const range = isOne ? "vm1" : `vm[1-${count}]`;
         site.hosts = {
             ...others,
-            [range]: { ...machines, address: isOne ? "10.77.0.41" : `10.77.0.[41-${40 + count}]` },
+            [range]: { ...machines },
             hy1: { ...registered, address: "10.214.0.11" },
         };
         Object.assign(site.pools["virtual"] ?? {}, { hosts: [range] });
@@ -64,6 +64,7 @@ test("what the projects cannot have is refused by preview, and nothing is made",
     const { code, text } = await hybrid.run("preview", "--non-interactive");
     expect(code).not.toBe(0);
     expect(text).toMatch(/project two: .*instances/);
+    expect(text).toMatch(/network provider belongs to another project.* big1/);
     expect(text).toMatch(/m1\.smal.*m1\.small/s);
     expect(await serverIds(await expectNoOrphans(hybrid))).toEqual(ids);
 });
@@ -80,6 +81,16 @@ test("credentials of another project are refused, which would make the machines 
     delete process.env["OS_PROJECT_ID"];
     expect(text).toMatch(/the OpenStack plugin would use 0123, because OS_PROJECT_ID is 0123; nothing was changed/);
     expect([swapped.text, text].join()).not.toMatch(/Instance \S+ create/);
+});
+
+test("the shell's region is ignored, and another one in the stack file is refused", async () => {
+    process.env["OS_REGION_NAME"] = "RegionTwo";
+    const shown = await hybrid.preview("--expect-no-changes").finally(() => delete process.env["OS_REGION_NAME"]);
+    expect(shown).toMatch(/project one: lab-one .*region RegionOne/);
+    declareSite(1, ({ openstack: { projects = {} } }) => {
+        projects["one"] = { cloud: "lab-one", region: "RegionTwo" };
+    });
+    expect(await hybrid.upFails()).toContain("the site's machines are in RegionOne; nothing was changed");
 });
 
 test("Nova's API dies while a host is made: it is said, and the next run goes on without an orphan", async () => {

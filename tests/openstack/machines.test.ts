@@ -22,6 +22,7 @@ test("a master's machine that is deleted behind our back is made again, it alone
     const { leader } = await healthy();
     const lost = QUORUM.find((host) => host !== leader) ?? "os1";
     const data = (await holdings()).servers.find(({ name }) => name === lost)?.volumes;
+    const address = addressOf(lost);
     await openstack("delete", "lab-one", "server", lost);
     await hybrid.up("--refresh");
     const now = await healthy(AGENTS, 180);
@@ -31,7 +32,7 @@ test("a master's machine that is deleted behind our back is made again, it alone
     expect(after[lost]).not.toBe(ids[lost]);
     expect({ ...after, [lost]: "" }).toEqual({ ...ids, [lost]: "" });
     const server = all.servers.find(({ name }) => name === lost);
-    expect(server?.addresses).toEqual([addressOf(lost)]);
+    expect(server?.addresses).toEqual([address]);
     expect(server?.volumes).toEqual(data);
     expect((await on(lost, "cat /data/zookeeper/myid")).trim()).toBe(lost.slice(2));
     ids = after;

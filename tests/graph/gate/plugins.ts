@@ -16,7 +16,7 @@ export interface Plugins {
     readonly functions: Readonly<Record<string, PluginFunction>>;
 }
 
-/** Ports, secrets and everything else that these tests do not change. */
+/** Secrets and everything else that these tests do not change. */
 const constant: ResourceType = {
     ...keptInState(),
     check: () => [],
@@ -25,6 +25,16 @@ const constant: ResourceType = {
         Promise.resolve({ id: name, outputs: { ...inputs, value: `value-of-${name}`, device: "/dev/vdb" } }),
     update: (id, _before, outputs) => Promise.resolve({ id, outputs }),
 };
+
+const portType = (world: World): ResourceType => ({
+    ...constant,
+    create(inputs, preview, { name }) {
+        if (preview) return Promise.resolve({ id: UNKNOWN, outputs: inputs });
+        const address = objectsIn(inputs["fixedIps"])[0]?.["ipAddress"] ?? `192.0.2.${100 + world.ports.length}`;
+        world.ports.push({ id: name, name: asString(inputs["name"]), description: "", device_id: "" });
+        return Promise.resolve({ id: name, outputs: { ...inputs, allFixedIps: [address] } });
+    },
+});
 
 function instanceType(world: World, requests: Requests): ResourceType {
     const cloud = connectCloud(world, requests);
@@ -78,6 +88,7 @@ export function startPlugins(world: World, requests: Requests): Plugins {
         "mesos:index:HostConfig": hostConfigType(hostDependencies(clients)),
         "mesos:index:Machine": machineType({ ssh, openstack }),
         "mesos:index:Lookup": lookupType(openstack),
+        "openstack:networking/port:Port": portType(world),
         "openstack:compute/instance:Instance": instanceType(world, requests),
     };
     return {

@@ -123,7 +123,7 @@ async function runProgram(site: object, engine: Engine, plugins: Plugins, isPrev
 export class Simulation {
     public constructor(
         public readonly world: World = createWorld(),
-        private readonly state = new Map<string, Recorded>(),
+        public readonly state = new Map<string, Recorded>(),
         private readonly superseded: Recorded[] = [],
     ) {}
 

@@ -1,7 +1,7 @@
 /** A cloud, its hosts and their servers as plain data, and the plugin's clients for them. */
 import type { Agent } from "../../../clients/mesos/client";
 import { CloudUnreachable } from "../../../clients/openstack/api";
-import type { Flavor, OpenStack, Server } from "../../../clients/openstack/client";
+import type { Flavor, OpenStack, Port, Server } from "../../../clients/openstack/client";
 import { HostError, HostUnreachableError, UnreachableError, UserError } from "../../../common/errors";
 import type { HostJob } from "../../../provider/host/change";
 import type { HostConfigInputs } from "../../../provider/host/config";
@@ -21,6 +21,10 @@ interface Installed {
 export interface World {
     flavors: Flavor[];
     ramQuotaMiB: number;
+    /** Those of the current user. */
+    keyPairs: string[];
+    zones: string[];
+    ports: Port[];
     servers: (Server & { readonly port?: string })[];
     /** By host and kind. */
     services: Record<string, Record<string, Installed | undefined>>;
@@ -41,6 +45,9 @@ export const createWorld = (): World => ({
         { id: "2", name: "large", vcpus: 1, ram: 2048 },
     ],
     ramQuotaMiB: 65_536,
+    keyPairs: ["admin"],
+    zones: ["az1", "az2"],
+    ports: [],
     servers: [],
     services: {},
     agents: {},
@@ -94,7 +101,10 @@ export function connectCloud(world: World, requests: Requests): OpenStack {
         getProject: () => ask("project", () => ({ id: "p1", name: "one" })),
         listFlavors: () => ask("flavors", () => world.flavors),
         listServers: () => ask("servers", () => world.servers),
-        listPorts: () => ask("ports", () => []),
+        listPorts: () => ask("ports", () => world.ports),
+        listKeyPairs: () => ask("key pairs", () => world.keyPairs),
+        listZones: () => ask("zones", () => world.zones),
+        listResources: () => ask("resources", () => []),
         listVolumes: () => ask("volumes", () => []),
         hasImage: () => ask("image", () => true),
         getUsage: () => ask("quotas", () => ({ ramMiB: { limit: world.ramQuotaMiB, used: usedRamMiB(world) } })),

@@ -44,7 +44,8 @@ export interface Holdings {
     readonly subnets: readonly Named[];
     readonly routers: readonly Named[];
     readonly floatingAddresses: readonly { readonly id: string; readonly address: string }[];
-    readonly securityGroups: readonly Named[];
+    readonly securityGroups: readonly (Named & { readonly rules: number })[];
+    readonly addressGroups: readonly Named[];
     readonly serverGroups: readonly Named[];
     readonly keyPairs: readonly { readonly name: string }[];
 }
@@ -54,9 +55,13 @@ export function openstack(...args: string[]): Promise<string> {
     return must(process.execPath, [join(ROOT, "lab", "openstack", "openstack.mjs"), ...args], { timeoutSec: 600 });
 }
 
+/** By the name of the port, as {@link holdings} has last seen them. */
+export const assignedAddresses = new Map<string, string | undefined>();
+
 /** All that the projects hold. */
 export async function holdings(): Promise<Holdings> {
     const all = JSON.parse(await openstack("list", ...CLOUDS)) as Holdings[];
+    for (const { name, addresses } of all.flatMap(({ ports }) => ports)) assignedAddresses.set(name, addresses[0]);
     const joined = Object.keys(all[0] ?? {}).map((kind) => [
         kind,
         all.flatMap((one): readonly unknown[] => one[kind as keyof Holdings]),
@@ -79,6 +84,7 @@ const TYPES = {
     routers: "networking/router:Router",
     floatingAddresses: "networking/floatingIp:FloatingIp",
     securityGroups: "networking/secGroup:SecGroup",
+    addressGroups: "networking/addressGroupV2:AddressGroupV2",
     serverGroups: "compute/serverGroup:ServerGroup",
     keyPairs: "compute/keypair:Keypair",
 } as const;

@@ -15,18 +15,25 @@ export async function openSession(name: string) {
     const { cloud, token, answer } = await logIn(name);
     const { project, catalog } = (answer as { token: Token }).token;
     const urlOf = (service: string): string => catalog.find(({ type }) => type === service)?.endpoints[0]?.url ?? "";
-    async function askNova<T>(method: string, path: string, body?: object): Promise<T> {
+    async function ask<T>(method: string, url: string, body?: object): Promise<T> {
         const headers = {
             "Content-Type": "application/json",
             "X-Auth-Token": token,
             "X-OpenStack-Nova-API-Version": "2.37",
         };
-        const response = await fetch(`${urlOf("compute")}${path}`, { method, headers, body: JSON.stringify(body) });
+        const response = await fetch(url, { method, headers, body: JSON.stringify(body) });
         const received = await response.text();
-        if (!response.ok) throw new Error(`${method} ${path}: ${response.status} ${received}`);
+        if (!response.ok) throw new Error(`${method} ${url}: ${response.status} ${received}`);
         return JSON.parse(received || "{}") as T;
     }
-    return { cloud, projectId: project.id, urlOf, askNova };
+    return {
+        cloud,
+        projectId: project.id,
+        urlOf,
+        askNova: <T>(method: string, path: string, body?: object) => ask<T>(method, urlOf("compute") + path, body),
+        askNeutron: <T>(method: string, path: string, body?: object) =>
+            ask<T>(method, `${urlOf("network")}/v2.0${path}`, body),
+    };
 }
 
 export type Session = Awaited<ReturnType<typeof openSession>>;

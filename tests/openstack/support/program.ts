@@ -43,7 +43,6 @@ const machine = new mesos.OpenStackHost(
         ...common,
         flavor: "m1.tiny",
         zone: "az1",
-        address: "10.77.0.41",
         dataVolume: { sizeGiB: 1 },
         extraNetworks: [{ network: "storage", address: "10.56.0.21" }],
     },

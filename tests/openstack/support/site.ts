@@ -2,19 +2,22 @@
 import { join } from "node:path";
 import { must } from "../../e2e/support/processes";
 import { eventually } from "../../e2e/support/steps";
+import { assignedAddresses, holdings } from "./cloud";
 import { HYBRID, hybrid } from "./stack";
 
 export const QUORUM = ["os1", "os2", "os3"] as const;
 export const AGENTS = ["hy1", "hy2", "vm1", "vm2"] as const;
 
-/** As lab/Pulumi.lab-openstack.yaml has them. */
+/** Registered hosts are where lab/Pulumi.lab-openstack.yaml has them, and machines where the cloud had put them at the last look. */
 export function addressOf(host: string): string {
-    const [net, first] = { os: ["10.77.0", 30], vm: ["10.77.0", 40], hy: ["10.214.0", 10] }[host.slice(0, 2)] ?? [];
-    return `${net ?? ""}.${Number(first) + Number(host.slice(2))}`;
+    const address = host.startsWith("hy") ? `10.214.0.${10 + Number(host.slice(2))}` : assignedAddresses.get(host);
+    if (address === undefined) throw new Error(`no port of ${host} has been listed yet`);
+    return address;
 }
 
 /** A shell command as root on a host. @returns its standard output */
-export function on(host: string, command: string): Promise<string> {
+export async function on(host: string, command: string): Promise<string> {
+    if (!host.startsWith("hy") && !assignedAddresses.has(host)) await holdings();
     const options = ["StrictHostKeyChecking=no", "UserKnownHostsFile=/dev/null", "LogLevel=ERROR", "ConnectTimeout=5"];
     const args = ["-i", join(HYBRID, "id_ed25519"), ...options.flatMap((option) => ["-o", option])];
     return must("ssh", [...args, `root@${addressOf(host)}`, command], { timeoutSec: 60 });
@@ -68,6 +71,7 @@ export interface Health {
 
 /** Waits until one ensemble serves, one master leads, and exactly these hosts have an active agent. */
 export async function healthy(expected: readonly string[] = AGENTS, timeoutSec = 90): Promise<Health> {
+    await holdings();
     let last = "";
     return eventually(
         "the site is healthy",

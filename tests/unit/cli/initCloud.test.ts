@@ -8,11 +8,10 @@ import { HttpFake } from "../../fakes/httpFake";
 import { pulumiMesos } from "./runCommandLine";
 
 const idOf = (number: number): string => `5b2e7c1a-9d34-4c60-8f2b-7a1e3d5c9b0${number}`;
-const subnetOf = (number: number, last: number) => ({
+const subnetOf = (number: number) => ({
     id: `subnet-${number}`,
     network_id: idOf(number),
     cidr: `10.${number}.0.0/24`,
-    allocation_pools: [{ start: `10.${number}.0.2`, end: `10.${number}.0.${last}` }],
 });
 
 const lists: Readonly<Record<string, object>> = {
@@ -30,9 +29,19 @@ const lists: Readonly<Record<string, object>> = {
         ],
     },
     "/v2/images": {
-        images: ["Debian 12", "Debian 12", "Debian 12 arm64", null].map((name, index) => ({
+        images: [
+            { name: "Debian 12" },
+            { name: "Debian 12" },
+            { name: "Debian 12 arm64" },
+            { name: null },
+            { name: "my-debian12", visibility: "private" },
+            { name: "web-debian12", image_type: "snapshot" },
+            { name: "nightly-noble", image_type: "backup" },
+            { name: "db-noble", block_device_mapping: "[{}]" },
+        ].map((image, index) => ({
             id: idOf(index),
-            name,
+            visibility: "public",
+            ...image,
             created_at: `202${index}-01-01T00:00:00Z`,
         })),
     },
@@ -40,16 +49,15 @@ const lists: Readonly<Record<string, object>> = {
         networks: [
             { id: idOf(1), name: "public", shared: false, "router:external": true },
             { id: idOf(2), name: "campus", shared: true },
-            { id: idOf(3), name: "full", shared: false },
+            { id: idOf(3), name: "own", shared: false },
         ],
     },
-    "/v2.0/subnets": { subnets: [subnetOf(1, 99), subnetOf(2, 99), subnetOf(3, 4)] },
-    "/v2.0/ports": { ports: [{ id: "p", fixed_ips: [{ ip_address: "10.2.0.98" }] }] },
+    "/v2.0/subnets": { subnets: [1, 2, 3].map(subnetOf) },
 };
 
 class Cloud extends HttpFake {
     protected serve({ url = "", headers }: IncomingMessage, response: ServerResponse): Promise<void> {
-        const endpoints = [{ interface: "public", url: `http://${headers.host ?? ""}` }];
+        const endpoints = [{ interface: "public", region: "north", url: `http://${headers.host ?? ""}` }];
         const token = {
             project: { id: "p" },
             catalog: ["compute", "image", "network"].map((type) => ({ type, endpoints })),
@@ -63,12 +71,14 @@ class Cloud extends HttpFake {
 
 let cloud: Cloud;
 let folder: string;
+let authUrl: string;
 
 beforeEach(async () => {
     cloud = new Cloud();
     folder = mkdtempSync(join(tmpdir(), "pulumi-mesos-init-"));
     delete process.env["OS_CLIENT_CONFIG_FILE"];
-    const auth = { auth_url: await cloud.start(), username: "u", password: "hunter2", project_name: "p" };
+    authUrl = await cloud.start();
+    const auth = { auth_url: authUrl, username: "u", password: "hunter2", project_name: "p" };
     writeFileSync(join(folder, "clouds.yaml"), JSON.stringify({ clouds: { mine: { auth } } }));
 });
 afterEach(async () => {
@@ -112,12 +122,17 @@ test("a site without registered hosts gets a private network and a bastion", asy
     });
 });
 
-test("a hybrid site gets free addresses of an existing network", async () => {
-    expect(await planNew("--network campus --agents 10.2.0.97 --flavor diskless")).toMatchObject({
-        openstack: { networks: { lan: { id: idOf(2) } } },
+test("a hybrid site leaves its addresses to the cloud, and names its region and the networks of its hosts", async () => {
+    const site = await planNew("--network campus --agents 10.2.0.97 --flavor diskless");
+    expect(Object.values(site.hosts).flatMap(({ address }) => address ?? [])).toEqual(["10.2.0.97"]);
+    expect(site).toMatchObject({
+        openstack: {
+            projects: { main: { cloud: "mine", region: "north" } },
+            networks: { lan: { id: idOf(2) } },
+            security: { hostNetworks: ["10.2.0.0/24"] },
+        },
         hosts: {
-            vm1: { address: "10.2.0.96", bootVolume: { sizeGiB: 40 } },
-            vm2: { address: "10.2.0.99" },
+            vm1: { bootVolume: { sizeGiB: 40 } },
             worker1: { kind: "bareMetal" },
         },
         pools: { virtual: { hosts: ["vm[1-2]"] }, work: { hosts: ["worker1"] } },
@@ -132,10 +147,23 @@ test("the masters may be registered hosts, whose zones the user has to add", asy
     expect(hosts).toMatchObject({ mesos3: { kind: "bareMetal" }, vm1: { kind: "openstack" } });
 });
 
+test("the chosen image is printed, and no key has to be copied to machines that do not exist", async () => {
+    const { stdout } = await init("");
+    expect(stdout).toMatch(/image "Debian 12".*ssh-keygen/s);
+    expect(stdout).not.toContain("ssh-copy-id");
+});
+
+test("the variables of an openrc file are enough", async () => {
+    const variables = { OS_AUTH_URL: authUrl, OS_USERNAME: "u", OS_PASSWORD: "hunter2", OS_PROJECT_NAME: "p" };
+    const env = jest.replaceProperty(process, "env", { ...process.env, ...variables });
+    const { openstack } = await planNew("--cloud envvars").finally(() => env.restore());
+    expect(openstack?.projects).toEqual({ main: { authUrl, region: "north" } });
+});
+
 test.each([
     ["--cloud other", 3, 'has no cloud "other"; it has mine'],
-    ["--agents 10.7.0.1", 2, "give --network one of: campus, full"],
-    ["--network full", 2, "no subnet of the network full has 5 free addresses"],
+    ["--agents 10.7.0.1", 2, "give --network one of: campus, own"],
+    ["--cloud envvars", 2, "to use an openrc file, run `source FILE`"],
     ["--flavor huge", 2, "give --flavor one of: diskless, medium, tiny"],
     ["--system ubuntu24", 2, 'no image is named like the system "ubuntu24"'],
     ["--admins 10.1.2.3", 2, "10.1.2.3/32"],

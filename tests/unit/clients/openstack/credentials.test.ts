@@ -128,6 +128,18 @@ describe("credentials", () => {
             { endpointType: "admin", verify: false, caFile: "/ca2", certFile: "/c", keyFile: "/k", region: "R2" },
         ],
         [
+            "the first of several regions, with its settings",
+            entry(`auth: { ${login}, password: p }, regions: [{ name: R2, values: { cacert: /ca2 } }, R1]`),
+            {},
+            { caFile: "/ca2", region: "R2" },
+        ],
+        [
+            "the first of a list of regions",
+            entry(`auth: { ${login}, password: p }, regions: [R3, R1]`),
+            {},
+            { region: "R3" },
+        ],
+        [
             "a trust",
             entry("auth: { auth_url: http://k, username: u, password: p, trust_id: x }"),
             {},
