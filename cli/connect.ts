@@ -8,6 +8,7 @@ import { schedulerServer } from "../site/plan/schedulers";
 import { listServices } from "../site/plan/services";
 import type { ServerPlan, SitePlan } from "../site/plan/types";
 import type { SiteConfig } from "../site/schema";
+import { hasPlaceholder } from "../site/unknownValues";
 import { readMembers } from "./autoscale/members";
 import { ExcerptStack } from "./excerptStack";
 import { completeAddresses } from "./placedSite";
@@ -52,7 +53,7 @@ export async function openSite(options: SiteOptions): Promise<OpenSite> {
         const absent = new Set(listServices(declared).map(({ host }) => host));
         for (const { host } of listServices(present)) absent.delete(host);
         const hosts = [...expandHosts(site).hosts.values()]
-            .filter(({ name }) => !absent.has(name))
+            .filter(({ name, address }) => !absent.has(name) && !hasPlaceholder(address))
             .map(({ name, connection }) => ({ host: name, connection }));
         if (present.instances.length === 0) return hosts;
         return completeConnections(hosts, (await state.exportState())?.resources ?? []);

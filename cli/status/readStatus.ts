@@ -14,6 +14,7 @@ import { authorityExpiries, readMemberExpiries, readMesosExpiries, readServerExp
 import { type HostStatus, type ServiceStatus, type SiteStatus, sumLoads, type Zone } from "./model";
 import { problemsOf } from "./problems";
 import { agentStatus, doubtSilence, readMaster, readServices } from "./serviceStatus";
+import { hidePlaceholders } from "../../site/unknownValues";
 
 export interface StatusOptions {
     readonly stack: string;
@@ -56,7 +57,7 @@ function hostsOf(services: readonly ReportedService[]): HostStatus[] {
         const { host, connection, protect, offline } = onHost[0].spec;
         return {
             name: host,
-            address: connection.address,
+            address: hidePlaceholders(connection.address),
             protect,
             offline,
             services: onHost.map(({ service }) => service),

@@ -13,6 +13,7 @@ import type { HostSpec } from "../../site/plan/types";
 import { serviceKinds, servicePort, toProbed } from "../../site/serviceKinds";
 import { SAMPLE_SIZE, sweepHosts } from "../sweep";
 import type { Load, ServiceStatus } from "./model";
+import { hasPlaceholder } from "../../site/unknownValues";
 
 const timeoutMs = 3000;
 
@@ -68,6 +69,12 @@ export function agentStatus({ host, service }: HostSpec, leader: LeadingMaster |
         : { ...details, state: "inactive", trouble: "disconnected from the master" };
 }
 
+const describeUncreated = (what: string): ServiceStatus => ({
+    what,
+    state: "down",
+    trouble: "its machine has not been created",
+});
+
 /** The status of a service that has not answered: it is down only if the way to it is clear. */
 async function explainSilence({ service, connection }: HostSpec, trouble: string): Promise<ServiceStatus> {
     const what = serviceKinds()[service.kind].title;
@@ -96,6 +103,7 @@ export async function readMaster(
             { route: connection, tls, answerMs: timeoutMs },
         );
     const what = serviceKinds().mesosMaster.title;
+    if (hasPlaceholder(connection.address)) return { status: describeUncreated(what) };
     try {
         const [snapshot, about] = await Promise.all([ask("/metrics/snapshot"), ask("/version")]);
         const version = about.status === 200 ? (JSON.parse(about.body) as { version: string }).version : undefined;
@@ -118,6 +126,7 @@ export async function readService(spec: HostSpec, explain = explainSilence): Pro
     const { host, service, connection } = spec;
     const { address } = connection;
     const what = serviceKinds()[service.kind].title;
+    if (hasPlaceholder(address)) return describeUncreated(what);
     if (service.kind === "zookeeper") {
         const mode = await zookeeperClient.getMode(address, service.clientPort, connection);
         if (mode === undefined) return explain(spec, "does not serve");

@@ -63,6 +63,29 @@ describe("assigned addresses", () => {
         expect(printed()).toContain('OpenStack will assign an address to w4; that changes files on m2"');
     });
 
+    test.each<[string, Shape]>([
+        ["a worker", { pool: { hosts: ["w[1-3]", "new"] } }],
+        ["a monitor", { site: { monitoring: { hosts: ["new"] } } }],
+        ["a master in place of another", { site: { masters: { members: ["m1", "m2", "new"] } } }],
+        [
+            "a ZooKeeper in place of another",
+            { site: { zookeeper: { members: { m1: 1, m2: 2, new: 4 } }, confirm: "sim" } },
+        ],
+    ])("the preview of %s has the same steps and facts as with a declared address", async (_title, shape) => {
+        const preview = async (address: string | undefined) => {
+            const site = assigned(shape);
+            const hosts = { ...site.hosts, new: { ...site.hosts["w[1-3]"], address } };
+            const { errors, steps, facts } = await simulation.up({ ...site, hosts }, { isPreview: true });
+            return { errors, steps: steps.sort(), facts: facts.map((fact) => JSON.stringify(fact)).sort() };
+        };
+        const declared = await preview("192.0.2.77");
+        expect(declared).toMatchObject({
+            errors: [],
+            steps: expect.arrayContaining(["create new-instance"]) as string[],
+        });
+        expect(await preview(undefined)).toEqual(declared);
+    });
+
     test("volumes are still checked before a machine is touched", async () => {
         simulation.world.volumes.push("w3");
         const outcome = await simulation.up(assigned({ workers: large }));

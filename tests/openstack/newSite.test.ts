@@ -68,7 +68,9 @@ beforeAll(async () => {
     workAs("lab-one");
 });
 
-afterAll(() => rmSync(folder, { recursive: true }));
+afterAll(() => {
+    if (process.env["PULUMI_MESOS_E2E_KEEP"] === undefined) rmSync(folder, { recursive: true });
+});
 
 beforeEach(() => tell(`▸ ${expect.getState().currentTestName ?? ""}`));
 
