@@ -13,9 +13,11 @@ config:
   pulumi-mesos:site:
     cluster: alice
     ssh: {user: root, privateKeyFile: ~/.ssh/alice-mesos, knownHostsFile: ~/.ssh/alice-mesos.hosts}
-    distribution: # one build of Mesos for all operating systems; see docs/systems.md
+    distribution: # one build of clusterd for all operating systems; see docs/systems.md
       kind: tarball
-      source: https://downloads.example.org/mesos-1.11.0-x86_64.tar.gz
+      flavour: clusterd # Apache Mesos works neither with cgroup v2 nor with Docker 26 and later
+      binDir: /opt/mesos/bin
+      source: https://downloads.example.org/clusterd-1.11.0-0.9.0-x86_64.tar.gz
       sha256: "0000000000000000000000000000000000000000000000000000000000000000"
     # ---- Machines: two OpenStack projects in three zones, and bare metal that already exists
     domain: {region: cern}
@@ -29,7 +31,7 @@ config:
         geneva-a: {volumeZone: ceph-1}
         geneva-b: {volumeZone: ceph-2}
         geneva-c: {volumeZone: ceph-3}
-      images: # agents must boot with systemd.unified_cgroup_hierarchy=0
+      images:
         debian12: {id: 00000000-0000-0000-0000-000000000001}
         alma9: {id: 00000000-0000-0000-0000-000000000002}
       keyPairs:
