@@ -9,12 +9,13 @@ import contextlib
 import ctypes
 import json
 import os
+import re
 import shutil
 import stat
 import subprocess
 import threading
 import time
-from typing import Iterator, List, Set
+from typing import Any, Dict, Iterator, List, Set
 
 MIB = 1 << 20
 # Mesos measures a sandbox every 15 s, and kills a task that has too much at that moment.
@@ -92,6 +93,47 @@ def watch_outputs(work_dir: str, max_bytes: int, files: int) -> None:
             time.sleep(CHECK_SEC)
 
 
+def repository_of(reference: str) -> str:
+    """Without tag and digest, and without what Docker omits for its Hub."""
+    return re.sub(r"^docker\.io/(library/)?|:[^/]*$", "", reference.partition("@")[0])
+
+
+def can_be_pulled(tags: List[str], sources: List[str]) -> bool:
+    """A name in a repository that has never had the image was given on this host."""
+    return bool(sources) and set(map(repository_of, tags)) <= set(map(repository_of, sources))
+
+
+class ContainerdStore:
+    """Where new installations of Docker 29 keep images. There, `RepoDigests` is set for local images too."""
+
+    def __init__(self, info: Dict[str, Any]) -> None:
+        containerd = info.get("Containerd") or {}
+        address = containerd.get("Address") or "/run/containerd/containerd.sock"
+        namespace = containerd.get("Namespaces", {}).get("Containers", "moby")
+        self.command = ["ctr", "--address", address, "--namespace", namespace]
+
+    def ask(self, *arguments: str) -> str:
+        return subprocess.check_output([*self.command, *arguments], encoding="utf8", timeout=DOCKER_SEC)
+
+    def find_root(self) -> str:
+        """It may be on another disk than Docker's own directory."""
+        plugin = self.ask("plugins", "list", "--detailed", "type==io.containerd.content.v1")
+        root = re.search(r"^\s*root\s+(/.*\S)", plugin, re.M)
+        if root is None:
+            raise ValueError("containerd does not report its directory")
+        return root.group(1)
+
+    def list_sources(self) -> Dict[str, List[str]]:
+        """By digest, the repositories that it was pulled from or pushed to."""
+        sources: Dict[str, List[str]] = {}
+        # Commas separate the labels, and also the repositories in one label.
+        label = re.compile(r"containerd\.io/distribution\.source\.([^=]+)=([^=\s]+)(?=,|\s|$)")
+        for line in self.ask("content", "list").splitlines():
+            for registry, names in label.findall(line):
+                sources.setdefault(line.split()[0], []).extend(f"{registry}/{name}" for name in names.split(","))
+        return sources
+
+
 class Docker:
     def __init__(self, program: str, socket: str) -> None:
         self.command = [program, "-H", "unix://" + socket]
@@ -113,8 +155,11 @@ class Docker:
                 os.truncate(path, 0)
 
     def remove_images(self, headroom: float) -> None:
-        """The oldest first. An image without a registry's digest was built here, and could not be pulled again."""
-        root = "".join(self.ask("info", "--format", "{{.DockerRootDir}}"))
+        """The oldest first, and only those that could be pulled again."""
+        info = json.loads("".join(self.ask("info", "--format", "{{json .}}")))
+        is_containerd = "io.containerd.snapshotter" in str(info.get("DriverStatus"))
+        store = ContainerdStore(info) if is_containerd else None
+        root = store.find_root() if store else info.get("DockerRootDir", "")
 
         def has_room() -> bool:
             usage = shutil.disk_usage(root)
@@ -124,9 +169,11 @@ class Docker:
             return
         used = self.inspect("{{.Image}}", "ps", "--all")
         images = [json.loads(line) for line in self.inspect("{{json .}}", "images")]
-        for image in sorted(images, key=lambda one: one.get("Created", "")):
-            if image["RepoDigests"] and image["Id"] not in used and not has_room():
-                for line in self.ask("rmi", *(image["RepoTags"] or [image["Id"]])):
+        sources = store.list_sources() if store else {one["Id"]: one.get("RepoDigests") or [] for one in images}
+        for image in sorted(images, key=lambda one: one.get("Created") or ""):
+            tags = image.get("RepoTags") or []
+            if can_be_pulled(tags, sources.get(image["Id"], [])) and image["Id"] not in used and not has_room():
+                for line in self.ask("rmi", *(tags or [image["Id"]])):
                     print(line, flush=True)
 
     def watch(self, max_bytes: int, headroom: float) -> None:

@@ -1,5 +1,6 @@
 /** An agent is healthy when it can run a task: one that has registered may still lose every executor that it starts. */
 import type { Agent, HttpMesosClient } from "../../clients/mesos/client";
+import { imageFaults } from "../../clients/mesos/imageFaults";
 import { MastersList } from "../../clients/scheduler/masters";
 import { LEAST_RESOURCES, runTestTask, type TestConnection, type TestResult } from "../../clients/scheduler/testTask";
 import { routeOf } from "../../clients/ssh/connection";
@@ -24,9 +25,12 @@ type TestedAgent = Pick<Agent, "id" | "hostname">;
 const OFFER_TIMEOUT_SEC = 15;
 /** Behind a bastion, each test keeps an `ssh` running. */
 const MAX_TESTS_AT_ONCE = 32;
-const IMAGE = "pulumi-mesos-test:1";
+const IMAGE = "pulumi-mesos-test:2";
 
-/** Makes the image from the host's own shell, so that the test needs no registry. */
+/**
+ * Makes the image from the host's own shell, so that the test needs no registry. Docker 29 omits an empty `Env` and `Entrypoint`:
+ * clusterd requires the first, and before 1.11.0-0.9.0 also the second. Hosts keep the image, so a change needs a new tag.
+ */
 function imageScript({ files }: HostConfigInputs): string {
     const { program, socket } = dockerAccess(readFlags(files, agentPaths.env));
     const docker = `${quoteForShell(program)} -H ${quoteForShell(`unix://${socket}`)}`;
@@ -35,7 +39,7 @@ set -e
 archive=$(mktemp)
 trap 'rm "$archive"' EXIT
 tar -chf "$archive" -C / $( (echo /bin/sh; ldd /bin/sh) | grep -o '/[^ ]*' | cut -c 2- | sort -u)
-${docker} import "$archive" ${IMAGE}
+${docker} import -c 'ENV PATH=/bin' -c 'ENTRYPOINT ["/bin/sh"]' "$archive" ${IMAGE}
 `;
 }
 
@@ -46,6 +50,11 @@ async function isFull(masters: Masters, agentId: string): Promise<boolean> {
     );
     const [all, used] = [asObject(agent?.["resources"]), asObject(agent?.["used_resources"])];
     return Object.entries(LEAST_RESOURCES).some(([name, least]) => Number(all[name]) - Number(used[name]) < least);
+}
+
+function suggestFix(message: string): string {
+    const known = imageFaults.find(([pattern]) => pattern.test(message))?.[1];
+    return known === undefined ? "correct or undo the change" : `${known.text}: ${known.fix}`;
 }
 
 export class AgentTester {
@@ -82,7 +91,7 @@ export class AgentTester {
                     config.host,
                     "test task",
                     `the agent has registered, but a ${subject} ${result.reason}${await this.readErrors(config, agent, result)}`,
-                    `correct or undo the change, and run again; the agent's log: pulumi-mesos ssh ${config.host} journalctl -u mesos-agent. The pool's \`testTasks: false\` skips this test`,
+                    `${suggestFix(result.reason)}, and run again; the agent's log: pulumi-mesos ssh ${config.host} journalctl -u mesos-agent. The pool's \`testTasks: false\` skips this test`,
                 );
         }
     }

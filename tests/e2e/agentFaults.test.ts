@@ -110,7 +110,7 @@ test("an agent that exits beside its tasks shows its own reason", async () => {
         declarePool({ ...docker, imageDiskHeadroom: 1 });
         await up();
         const images = await on(FIRST, "docker images --format '{{.Repository}}:{{.Tag}}'");
-        expect(images.trim().split("\n").sort()).toEqual([used, "pulumi-mesos-test:1"].sort());
+        expect(images.trim().split("\n").sort()).toEqual([used, "pulumi-mesos-test:2"].sort());
         expect(await readLogSize()).toBeLessThan(1e6);
         expect(await listRunning("boxed")).toMatchObject(tasks);
         removeDefinition("apps", "boxed");

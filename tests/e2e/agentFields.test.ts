@@ -34,7 +34,7 @@ const clients = createLiveClients(openSsh, new Connections());
 /** The image of the rollout's test task has only the host's shell and C library. */
 const dockerContainer = {
     type: "DOCKER",
-    docker: { image: "pulumi-mesos-test:1", network: "HOST" },
+    docker: { image: "pulumi-mesos-test:2", network: "HOST" },
     volumes: [{ host_path: "/bin/sleep", container_path: "/bin/sleep", mode: "RO" }],
 };
 

@@ -80,3 +80,15 @@ pythonTest("links in a sandbox do not lead to other files", () => {
     expect(readFileSync(other, "utf8") === text).toBe(true);
     expect(readdirSync(sandbox)).toEqual(["folder", "hard", "soft", "stdout", "stdout.1"]);
 });
+
+pythonTest.each<[string[], string[], string]>([
+    [["made:1"], [], "False"],
+    [[], [], "False"],
+    [[], ["nginx@sha256:0a"], "True"],
+    [["nginx:1", "nginx:latest"], ["docker.io/library/nginx"], "True"],
+    [["a.test:5000/web:1"], ["a.test:5000/web@sha256:0a"], "True"],
+    [["a.test:5000/web:1"], ["a.test:5001/web"], "False"],
+    [["nginx:1", "renamed:1"], ["nginx@sha256:0a"], "False"],
+])("whether %j from %j can be pulled again: %s", (tags, sources, expected) => {
+    expect(runPython(`print(can_be_pulled(*${JSON.stringify([tags, sources])}))`).trim()).toBe(expected);
+});
