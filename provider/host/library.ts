@@ -7,7 +7,8 @@ import type { PythonProgram, RunOptions, Ssh } from "../../clients/ssh/ssh";
 import { HostError } from "../../common/errors";
 import { TEMPLATES_DIR } from "../../common/project";
 
-type Module = "host_install" | "host_programs" | "host_reboot" | "host_repair" | "host_survey" | "host_system";
+type Module =
+    "host_image" | "host_install" | "host_programs" | "host_reboot" | "host_repair" | "host_survey" | "host_system";
 
 export interface HostProgram extends Omit<RunOptions, "stdin">, Pick<PythonProgram, "isBrief"> {
     /** Besides host_state.py and what it imports. @default - none */

@@ -16,6 +16,7 @@ import {
     surveyHost,
 } from "../host/inspect";
 import { lastLogLines } from "../host/journal";
+import { checkDockerVersion } from "../host/dockerVersion";
 import { findPreflightFaults, findPreflightWarnings } from "../host/preflight";
 import { refuseCollisions } from "../host/takeOver";
 import { type PendingRequest, runJobs, type Tools } from "./batch";
@@ -33,11 +34,12 @@ type PreparedRequest = PendingRequest & { readonly prepared: PreparedHost };
 const stoppedError = ({ config }: PendingRequest, host: string, step: string): UserError =>
     new UserError(`${config.host}: not changed: the rollout of ${config.rollout.tier} stopped at ${host} (${step})`);
 
-async function runPreflight({ ssh }: Tools, { config, warn }: PendingRequest): Promise<Observation> {
+async function runPreflight({ ssh }: Tools, { config, before, warn }: PendingRequest): Promise<Observation> {
     const seen = await surveyHost(ssh, config);
     const faults = findPreflightFaults(config, seen);
     if (faults.length > 0) throw new HostError(config.host, "preflight", faults.join("; "));
     refuseCollisions(config, seen);
+    checkDockerVersion(config, before, seen.system?.docker).forEach((line) => warn(line));
     findPreflightWarnings(config, seen).forEach((line) => warn(line));
     const skewSec = Math.round(seen.time - Date.now() / 1000);
     if (Math.abs(skewSec) > MAX_SKEW_SEC)
