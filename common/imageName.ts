@@ -18,3 +18,26 @@ export function locateImage(name: string): ImageLocation {
     if (!/^(index\.)?docker\.io$/.test(registry)) return { url: `https://${registry}/v2/${repository}`, tag };
     return { url: `https://registry-1.docker.io/v2/${repository.includes("/") ? "" : "library/"}${repository}`, tag };
 }
+
+/**
+ * Where the Mesos containerizer looks for the manifest of an image (registry_puller.cpp, and src/docker/spec.cpp for the scheme).
+ *
+ * @param name may end in `@DIGEST`
+ * @param defaultRegistry the agent's flag `docker_registry`
+ * @returns undefined if the name is not valid, or the agent takes its images from archives
+ */
+export function locateMesosImage(
+    name: string,
+    defaultRegistry = "https://registry-1.docker.io",
+): { readonly url: string; readonly registry: string } | undefined {
+    const [tagged = "", digest] = name.split(/@(?=sha\d+:[\da-f]+$)/);
+    const [, scheme, defaultHost = ""] = /^(https?):\/\/([^/]+)/.exec(defaultRegistry) ?? [];
+    if (scheme === undefined || !isImageName(tagged)) return undefined;
+    const [, named, repository = "", tag = "latest"] = NAME.exec(tagged) ?? [];
+    const registry = named ?? defaultHost;
+    const manifest = `manifests/${digest ?? tag}`;
+    if (/^((index|registry-1)\.)?docker\.io$/.test(registry))
+        return { url: `${locateImage(`docker.io/${repository}`).url}/${manifest}`, registry: "docker.io" };
+    const isPlain = named === undefined ? scheme === "http" : /:80$|^(localhost|127\.0\.0\.1):(?!443$)/.test(named);
+    return { url: `${isPlain ? "http" : "https"}://${registry}/v2/${repository}/${manifest}`, registry };
+}

@@ -6,6 +6,7 @@ import { endSshCommands } from "../clients/ssh/ssh";
 import { zookeeperClient } from "../clients/zookeeper/client";
 import { rootClient } from "../clients/zookeeper/root";
 import { checkCloud, serverFault } from "./functions/checkCloud";
+import { checkImages } from "./functions/checkImages";
 import { checkVolumes } from "./functions/checkVolumes";
 import { clearLeftovers } from "./functions/clearLeftovers";
 import { createPluginLock, lockChanges } from "./lock/lockedTypes";
@@ -64,6 +65,7 @@ async function startPlugin(): Promise<void> {
         ),
         functions: {
             checkCloud: checkCloud(openSession),
+            checkImages: checkImages(sessionSsh),
             checkVolumes: checkVolumes(liveVolumeSources),
             clearLeftovers: clearLeftovers(openSession),
             serverFault: serverFault(openSession),

@@ -13,7 +13,7 @@ import re
 import shutil
 import tarfile
 import tempfile
-from typing import IO, Any, Dict, Optional, Tuple
+from typing import IO, Any, Dict, List, Optional, Tuple
 
 from host_base import read_bytes
 
@@ -27,30 +27,34 @@ MANIFEST_TYPES = [
     "application/vnd.docker.distribution.manifest.list.v2+json",
     "application/vnd.docker.distribution.manifest.v2+json",
 ]
+# What the Mesos containerizer asks for, in both flavours (src/uri/fetchers/docker.cpp).
+MESOS_MANIFEST_TYPES = [
+    "application/vnd.docker.distribution.manifest." + name for name in ("v2+json", "v1+json", "v1+prettyjws")
+]
 MAX_MANIFEST_BYTES = 4 << 20
 IMAGE_ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 
 
 class ImageRepository:
-    def __init__(self, url: str, login: Optional[bytes]) -> None:
+    def __init__(self, url: str, login: Optional[bytes], timeout_sec: int = 60) -> None:
+        self.timeout_sec = timeout_sec
         self.url = url
         self.basic = "Basic " + base64.b64encode(login).decode() if login else None
         self.authorization: Optional[str] = None
 
-    @staticmethod
-    def send(url: str, authorization: Optional[str]) -> Any:
+    def send(self, url: str, authorization: Optional[str], method: str = "GET", types: List[str] = MANIFEST_TYPES) -> Any:
         """Returns the response, whatever its status."""
         import urllib.error  # Loading these takes longer than most changes of a host.
         import urllib.request
 
         request = urllib.request.Request(
-            url, headers={"Accept": ", ".join(MANIFEST_TYPES), "User-Agent": "pulumi-mesos"}
+            url, method=method, headers={"Accept": ", ".join(types), "User-Agent": "pulumi-mesos"}
         )
         if authorization:
             # Registries redirect to object stores, which must not get the login.
             request.add_unredirected_header("Authorization", authorization)
         try:
-            return urllib.request.urlopen(request, timeout=60)
+            return urllib.request.urlopen(request, timeout=self.timeout_sec)
         except urllib.error.HTTPError as refusal:
             return refusal
 
@@ -68,6 +72,15 @@ class ImageRepository:
             granted = json.loads(answer.read(MAX_MANIFEST_BYTES))
         return f"Bearer {granted.get('token') or granted.get('access_token')}"
 
+    def send_authorized(self, url: str, method: str = "GET", types: List[str] = MANIFEST_TYPES) -> Any:
+        answer = self.send(url, self.authorization, method, types)
+        # A token may also expire between two layers.
+        if answer.code != 401 or answer.geturl() != url:
+            return answer
+        answer.close()
+        self.authorization = self.answer_challenge(answer.headers.get("WWW-Authenticate", ""))
+        return self.send(url, self.authorization, method, types)
+
     def check_status(self, url: str, status: int) -> None:
         refused = "check `image.source` and the login" if self.basic else "a private image needs `image.loginSecret`"
         hints = {401: refused, 403: refused, 404: "check `image.source` and `image.sha256`"}
@@ -83,13 +96,7 @@ class ImageRepository:
         actual = hashlib.new(algorithm)
         url = f"{self.url}/{section}/{digest}"
         try:
-            answer = self.send(url, self.authorization)
-            # A token may also expire between two layers.
-            if answer.code == 401 and answer.geturl() == url:
-                answer.close()
-                self.authorization = self.answer_challenge(answer.headers.get("WWW-Authenticate", ""))
-                answer = self.send(url, self.authorization)
-            with answer:
+            with self.send_authorized(url) as answer:
                 self.check_status(url, answer.code)
                 for part in iter(lambda: answer.read(min(1 << 20, max_bytes - target.tell())), b""):
                     actual.update(part)
@@ -116,6 +123,35 @@ class ImageRepository:
         if wanted not in offered:
             raise RuntimeError(f"the image is for {', '.join(sorted(offered))}, but the host is {wanted}")
         return self.read_manifest(offered[wanted])
+
+
+def probe_image(image: Dict[str, str]) -> Json:
+    """Whether Mesos could pull it: an `ImageVerdict` of provider/functions/checkImages.ts.
+
+    A registry hides formats that the client does not accept behind a 404, so the second request accepts all."""
+    import http.client
+
+    url = image["url"]
+    repository = ImageRepository(url.rpartition("/manifests/")[0], image.get("login", "").encode(), timeout_sec=10)
+    for types in (MESOS_MANIFEST_TYPES, MANIFEST_TYPES):
+        try:
+            with repository.send_authorized(url, "HEAD", types) as answer:
+                status, served = answer.code, answer.headers.get("Content-Type", "")
+        except (OSError, ValueError, RuntimeError, http.client.HTTPException) as error:
+            # The hints of `check_status` are about the fields of a scheduler's image.
+            return {"kind": "unknown", "reason": str(error).partition(";")[0]}
+        if status == 200 and served.startswith((*MESOS_MANIFEST_TYPES, "application/json")):
+            return {"kind": "usable"}
+        if status == 200 and served.startswith(tuple(MANIFEST_TYPES)):
+            return {"kind": "oci" if ".oci." in served else "list"}
+    return {"kind": "missing"} if status == 404 else {"kind": "unknown", "reason": f"HTTP {status} from {url}"}
+
+
+def probe_images(images: List[Dict[str, str]]) -> List[Json]:
+    from concurrent.futures import ThreadPoolExecutor
+
+    with ThreadPoolExecutor(16) as pool:
+        return list(pool.map(probe_image, images))
 
 
 def path_in_image(name: str) -> str:

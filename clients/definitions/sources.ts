@@ -23,6 +23,12 @@ export class DefinitionSources {
         return locateIssues(issues, (path) => this.findPlace(path));
     }
 
+    /** Adds file and line to something that is not an issue yet. */
+    public addPlace<T extends Pick<Issue, "path" | "file" | "line">>(item: T): T {
+        const place = this.findPlace(item.path);
+        return { ...item, file: place?.file, line: place?.position?.line };
+    }
+
     private findPlace(path: string): Place | undefined {
         for (let end = path.length; end > 0; end = path.lastIndexOf("/", end - 1)) {
             const source = this.sources.get(path.slice(0, end));

@@ -22,6 +22,7 @@ import type { ProgramCloud } from "../openstack/programCloud";
 import { SiteCertificates } from "../shared/certificates";
 import { type IHost, routeArgs } from "../shared/host";
 import type { HostSetup, HostSetupArgs } from "../shared/hostSetup";
+import { previewImages } from "../shared/imagePreview";
 import { findLaggingHosts } from "../shared/laggingHosts";
 import { waitWithoutDependency } from "../shared/outputs";
 import type { IScheduler, SchedulerServiceArgs } from "../shared/schedulerService";
@@ -168,6 +169,7 @@ export class Site<P extends Pool = Pool> {
         this.pools = this.createPools();
         this.createServicesBesideMesos();
         this.workloads = this.createWork();
+        previewImages(work.images, { site: this.context, owner: layout.owner, locate: site.locate });
 
         this.cluster = pulumi.output(Promise.all(this.registrations()).then(() => plan.cluster));
         this.endpoints = plan.endpoints;

@@ -34,7 +34,7 @@ function checkPoolTls(name: string, pool: PoolConfig, mode: "offered" | "require
             {
                 value: containerizers,
                 allowed: "mesos, or masters.tls.mode: offered",
-                fix: "containerizers: [mesos] with imageProviders: [docker] runs the same images; or set LIBPROCESS_SSL_* and a certificate in flags.executor_environment_variables",
+                fix: "containerizers: [mesos] with imageProviders: [docker] runs images too, except those in the OCI format; or set LIBPROCESS_SSL_* and a certificate in flags.executor_environment_variables",
             },
         );
 }

@@ -1,6 +1,12 @@
 /** Plans the site's work: apps, pods and jobs from files, quotas, weights, reservations and maintenance windows. */
 import { type Definition, readDefinitions, type SourceFile } from "../../clients/definitions/files";
-import { dependenciesOf, factsFromFlags } from "../../clients/marathon/definitions";
+import {
+    demandOfApp,
+    demandOfJob,
+    demandOfPod,
+    dependenciesOf,
+    factsFromFlags,
+} from "../../clients/marathon/definitions";
 import { type Issue, makeIssue } from "../../common/issue";
 import type { JsonObject } from "../../common/json";
 import { checkDefinitions } from "../checks/definitions";
@@ -9,8 +15,9 @@ import { checkEmptyFiles } from "../deployed/emptyFiles";
 import { findDeployedDefinition, type StackState } from "../deployed/state";
 import type { SiteConfig } from "../schema";
 import { checkWorkloadTasks } from "../workloads/taskFit";
-import { workloads } from "../workloads/workload";
+import { listNeeds, workloads } from "../workloads/workload";
 import { agentCapacities } from "./capacities";
+import { type ImageUser, listPulledImages, type PulledImage } from "./images";
 import { planWindows, type WindowPlan } from "./maintenance";
 import { planReservations, type ReservationPlan, scalarAmounts } from "./reservations";
 import { schedulerRole, schedulerServer } from "./schedulers";
@@ -18,6 +25,7 @@ import { secretMark, secretsIn } from "./secrets";
 import type { ServerPlan, SitePlan } from "./types";
 import {
     type CheckedItem,
+    type CheckedJobItem,
     checkItems,
     checkJobItems,
     type JobItem,
@@ -78,6 +86,8 @@ export interface WorkPlan extends Work {
     readonly weights: readonly { readonly role: string; readonly weight: number }[];
     readonly maintenance: readonly WindowPlan[];
     readonly reservations: readonly ReservationPlan[];
+    /** What the Mesos containerizer pulls. */
+    readonly images: readonly PulledImage[];
     /** Names of the stack's secrets that definitions and servers use. */
     readonly secrets: readonly string[];
     readonly warnings: readonly Issue[];
@@ -123,6 +133,22 @@ function declaredFlags(site: SiteConfig): Partial<Pick<MarathonConfig, "role" | 
     const { marathon } = site;
     if (marathon?.members === undefined) return marathon ?? {};
     return { ...marathon, role: schedulerRole(site, marathon), features: marathon.features ?? [] };
+}
+
+function listImageUsers(site: SiteConfig, items: readonly CheckedItem[], jobs: readonly CheckedJobItem[]): ImageUser[] {
+    return [
+        ...items.map(({ kind, source, definition, pools }) =>
+            kind === "app"
+                ? { path: `${source}/container/docker/image`, demand: demandOfApp(definition), pools }
+                : { path: `${source}/containers`, demand: demandOfPod(definition), pools },
+        ),
+        ...jobs.map(({ source, definition, pools }) => ({
+            path: `${source}/run/ucr/image/id`,
+            demand: demandOfJob(definition, "*"),
+            pools,
+        })),
+        ...listNeeds(site, "tasks"),
+    ];
 }
 
 function marathonFlags(site: SiteConfig, groups: Groups): MarathonFlags {
@@ -280,6 +306,9 @@ export function planWork(
             weights: Object.entries(site.weights).map(([role, weight]) => ({ role, weight })),
             maintenance: windows,
             reservations,
+            images: listPulledImages(site, listImageUsers(site, items, checkedJobs), agents).map((image) =>
+                files.sources.addPlace(image),
+            ),
             secrets: [...new Set([...secretsIn(texts), ...passwords])].sort(),
             warnings: files.sources.locate(report.warnings),
             placeholders: files.sources.locate(files.definitions.flatMap(findDefinitionPlaceholders)),

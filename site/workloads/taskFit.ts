@@ -6,18 +6,19 @@ import { listNeeds } from "./workload";
 
 /**
  * What an agent needs to start a framework's task.
- * @param containerizer that runs its image; undefined without an image
+ * @param container undefined without an image
  */
 export function demandOfContainer(
-    containerizer: ContainerDemand["containerizer"] | undefined,
+    container: { readonly containerizer: ContainerDemand["containerizer"]; readonly image: string } | undefined,
     hasVolumes: boolean,
     gpus = 0,
 ): ContainerDemand {
-    if (containerizer === "docker") return { containerizer };
-    const hasImage = containerizer !== undefined;
+    if (container?.containerizer === "docker") return { containerizer: "docker" };
+    const hasImage = container !== undefined;
     return {
         containerizer: "mesos",
         images: hasImage ? "docker" : undefined,
+        imageNames: container && [container.image],
         features: [
             ...(hasVolumes ? ["hostVolume" as const] : []),
             ...(hasImage && gpus > 0 ? ["gpuInImage" as const] : []),

@@ -2,14 +2,12 @@
 import { agentIds } from "./support/endpoints";
 import { addressOf, AGENTS, on, PREFIX, QUORUM, tryOn } from "./support/hosts";
 import { load } from "./support/load";
-import { copyDir } from "./support/places";
-import { must } from "./support/processes";
-import { Registry } from "./support/registry";
+import { Registry, setLogin } from "./support/registry";
 import { secretsIn } from "./support/secrets";
 import { healthy, onTheLabThroughout } from "./support/site";
 import { exportState, failingUp, preview, type Site, up } from "./support/stack";
 import { eventually, pause } from "./support/steps";
-import { mustVerb } from "./support/verbs";
+import { mustVerb, tryVerb } from "./support/verbs";
 import { balanced } from "./support/web";
 import { declareServices, FIRST, removeDefinition, removeDefinitions, write } from "./support/work";
 
@@ -36,8 +34,7 @@ async function declareSite(change?: (site: Site) => unknown): Promise<void> {
         Object.assign(site.pools["build"] ?? {}, { imageProviders: ["docker"], registries });
         change?.(site);
     });
-    const set = ["config", "set", "--stack", "lab", "--secret", "e2e-login"];
-    await must(process.execPath, ["toolchain/pulumi.mjs", ...set], { cwd: copyDir(), input: LOGIN });
+    await setLogin(LOGIN);
 }
 
 const addDisk = (site: Site): unknown =>
@@ -83,6 +80,30 @@ test("one up runs the image with its own command, as the app's user, behind the 
     });
     expect(Object.keys(answers)).toEqual(["from the image, uid 65534"]);
     expect(await mustVerb("logs", "/e2e/image")).toContain("starting");
+});
+
+test("the preview and `why` name an OCI image as the cause, and its converted copy runs", async () => {
+    const writeApp = (image: string): void =>
+        write("apps", "oci", {
+            id: "/e2e/oci",
+            cpus: 0.1,
+            mem: 64,
+            user: "nobody",
+            container: { type: "MESOS", docker: { image } },
+        });
+    const image = await registry.pushImage("site/oci", "converted", "oci");
+    writeApp(image);
+    await declareSite((site) => Object.assign(site["marathon"] ?? {}, { timeoutSec: 20, onFailure: "keep" }));
+    const warned = await preview();
+    expect(warned).toMatch(/oci\.\w+:\d+\s+warning IMAGE_FORMAT.*OCI format.*skopeo copy/s);
+    output += warned + (await failingUp());
+    expect((await tryVerb("why", "/e2e/oci")).stdout).toMatch(/OCI\s+format.*skopeo/s);
+    writeApp(await registry.convertImage(image));
+    await declareSite();
+    expect(await preview()).not.toMatch(/IMAGE_|was not checked/);
+    await up();
+    await healthy();
+    removeDefinition("apps", "oci");
 });
 
 test("the login is in no output, plain state, journal or file that others can read", async () => {

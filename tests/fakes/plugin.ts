@@ -293,6 +293,7 @@ const server = new ProviderServer({
     },
     functions: {
         checkCloud: () => Promise.resolve({ unreached: "it is a fake", problems: [], servers: [] }),
+        checkImages: () => Promise.resolve({}),
         checkVolumes: checkVolumes({ ssh: clients.ssh, listAgents: () => Promise.resolve(listAllAgents()) }),
         clearLeftovers: () => Promise.resolve({ removed: [] }),
     },

@@ -18,7 +18,7 @@ export function demandOfAgent(session: DdsConfig["sessions"][string], role: stri
         role,
         constraints: Object.entries(attributes).map(([field, value]) => ({ field, operator: "IS", value })),
         hostPorts: [],
-        container: demandOfContainer(container && "mesos", volumes.length > 0),
+        container: demandOfContainer(container && { ...container, containerizer: "mesos" }, volumes.length > 0),
     };
 }
 

@@ -23,7 +23,7 @@ export function demandOfWorker(
         role,
         constraints: [],
         hostPorts: [],
-        container: demandOfContainer(container?.containerizer, config.volumes.length > 0, size.gpus),
+        container: demandOfContainer(container, config.volumes.length > 0, size.gpus),
     };
 }
 

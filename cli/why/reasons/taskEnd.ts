@@ -1,4 +1,5 @@
 /** Explains how a task ended, from the state, the reason and the message that Mesos reports. */
+import { imageFaults } from "../../../clients/mesos/imageFaults";
 import { shortenTaskId } from "../../tasks/owner";
 import { formatMiB, formatMoment } from "../amounts";
 import type { Reason } from "../answer";
@@ -39,13 +40,14 @@ const exitStatuses: Readonly<Record<number, Cause>> = {
 
 /** What messages of Mesos, its containerizers and Marathon mean. */
 const messagePatterns: readonly (readonly [RegExp, Cause])[] = [
+    ...imageFaults,
     [/Disk usage .* exceeds quota/i, { text: "it used more disk than it asked for", fix: "raise `disk`" }],
     [
         /Failed to fetch all URIs|Failed to fetch/i,
         { text: "a file could not be fetched", fix: "check the addresses in `fetch` from the agent" },
     ],
     [
-        /docker .*pull|manifest unknown|pull access denied|Failed to pull/i,
+        /docker .*pull|manifest unknown|pull access denied|Failed to pull|trying to get the manifest/i,
         {
             text: "the image could not be pulled",
             fix: "check the image's name, and the agent's access to the registry",

@@ -35,6 +35,8 @@ export interface ContainerDemand {
     readonly containerizer: "docker" | "mesos";
     /** Kind of the images that the Mesos containerizer must provide. */
     readonly images?: "docker" | "appc";
+    /** Those of the kind docker. @default - none */
+    readonly imageNames?: readonly string[];
     /** Of the Mesos containerizer. @default - none */
     readonly features?: readonly ContainerFeature[];
 }
@@ -42,9 +44,14 @@ export interface ContainerDemand {
 const inDocker: ContainerDemand = { containerizer: "docker" };
 
 /** @param images kind of image, if there is one */
-const inMesos = (images: ContainerDemand["images"], parts: ContainerParts): ContainerDemand => ({
+const inMesos = (
+    images: ContainerDemand["images"],
+    parts: ContainerParts,
+    names: readonly unknown[] = [],
+): ContainerDemand => ({
     containerizer: "mesos",
     images,
+    imageNames: images === "docker" ? names.filter((name) => typeof name === "string") : undefined,
     features: listNeededFeatures(parts),
 });
 
@@ -88,7 +95,7 @@ function containerOfApp(app: App): ContainerDemand {
     if (type === "DOCKER") return inDocker;
     const containers = [{ hasImage: (docker ?? appc) !== undefined, gpus: app["gpus"], linuxInfo }];
     const parts = { networks: objectsIn(app["networks"]), volumes: volumesOf(app), containers };
-    if (docker !== undefined) return inMesos("docker", parts);
+    if (docker !== undefined) return inMesos("docker", parts, [asObject(docker)["image"]]);
     return inMesos(appc === undefined ? undefined : "appc", parts);
 }
 
@@ -120,6 +127,9 @@ export function demandOfPod(pod: App): Demand {
     const { placement, upgrade } = asObject(pod["scheduling"]);
     const { acceptedResourceRoles, constraints } = asObject(placement);
     const instances = asNumber(asObject(pod["scaling"])["instances"]);
+    const imageNames = objectsIn(containers.map(({ image }) => image ?? null))
+        .filter(({ kind }) => kind === "DOCKER")
+        .map(({ id }) => id);
     const endpoints = containers.flatMap((container) => objectsIn(container["endpoints"]));
     return {
         instances,
@@ -134,22 +144,26 @@ export function demandOfPod(pod: App): Demand {
         hostPorts: keepFixedPorts(endpoints.map(({ hostPort }) => hostPort)),
         startsNewFirst: needsAllHealthy(upgrade, instances),
         // Task groups run only in the Mesos containerizer.
-        container: inMesos(containers.some(({ image }) => image !== undefined) ? "docker" : undefined, {
-            networks: objectsIn(pod["networks"]),
-            volumes: volumesOf(pod),
-            containers: containers.map(({ image, resources, linuxInfo }) => ({
-                hasImage: image !== undefined,
-                gpus: asObject(resources)["gpus"],
-                linuxInfo,
-            })),
-        }),
+        container: inMesos(
+            containers.some(({ image }) => image !== undefined) ? "docker" : undefined,
+            {
+                networks: objectsIn(pod["networks"]),
+                volumes: volumesOf(pod),
+                containers: containers.map(({ image, resources, linuxInfo }) => ({
+                    hasImage: image !== undefined,
+                    gpus: asObject(resources)["gpus"],
+                    linuxInfo,
+                })),
+            },
+            imageNames,
+        ),
     };
 }
 
 /** The demand of one run of a job. */
 export function demandOfJob(job: JsonObject, role: string): Demand {
     const run = asObject(job["run"]);
-    const { kind } = asObject(asObject(run["ucr"])["image"]);
+    const { kind, id } = asObject(asObject(run["ucr"])["image"]);
     const images = kind === "docker" || kind === "appc" ? kind : undefined;
     const containers = [{ hasImage: images !== undefined, gpus: run["gpus"] }];
     const parts = { networks: objectsIn(run["networks"]), volumes: objectsIn(run["volumes"]), containers };
@@ -162,6 +176,6 @@ export function demandOfJob(job: JsonObject, role: string): Demand {
         role,
         constraints: parseConstraints(asObject(run["placement"])["constraints"], "attribute"),
         hostPorts: [],
-        container: run["docker"] !== undefined ? inDocker : inMesos(images, parts),
+        container: run["docker"] !== undefined ? inDocker : inMesos(images, parts, [id]),
     };
 }

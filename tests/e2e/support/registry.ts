@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { Authority } from "../../fakes/authority";
 import { ImagePusher, unpackPackages } from "../../support/registry";
 import { addressOf, on, tryOn } from "./hosts";
-import { LAB } from "./places";
+import { copyDir, LAB } from "./places";
 import { must } from "./processes";
 import { eventually } from "./steps";
 
@@ -15,12 +15,19 @@ const TRUSTED = "/usr/local/share/ca-certificates/e2e-registry.crt";
 /** On a host without ca-certificates, its installation does this. */
 const UPDATE_TRUST = "if command -v update-ca-certificates; then update-ca-certificates; fi";
 
+/** Sets the secret `e2e-login`, which each new declaration of the site drops. */
+export async function setLogin(login: string): Promise<void> {
+    const set = ["config", "set", "--stack", "lab", "--secret", "e2e-login"];
+    await must(process.execPath, ["toolchain/pulumi.mjs", ...set], { cwd: copyDir(), input: login });
+}
+
 export class Registry {
     /** As it stands in the names of images. */
     public readonly name: string;
     private readonly dir = mkdtempSync(join(tmpdir(), "registry-"));
     private readonly authority = new Authority("Registry CA");
     private readonly pusher: ImagePusher;
+    private readonly ociPusher: ImagePusher;
 
     /**
      * @param login `USER:PASSWORD`
@@ -32,7 +39,9 @@ export class Registry {
         private readonly clients: readonly string[],
     ) {
         this.name = `${addressOf(host)}:${PORT}`;
-        this.pusher = new ImagePusher(this.name, this.ca, `Basic ${Buffer.from(login).toString("base64")}`);
+        const authorization = `Basic ${Buffer.from(login).toString("base64")}`;
+        this.pusher = new ImagePusher(this.name, this.ca, authorization);
+        this.ociPusher = new ImagePusher(this.name, this.ca, authorization, "oci");
     }
 
     /** The certificate of its authority. */
@@ -71,7 +80,7 @@ export class Registry {
     }
 
     /** Builds and pushes an image whose own command serves the value of its variable `GREETING` on `$PORT0`. */
-    public async pushImage(repository: string, greeting: string): Promise<string> {
+    public async pushImage(repository: string, greeting: string, format?: "oci"): Promise<string> {
         const root = mkdtempSync(join(this.dir, "image-"));
         for (const folder of ["bin", "www/cgi-bin"]) mkdirSync(join(root, folder), { recursive: true });
         copyFileSync(join(this.dir, "tree/bin/busybox"), join(root, "bin/busybox"));
@@ -79,12 +88,35 @@ export class Registry {
         const page = `#!/bin/sh\nprintf 'Content-Type: text/plain\\r\\n\\r\\n%s, uid %s' "$GREETING" "$(id -u)"\n`;
         writeFileSync(join(root, "www/cgi-bin/index.cgi"), page, { mode: 0o755 });
         await must("tar", ["--create", "--mode=a+rX", "--file", `${root}.tar`, "-C", root, "."]);
-        await this.pusher.pushImage(repository, [readFileSync(`${root}.tar`)], {
+        const pusher = format === "oci" ? this.ociPusher : this.pusher;
+        await pusher.pushImage(repository, [readFileSync(`${root}.tar`)], {
             Env: ["PATH=/bin", `GREETING=${greeting}`],
             WorkingDir: "/www",
             Cmd: ["/bin/sh", "-c", 'exec httpd -f -p "$PORT0"'],
         });
         return `${this.name}/${repository}:1`;
+    }
+
+    /** Follows the recipe "Convert an OCI image". @returns the name of the copy */
+    public async convertImage(image: string): Promise<string> {
+        const skopeo = join(
+            unpackPackages(this.dir, "skopeo", "libgpgme11", "libassuan0", "libdevmapper1.02.1"),
+            "usr/bin/skopeo",
+        );
+        const auths = { [this.name]: { auth: Buffer.from(this.login).toString("base64") } };
+        const env = {
+            SSL_CERT_FILE: join(this.dir, "ca.pem"),
+            REGISTRY_AUTH_FILE: join(this.dir, "auth.json"),
+            LD_LIBRARY_PATH: ["lib", "usr/lib"].map((lib) => join(this.dir, "tree", lib, "x86_64-linux-gnu")).join(":"),
+        };
+        writeFileSync(env.SSL_CERT_FILE, this.ca);
+        writeFileSync(env.REGISTRY_AUTH_FILE, JSON.stringify({ auths }));
+        const copy = `${image}-v2s2`;
+        // The policy for signatures is in a package that is not installed.
+        await must(skopeo, ["--insecure-policy", "copy", "--format", "v2s2", `docker://${image}`, `docker://${copy}`], {
+            env,
+        });
+        return copy;
     }
 
     /**

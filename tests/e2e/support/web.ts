@@ -25,7 +25,7 @@ export const SERVE_FILES =
     "exec python3 -c 'import http.server as h, sys; H = h.SimpleHTTPRequestHandler; H.wbufsize = -1; h.test(H, port=int(sys.argv[1]))' $PORT0";
 
 /** Declares the app, and a job beside it. */
-export function writeWeb(instances = 4): void {
+export function writeWeb(instances = 4, fields: object = {}): void {
     write("apps", "web", {
         id: "/e2e/web",
         cmd: `echo here | tee index.html; ${SERVE_FILES}`,
@@ -36,6 +36,7 @@ export function writeWeb(instances = 4): void {
         portDefinitions: [{ port: 0 }],
         labels: { HAPROXY_GROUP: "external", HAPROXY_0_VHOST: "web.example.org" },
         healthChecks: [{ protocol: "HTTP", path: "/", gracePeriodSeconds: 10, intervalSeconds: 2, timeoutSeconds: 2 }],
+        ...fields,
     });
     write("jobs", "tick", { id: "e2e-tick", run: { cmd: "echo tick", cpus: 0.1, mem: 32, disk: 0, user: "nobody" } });
 }

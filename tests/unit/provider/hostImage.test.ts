@@ -171,3 +171,29 @@ test("an unknown image and an untrusted certificate are named", async () => {
     expect(await install({ digest: `sha256:${"1".repeat(64)}` })).toEqual(failure("HTTP 404; check"));
     expect(await install(await push(base), {}, "/dev/null")).toEqual(failure("CERTIFICATE_VERIFY_FAILED"));
 });
+
+test("a host tells what Mesos can pull from OCI images, missing ones and those that it may not see", async () => {
+    const { docker, oci } = registry.pushers;
+    const probe = (repository: string, tag: string, login?: string): Promise<unknown> => {
+        const image = { url: `https://${registry.name}/v2/${repository}/manifests/${tag}`, login };
+        return runLibrary(host, `print(json.dumps(*probe_images(${toPython([image])})))`, {
+            SSL_CERT_FILE: registry.caFile,
+        });
+    };
+    for (const [pusher, kind] of [
+        [docker, "usable"],
+        [oci, "oci"],
+    ] as const) {
+        const amd64 = await pusher.pushImage("private", [packLayer(base)]);
+        expect(await probe("private", "1", LOGIN)).toEqual({ kind });
+        const { digest } = await pusher.pushIndex("private", { amd64 });
+        expect(await probe("private", "1", LOGIN)).toEqual({ kind });
+        expect(await probe("private", digest, LOGIN)).toEqual({ kind: kind === "oci" ? kind : "list" });
+    }
+    expect(await probe("public", "absent")).toEqual({ kind: "missing" });
+    for (const login of [undefined, "reader:wrong"])
+        expect(await probe("private", "1", login)).toEqual({
+            kind: "unknown",
+            reason: expect.stringContaining("HTTP 401") as string,
+        });
+});

@@ -103,6 +103,21 @@ test.each<[string, Partial<TaskEnd>, string | undefined]>([
         },
         "the image could not be pulled",
     ],
+    [
+        "a new Docker",
+        { message: "Unable to create image: Unable to find 'ContainerConfig.Entrypoint'" },
+        "Apache Mesos starts no task with Docker 26 or later",
+    ],
+    [
+        "a refused login",
+        { message: "Unexpected HTTP response '401 Unauthorized' when trying to get the manifest" },
+        "the image could not be pulled",
+    ],
+    [
+        "a hidden format",
+        { message: "Unexpected HTTP response '404 Not Found' when trying to get the manifest" },
+        "the image is in the OCI format, which the Mesos containerizer cannot pull, or it does not exist",
+    ],
     ["a lost agent", { state: "TASK_LOST", message: "Agent removed" }, "the agent was lost"],
     ["the program's own status", { message: "Command exited with status 3" }, undefined],
 ])("the cause of an end: %s", (_, end, text) => {
