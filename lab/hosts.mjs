@@ -81,6 +81,7 @@ export async function prepareMachine(settings = readSettings(), { log = say, fur
   // The previous release too, because hosts may return to it.
   const mesos = [await ensureMesosPackage("1.11.0", { log }), await ensureMesosPackage("1.10.0", { log })];
   if (settings.realMesos) mesos.push(settings.realMesos.file);
+  if (settings.dockerPackage) mesos.push(settings.dockerPackage);
   const programs = await ensureStandInPackages({ log });
   await ensureRepository(settings, [...mesos, ...programs, ...schedulers, ...further], { log });
   await offerWheels(settings, listEnvironments().filter(({ isLarge }) => !isLarge), { log });

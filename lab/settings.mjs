@@ -1,6 +1,6 @@
 // The settings of the lab, from the environment. The shell scripts beside this file receive the same values as LAB_*.
 import { execFileSync } from "node:child_process";
-import { statSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { isAbsolute, join } from "node:path";
 import { Failure } from "../toolchain/steps.mjs";
 
@@ -56,6 +56,13 @@ function readRealMesos({ PULUMI_MESOS_LAB_MESOS: file }) {
   return { file, isClusterd: /aventer|clusterd/.test(name), needs: [...dependencies, "docker.io", "apparmor", "procps"] };
 }
 
+/** A newer `docker.io` than Debian's, which the user has named. */
+function readDockerPackage({ PULUMI_MESOS_LAB_DOCKER: file }) {
+  if (!file) return undefined;
+  if (/^\/.*\.deb$/.test(file) && existsSync(file)) return file;
+  throw new Failure(`PULUMI_MESOS_LAB_DOCKER is "${file}": it must be the absolute path of a .deb file; unset it for Debian's Docker`);
+}
+
 /** Where the hosts' packages come from; "" leaves the choice to sources.sh. */
 function readArchive({ PULUMI_MESOS_LAB_MIRROR: mirror = "", PULUMI_MESOS_LAB_KEYRING: keyring = "" }) {
   if (mirror && !/^https?:\/\/\S+$/.test(mirror))
@@ -90,6 +97,7 @@ export function readSettings(env = process.env) {
     basePackages: [...basePackages, ...(env.PULUMI_MESOS_LAB_BAKE ?? "").split(" ").filter(Boolean)],
     repositoryPackages: [...repositoryPackages, ...(realMesos?.needs ?? []), ...(env.PULUMI_MESOS_LAB_PACKAGES ?? "").split(" ").filter(Boolean)],
     realMesos,
+    dockerPackage: readDockerPackage(env),
     el8Python: env.PULUMI_MESOS_LAB_EL8_PYTHON,
     hosts: join(dir, "hosts"),
     // Labs can share one base tree and its packages.

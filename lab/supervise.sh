@@ -35,7 +35,7 @@ mkdir -p "$disk"/{upper,work,data} "$h/root"
 mount -t overlay overlay -o "lowerdir=$(readlink -f "$h/base"),upperdir=$disk/upper,workdir=$disk/work,index=off" "$h/root"
 # An overlay cannot be the upper layer of another one, so container engines and Mesos write outside of it.
 binds=()
-for d in docker containers mesos; do
+for d in docker containerd containers mesos; do
   mkdir -p "$disk/data/$d"
   binds+=("--bind=$disk/data/$d:/var/lib/$d")
 done

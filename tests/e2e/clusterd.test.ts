@@ -2,23 +2,25 @@
 import { mesosDistribution } from "../../lab/distribution";
 import { agentIds } from "./support/endpoints";
 import { AGENTS, HOSTS, invocations, lab, on, powerOn, QUORUM } from "./support/hosts";
+import { Registry, setLogin } from "./support/registry";
 import { lose } from "./support/rescue";
 import { healthy, tellName } from "./support/site";
 import { declare, destroy, failingUp, preview, refusedPreview, up } from "./support/stack";
-import { mustVerb } from "./support/verbs";
+import { listRunning, mustVerb } from "./support/verbs";
 import { balanced, balancersServe, underLoad, writeWeb } from "./support/web";
 import { declareServices, removeDefinitions } from "./support/work";
 
 const clusterd = mesosDistribution();
 const apache = { kind: "apt" };
-const [FIRST, , LAST] = AGENTS;
+const [FIRST, SECOND, LAST] = AGENTS;
+const docker = { containerizers: ["docker", "mesos"], packages: ["docker.io", "ca-certificates"] };
 const bootWith = (argument: string): string => `echo ${argument} >/etc/kernel/cmdline`;
 const [ONLY_V1, ONLY_V2] = [
     bootWith("systemd.legacy_systemd_cgroup_controller=1"),
     bootWith("systemd.unified_cgroup_hierarchy=1"),
 ];
 
-function declareSite(distribution: object, relval: object = {}): void {
+function declareSite(distribution: object, relval: object = {}, build: object = {}): void {
     writeWeb(2);
     declareServices({}, (site) => {
         Object.assign(site, balanced, { distribution });
@@ -26,6 +28,7 @@ function declareSite(distribution: object, relval: object = {}): void {
         for (const pool of Object.values(site.pools))
             pool["isolation"] = ["cgroups/devices", "filesystem/linux", "namespaces/pid", "disk/du"];
         Object.assign(site.pools["relval"] ?? {}, relval);
+        Object.assign(site.pools["build"] ?? {}, build);
     });
 }
 
@@ -67,6 +70,14 @@ async function emptyLab(): Promise<void> {
         await mustVerb("reboot", FIRST, "--run", ONLY_V1);
     });
 
+    (process.env["PULUMI_MESOS_LAB_DOCKER"] ? test : test.skip)(
+        "the preview refuses a new Docker for Apache Mesos",
+        async () => {
+            declareSite(apache, {}, docker);
+            expect(await refusedPreview()).toMatch(/would get Docker \d+.*Apache Mesos starts no task.*clusterd/s);
+        },
+    );
+
     test("a failed installation gives dpkg's reason, and leaves masters that can start", async () => {
         const control = "Package: obstacle\nVersion: 1\nArchitecture: all\nMaintainer: a\nDescription: a\n";
         const install =
@@ -101,5 +112,64 @@ async function emptyLab(): Promise<void> {
         for (const host of HOSTS)
             expect(await on(host, "dpkg -S /usr/libexec/mesos/mesos-executor")).toContain(`${clusterd.package}:`);
         await up("--refresh", "--expect-no-changes");
+    });
+
+    describe("with Docker", () => {
+        let registry: Registry;
+        let image: string;
+
+        function declareDockerApp(build: object = {}): void {
+            declareSite(clusterd, {}, { ...docker, ...build });
+            const cmd = "trap exit TERM; httpd -f -p $PORT0 & wait";
+            writeWeb(2, { cmd, mem: 64, container: { type: "DOCKER", docker: { image } } });
+        }
+
+        beforeAll(async () => {
+            registry = new Registry(LAST, "site:word", [FIRST, SECOND]);
+            await registry.start();
+            image = await registry.pushImage("web", "from Docker", "oci");
+        });
+        afterAll(() => registry.remove());
+
+        test("a pool rolls and serves a Docker app", async () => {
+            const login = { registries: { [registry.name]: { loginSecret: "e2e-login" } } };
+            declareDockerApp(login);
+            await setLogin("site:word");
+            expect(await up()).toContain(`${FIRST}: ran a test task with the containerizer docker`);
+            await balancersServe();
+            const before = (await listRunning("web")).map(({ id }) => id);
+
+            declareDockerApp({ ...login, attributes: { rack: "moved" } });
+            await setLogin("site:word");
+            const { failed, answers } = await underLoad(async () => {
+                const text = await up();
+                for (const host of [FIRST, SECOND])
+                    expect(text).toContain(`${host}: ran a test task with the containerizer docker`);
+            });
+            expect(failed).toEqual({});
+            expect(Object.keys(answers)).toEqual([expect.stringContaining("from Docker")]);
+            expect((await listRunning("web")).filter(({ id }) => !before.includes(id))).toHaveLength(2);
+            await healthy();
+        });
+
+        test("the cleaner removes a pulled image, and keeps those that exist only on the host", async () => {
+            const [unused, renamed] = [
+                await registry.pushImage("unused", "a"),
+                await registry.pushImage("renamed", "b"),
+            ];
+            const commands = [
+                `docker login -u site --password-stdin ${registry.name}`,
+                `docker pull ${renamed} && docker tag ${renamed} renamed:1 && docker pull ${unused}`,
+                "tar -c /etc/hostname | docker import - imported:1",
+                "tar -c /etc/hosts | docker import - loaded:1",
+                "docker save -o /tmp/image loaded:1 && docker rmi loaded:1 && docker load -i /tmp/image",
+                `cd /usr/local/lib/pulumi-mesos`,
+                `python3 -Bc 'from mesos_cleaner import *; Docker("docker", "/var/run/docker.sock").remove_images(1)'`,
+            ];
+            await on(FIRST, commands.join(" && "), "word");
+            const left = (await on(FIRST, "docker images --format '{{.Repository}}:{{.Tag}}'")).split("\n");
+            expect(left).not.toContain(unused);
+            expect(left).toEqual(expect.arrayContaining([image, "imported:1", "loaded:1", "renamed:1"]));
+        });
     });
 });
