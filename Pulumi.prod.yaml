@@ -92,7 +92,6 @@ config:
     masters:
       members: ["alimesos[01-03]"]
       workDir: /data/mesos/master
-      registryFetchTimeoutSec: 60 # a new leader that is stuck gives up sooner
     pools:
       build:
         hosts: ["alibuild[01-12]"]

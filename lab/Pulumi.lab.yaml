@@ -13,31 +13,20 @@ config:
       "bm[4-6]": {kind: bareMetal, address: "10.213.0.[14-16]", zone: [zone-a, zone-b, zone-c]}
     zookeeper:
       members: {bm1: 1, bm2: 2, bm3: 3}
-      tickTimeMs: 500
-      initLimit: 20
-      syncLimit: 10
       heapMiB: 128
-      healthTimeoutSec: 60
     masters:
       members: ["bm[1-3]"]
-      recoveryAgentRemovalLimitPercent: 100 # one of three agents may be away when the leader changes
-      registryFetchTimeoutSec: 60
-      healthTimeoutSec: 120
     pools:
       build:
         hosts: [bm4, bm5]
         attributes: {rack: r1, type: build}
-        resources: {cpus: 1, memMiB: 512, diskMiB: 1024, ports: [31000-31100]}
+        resources: {cpus: 1, memMiB: 512, diskMiB: 1024}
         systemdSupport: false # the hosts are containers
-        drainGraceSec: 30
-        healthTimeoutSec: 120
       relval:
         hosts: [bm6]
         attributes: {rack: r2, type: relval}
-        resources: {cpus: 1, memMiB: 512, diskMiB: 1024, ports: [31000-31100]}
+        resources: {cpus: 1, memMiB: 512, diskMiB: 1024}
         systemdSupport: false
-        drainGraceSec: 30
-        healthTimeoutSec: 120
     frameworks:
       marathon: {roles: [services], users: [root, nobody]}
       tester: {roles: ["*", tests], users: [root]}

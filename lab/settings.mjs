@@ -17,6 +17,8 @@ const repositoryPackages = [
   "nftables", "python3-venv",
   // For hosts from which a test has removed them.
   "curl", "ca-certificates",
+  // Ubuntu Server has these.
+  "needrestart", "ufw",
   // Marathon's own package depends on these.
   "lsb-release", "unzip",
 ];

@@ -6,8 +6,10 @@ import { endSshCommands } from "../clients/ssh/ssh";
 import { zookeeperClient } from "../clients/zookeeper/client";
 import { rootClient } from "../clients/zookeeper/root";
 import { checkCloud, serverFault } from "./functions/checkCloud";
+import { checkPackages } from "./functions/checkPackages";
 import { checkVolumes } from "./functions/checkVolumes";
 import { clearLeftovers } from "./functions/clearLeftovers";
+import { InstallationSimulator } from "./host/simulation";
 import { createPluginLock, lockChanges } from "./lock/lockedTypes";
 import { certificateType } from "./resources/certificate";
 import { certificateAuthorityType } from "./resources/certificateAuthority";
@@ -28,7 +30,8 @@ import { liveVolumeSources } from "./volumes/inventory";
 declare const PULUMI_MESOS_VERSION: string;
 
 const connections = new Connections();
-const clients = createLiveClients(sessionSsh, connections);
+const simulator = new InstallationSimulator(sessionSsh);
+const clients = { ...createLiveClients(sessionSsh, connections), simulator };
 
 const sessions = new Map<string, OpenStack>();
 
@@ -64,6 +67,7 @@ async function startPlugin(): Promise<void> {
         ),
         functions: {
             checkCloud: checkCloud(openSession),
+            checkPackages: checkPackages(simulator),
             checkVolumes: checkVolumes(liveVolumeSources),
             clearLeftovers: clearLeftovers(openSession),
             serverFault: serverFault(openSession),

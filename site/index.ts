@@ -4,6 +4,7 @@ import { mergeRepeated } from "./checks/report";
 import { readFolders } from "./definitionFolders";
 import { keepDeployedDefaults } from "./deployed/defaults";
 import { chooseMesosDnsDefaults } from "./deployed/mesosDns";
+import { addRepositories } from "./deployed/repositories";
 import type { ReadResources, StackState } from "./deployed/state";
 import { expandNames } from "./plan/hosts";
 import { type HostSetupPlan, planSetup } from "./plan/setup";
@@ -38,7 +39,8 @@ export function planSite(config: unknown, readResources: ReadResources = () => [
     const kept = keepDeployedDefaults(site, hosts, readResources);
     const allWarnings = [...warnings, ...kept.warnings];
     const chosen = chooseMesosDnsDefaults(kept.site, readResources, allWarnings);
-    return { plan: makePlan(chosen, hosts, allWarnings, read?.files), site: chosen };
+    const plan = makePlan(chosen, hosts, allWarnings, read?.files);
+    return { plan: addRepositories(plan, chosen, hosts, readResources), site: chosen };
 }
 
 /**

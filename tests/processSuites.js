@@ -38,6 +38,7 @@ module.exports = [
     "unit/programs/backup/hostRescue",
     "unit/provider/hostImage",
     "unit/provider/hostLibrary",
+    "unit/provider/hostPackages",
     "unit/provider/schedulerDriver",
     "unit/cli/rescue/pieces",
     "unit/cli/rescue/programs",

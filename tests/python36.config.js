@@ -13,6 +13,7 @@ const suites = [
     "unit/workloads/builds/retry",
     "unit/provider/hostImage",
     "unit/provider/hostLibrary",
+    "unit/provider/hostPackages",
     "unit/provider/schedulerDriver",
     "unit/provider/siteLock",
 ];

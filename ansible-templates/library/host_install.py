@@ -11,6 +11,7 @@ import tarfile
 import tempfile
 import time
 
+from host_apt import apt_proxy, explain_apt_failure
 from host_base import ROOT_FILE, must, read_bytes, run, write_file
 from host_holds import holds_lifted, package_lock
 from host_image import save_image
@@ -25,6 +26,8 @@ CACHE = "/var/cache/pulumi-mesos"
 APT_LOCK_SEC = 300
 # Packages of Mesos enable all of these, on every host.
 PACKAGED_UNITS = ["mesos-master.service", "mesos-agent.service", "mesos-slave.service"]
+# As in 1.11.0-0.7.1.ubuntu2404.
+SYSTEM_SUFFIX = re.compile(r"[.~+](debian|ubuntu|el|centos|almalinux|rocky)[\d._]+$")
 
 
 def lacks_authorities():
@@ -49,26 +52,25 @@ def apt_get(*arguments):
     """apt's own time-out does not cover the lock of the package lists."""
     deadline = time.monotonic() + APT_LOCK_SEC
     while True:
-        try:
-            # Without a terminal of its own, dpkg writes its reasons to the error output.
-            return must("apt-get", "-q", "-y", "-o", "Dpkg::Use-Pty=0", *arguments)
-        except RuntimeError as error:
-            if "Could not get lock" not in str(error) or time.monotonic() > deadline:
-                raise
-            time.sleep(2)
+        # Without a terminal of its own, dpkg writes its reasons to the error output.
+        status, out, err = run("apt-get", "-q", "-y", "-o", "Dpkg::Use-Pty=0", *arguments)
+        if status == 0:
+            return out
+        if "Could not get lock" not in err or time.monotonic() > deadline:
+            raise RuntimeError("apt-get %s: %s" % (" ".join(arguments), explain_apt_failure(out, err)))
+        time.sleep(2)
 
 
-def apt_install(*arguments):
+def apt_install(*arguments, may_remove=False):
     return apt_get("-o", "Dpkg::Options::=--force-confdef", "-o", "Dpkg::Options::=--force-confold",
-                   "install", "--no-install-recommends", "--allow-downgrades", *arguments)
+                   "install", *["--no-remove"] * (not may_remove), "--no-install-recommends", "--allow-downgrades", *arguments)
 
 
 @lost_repository_ignored()
 def refresh_lists():
     if package_manager() == "apt":
-        apt_get("update")
-    else:
-        must(*dnf_command(), "--refresh", "makecache")
+        return apt_get("update")
+    return must(*dnf_command(), "--refresh", "makecache")
 
 
 def is_available(name):
@@ -77,15 +79,32 @@ def is_available(name):
     return bool(run(*dnf_command(), "repoquery", name)[1].strip())
 
 
+def find_site_version(name, wanted):
+    """The version that the site runs, or its build for this host's system; None if no repository has either."""
+    if package_manager() == "apt":
+        versions = re.findall(r"^[^|]*\| *(\S+) *\|.*Packages$", run("apt-cache", "madison", name)[1], re.M)
+    else:
+        versions = run(*dnf_command(), "repoquery", "--qf", "%{version}-%{release}\n", name)[1].split()
+    builds = [version for version in versions if SYSTEM_SUFFIX.sub("", version) == SYSTEM_SUFFIX.sub("", wanted)]
+    return wanted if wanted in versions else next(iter(builds), None)
+
+
 def package_argument(package):
-    """The first of its names that a repository has, with the planned version."""
+    """The first of its names that a repository has, with the planned version or that of the site."""
     names = package_names(package)
     name = names[0] if len(names) == 1 else next(filter(is_available, names), None)
     if name is None:
         raise RuntimeError("no repository of the host has %s" % " or ".join(names))
-    if not package.get("version"):
-        return name
-    return name + ("=" if package_manager() == "apt" else "-") + package["version"]
+    version = package.get("version") or (package.get("siteVersion") and find_site_version(name, package["siteVersion"]))
+    return name + ("=" if package_manager() == "apt" else "-") + version if version else name
+
+
+def choose_packages(packages):
+    return [find_restored_package(package) or package_argument(package) for package in packages]
+
+
+def find_mesos_name(packages):
+    return next((package["name"] for package in packages if package.get("provides", package["name"]) == "mesos"), None)
 
 
 def run_package_manager(arguments, mesos=None, dnf_options=()):
@@ -113,15 +132,13 @@ def run_package_manager(arguments, mesos=None, dnf_options=()):
 def install_packages(packages):
     with installing():
         refresh_lists()
-        restored = [find_restored_package(package) for package in packages]
-        arguments = [path or package_argument(package) for path, package in zip(restored, packages)]
-        is_mesos = packages[0].get("provides", packages[0]["name"]) == "mesos"
-        run_package_manager(arguments, packages[0]["name"] if is_mesos else None,
-                            ["--setopt=localpkg_gpgcheck=False"] * any(restored))
+        arguments = choose_packages(packages)
+        run_package_manager(arguments, find_mesos_name(packages[:1]),
+                            ["--setopt=localpkg_gpgcheck=False"] * any(map(find_restored_package, packages)))
     return ["installed " + ", ".join(arguments)]
 
 
-def open_url(url):
+def open_url(url, proxy=None):
     """Like `urlopen`, and a URL may contain a login, which is not passed on in redirects."""
     import urllib.parse  # Loading these takes longer than most changes of a host.
     import urllib.request
@@ -130,8 +147,9 @@ def open_url(url):
     request = urllib.request.Request(parts._replace(netloc=server).geturl(), headers={"User-Agent": "pulumi-mesos"})
     if login:
         request.add_unredirected_header("Authorization", b"Basic " + base64.b64encode(urllib.parse.unquote_to_bytes(login)))
+    proxies = urllib.request.ProxyHandler({parts.scheme: proxy} if proxy else None)
     try:
-        return urllib.request.urlopen(request, timeout=60)
+        return urllib.request.build_opener(proxies).open(request, timeout=60)
     except OSError as error:
         raise RuntimeError("cannot fetch %s: %s" % (request.full_url, error))
 
@@ -145,10 +163,25 @@ def binary_key(data):
     return keys
 
 
+def download_key(url):
+    """Through apt's proxy, and else without it: a mere cache of packages refuses HTTPS."""
+    import urllib.parse
+    host = urllib.parse.urlsplit(url).hostname
+    proxy = apt_proxy(host) if host and shutil.which("apt-config") else None
+    errors = []
+    for way in [proxy, None] if proxy else [None]:
+        try:
+            with open_url(url, way) as answer:
+                return binary_key(answer.read(1 << 20))
+        except RuntimeError as error:
+            errors.append("%s (through apt's proxy %s)" % (error, way.rpartition("@")[2]) if way else str(error))
+    raise RuntimeError("; ".join(errors))
+
+
 def fetch_key(key):
     data = None
-    with installing() if lacks_authorities() else contextlib.ExitStack(), lost_repository_ignored(), open_url(key["url"]) as answer:
-        data = binary_key(answer.read(1 << 20))
+    with installing() if lacks_authorities() else contextlib.ExitStack(), lost_repository_ignored():
+        data = download_key(key["url"])
     if data is None or read_bytes(key["path"]) == data:
         return []
     write_file(key["path"], data, ROOT_FILE)

@@ -40,6 +40,21 @@ def package_versions(packages):
             for package in packages for name in reversed(package_names(package)) if name in installed}
 
 
+def list_missing_packages(packages):
+    """As `isInstalled` in provider/host/inspect.ts."""
+    versions = package_versions(packages)
+
+    def is_installed(package):
+        installed, wanted = versions.get(package["name"]), package.get("version")
+        if installed is None or wanted is None:
+            return installed is not None
+        if package_manager() != "dnf":
+            return installed == wanted
+        return f"{installed}-".startswith(re.sub(r"^\d+:", "", wanted) + "-")
+
+    return [package for package in packages if not is_installed(package)]
+
+
 def has_node():
     """Whether the host has a Node.js that is new enough for the site's programs."""
     program = shutil.which("node", path=NODE_PATH)

@@ -8,8 +8,9 @@ from typing import Any, Dict, List, Optional
 
 from host_base import ROOT_FILE, STATE, must, read_bytes, remove_files, run, write_file
 from host_holds import apply_holds
+from host_needrestart import find_replaced_code
 from host_packages import package_versions
-from host_units import config_digest, read_stamp, stamp_path
+from host_units import config_digest, read_stamp, stamp_path, unit_states
 
 # It ends with the boot.
 BOOT_FLAG = "/run/pulumi-mesos-reboot"
@@ -62,7 +63,9 @@ def find_reboot_reason(requests: List[Json]) -> Optional[str]:
         booted = time.time() - float(uptime.read().split()[0])
     if any(os.stat("/boot/" + name).st_ctime > booted for name in kernels if name != "vmlinuz-" + os.uname().release):
         return "a kernel was installed since the boot"
-    stale = [name for name, digest in unit_digests(requests).items() if read_stamp(name) != digest]
+    digests = unit_digests(requests)
+    replaced = find_replaced_code(unit_states(list(digests)))
+    stale = [name for name, digest in digests.items() if read_stamp(name) != digest or name in replaced]
     return "newer packages or files for %s" % ", ".join(stale) if stale else None
 
 

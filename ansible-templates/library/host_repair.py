@@ -14,7 +14,8 @@ from typing import Any, Dict, List, Optional
 
 from host_base import read_bytes, sha256
 from host_install import fetch_key, install_packages
-from host_packages import package_manager, package_versions
+from host_needrestart import find_exemption_drift
+from host_packages import list_missing_packages
 from host_state import converge, inspect
 from host_units import settled_state, unit_states
 
@@ -62,21 +63,6 @@ def complete_request(request: Json) -> Json:
     return request
 
 
-def list_missing_packages(packages: List[Json]) -> List[Json]:
-    """As `isInstalled` in provider/host/inspect.ts."""
-    versions = package_versions(packages)
-
-    def is_installed(package: Json) -> bool:
-        installed, wanted = versions.get(package["name"]), package.get("version")
-        if installed is None or wanted is None:
-            return installed is not None
-        if package_manager() != "dnf":
-            return bool(installed == wanted)
-        return f"{installed}-".startswith(re.sub(r"^\d+:", "", wanted) + "-")
-
-    return [package for package in packages if not is_installed(package)]
-
-
 def find_differences(request: Json) -> Json:
     seen = inspect(complete_request(request))
     files, units = request["files"], request["units"]
@@ -93,6 +79,7 @@ def find_differences(request: Json) -> Json:
         *(path for path in files if seen["files"][path] != files[path]),
         *(name for name in units if name in stale or states[name].get("enabled") != units[name]["enabled"]),
         *seen["rivals"],
+        *find_exemption_drift(units),
     ]
     if "volume" in seen and seen["volume"]["state"] != "mounted":
         differences.append(request["volume"]["mount"])

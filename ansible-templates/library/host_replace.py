@@ -6,6 +6,7 @@ import re
 import tempfile
 from typing import Callable, Iterator, List, Optional
 
+from host_apt import list_removals
 from host_base import read_bytes, run
 from host_packages import package_manager
 from host_repack import repack_deb
@@ -30,7 +31,7 @@ def replace_deb(old: str, new: str, arguments: List[str], install: Callable[...,
 
     apt removes first and cannot roll back, so a copy of `old` is kept until the end."""
     transaction = [*arguments, old + "-"]
-    others = set(re.findall(r"^Remv ([^\s:]+)", install("--simulate", *transaction), re.M)) - {old}
+    others = set(list_removals(install("--simulate", *transaction, may_remove=True))) - {old}
     if others:
         raise RuntimeError(
             f"replacing {old} with {new} would also remove {', '.join(sorted(others))}; "
@@ -40,7 +41,7 @@ def replace_deb(old: str, new: str, arguments: List[str], install: Callable[...,
     with tempfile.TemporaryDirectory(dir=cache) as folder:
         copy = repack_deb(old, folder)
         try:
-            install(*transaction)
+            install(*transaction, may_remove=True)
         except RuntimeError as error:
             if find_other_mesos(new) == old:
                 raise

@@ -16,6 +16,8 @@ Json = Dict[str, Any]
 
 # They may explain a later failure of the same step.
 SOURCE_ERRORS: List[str] = []
+# A simulation gives dnf other sources.
+DNF_OPTIONS: List[str] = []
 
 
 def programs_folder() -> str:
@@ -51,7 +53,7 @@ def may_lack_repository() -> bool:
 
 
 def dnf_command() -> List[str]:
-    return ["dnf", "-q", "-y"] + ["--setopt=*.skip_if_unavailable=True"] * may_lack_repository()
+    return ["dnf", "-q", "-y", *DNF_OPTIONS] + ["--setopt=*.skip_if_unavailable=True"] * may_lack_repository()
 
 
 @contextlib.contextmanager

@@ -14,6 +14,7 @@ import time
 from host_base import file_state, make_directory, must, os_release, permissions, read_bytes, remove_files, user_id, write_file
 from host_driver import apply_driver, is_driver_outdated
 from host_holds import apply_holds, find_hold_drift
+from host_needrestart import exempt_units, find_exemption_drift, find_replaced_code
 from host_packages import has_node, is_artifact_installed, package_manager, package_versions
 from host_restored import list_restored
 from host_units import apply_units, find_rivals, is_stale, read_stamp, remove_unit, set_aside, settled_state, stop_rival, take_over, unit_states
@@ -69,7 +70,8 @@ def inspect(request):
         "artifacts": [a["sha256"] for a in request.get("artifacts", []) if is_artifact_installed(a["sha256"])],
         "restored": [record["artifact"] for record in list_restored() if "artifact" in record],
         "present": [p for p in request.get("probe", []) if os.path.isdir(p) and os.listdir(p)],
-        "holdDrift": find_hold_drift(request),
+        "holdDrift": find_hold_drift(request) + find_exemption_drift(units),
+        "replacedCode": find_replaced_code(units),
         "rivals": find_rivals(request.get("rivals", [])),
         "lacksNode": bool(request.get("needsNode")) and not has_node(),
         "lacksDocker": bool(request.get("docker")) and shutil.which(request["docker"]) is None,
@@ -162,6 +164,7 @@ def replace_units(request, written, changes):
     if request.get("driver"):
         apply_driver(request["driver"], request["contents"], changes)
     apply_holds(request, changes)
+    exempt_units(request.get("units", {}), changes)
     apply_units(request, written, changes)
     # After the restart, which is the last time that a service reads them.
     if any(path.startswith("/etc/systemd/") for path in remove_files(left.get("files", []), changes)):

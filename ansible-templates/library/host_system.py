@@ -1,4 +1,4 @@
-"""Reads what of a host's system can keep a service from working: cgroups, mounts, its own name, SELinux and firewalld.
+"""Reads what of a host's system can keep a service from working: cgroups, mounts, its own name, SELinux and firewalls.
 
 It changes nothing. Request and answer are `SystemRequest` and `SystemState` of provider/host/system.ts.
 """
@@ -106,6 +106,30 @@ def read_firewalld() -> Optional[List[str]]:
     return [port for zone in zones for port in list_zone_ports(zone)]
 
 
+def read_ufw() -> Optional[List[str]]:
+    """The ports that ufw opens, to anybody; None if it is not active."""
+    text = run("env", "LC_ALL=C", "LANGUAGE=C", "ufw", "status", "verbose")[1] if shutil.which("ufw") else ""
+    if "Status: active" not in text:
+        return None
+    # One byte for each port.
+    is_open = {name: bytearray(["allow (incoming)" in text]) * 65536 for name in ("tcp", "udp")}
+    # The first rule that matches decides.
+    for target, action, source in reversed(re.findall(r"^(.*?) +(ALLOW|LIMIT|DENY|REJECT) IN +(\S+)", text, re.M)):
+        allows = action in ("ALLOW", "LIMIT")
+        if re.search(r"\(v6\)| on (lo$|docker|br-|virbr)", target):
+            continue
+        if not allows and (" on " in target or not source.startswith("Anywhere")):
+            continue
+        target = re.split(r" \(| on ", target)[0]
+        ports = re.search(r"(?:^| )([\d,:]+)(?:/[a-z]+)?$", target)
+        protocols = re.findall(r"/([a-z]\w+)$", target) or list(is_open)
+        for part in ports.group(1).split(",") if ports and "::" not in ports.group(1) else ["1:65535"]:
+            low, high = int(part.split(":")[0]), int(part.split(":")[-1])
+            for name in set(protocols) & set(is_open):
+                is_open[name][low : high + 1] = bytes([allows]) * (high + 1 - low)
+    return [f"{one.start()}-{one.end() - 1}/{name}" for name in is_open for one in re.finditer(b"\1+", is_open[name])]
+
+
 def inspect_system(request: Dict[str, Any]) -> Dict[str, Any]:
     name, directory = request.get("ownName"), request.get("haproxyDirectory")
     return {
@@ -116,4 +140,5 @@ def inspect_system(request: Dict[str, Any]) -> Dict[str, Any]:
         "ownName": resolve_own_name(name) if name else None,
         "haproxyPolicy": read_haproxy_policy(directory) if directory else None,
         "openPorts": read_firewalld() if request.get("firewall") else None,
+        "ufwPorts": read_ufw() if request.get("firewall") else None,
     }

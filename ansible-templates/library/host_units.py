@@ -8,6 +8,7 @@ import socket
 import time
 
 from host_base import ROOT_FILE, STATE, must, read_bytes, remove_files, run, sha256, write_file
+from host_needrestart import remove_exemptions
 from host_packages import package_versions
 
 # Time for a server to load a replaced certificate, seconds. It watches the file, so this is short.
@@ -19,7 +20,7 @@ SETTLE_SEC, LONG_SETTLE_SEC = 3, 20
 def unit_states(names):
     if not names:
         return {}
-    properties = "Id,ActiveState,SubState,UnitFileState,NRestarts,ExecMainStartTimestampMonotonic"
+    properties = "Id,ActiveState,SubState,UnitFileState,NRestarts,MainPID,ExecMainStartTimestampMonotonic"
     states = {}
     for block in run("systemctl", "show", "-p", properties, *names)[1].split("\n\n"):
         p = dict(line.split("=", 1) for line in block.splitlines() if "=" in line)
@@ -30,6 +31,7 @@ def unit_states(names):
                 "active": p.get("ActiveState") in ("active", "activating", "reloading") and not waits,
                 "state": "%s (%s)" % (p.get("ActiveState"), p.get("SubState")),
                 "waits": waits,
+                "pid": int(p.get("MainPID") or 0),
                 "restarts": int(p.get("NRestarts") or 0),
                 "started": int(p.get("ExecMainStartTimestampMonotonic") or 0) / 1e6,
             }
@@ -166,6 +168,7 @@ def remove_unit(name, changes):
         changes.append("unit %s stopped and disabled" % name)
     if os.path.exists(stamp_path(name)):
         os.unlink(stamp_path(name))
+    remove_exemptions([name])
 
 
 def keeps_old_certificate(unit, written):

@@ -10,8 +10,8 @@ const ORPHAN_CHECK_MS = 1000;
 const server = new ProviderServer({
     version: PULUMI_MESOS_VERSION,
     types: createSimulatedTypes(),
-    // The simulated agents have no volumes.
-    functions: { checkVolumes: () => Promise.resolve({}) },
+    // The simulated agents have no volumes, and can install every package.
+    functions: { checkPackages: () => Promise.resolve({}), checkVolumes: () => Promise.resolve({}) },
     onConfigure: () => undefined,
     onCancel: () => undefined,
 });

@@ -13,6 +13,7 @@ import { firstLine } from "../../common/errors";
 import { runsPackageProgram } from "../packageProgram";
 import { DEPLOYING_COMMANDS, type EngineArguments, readArguments, STACK_REMOVALS } from "./arguments";
 import { type CommandStack, findStateFile, type QueryEngine, readRecord } from "./backends";
+import { readProgramTexts } from "./programText";
 
 /**
  * @param projectBackend `backend.url` of Pulumi.yaml
@@ -42,6 +43,11 @@ const STACKLESS = ["init", "new", "ls", "list", "unselect", "migrate"];
 const NAMING = ["init", "select", ...STACK_REMOVALS];
 /** The plugins of Pulumi's that a site may need, with what calls for them in a stack file. A file of hosts may have `setup` too. */
 const PLUGINS = { openstack: /\bopenstack\b/, command: /\b(setup|kind\W+hosts)\b/ };
+/** The same in the sources of a program. */
+const PLUGINS_IN_PROGRAM = {
+    openstack: /openstack/i,
+    command: /\b(setup|kind\W+hosts|pulumi[/_-]command|command:(local|remote))\b/,
+};
 
 /** @returns the Pulumi project that a command is called for, or undefined */
 export const findCommandProject = (args: readonly string[], cwd = "."): PulumiProject | undefined =>
@@ -114,8 +120,7 @@ export const acquisitionEnv = (project: PulumiProject | undefined, env: NodeJS.P
         : { [NO_ACQUISITION]: env[NO_ACQUISITION] || "false" };
 
 /**
- * Prepares all other plugins for a program of the user's, because only running it shows what it declares. It may need none of them, so a
- * failure is only reported.
+ * Prepares the other plugins that a program of the user's mentions. It may still need none of them, so a failure is only reported.
  */
 export async function offerPlugins(
     stack: CommandStack,
@@ -123,7 +128,9 @@ export async function offerPlugins(
     { env, prepare, say }: PluginSource,
 ): Promise<void> {
     if (runsPackageProgram(stack.folder) || env[NO_ACQUISITION] === "true") return;
-    for (const name of Object.keys(PLUGINS).filter((plugin) => !needed.includes(plugin)))
+    const texts = readProgramTexts(stack.folder);
+    const mentioned = Object.entries(PLUGINS_IN_PROGRAM).filter(([, sign]) => texts.some((text) => sign.test(text)));
+    for (const [name] of mentioned.filter(([plugin]) => !needed.includes(plugin)))
         await prepare([name]).catch((error: unknown) =>
             say(
                 `warning: continuing without the plugin ${name}: ${firstLine(error)}\n` +

@@ -13,6 +13,8 @@ export interface SiteAnswers {
     readonly knownHostsFile?: string;
     /** @default "debian12" */
     readonly system?: HostSystem;
+    /** What the hosts themselves report, by address. @default - all run `system` */
+    readonly systems?: ReadonlyMap<string, HostSystem>;
 }
 
 export const exampleAnswers: Omit<SiteAnswers, "name"> = {

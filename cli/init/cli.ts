@@ -10,6 +10,7 @@ import { readOffer } from "../../clients/openstack/offer";
 import { findPulumiProject, type PulumiProject, stackFileOf } from "../../clients/pulumiProject";
 import { quoteForShell } from "../../common/formats/shell";
 import { PROJECT_DIR } from "../../common/project";
+import { isExampleAddress } from "../../site/checks/placeholders";
 import { parseCidr } from "../../site/plan/addresses";
 import { UsageError } from "../commandLine";
 import { exampleAnswers, type SiteAnswers } from "./answers";
@@ -20,8 +21,10 @@ import { EDITOR_SETTINGS_FILE, editorSettings, explainEditorSettings } from "./e
 import { gitignore, projectNameFor, renderPackage, renderProject, renderStack } from "./files";
 import { renderProposal, surveyHosts } from "./fromHosts";
 import { describeNewHost, findNewHosts, recordHosts } from "./hostKeys";
+import { explainSource, renderNpmSettings } from "./npm";
 import { explainPipelines, renderPipelines } from "./pipelines";
 import { findPackageSource } from "./source";
+import { surveySystems } from "./systems";
 import type { InitOptions } from "./verb";
 import "../../workloads";
 
@@ -40,6 +43,17 @@ async function askForSystem(): Promise<HostSystem> {
     throw new UsageError(`"${answer}" is not one of ${hostSystems.join(", ")}`);
 }
 
+/** Shows the keys of new hosts, and reads their systems unless the options decide that. */
+async function meetHosts(answers: SiteAnswers, options: InitOptions): Promise<Pick<SiteAnswers, "system" | "systems">> {
+    const addresses = [...new Set([...answers.masters, ...answers.agents])].filter((one) => !isExampleAddress(one));
+    if (answers.knownHostsFile === undefined) await checkHostKeys(addresses);
+    if (options.system !== undefined || options.fromHosts === true) return { system: options.system };
+    const { systems, commonest, warnings } = await surveySystems(addresses, answers);
+    for (const warning of warnings) process.stderr.write(`warning: ${warning}\n`);
+    // In a cloud, the site's system is that of the machines' image.
+    return { systems, system: (options.cloud === undefined ? commonest : undefined) ?? (await askForSystem()) };
+}
+
 /** Asks for what the options do not give. */
 async function askForSite(name: string, options: InitOptions): Promise<SiteAnswers> {
     const { masters, agents, user, privateKeyFile } = exampleAnswers;
@@ -55,12 +69,11 @@ async function askForSite(name: string, options: InitOptions): Promise<SiteAnswe
         user: options.user ?? (await ask("User for SSH, root or one with passwordless sudo", user)),
         privateKeyFile: options.key ?? (await ask("Its private key", privateKeyFile)),
         knownHostsFile: options.hostKeys,
-        system: options.system ?? (options.fromHosts === true ? undefined : await askForSystem()),
     };
     const hasVirtualMasters = options.cloud !== undefined && answers.masters.length === 0;
     if (!hasVirtualMasters && ![1, 3, 5].includes(answers.masters.length))
         throw new UsageError(`--masters lists ${answers.masters.length} hosts: a quorum needs 1, 3 or 5`);
-    return answers;
+    return { ...answers, ...(await meetHosts(answers, options)) };
 }
 
 /** @returns the path from the folder, or undefined when the file exists */
@@ -75,6 +88,7 @@ function writeNew(folder: string, file: string, text: string): string | undefine
 /** @returns the new files */
 function writeSharedFiles(folder: string): readonly string[] {
     const project = projectNameFor(folder);
+    const source = findPackageSource(PROJECT_DIR, folder);
     const files: Record<string, string> = {
         "Pulumi.yaml": renderProject(project),
         // Git keeps no empty folders.
@@ -82,7 +96,8 @@ function writeSharedFiles(folder: string): readonly string[] {
         "jobs/.gitkeep": "",
         ".gitignore": gitignore,
         [EDITOR_SETTINGS_FILE]: editorSettings,
-        "package.json": renderPackage(project.toLowerCase(), findPackageSource(PROJECT_DIR, folder)),
+        "package.json": renderPackage(project.toLowerCase(), source),
+        ...renderNpmSettings(source),
     };
     return Object.entries(files).flatMap(([file, text]) => writeNew(folder, file, text) ?? []);
 }
@@ -125,7 +140,6 @@ async function checkHostKeys(addresses: readonly string[]): Promise<void> {
 }
 
 async function readRunningSite(answers: SiteAnswers): Promise<string> {
-    if (answers.knownHostsFile === undefined) await checkHostKeys([...answers.masters, ...answers.agents]);
     return renderProposal(answers, await surveyHosts(answers));
 }
 
@@ -168,19 +182,15 @@ function checkCloudOptions(name: string | undefined, options: InitOptions): void
 function explainInstall(folder: string): string {
     if (folder === PROJECT_DIR || existsSync(join(folder, "node_modules", "pulumi-mesos"))) return "";
     const source = findPackageSource(PROJECT_DIR, folder);
-    const note = source.startsWith("file:")
-        ? "That path exists only on this machine. For colleagues and pipelines, install from a Git URL instead.\n"
-        : "";
-    return `\nInstall the package in ${folder} first:\n  npm install ${quoteForShell(`pulumi-mesos@${source}`)}\n${note}`;
+    return `\nInstall the package in ${folder} first:\n  npm install ${quoteForShell(`pulumi-mesos@${source}`)}\n`;
 }
 
-async function explainNextSteps({ name, masters, agents, privateKeyFile, knownHostsFile }: SiteAnswers): Promise<void> {
+function explainNextSteps({ name, masters, agents, privateKeyFile }: SiteAnswers): void {
     process.stdout.write(explainMissingKey(privateKeyFile));
     const examples = [...exampleAnswers.masters, ...exampleAnswers.agents];
     const addresses = [...masters, ...agents];
     if (addresses.some((address) => examples.includes(address)))
         process.stdout.write(`\nReplace the addresses in Pulumi.${name}.yaml: they are examples.\n`);
-    else if (knownHostsFile === undefined) await checkHostKeys(addresses);
     const steps = ["check", "preview", "up"].map((verb) => `  npx pulumi-mesos ${verb} -s ${name}\n`);
     process.stdout.write(`\nNext:\n${steps.join("")}`);
 }
@@ -211,5 +221,6 @@ export async function initSite(name: string | undefined, options: InitOptions): 
     process.stdout.write(explainEditorSettings(folder));
     if (ci !== undefined) process.stdout.write(explainPipelines(ci, folder));
     process.stdout.write(explainInstall(folder));
-    if (answers !== undefined) await explainNextSteps(answers);
+    process.stdout.write(explainSource(findPackageSource(PROJECT_DIR, folder), folder, ci !== undefined));
+    if (answers !== undefined) explainNextSteps(answers);
 }

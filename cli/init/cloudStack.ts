@@ -71,7 +71,6 @@ export function renderVirtualParts(site: SiteAnswers, cloud: CloudAnswers): Virt
         hosts: hosts.join(""),
         pool: renderPool(flavor),
         masterCount,
-        agentCount: VIRTUAL_AGENTS,
         bastion,
     };
 }

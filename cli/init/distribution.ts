@@ -12,19 +12,35 @@ const repositories = {
 };
 const KEY = "https://www.aventer.biz/assets/support_aventer.asc";
 
-/** `other`: the site brings its own packages. */
-export type HostSystem = keyof typeof repositories | "other";
+const ownRepository = 'repository: "deb https://repo.example.org/mesos ./", key: "https://repo.example.org/key.asc"';
 
-export const hostSystems: readonly HostSystem[] = [...(Object.keys(repositories) as HostSystem[]), "other"];
+/** For these, the site brings its own packages. The first two boot with cgroup v2, which only clusterd supports. */
+const placeholders = {
+    debian13: `{kind: apt, flavour: clusterd, ${ownRepository}}`,
+    el: '{kind: dnf, flavour: clusterd, repository: "https://repo.example.org/el/$releasever", key: "https://repo.example.org/key.asc"}',
+    other: `{kind: apt, ${ownRepository}}`,
+};
+
+export type HostSystem = keyof typeof repositories | keyof typeof placeholders;
+
+export const hostSystems = Object.keys({ ...repositories, ...placeholders }) as readonly HostSystem[];
 export const DEFAULT_SYSTEM: HostSystem = "debian12";
 
 export const isHostSystem = (text: string): text is HostSystem => (hostSystems as readonly string[]).includes(text);
 
+export const hasRepository = (system: HostSystem): system is keyof typeof repositories => system in repositories;
+
+/** On one line, for a host whose system is not that of the site. */
+export const formatDistribution = (system: HostSystem): string =>
+    hasRepository(system)
+        ? `{kind: apt, flavour: clusterd, repository: "${repositories[system]}", key: "${KEY}"}`
+        : placeholders[system];
+
 /** The lines of a stack file, indented as fields of the site. */
 export function renderDistribution(system: HostSystem = DEFAULT_SYSTEM): string {
-    if (system === "other")
+    if (!hasRepository(system))
         return `    # Where the hosts get Mesos from: a package repository, a .deb or .rpm file, or a tarball (docs/systems.md).
-    distribution: {kind: apt, repository: "deb https://repo.example.org/mesos ./", key: "https://repo.example.org/key.asc"}
+    distribution: ${placeholders[system]}
 `;
     return `    # clusterd, the maintained fork of Mesos, from its publisher's repository for ${system}. pulumi-mesos was not tried with
     # this repository. Other systems and sources: docs/systems.md.

@@ -5,7 +5,7 @@ import { publishedSources } from "../../site/plan/schedulerInstall";
 import { dockerPackages } from "../../site/plan/systems";
 import { readPlainScalar } from "../../site/stackFile/engineScalars";
 import type { SiteAnswers } from "./answers";
-import { renderDistribution } from "./distribution";
+import { formatDistribution, renderDistribution } from "./distribution";
 
 /** The installed package, from the project's folder. */
 export const PACKAGE = "node_modules/pulumi-mesos";
@@ -69,16 +69,15 @@ export interface VirtualParts {
     readonly hosts: string;
     readonly pool: string;
     readonly masterCount: number;
-    readonly agentCount: number;
     /** @default - all hosts are reached directly */
     readonly bastion?: string;
 }
 
-const noMachines: VirtualParts = { section: "", hosts: "", pool: "", masterCount: 0, agentCount: 0 };
+const noMachines: VirtualParts = { section: "", hosts: "", pool: "", masterCount: 0 };
 
 /** In the form in which Pulumi writes a stack file, so that \`pulumi config set\` changes nothing else in it. */
 export function renderStack(
-    { name, masters, agents, user, privateKeyFile, knownHostsFile, system }: SiteAnswers,
+    { name, masters, agents, user, privateKeyFile, knownHostsFile, system, systems }: SiteAnswers,
     virtual = noMachines,
 ): string {
     const masterHosts = nameHosts("mesos", masters);
@@ -86,18 +85,14 @@ export function renderStack(
         "worker",
         agents.filter((address) => !masters.includes(address)),
     );
-    const hosts = [...masterHosts, ...workers].map(
-        (host) => `      ${host.name}: {kind: bareMetal, address: ${quote(host.address)}}\n`,
-    );
+    const hosts = [...masterHosts, ...workers].map((host) => {
+        const own = systems?.get(host.address);
+        const distribution = own === undefined || own === system ? "" : `, distribution: ${formatDistribution(own)}`;
+        return `      ${host.name}: {kind: bareMetal, address: ${quote(host.address)}${distribution}}\n`;
+    });
     const masterCount = masters.length + virtual.masterCount;
-    const agentCount = agents.length + virtual.agentCount;
     const pools = virtual.pool + renderPool(masterHosts, workers, agents);
     const members = Array.from({ length: masterCount }, (_, index) => `mesos${index + 1}: ${index + 1}`).join(", ");
-    // The default of 20 % is less than one of so few agents.
-    const limit =
-        agentCount > 0 && agentCount < 5
-            ? `      recoveryAgentRemovalLimitPercent: ${Math.ceil(100 / agentCount)} # one agent may be away when the leader changes\n`
-            : "";
     const knownHosts = knownHostsFile === undefined ? "" : `, knownHostsFile: ${quote(knownHostsFile)}`;
     const bastion = virtual.bastion === undefined ? "" : `, bastion: ${virtual.bastion}`;
     return `${stackHeader}config:
@@ -122,8 +117,7 @@ ${virtual.hosts}${hosts.join("")}    frameworks: {marathon: {roles: [services]},
     zookeeper: {members: {${members}}}
     masters:
       members: [${formatGroup("mesos", masterCount)}]
-      registryFetchTimeoutSec: 60 # a new leader that is stuck gives up after this time
-${limit}${pools === "" ? "" : "    pools:\n"}${pools}`;
+${pools === "" ? "" : "    pools:\n"}${pools}`;
 }
 
 export const gitignore = "node_modules/\nbackups/\nreports/\nclouds.yaml\nclouds.yml\nsecure.yaml\nsecure.yml\n";

@@ -7,7 +7,7 @@ const declareInit = () =>
     new Verb("init", {
         summary: "create the files of a new site",
         description:
-            "Creates the stack file Pulumi.NAME.yaml, and the files that all sites in a folder share: Pulumi.yaml, apps/, jobs/, .gitignore, package.json, and .vscode/settings.json with the schema of apps and jobs. Existing files are not changed. In a terminal it asks for what no option gives. It connects to the hosts of --masters and --agents to show their SSH host keys, unless --host-keys is given, and changes nothing on them.",
+            "Creates the stack file Pulumi.NAME.yaml, and the files that all sites in a folder share: Pulumi.yaml, apps/, jobs/, .gitignore, package.json, .npmrc if the package comes from Git or a URL, and .vscode/settings.json with the schema of apps and jobs. Existing files are not changed. In a terminal it asks for what no option gives. It connects to the hosts of --masters and --agents to show their SSH host keys, unless --host-keys is given, and to read their operating system, unless --system is given. It changes nothing on them.",
         exitStatuses: {
             0: "success",
             2: "wrong usage, or the stack file exists",
@@ -20,7 +20,7 @@ const declareInit = () =>
         .addOption(
             new Option(
                 "--system <NAME>",
-                `the hosts' operating system, which selects clusterd's package repository; default: ${DEFAULT_SYSTEM}`,
+                `the hosts' operating system, which selects clusterd's package repository; default: what each host reports, or else ${DEFAULT_SYSTEM}`,
             ).choices(hostSystems),
         )
         .option("--user <NAME>", `the user for SSH; default: ${exampleAnswers.user}`)

@@ -1,10 +1,11 @@
 /** Requests to the services of an OpenStack project, with a token from Keystone. */
 import { readFileSync } from "node:fs";
-import { request as httpRequest } from "node:http";
+import { type Agent, request as httpRequest } from "node:http";
 import { request as httpsRequest } from "node:https";
 import { UserError } from "../../common/errors";
 import { asString, isObject, type JsonObject } from "../../common/json";
 import type { CloudSettings } from "./credentials";
+import { createProxyAgent, findProxy } from "./proxy";
 
 /** A service cannot be reached, or does not accept the credentials. This says nothing about the resource. A preview continues without it. */
 export class CloudUnreachable extends UserError {}
@@ -30,6 +31,8 @@ interface Response {
     readonly status: number;
     readonly headers: Readonly<Record<string, string | string[] | undefined>>;
     readonly body: string;
+    /** The proxy, which may have answered in place of the service. @default - none */
+    readonly via?: string;
 }
 
 interface CatalogEntry {
@@ -50,10 +53,11 @@ interface Session {
 
 /** For one request, so that a dead service does not delay a preview for long. */
 const TIMEOUT_MS = 15_000;
+const NO_ANSWER = `no answer within ${TIMEOUT_MS / 1000} s`;
 const PAGE_SIZE = 500;
 
 /** The message in the body of an error response, in whatever object it is. */
-function formatError({ status, body }: Response): string {
+function formatError({ status, body, via }: Response): string {
     let text = body.replace(/<[^>]*>/g, " ").replace(/\s+/g, " ");
     try {
         const members = Object.values(JSON.parse(body) as object) as unknown[];
@@ -62,7 +66,7 @@ function formatError({ status, body }: Response): string {
     } catch {
         // Not JSON, but the HTML of a proxy.
     }
-    return `${status}: ${text.slice(0, 200)}`;
+    return `${status}: ${text.slice(0, 200)}${via === undefined ? "" : ` (through ${via})`}`;
 }
 
 /**
@@ -203,15 +207,46 @@ export class CloudApi {
         return url.endsWith(version) ? url : `${url}${version}`;
     }
 
-    private send(
+    private async send(
+        url: string,
+        options: RequestOptions,
+        headers: Readonly<Record<string, string>> = {},
+    ): Promise<Response> {
+        const proxy = findProxy(new URL(url), process.env);
+        if (proxy === undefined) return this.exchange(url, options, headers);
+        // A request's own time limit begins only when the proxy has connected it.
+        const connecting = new AbortController();
+        const timer = setTimeout(() => connecting.abort(), TIMEOUT_MS);
+        try {
+            const tls = { ca: readIfSet(this.settings.caFile), rejectUnauthorized: this.settings.verify };
+            const agent = await createProxyAgent(proxy, new URL(url), {
+                ...tls,
+                signal: connecting.signal,
+                timeout: TIMEOUT_MS,
+            });
+            const response = await this.exchange(url, options, headers, { agent, onSocket: () => clearTimeout(timer) });
+            if (response.status === 407) throw new Error("it asks for another login (407)");
+            return { ...response, via: proxy.title };
+        } catch (error) {
+            throw new Error(
+                `through ${proxy.title}: ${connecting.signal.aborted ? NO_ANSWER : (error as Error).message}`,
+            );
+        } finally {
+            clearTimeout(timer);
+        }
+    }
+
+    private exchange(
         url: string,
         { method = "GET", body }: RequestOptions,
-        headers: Readonly<Record<string, string>> = {},
+        headers: Readonly<Record<string, string>>,
+        proxy?: { readonly agent: Agent; readonly onSocket: () => void },
     ): Promise<Response> {
         const { verify, caFile, certFile, keyFile } = this.settings;
         const contentType = body === undefined ? {} : { "content-type": "application/json" };
         const options = {
             method,
+            agent: proxy?.agent,
             timeout: TIMEOUT_MS,
             headers: { accept: "application/json", ...contentType, ...headers },
             rejectUnauthorized: verify,
@@ -229,7 +264,11 @@ export class CloudApi {
                     resolve({ status: response.statusCode ?? 0, headers: response.headers, body: received }),
                 );
             });
-            request.on("timeout", () => request.destroy(new Error(`no answer within ${TIMEOUT_MS / 1000} s`)));
+            request.on("socket", () => proxy?.onSocket());
+            request.on("proxyConnect", ({ statusCode }: { statusCode: number }) => {
+                if (statusCode !== 200) reject(new Error(`it refused the connection (${statusCode})`));
+            });
+            request.on("timeout", () => request.destroy(new Error(NO_ANSWER)));
             request.on("error", reject);
             request.end(body === undefined ? undefined : JSON.stringify(body));
         });

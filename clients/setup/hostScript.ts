@@ -39,6 +39,8 @@ export function composeHostScript(
         `trap 'rm -f "$output"' EXIT`,
         'PATH="$PATH:/usr/local/sbin:/usr/sbin:/sbin"',
         "export PATH",
+        // After apt-get, needrestart would restart the site's services out of turn.
+        "export NEEDRESTART_SUSPEND=1",
         ...Object.entries(environment).map(([name, value]) => `export ${name}=${quoteForShell(value)}`),
         `${command.map(quoteForShell).join(" ")} 3<<'${end}' >"$output" 2>&1 </dev/null`,
         ...[script.replace(/\n$/, ""), end],

@@ -4,6 +4,7 @@ import { packInputs } from "../../provider/packedInputs";
 import { type ConnectionArgs, HostConfig, type HostConfigArgs } from "../../provider/sdk";
 import { isEstablished } from "../../site/deployed/established";
 import { findStateSecret } from "../../site/deployed/leaving";
+import type { DeployedPackages } from "../../site/deployed/packages";
 import { principalSecret } from "../../site/plan/principals";
 import type { HostSpec, SitePlan } from "../../site/plan/types";
 import { resourcePrefix } from "../../site/serviceKinds";
@@ -22,6 +23,8 @@ export interface SiteContext {
         readonly masters: Pick<SitePlan["masters"], "tls">;
     };
     readonly secrets: SiteSecrets;
+    /** @default - new hosts get the newest versions */
+    readonly packages?: Pick<DeployedPackages, "findSiteVersions">;
     /** By name. Hosts that are missing here are registered ones. */
     readonly hosts: ReadonlyMap<string, IHost>;
     /**
@@ -82,6 +85,7 @@ export function createHostConfig(
         formerPassword: site.secrets.formerValue(findStateSecret(spec)),
         awaitsSetup: site.setup?.isPending(spec.host),
         established: isEstablished(spec.service, () => readRecorded(findScope(opts.parent))) || undefined,
+        siteVersions: site.packages?.findSiteVersions(spec),
         confirmed: confirm === cluster,
         cluster,
     };

@@ -1,8 +1,10 @@
 /** Plans a site and registers its resources. The stack file, `MesosSite` and the single components all come here. */
 import * as pulumi from "@pulumi/pulumi";
 import type { MastersArgs, RouteArgs } from "../../provider/sdk";
+import { requirePlugin } from "../../provider/sdk/pluginEntry";
 import type { HostSetupPlan, SchedulerPlan, SitePlan } from "../../site";
 import { findLeavingServers } from "../../site/deployed/leaving";
+import { DeployedPackages } from "../../site/deployed/packages";
 import { findAbsentHosts, keepMembers, listElasticPools } from "../../site/plan/elastic";
 import { declaredPrincipals, principalSecret } from "../../site/plan/principals";
 import { routeTo, routeToScheduler } from "../../site/plan/routes";
@@ -24,6 +26,7 @@ import { type IHost, routeArgs } from "../shared/host";
 import type { HostSetup, HostSetupArgs } from "../shared/hostSetup";
 import { findLaggingHosts } from "../shared/laggingHosts";
 import { waitWithoutDependency } from "../shared/outputs";
+import { guardPackages } from "../shared/packageGuard";
 import type { IScheduler, SchedulerServiceArgs } from "../shared/schedulerService";
 import { findScope, scopedName } from "../shared/scope";
 import { SiteSecrets } from "../shared/secrets";
@@ -122,6 +125,7 @@ export class Site<P extends Pool = Pool> {
         source: Omit<SiteSource, "state">,
         private readonly layout: Layout<P>,
     ) {
+        requirePlugin();
         const scope = findScope(layout.owner);
         const state = stateOf(scope, source.secrets);
         const site = readSite({ ...source, state });
@@ -138,10 +142,12 @@ export class Site<P extends Pool = Pool> {
         requireSecrets(plan, work, this.given);
         requireOwnKeys(site);
 
-        const checkVolumes = guardVolumes(plan, layout.owner);
+        const packages = new DeployedPackages(readRecorded(scope));
+        const run = { plan, setup, packages, recorded: readRecorded(scope) };
+        const checkRun = guardPackages(run, layout.owner, guardVolumes(plan, layout.owner));
         const marathonRoute = routeToScheduler(site, "marathon");
-        const machines = createHosts(plan, layout, checkVolumes, marathonRoute.jump?.host);
-        this.gate = checkVolumes && (machines.gate ?? checkVolumes([]));
+        const machines = createHosts(plan, layout, checkRun, marathonRoute.jump?.host);
+        this.gate = checkRun && (machines.gate ?? checkRun([]));
 
         const { options, scoped } = this;
         const recorded = state.isOutdated === true ? [] : readRecorded(scope);
@@ -156,7 +162,7 @@ export class Site<P extends Pool = Pool> {
             findLeavingServers(plan, recorded),
             options,
         );
-        const hosts = { plan, secrets: this.secrets, ...machines };
+        const hosts = { plan, packages, secrets: this.secrets, ...machines };
         this.context = { ...hosts, ...(declaredSetup.length > 0 && { setup: this.createSetup(setup, hosts) }) };
         this.routes = {
             masters: routeArgs(routeTo(site, plan.masters.members), machines.hosts),

@@ -19,7 +19,7 @@ const site = new ComponentSite("shop", {
     frameworks: { marathon: { roles: ["services"] } },
 });
 new ZooKeeperEnsemble("zk", { site, hosts });
-new MesosMasters("masters", { site, hosts, recoveryAgentRemovalLimitPercent: 100 });
+new MesosMasters("masters", { site, hosts });
 new AgentPool("work", { site, hosts: workers, ...agentSettings });
 const marathon = new MarathonService("marathon", { site, hosts, ...marathonSettings });
 new MarathonApp("web", {

@@ -38,7 +38,8 @@ export function hostFiles(settings, name, options = {}) {
     ["etc/systemd/network/10-host0.network", network, 0o644],
     // Hosts have no access beyond the lab: this machine serves their packages.
     ["etc/apt/sources.list", `deb [signed-by=/etc/apt/keyrings/lab.asc] ${url}/${suite} ./\n`, 0o644],
-    ["etc/apt/apt.conf.d/90lab", 'APT::Install-Recommends "false";\nAcquire::Languages "none";\n', 0o644],
+    // apt has its stock settings, not those with which the tree was made.
+    ["etc/apt/apt.conf.d/99mmdebstrap", "", 0o644],
     ["etc/pip.conf", `[global]\nno-index = true\nfind-links = ${url}/wheels/\ntrusted-host = ${settings.gateway}\n`, 0o644],
     ["etc/dpkg/dpkg.cfg.d/90lab", "force-unsafe-io\n", 0o644],
     ["etc/systemd/system/lab-cgroups.service", readFileSync(join(texts, "lab-cgroups.service"), "utf8"), 0o644],

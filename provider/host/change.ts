@@ -16,7 +16,7 @@ import {
     withoutSharedFiles,
 } from "./inspect";
 import { runOnHost, toPython } from "./library";
-import { officialNode, withOtherNames } from "./packages";
+import { officialNode, requestPackages } from "./packages";
 import { driverFiles } from "./schedulerDriver";
 import { planTakeOver } from "./takeOver";
 
@@ -110,7 +110,7 @@ function artifactStep(
 }
 
 function planInstallation({ config, seen }: HostJob): HostStep[] {
-    const packages = missingPackages(config, seen).map(withOtherNames);
+    const packages = requestPackages(missingPackages(config, seen), config.siteVersions);
     const steps = missingArtifacts(config, seen).map((artifact) =>
         artifactStep(
             artifact.kind === "python"

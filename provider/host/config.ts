@@ -27,6 +27,8 @@ export interface HostConfigInputs extends Omit<HostSpec, "files" | "protect"> {
     readonly awaitsSetup?: boolean;
     /** The quorum or scheduler has served before, and is not started without its data. @default - only if this host has served */
     readonly established?: boolean;
+    /** Versions that the site runs, by package. A host that lacks the package gets that one. @default - the newest */
+    readonly siteVersions?: Readonly<Record<string, string>>;
     /** The stack file repeats the cluster's name, which allows changes that lose data. */
     readonly confirmed: boolean;
     /** The cluster's name, for messages. */
@@ -37,7 +39,7 @@ export interface HostConfigInputs extends Omit<HostSpec, "files" | "protect"> {
     readonly volume?: DataVolume;
     /** Only in the previous inputs of a pending change: the host may have missed several runs. @default false */
     readonly isBehind?: boolean;
-    /** Only after a refresh: where the holds of packages differ from their pins. */
+    /** Only after a refresh: where the holds of packages differ from their pins, or needrestart is not held back. */
     readonly holdDrift?: readonly string[];
     /** Never an input: what this run replaces. Servers that have not been updated yet still need it. */
     readonly previous?: PreviousAccess;
@@ -91,6 +93,7 @@ const CONTROL_ONLY: readonly string[] = [
     "rollout",
     "preflight",
     "repositoryKey",
+    "siteVersions",
     "nodejs",
     "operator",
     "mastersTls",

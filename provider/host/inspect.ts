@@ -6,7 +6,7 @@ import type { ManagedPackage } from "../../site/plan/types";
 import { canTakeOver, type RunningServer } from "../../site/takeover/runningServer";
 import { causesRestart, type HostConfigInputs } from "./config";
 import { runOnHost, toPython } from "./library";
-import { needsNode, type PackageManager, type RequestedPackage, withOtherNames } from "./packages";
+import { needsNode, type PackageManager, type RequestedPackage, requestPackages } from "./packages";
 import { buildDriverRequest, type DriverRequest } from "./schedulerDriver";
 import { buildSystemRequest, type SystemState } from "./system";
 
@@ -70,8 +70,10 @@ export interface Observation {
     readonly volume?: VolumeState;
     /** Those of the request's rivals that run or are enabled. */
     readonly rivals?: readonly string[];
-    /** Where the holds of packages differ from their pins, one line each. */
+    /** Where the holds of packages differ from their pins, or needrestart is not held back; one line each. */
     readonly holdDrift?: readonly string[];
+    /** By unit: a program or library that was upgraded after the unit had loaded it. */
+    readonly replacedCode?: Readonly<Record<string, string>>;
     readonly lacksNode?: boolean;
     readonly lacksDocker?: boolean;
     /** Only from {@link surveyHost}: names that the host cannot resolve. */
@@ -153,7 +155,7 @@ export function buildHostRequest(
         files: Object.fromEntries(files),
         directories: config.directories,
         users: config.users,
-        packages: config.packages.map(withOtherNames),
+        packages: requestPackages(config.packages, config.siteVersions),
         needsNode: config.packages.some(needsNode),
         docker: config.preflight.docker,
         driver: buildDriverRequest(config),
@@ -289,6 +291,13 @@ export function findDrift(config: HostConfigInputs, seen: Observation): string[]
         ...Object.entries(config.units).flatMap(([name, wanted]) => findUnitDrift(name, wanted, seen.units[name])),
     ];
 }
+
+/** Not drift: `up` does not restart a service for the system's own upgrades. */
+export const listDueRestarts = ({ replacedCode = {} }: Observation): string[] =>
+    Object.entries(replacedCode).map(
+        ([unit, file]) =>
+            `${unit} needs a restart, because ${file} was upgraded; run pulumi-mesos reboot --all --if-needed`,
+    );
 
 /** Whether bringing the host to its plan stops a unit for a moment. Owners and modes are corrected while it runs. */
 export function requiresRestart(config: HostConfigInputs, seen: Observation): boolean {

@@ -7,7 +7,8 @@ import type { PythonProgram, RunOptions, Ssh } from "../../clients/ssh/ssh";
 import { HostError } from "../../common/errors";
 import { TEMPLATES_DIR } from "../../common/project";
 
-type Module = "host_install" | "host_programs" | "host_reboot" | "host_repair" | "host_survey" | "host_system";
+type Module =
+    "host_install" | "host_programs" | "host_reboot" | "host_repair" | "host_simulate" | "host_survey" | "host_system";
 
 export interface HostProgram extends Omit<RunOptions, "stdin">, Pick<PythonProgram, "isBrief"> {
     /** Besides host_state.py and what it imports. @default - none */
@@ -22,12 +23,13 @@ const CORE = [
     "host_packages",
     "host_restored",
     "host_holds",
+    "host_needrestart",
     "host_units",
     "host_volume",
     "host_driver",
     "host_state",
 ];
-const FOR_INSTALL = ["host_image", "host_python", "host_repack", "host_replace"];
+const FOR_INSTALL = ["host_apt", "host_image", "host_python", "host_repack", "host_replace"];
 
 const texts = new Map<string, string>();
 

@@ -8,6 +8,8 @@ export type PackageManager = "apt" | "dnf";
 export interface RequestedPackage extends ManagedPackage {
     /** The host takes the first name that is installed, or else the first that its repositories have. */
     readonly otherNames?: Partial<Record<PackageManager, readonly string[]>>;
+    /** Installed in place of the newest version, if a repository has it. */
+    readonly siteVersion?: string;
 }
 
 const otherNames = new Map<string, RequestedPackage["otherNames"]>([
@@ -25,10 +27,15 @@ const otherNames = new Map<string, RequestedPackage["otherNames"]>([
     ["prometheus-node-exporter", { dnf: ["node-exporter", "golang-github-prometheus-node-exporter"] }],
 ]);
 
-export const withOtherNames = (wanted: ManagedPackage): RequestedPackage => ({
-    ...wanted,
-    otherNames: otherNames.get(wanted.name),
-});
+export const requestPackages = (
+    packages: readonly ManagedPackage[],
+    siteVersions: Readonly<Record<string, string>> = {},
+): RequestedPackage[] =>
+    packages.map((wanted) => ({
+        ...wanted,
+        otherNames: otherNames.get(wanted.name),
+        siteVersion: siteVersions[wanted.name],
+    }));
 
 /** Whether the site's own programs come with this package, or run on it. */
 export const needsNode = ({ name }: ManagedPackage): boolean =>

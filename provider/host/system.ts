@@ -40,6 +40,8 @@ export interface SystemState {
     readonly haproxyPolicy: { readonly mayUsePorts: boolean; readonly mayReadFiles: boolean } | null;
     /** What a running firewalld opens, e.g. "22/tcp" or "31000-32000/tcp". */
     readonly openPorts: readonly string[] | null;
+    /** The same for an active ufw. */
+    readonly ufwPorts?: readonly string[] | null;
 }
 
 /** The flags of an agent with the Mesos containerizer; none for other services. */

@@ -108,13 +108,22 @@ const rangesOf = (ports: readonly string[], protocol: string): NumberRange[] =>
         return own === protocol ? [[Number(low), Number(high)]] : [];
     });
 
-function checkFirewalld({ preflight: { ports = [] } }: HostConfigInputs, { system }: Observation): string[] {
-    const open = system?.openPorts;
+function listClosedPorts({ preflight: { ports = [] } }: HostConfigInputs, open?: readonly string[] | null): string[] {
     if (!open) return [];
-    const closed = ports.filter((port) => {
+    return ports.filter((port) => {
         const protocol = port.slice(-3);
         return !containsRanges(mergeRanges(rangesOf(open, protocol)), rangesOf([port], protocol));
     });
+}
+
+function checkUfw(config: HostConfigInputs, { system }: Observation): string[] {
+    const commands = listClosedPorts(config, system?.ufwPorts).map((port) => `ufw allow ${port.replace("-", ":")}`);
+    if (commands.length === 0) return [];
+    return [`ufw closes ports of the service; run on the host, or in its \`setup\`: ${commands.join(" && ")}`];
+}
+
+function checkFirewalld(config: HostConfigInputs, { system }: Observation): string[] {
+    const closed = listClosedPorts(config, system?.openPorts);
     if (closed.length === 0) return [];
     const options = closed.map((port) => `--add-port=${port}`).join(" ");
     return [
@@ -134,6 +143,7 @@ export const findSystemWarnings = (config: HostConfigInputs, seen: Observation):
     ...checkLoopbackName(config, seen),
     ...checkSeLinux(seen),
     ...checkFirewalld(config, seen),
+    ...checkUfw(config, seen),
     ...checkCurl(config, seen),
     ...checkDockerOnV1(config, seen),
 ];

@@ -18,7 +18,7 @@ import {
     withInstalledVersions,
     withPreviousAccess,
 } from "../host/config";
-import { findDrift, inspectHost, type Observation, surveyHost } from "../host/inspect";
+import { findDrift, inspectHost, listDueRestarts, type Observation, surveyHost } from "../host/inspect";
 import { readObservedInputs } from "../host/observedInputs";
 import { checkDocker, findPreflightFaults } from "../host/preflight";
 import { checkCgroups } from "../host/systemChecks";
@@ -315,6 +315,7 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
             if (seen === undefined) return { id, inputs, outputs };
             const { service, drift } = await observeService(config, context);
             for (const line of [...findDrift(config, seen), ...drift, ...findPreflightFaults(config, seen)]) warn(line);
+            for (const line of listDueRestarts(seen)) warn(line);
             return {
                 id,
                 // A creation that has failed must not look finished: see `hasServed`.

@@ -4,6 +4,7 @@ import type { HostError } from "../../common/errors";
 import type { HostChanger, HostJob } from "../host/change";
 import type { HostConfigInputs } from "../host/config";
 import type { Observation } from "../host/inspect";
+import type { InstallationSimulator } from "../host/simulation";
 import type { PreparedHost } from "./strategy";
 
 export interface Request {
@@ -26,6 +27,8 @@ export interface PendingRequest extends Request {
 export interface Tools {
     readonly ssh: Ssh;
     readonly changer: HostChanger;
+    /** @default - installations are not simulated */
+    readonly simulator?: InstallationSimulator;
     /** Why this machine cannot reach a service's port, if that is so. @default - not tested */
     readonly findReachFault?: (config: HostConfigInputs) => Promise<string | undefined>;
 }

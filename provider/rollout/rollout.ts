@@ -33,7 +33,7 @@ type PreparedRequest = PendingRequest & { readonly prepared: PreparedHost };
 const stoppedError = ({ config }: PendingRequest, host: string, step: string): UserError =>
     new UserError(`${config.host}: not changed: the rollout of ${config.rollout.tier} stopped at ${host} (${step})`);
 
-async function runPreflight({ ssh }: Tools, { config, warn }: PendingRequest): Promise<Observation> {
+async function runPreflight({ ssh, simulator }: Tools, { config, warn }: PendingRequest): Promise<Observation> {
     const seen = await surveyHost(ssh, config);
     const faults = findPreflightFaults(config, seen);
     if (faults.length > 0) throw new HostError(config.host, "preflight", faults.join("; "));
@@ -42,6 +42,7 @@ async function runPreflight({ ssh }: Tools, { config, warn }: PendingRequest): P
     const skewSec = Math.round(seen.time - Date.now() / 1000);
     if (Math.abs(skewSec) > MAX_SKEW_SEC)
         warn(`the host's clock is ${Math.abs(skewSec)} s ${skewSec > 0 ? "ahead" : "behind"}; run NTP on it`);
+    for (const line of (await simulator?.checkService(config, seen)) ?? []) warn(line);
     return seen;
 }
 

@@ -1,5 +1,6 @@
 /** The plugin's configuration as a resource. Most programs do not need it: `pulumi config set mesos:NAME VALUE` is enough. */
 import * as pulumi from "@pulumi/pulumi";
+import { requirePlugin } from "./pluginEntry";
 
 export interface ProviderArgs {
     /** Base URLs of Marathon, separated by commas, e.g. "http://10.0.0.1:8080". @default - each resource names its server */
@@ -37,6 +38,7 @@ export interface ProviderArgs {
 /** Where the servers are. Environment variables take precedence, e.g. `PULUMI_MESOS_MARATHON_CREDENTIALS`. */
 export class Provider extends pulumi.ProviderResource {
     public constructor(name: string, args: ProviderArgs = {}, opts?: pulumi.ResourceOptions) {
+        requirePlugin();
         super("mesos", name, { ...args }, opts);
     }
 }

@@ -5,6 +5,7 @@ import type { DefinitionOf } from "./definitions/inputs";
 import type { JobDefinition } from "./definitions/job";
 import type { PodDefinition } from "./definitions/pod";
 import type { ScheduleDefinition } from "./definitions/schedule";
+import { requirePlugin } from "./pluginEntry";
 import type { MarathonServerInput, MastersInput, ServerInput } from "./servers";
 
 /** What happens to a deployment that is not finished in time. */
@@ -43,6 +44,7 @@ export class MarathonApp<Given = unknown> extends pulumi.CustomResource {
         args: MarathonDefinitionArgs<DefinitionOf<AppDefinition, Given>>,
         opts?: pulumi.CustomResourceOptions,
     ) {
+        requirePlugin();
         super("mesos:index:MarathonApp", name, { ...args, appId: undefined, version: undefined }, opts);
     }
 }
@@ -59,6 +61,7 @@ export class MarathonPod<Given = unknown> extends pulumi.CustomResource {
         args: MarathonDefinitionArgs<DefinitionOf<PodDefinition, Given>>,
         opts?: pulumi.CustomResourceOptions,
     ) {
+        requirePlugin();
         super("mesos:index:MarathonPod", name, { ...args, appId: undefined, version: undefined }, opts);
     }
 }
@@ -79,6 +82,7 @@ export interface MarathonGroupArgs {
 /** Settings of a group. Its members are never touched, and it is only deleted when it is empty. */
 export class MarathonGroup extends pulumi.CustomResource {
     public constructor(name: string, args: MarathonGroupArgs, opts?: pulumi.CustomResourceOptions) {
+        requirePlugin();
         super("mesos:index:MarathonGroup", name, { ...args }, opts);
     }
 }
@@ -100,6 +104,7 @@ export class MetronomeJob<Given = unknown> extends pulumi.CustomResource {
         args: MetronomeJobArgs<DefinitionOf<JobDefinition, Given>>,
         opts?: pulumi.CustomResourceOptions,
     ) {
+        requirePlugin();
         super("mesos:index:MetronomeJob", name, { ...args, jobId: undefined }, opts);
     }
 }
@@ -123,6 +128,7 @@ export class MetronomeSchedule<Given = unknown> extends pulumi.CustomResource {
         args: MetronomeScheduleArgs<DefinitionOf<ScheduleDefinition, Given>>,
         opts?: pulumi.CustomResourceOptions,
     ) {
+        requirePlugin();
         super("mesos:index:MetronomeSchedule", name, { ...args, scheduleId: undefined }, opts);
     }
 }
@@ -153,6 +159,7 @@ export interface MesosQuotaArgs extends MastersInput {
 /** The quota of a role. */
 export class MesosQuota extends pulumi.CustomResource {
     public constructor(name: string, args: MesosQuotaArgs, opts?: pulumi.CustomResourceOptions) {
+        requirePlugin();
         super("mesos:index:MesosQuota", name, { ...args }, opts);
     }
 }
@@ -167,6 +174,7 @@ export interface MesosWeightArgs extends MastersInput {
 /** A role's share relative to other roles. Without one, a role has the weight 1. */
 export class MesosWeight extends pulumi.CustomResource {
     public constructor(name: string, args: MesosWeightArgs, opts?: pulumi.CustomResourceOptions) {
+        requirePlugin();
         super("mesos:index:MesosWeight", name, { ...args }, opts);
     }
 }
@@ -189,6 +197,7 @@ export interface MesosMaintenanceArgs extends MastersInput {
 /** A maintenance window for some agents. Other windows stay as they are. */
 export class MesosMaintenance extends pulumi.CustomResource {
     public constructor(name: string, args: MesosMaintenanceArgs, opts?: pulumi.CustomResourceOptions) {
+        requirePlugin();
         super("mesos:index:MesosMaintenance", name, { ...args }, opts);
     }
 }
@@ -222,6 +231,7 @@ export interface MesosReservationArgs extends MastersInput {
 /** Resources of one agent that are kept for a role, reserved by the operator. */
 export class MesosReservation extends pulumi.CustomResource {
     public constructor(name: string, args: MesosReservationArgs, opts?: pulumi.CustomResourceOptions) {
+        requirePlugin();
         super("mesos:index:MesosReservation", name, { ...args }, opts);
     }
 }

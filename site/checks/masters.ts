@@ -1,4 +1,5 @@
 /** `masters`: their number, quorum and timeouts. */
+import { groupBy } from "../../common/groupBy";
 import { majority, quorumFits } from "../plan/quorum";
 import type { SiteConfig } from "../schema";
 import { checkEitherOr } from "./names";
@@ -36,14 +37,21 @@ function checkQuorum(count: number, quorum: number, report: Report): void {
         );
 }
 
-/** On a small site, the default limit is less than one agent. */
-function checkRemovalLimit(agents: number, percent: number, report: Report): void {
-    if (agents > 0 && percent > 0 && (agents * percent) / 100 < 1)
+/** A site must survive the loss of its largest zone; with a single zone, that of one agent. */
+function checkRemovalLimit({ site, hosts, uses }: CheckInput, report: Report): void {
+    const percent = site.masters.recoveryAgentRemovalLimitPercent;
+    const agents = uses.filter(({ role }) => role === "mesosAgent");
+    if (percent === undefined || percent === 0 || agents.length === 0) return;
+    const zones = [...groupBy(agents, ({ host }) => hosts.get(host)?.zone ?? "")];
+    const largest = zones.length > 1 ? zones.sort(([, a], [, b]) => b.length - a.length)[0] : undefined;
+    const needed = Math.ceil((100 * (largest?.[1].length ?? 1)) / agents.length);
+    const loss = largest === undefined ? "one agent" : `the zone ${largest[0]}`;
+    if (percent < needed)
         report.addWarning(
             "REMOVAL_LIMIT",
             "masters.recoveryAgentRemovalLimitPercent",
-            `${percent} % of the agents (${agents}) is less than one: if an agent is down for long after a change of the leader, each new leader stops`,
-            { value: percent, allowed: `${Math.ceil(100 / agents)}..100, or 0 to stop in this case on purpose` },
+            `${loss} is ${needed} % of the agents: if it is down for long after a change of the leader, each new leader stops, and its tasks are never replaced`,
+            { value: percent, allowed: `${needed}..100, or 0 to stop in this case on purpose`, fix: "write 100" },
         );
 }
 
@@ -60,7 +68,7 @@ function checkTimeouts(masters: SiteConfig["masters"], report: Report): void {
                 allowed: `agentPingTimeoutSec × maxAgentPingTimeouts above zkSessionTimeoutSec (${zkSessionTimeoutSec})`,
             },
         );
-    if (registryFetchTimeoutSec < 60)
+    if (registryFetchTimeoutSec !== undefined && registryFetchTimeoutSec < 60)
         report.addError(
             "MASTERS_FETCH",
             "masters.registryFetchTimeoutSec",
@@ -77,8 +85,7 @@ export function checkMasters(input: CheckInput, report: Report): void {
         const hosts = new Set(input.uses.filter(({ role }) => role === "mesosMaster").map(({ host }) => host));
         checkQuorum(hosts.size, masters.quorum ?? majority(hosts.size), report);
         checkZoneSpread("mesosMaster", "masters.members", input, report);
-        const agents = input.uses.filter(({ role }) => role === "mesosAgent").length;
-        checkRemovalLimit(agents, masters.recoveryAgentRemovalLimitPercent, report);
+        checkRemovalLimit(input, report);
     } else if (masters.quorum !== undefined)
         report.addError("MASTERS_QUORUM_FOREIGN", "masters.quorum", "this site does not configure existing masters", {
             value: masters.quorum,

@@ -22,12 +22,12 @@ const poolLimits = {
 
 function checkUpperLimits<K extends string>(
     path: string,
-    section: Readonly<Record<NoInfer<K>, number>>,
+    section: Readonly<Partial<Record<NoInfer<K>, number>>>,
     limits: Readonly<Record<K, number>>,
     report: Report,
 ): void {
     for (const [field, limit] of Object.entries<number>(limits) as [K, number][])
-        if (section[field] > limit)
+        if ((section[field] ?? 0) > limit)
             report.addError("MESOS_LIMIT", `${path}.${field}`, "Mesos does not start with this value", {
                 value: section[field],
                 allowed: `up to ${limit}`,

@@ -28,14 +28,20 @@ const exampleDomain: PlaceholderKind = {
     fix: "write the real name",
 };
 
+const exampleAddress: PlaceholderKind = {
+    // RFC 5737 and RFC 3849.
+    pattern: /(?<![\d.])(192\.0\.2|198\.51\.100|203\.0\.113)\.(\d+|\[[\d,-]+\])|\b2001:0?db8:[\da-f:]*/i,
+    message: "is a placeholder: the address is reserved for documentation",
+    fix: "write the real address",
+};
+
+/** No host has it. */
+export const isExampleAddress = (address: string): boolean =>
+    [exampleAddress, exampleDomain].some(({ pattern }) => pattern.test(address));
+
 const everywhere: readonly PlaceholderKind[] = [
     exampleDomain,
-    {
-        // RFC 5737 and RFC 3849.
-        pattern: /(?<![\d.])(192\.0\.2|198\.51\.100|203\.0\.113)\.(\d+|\[[\d,-]+\])|\b2001:0?db8:[\da-f:]*/i,
-        message: "is a placeholder: the address is reserved for documentation",
-        fix: "write the real address",
-    },
+    exampleAddress,
     {
         pattern: /\b(([\da-f]{1,8}?)\2{7,63}|(0123456789abcdef){4}|(1234567890abcdef){4})(?<=\b[\da-f]{64})\b/,
         message: "is a placeholder: no file has this checksum",

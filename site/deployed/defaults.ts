@@ -11,6 +11,7 @@ import { agentPaths } from "../plan/paths";
 import type { Distribution, PoolConfig, SiteConfig } from "../schema";
 import { DEFAULT_IMAGE_HEADROOM } from "../schema/pools";
 import { workloads } from "../workloads/workload";
+import { keepMasterDefaults } from "./masters";
 import type { ReadResources } from "./state";
 
 const DEFAULT_PORTS = "31000-32000";
@@ -205,7 +206,8 @@ export function keepDeployedDefaults(
             [name, keeper.keepPorts(name, keeper.keepSystemdSupport(name, keeper.keepData(name, pool)))] as const,
     );
     const { warnings } = keeper;
-    let kept: SiteConfig = { ...site, distribution, pools: Object.fromEntries(pools) };
+    const masters = keepMasterDefaults(site.masters, readResources, warnings);
+    let kept: SiteConfig = { ...site, distribution, masters, pools: Object.fromEntries(pools) };
     for (const { chooseDefaults } of workloads.list()) kept = chooseDefaults?.(kept, readResources, warnings) ?? kept;
     return { site: kept, warnings };
 }

@@ -1,6 +1,7 @@
 /** Plans the Mesos masters. */
 import { omitUndefined } from "../../common/json";
 import type { SiteConfig } from "../schema";
+import { masterDefaults } from "../schema/masters";
 import { isDnsName } from "./addresses";
 import type { PlanContext } from "./context";
 import { distributionOf, mesosInstall } from "./distribution";
@@ -62,12 +63,12 @@ export function masterFlags(site: SiteConfig, host: Host, quorum: number): Flags
         quorum,
         work_dir: config.workDir,
         log_auto_initialize: config.logAutoInitialize,
-        registry_fetch_timeout: mesosDuration(config.registryFetchTimeoutSec),
+        registry_fetch_timeout: mesosDuration(config.registryFetchTimeoutSec ?? masterDefaults.registryFetchTimeoutSec),
         registry_store_timeout: mesosDuration(config.registryStoreTimeoutSec),
         agent_ping_timeout: mesosDuration(config.agentPingTimeoutSec),
         max_agent_ping_timeouts: config.maxAgentPingTimeouts,
         agent_reregister_timeout: mesosDuration(config.agentReregisterTimeoutSec),
-        recovery_agent_removal_limit: `${config.recoveryAgentRemovalLimitPercent}%`,
+        recovery_agent_removal_limit: `${config.recoveryAgentRemovalLimitPercent ?? masterDefaults.recoveryAgentRemovalLimitPercent}%`,
         max_completed_frameworks: config.maxCompletedFrameworks,
         max_completed_tasks_per_framework: config.maxCompletedTasksPerFramework,
         filter_gpu_resources: config.filterGpuResources,

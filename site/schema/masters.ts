@@ -14,6 +14,9 @@ import {
     zookeeperPath,
 } from "./values";
 
+/** Those of Mesos. The plan fills them in, because deployed masters may keep earlier ones. */
+export const masterDefaults = { registryFetchTimeoutSec: 60, recoveryAgentRemovalLimitPercent: 100 } as const;
+
 export const mastersSchema = z
     .strictObject({
         members: hostList("Hosts that run a master, an odd number").optional(),
@@ -46,9 +49,13 @@ export const mastersSchema = z
                 "User of masters and agents in ZooKeeper; its password is the secret `zookeeper-digest`. Do not change it later: it owns the masters' nodes.",
             ),
         zkSessionTimeoutSec: durationSec("Timeout of the ZooKeeper sessions of masters and agents", 10),
-        registryFetchTimeoutSec: durationSec("Time limit for a new leader to read the registry", 300, {
-            remark: "A leader that was elected while another master restarted may wait this long in vain, and the site has no leader meanwhile. `init` writes 60, which is Mesos' own default; a registry on slow disks may need more.",
-        }),
+        registryFetchTimeoutSec: z
+            .int()
+            .min(1)
+            .optional()
+            .describe(
+                `Time limit for a new leader to read the registry, in seconds. A leader that was elected while another master restarted may wait this long in vain, and the site has no leader meanwhile. A registry on slow disks may need more. Default: ${masterDefaults.registryFetchTimeoutSec}.`,
+            ),
         registryStoreTimeoutSec: durationSec("Time limit for writing the registry", 20),
         logAutoInitialize: booleanField(
             "Let masters without any data start a new registry. Set this to `false` while you recover from a disaster, so that an empty cluster cannot start by mistake.",
@@ -66,9 +73,9 @@ export const mastersSchema = z
             .int()
             .min(0)
             .max(100)
-            .default(20)
+            .optional()
             .describe(
-                "Maximum share of agents that a new leader may remove because they have not registered, in percent. If more are missing, the leader stops instead.",
+                `Maximum share of agents that a new leader may remove because they have not registered, in percent. If more are missing, every new leader stops instead, so keep it above the share of the largest zone. Default: ${masterDefaults.recoveryAgentRemovalLimitPercent}.`,
             ),
         maxCompletedFrameworks: integerField("Number of completed frameworks that are kept in memory.", 50, 0),
         maxCompletedTasksPerFramework: integerField(

@@ -208,8 +208,6 @@ export function proposeSite(surveyed: readonly SurveyedHost[]): Proposal {
             port: unless(portOf(master.server), 5050),
             zkPath: unless(zkPath, "/mesos"),
             zkUser: unless(master.server.loginUser ?? undefined, "mesos"),
-            // Mesos' default.
-            recoveryAgentRemovalLimitPercent: 100,
         },
         pools: proposePools(agents),
     };

@@ -38,8 +38,8 @@ function hostsCpu() {
 
 export const stackText = (syncLimit) => {
     const text = localizeText(readFileSync(join(projectDir, "lab", "Pulumi.lab.yaml"), "utf8"), settings);
-    const changed = text.replace(/syncLimit: \d+/, `syncLimit: ${syncLimit}`);
-    if (syncLimit !== 10 && changed === text) throw new Error("lab/Pulumi.lab.yaml has no syncLimit to change");
+    const changed = text.replace(/^( +)heapMiB: .*$/m, `$&\n$1syncLimit: ${syncLimit}`);
+    if (changed === text) throw new Error("lab/Pulumi.lab.yaml has no heapMiB to put syncLimit beside");
     return changed;
 };
 

@@ -192,9 +192,6 @@ test("changed: followers first, the leader last, never two at once; agents in pl
     declareWork((site) => {
         site.zookeeper["maxClientConnections"] = 77;
         site.masters["maxCompletedFrameworks"] = 33;
-        // The power cut below lasts about as long as the default of five pings. Mesos keeps counting missed pings when an agent
-        // registers again, and would give it up just after its return.
-        site.masters["maxAgentPingTimeouts"] = 20;
         Object.assign(site.pools["relval"]?.attributes ?? {}, { os: "el9" });
     });
 
@@ -264,6 +261,12 @@ test("cut off: a host that loses its power during up is named with the step; the
     // The other host of the pool was left as it was.
     expect((await tryOn("bm5", "grep -c 99hrs /etc/mesos/agent.env")).stdout.trim()).toBe("0");
 
+    // Mesos keeps counting missed pings when an agent registers again. By now, it would give this one up just after its return.
+    await eventually(
+        "the masters have given bm4 up",
+        async () => (await agents())?.every(({ hostname }) => hostname !== "bm4") || undefined,
+        { timeoutSec: 120, everyMs: 1000 },
+    );
     await powerOn("bm4");
     await up("--refresh");
     await healthy();

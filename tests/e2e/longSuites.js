@@ -48,6 +48,7 @@ module.exports = {
     services: "settings, reservations and volumes of Marathon and Metronome, each by several runs",
     serving: "bad updates, a lost leader, a hundred apps; the ordinary update is in `life`",
     standIns: "the lab's own stand-ins, which `life` uses",
+    stockHosts: "hosts are made for it, with needrestart and ufw; the tier `processes` has the real apt",
     takeOver: "happens once in a cluster's life",
     tasks: "drains, and a leader's change by hand; tasks outlive an ordinary change in `life`",
     together: "all parts of a site at once",

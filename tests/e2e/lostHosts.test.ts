@@ -29,7 +29,7 @@ const server = (cpus: number) => ({
 
 /** Lost agents are noticed within seconds, not within the 75 that a real site gives a cable. */
 function declareImpatient(): void {
-    declareServices({ timeoutSec: 180 }, (site) => {
+    declareServices({}, (site) => {
         Object.assign(site.masters, { agentPingTimeoutSec: 4, maxAgentPingTimeouts: 3 });
     });
 }

@@ -60,8 +60,6 @@ function declareSite(mode: Mode, certificates: { days?: number; generation?: num
             certificates: { days, authority: { protect: false, overlapHours: 0, generation } },
         });
         if (mode !== undefined) site.masters["tls"] = { mode };
-        // The default allows for several failovers that hang; the lab's limit allows for one.
-        delete site.masters["healthTimeoutSec"];
     });
 }
 

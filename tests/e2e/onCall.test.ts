@@ -382,8 +382,6 @@ test("with certificates of the site's own authority for Mesos, Marathon and Metr
     declareSite((site) => {
         site["certificates"] = { authority: { protect: false, overlapHours: 0 } };
         site.masters["tls"] = { mode: "offered" };
-        // The default allows for several failovers that hang (docs/runbooks/tls.md); the lab's limit allows for one.
-        delete site.masters["healthTimeoutSec"];
         for (const kind of ["marathon", "metronome"]) Object.assign(site[kind] as object, { tls: { issuer: "site" } });
     });
     await up();

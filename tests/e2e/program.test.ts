@@ -26,7 +26,7 @@ const createVm = (address: string) => ({ accessIpV4: new local.Command(address, 
 export const quorumVms = ${JSON.stringify(QUORUM.map(addressOf))}.map(createVm);
 export const workerVms = ${JSON.stringify(AGENTS.slice(0, 2).map(addressOf))}.map(createVm);
 export const ssh = ${JSON.stringify(baseSite()["ssh"])};
-export const agentSettings = { resources: { cpus: 1, memMiB: 512, diskMiB: 1024 }, systemdSupport: false, drainGraceSec: 5 };
+export const agentSettings = { resources: { cpus: 1, memMiB: 512, diskMiB: 1024 }, systemdSupport: false };
 export const marathonSettings = ${JSON.stringify(schedulerSource("marathon"))};
 `;
 

@@ -98,7 +98,7 @@ test.each<[string, () => Site, RegExp]>([
 test("a changed flag shows its line, the restart and the order with the leader last; up keeps the order", () => {
     stack.declare(zookeeper({ syncLimit: 12 }));
     const { text } = stack.preview();
-    expect(text).toMatch(/- syncLimit=10\n\s+\+ syncLimit=12/);
+    expect(text).toMatch(/- syncLimit=5\n\s+\+ syncLimit=12/);
     expect(text).toContain("bm1: restarts zookeeper.service (/etc/zookeeper/conf/zoo.cfg); turn 1 of 3, a follower");
     expect(text).toContain("bm3: restarts zookeeper.service (/etc/zookeeper/conf/zoo.cfg); turn 2 of 3, a follower");
     expect(text).toContain("bm2: restarts zookeeper.service (/etc/zookeeper/conf/zoo.cfg); turn 3 of 3, the leader");

@@ -293,6 +293,8 @@ const server = new ProviderServer({
     },
     functions: {
         checkCloud: () => Promise.resolve({ unreached: "it is a fake", problems: [], servers: [] }),
+        // Fake hosts can install every package.
+        checkPackages: () => Promise.resolve({}),
         checkVolumes: checkVolumes({ ssh: clients.ssh, listAgents: () => Promise.resolve(listAllAgents()) }),
         clearLeftovers: () => Promise.resolve({ removed: [] }),
     },

@@ -1,4 +1,4 @@
-/** The project as people install it: from a package and from Git, in folders outside the checkout. */
+/** The project as people install it: from a package and in a clone, in folders outside the checkout. */
 import { spawnSync } from "node:child_process";
 import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
@@ -59,9 +59,9 @@ test("the package holds no tests, sources or caches", () => {
     });
 });
 
-test("from Git: a new site is checked and previewed", () => {
-    const site = makeFolder("cloned");
-    run(site, "npm", "install", `git+file://${root}`);
+test("from a package: a new site is checked and previewed", () => {
+    const site = makeFolder("new");
+    run(site, "npm", "install", packed);
     mesos(site, "init", "new", "--ci", "github");
     const before = readFileSync(join(site, "Pulumi.new.yaml"), "utf8");
     expect(mesos(site, "check")).toMatch(/no errors/);
@@ -130,6 +130,12 @@ test("the example programs compile, and add a site to other resources", () => {
     expect(mesos(program, "plan")).toMatch(/^cluster dev\n/);
     rmSync(join(program, "Pulumi.lab.yaml"));
     expect(mesos(program, "plan", "-s", "lab")).toMatch(/w1[^]*\/web/);
+
+    const project = join(program, "Pulumi.yaml");
+    writeFileSync(project, readFileSync(project, "utf8").replace(/plugins:[^]*/, ""));
+    expect(() => mesos(program, "preview", "-s", "lab")).toThrow(
+        /does not say where the plugin mesos is[^]*path: node_modules/,
+    );
 });
 
 test("the package has every file that the plans of workloads name", () => {

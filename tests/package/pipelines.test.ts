@@ -107,7 +107,7 @@ beforeAll(async () => {
     await run(repository, "cp", join(scratch, packed), ".");
     await run(repository, "npm", "install", ...withTarballUrls, `./${packed}`);
     const hosts = ["--masters", `${NET}.11,${NET}.12,${NET}.13`, "--agents", `${NET}.21`, "--host-keys", "/dev/null"];
-    await mesos("init", "metal", ...hosts, "--ci", "gitlab");
+    await mesos("init", "metal", ...hosts, "--system", "debian12", "--ci", "gitlab");
     const released = join(root, "tests", "released", "a66aec9", "pipelines");
     cpSync(join(released, "github.yml"), join(repository, ".github", "workflows", "preview.yml"));
     cpSync(join(released, "gitlab.yml"), join(repository, ".gitlab-ci.yml"));

@@ -43,7 +43,6 @@ export const removeFiles = (): Promise<unknown> => Promise.all(AGENTS.map((host)
 
 /** Room for six workers. Bob has twice the weight of Alice. */
 export function addAnalysis(site: Site, names: readonly string[] = ["alice", "bob"]): void {
-    Object.assign(site.masters, { agentPingTimeoutSec: 5, maxAgentPingTimeouts: 5 });
     for (const { resources } of Object.values(site.pools)) Object.assign(resources, { cpus: 3, memMiB: 3072 });
     Object.assign(site["frameworks"] as object, { analysis: { roles: ["analysis"] } });
     Object.assign(site, {

@@ -80,8 +80,6 @@ const release = (packages: readonly string[], qa: string, more: object = {}): ob
 });
 
 export function addBuilds(site: Site): void {
-    // An agent is given up after 25 s, not 75: the longest wait of this suite.
-    Object.assign(site.masters, { agentPingTimeoutSec: 5, maxAgentPingTimeouts: 5 });
     Object.assign(site, {
         marathon: {
             members: [QUORUM[0]],

@@ -31,9 +31,9 @@ export function removeDefinitions(): void {
     }
 }
 
-/** The lab's site with both services, real ones or stand-ins; `change` adds to it. */
+/** The lab's site with both services, real ones or stand-ins; `change` adds to it. `timeoutSec` is for tests of deployments that fail. */
 export function declareServices(
-    { settings = {}, timeoutSec = 180 }: { readonly settings?: object; readonly timeoutSec?: number } = {},
+    { settings = {}, timeoutSec }: { readonly settings?: object; readonly timeoutSec?: number } = {},
     change: (site: Site) => void = () => undefined,
 ): void {
     const marathon = schedulerSource("marathon");
@@ -43,8 +43,7 @@ export function declareServices(
                 members: [...SERVERS],
                 ...marathon,
                 port: MARATHON_PORT,
-                timeoutSec,
-                onFailure: "rollBack",
+                ...(timeoutSec !== undefined && { timeoutSec, onFailure: "rollBack" }),
                 settings: { ...marathon.settings, ...settings },
             },
             metronome: {

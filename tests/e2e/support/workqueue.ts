@@ -41,8 +41,6 @@ export function addWork(site: Site, jobs: number, workers = 5): void {
     for (const pool of Object.values(site.pools)) {
         pool["packages"] = ["coop-computing-tools"];
     }
-    // An agent is given up after 25 s, not 75: the longest wait of this suite.
-    Object.assign(site.masters, { agentPingTimeoutSec: 5, maxAgentPingTimeouts: 5 });
     const small = { memMiB: 60, diskMiB: 60 };
     const file = (name: string): string => `${source}/${name}`;
     site["workloads"] = {

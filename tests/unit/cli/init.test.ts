@@ -1,7 +1,8 @@
 import { parse } from "yaml";
 import { exampleAnswers } from "../../../cli/init/answers";
-import { hostSystems } from "../../../cli/init/distribution";
+import { hasRepository, hostSystems } from "../../../cli/init/distribution";
 import { projectNameFor, renderProject, renderStack } from "../../../cli/init/files";
+import { surveySystems } from "../../../cli/init/systems";
 import { planSite } from "../../../site";
 import { parseStack } from "../../../site/load";
 
@@ -26,16 +27,13 @@ test("a new stack file has no warnings", () => {
     expect(planNew({}).result).toMatchObject({ plan: { warnings: [] } });
 });
 
-test.each(hostSystems.filter((system) => system !== "other"))(
-    "hosts with %s get clusterd from its signed repository",
-    (system) => {
-        const repository = expect.stringMatching(/^deb http:\/\/rpm\.aventer\.biz\//) as string;
-        const key = expect.stringMatching(/^https:/) as string;
-        expect(planNew({ system }).result).toMatchObject({
-            site: { distribution: { flavour: "clusterd", repository, key } },
-        });
-    },
-);
+test.each(hostSystems.filter(hasRepository))("hosts with %s get clusterd from its signed repository", (system) => {
+    const repository = expect.stringMatching(/^deb http:\/\/rpm\.aventer\.biz\//) as string;
+    const key = expect.stringMatching(/^https:/) as string;
+    expect(planNew({ system }).result).toMatchObject({
+        site: { distribution: { flavour: "clusterd", repository, key } },
+    });
+});
 
 test("the project's name follows from its folder", () => {
     expect(projectNameFor("/home/me/our mesos (new)")).toBe("our-mesos-new-");
@@ -43,5 +41,36 @@ test("the project's name follows from its folder", () => {
         name: "site",
         main: "node_modules/pulumi-mesos/bin/index.js",
         plugins: { providers: [{ name: "mesos", path: "node_modules/pulumi-mesos/bin/plugin" }] },
+    });
+});
+
+test("each host gets the source for the system that it reports", async () => {
+    const noble = 'ID=ubuntu\nID_LIKE=debian\nVERSION_ID="24.04"';
+    const releases: Record<string, string> = {
+        a: 'VERSION_ID="12"\nID=debian',
+        b: noble,
+        c: noble,
+        d: 'PRETTY_NAME="Debian 13"\nID=debian\nVERSION_ID="13"',
+        e: 'PRETTY_NAME="AlmaLinux 9.4"\nID="almalinux"\nID_LIKE="rhel centos fedora"\nVERSION_ID="9.4"',
+    };
+    const runCommand = (host: string) =>
+        host in releases ? Promise.resolve(releases[host] ?? "") : Promise.reject(new Error(`${host}: no answer`));
+    const hosts = { masters: ["a", "b", "c"], agents: ["d", "e", "f"] };
+    const { systems, commonest, warnings } = await surveySystems(Object.values(hosts).flat(), exampleAnswers, {
+        runCommand,
+    });
+    expect(warnings.join("\n")).toMatch(/^f: no answer.*\n.*Debian 13 \(d\).*\n.*AlmaLinux 9.4 \(e\).*$/);
+    const from = (kind: string, word: string) => ({
+        distribution: { kind, repository: expect.stringContaining(word) as string },
+    });
+    expect(planNew({ ...hosts, systems, system: commonest }).result).toMatchObject({
+        site: {
+            ...from("apt", "noble"),
+            hosts: {
+                mesos1: from("apt", "bookworm"),
+                worker1: from("apt", "example.org"),
+                worker2: from("dnf", "example.org"),
+            },
+        },
     });
 });

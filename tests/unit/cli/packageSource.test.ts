@@ -1,6 +1,7 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { explainSource, renderNpmSettings } from "../../../cli/init/npm";
 import { findPackageSource } from "../../../cli/init/source";
 
 let root: string;
@@ -38,3 +39,27 @@ test.each([
 test("a checkout is its own source", () => {
     expect(findSource("checkout")).toBe("file:../../checkout");
 });
+
+test.each([
+    ["git+ssh://git@git.example.org/pm.git#1a2b", "allow-git=root"],
+    ["github:site/pm", "allow-git=root"],
+    ["https://example.org/pm.tgz", "allow-remote=root"],
+])("%s needs %s", (source, line) => {
+    expect(explainSource(source, root, false)).toContain(`Add ${line} to .npmrc`);
+    for (const [file, text] of Object.entries(renderNpmSettings(source))) writeFileSync(join(root, file), text);
+    expect(explainSource(source, root, false)).toBe("");
+    expect(explainSource(source, root, true)).toContain("without credentials");
+});
+
+test("a packed file needs no settings, but must be in the project", () => {
+    expect([renderNpmSettings("file:pm.tgz"), explainSource("file:pm.tgz", root, true)]).toEqual([{}, ""]);
+    expect(explainSource("file:../pm.tgz", root, false)).toContain("only this machine");
+});
+
+test.each(["components", "program"])(
+    "the example %s takes the package from a file, never from the registry",
+    (name) => {
+        const text = readFileSync(join(__dirname, "../../../examples", name, "package.json"), "utf8");
+        expect(text).toMatch(/"pulumi-mesos": "file:/);
+    },
+);

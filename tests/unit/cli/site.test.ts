@@ -67,7 +67,7 @@ open to everybody who can reach the hosts:
   ZooKeeper quorum 2888, 3888  no login
   master 5050                  passwords
   agent 5051                   passwords
-  tasks 31000-31100            up to each task
+  tasks 31000-32000            up to each task
 `,
         stderr: "",
     });

@@ -61,7 +61,7 @@ const ssh: Ssh = {
 
 /** Files that would be written elsewhere end up below `dir`. */
 function evaluate(expression: string, setup = ""): Promise<unknown> {
-    const code = `STATE = CACHE = ${toPython(dir)}
+    const code = `STATE = CACHE = NEEDRESTART = ${toPython(dir)}
 LOCK = STATE + "/lock"
 ROOT_FILE.update(${toPython(owner)})
 def write_file(path, data, want, write=write_file):

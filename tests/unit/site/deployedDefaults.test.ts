@@ -6,7 +6,7 @@ import { join } from "node:path";
 import type { JsonObject } from "../../../common/json";
 import { formatIssues, type HostSpec, planSite } from "../../../site";
 import { listServices } from "../../../site/plan/services";
-import { changed, type Tree } from "./sites";
+import { changed, textOf, type Tree, warningsOf } from "./sites";
 
 function plan(changes: Tree, deployed: readonly HostSpec[] = []) {
     const recorded = deployed.map((spec) => ({
@@ -31,6 +31,11 @@ test.each<[Tree, Tree, string[]]>([
     [clusterd("installed"), clusterd("installed", { binDir: "/usr/sbin" }), ["binDir: /usr/sbin"]],
     [clusterd("installed"), clusterd("installed", { binDir: "/usr/bin" }), ["binDir: /usr/bin"]],
     [clusterd("installed"), clusterd("installed"), []],
+    [
+        {},
+        { "masters recoveryAgentRemovalLimitPercent": 20, "masters registryFetchTimeoutSec": 300 },
+        ["recoveryAgentRemovalLimitPercent: 20", "registryFetchTimeoutSec: 300"],
+    ],
     [
         clusterd("tarball", tarball),
         clusterd("tarball", { ...tarball, binDir: "/opt/mesos/sbin" }),
@@ -93,3 +98,17 @@ describe.each<Tree>([{ "pools work containerizers": ["docker"] }, { "pools work 
         });
     },
 );
+
+test("new masters survive the loss of any zone, and a limit below the largest one gets a warning", () => {
+    const masters = plan({}).services.filter(({ service }) => service.kind === "mesosMaster");
+    expect(textOf(masters, "/etc/mesos/master.env")).toMatch(/REMOVAL_LIMIT=100%[^]*FETCH_TIMEOUT=1mins/);
+    const warn = (percent: number) =>
+        warningsOf(
+            changed({
+                "hosts w[1-20]": { kind: "bareMetal", address: "10.0.1.[1-20]", zone: ["a", "b", "c"] },
+                "pools work hosts": ["w[1-20]"],
+                "masters recoveryAgentRemovalLimitPercent": percent,
+            }),
+        ).flatMap(({ code, message }) => (code === "REMOVAL_LIMIT" ? [message] : []));
+    expect([warn(34), warn(35)]).toEqual([[expect.stringContaining("the zone a is 35 %")], []]);
+});

@@ -14,7 +14,7 @@ export function smallSite(): Tree {
             "bm[4-6]": { kind: "bareMetal", address: "10.0.0.[4-6]", zone: ["a", "b", "c"] },
         },
         zookeeper: { members: { bm1: 1, bm2: 2, bm3: 3 } },
-        masters: { members: ["bm[1-3]"], recoveryAgentRemovalLimitPercent: 100 },
+        masters: { members: ["bm[1-3]"] },
         pools: { work: { hosts: ["bm[4-6]"], resources: { cpus: 4, memMiB: 4096, diskMiB: 10000 } } },
     };
 }

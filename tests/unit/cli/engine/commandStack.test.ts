@@ -71,8 +71,17 @@ describe("plugins that nothing calls for", () => {
         expect((await offer([])).prepared).toEqual([]);
     });
 
-    test("are prepared for a program of the user's, which runs even if one cannot be had", async () => {
+    test("are not prepared for a program that does not mention them, whatever its dependencies have", async () => {
         setProgram("index.js");
+        writeFileSync(join(folder, "index.js"), 'new BareMetalHost("a", {});');
+        mkdirSync(join(folder, "node_modules"), { recursive: true });
+        for (const file of ["node_modules/a.js", "package-lock.json"]) writeFileSync(join(folder, file), "openstack");
+        expect((await offer([])).prepared).toEqual([]);
+    });
+
+    test("are prepared for a program that mentions them, which runs even if one cannot be had", async () => {
+        setProgram("index.js");
+        writeFileSync(join(folder, "index.js"), 'new OpenStackHost("a", { setup: [] });');
         expect(await offer([])).toEqual({
             prepared: ["openstack", "command"],
             said: [expect.stringMatching(/^warning: continuing without the plugin openstack: no answer\n {2}fix: /)],

@@ -1,0 +1,156 @@
+"""Finds out whether packages can be installed, with sources that the host need not have yet.
+
+The package manager works on temporary copies, so the host's packages, sources and holds stay as they are. Request and
+answer are `Installation` and `Simulation` of provider/host/simulation.ts.
+"""
+
+import glob
+import json
+import os
+import re
+import shutil
+import tempfile
+from typing import Any, Dict, List, Optional
+
+from host_apt import apt_setting, explain_apt_failure, list_removals
+from host_base import must, os_release, read_bytes, run
+from host_holds import read_holds
+from host_install import choose_packages, download_key, find_mesos_name, lacks_authorities, refresh_lists
+from host_packages import list_missing_packages, package_manager
+from host_replace import find_other_mesos
+from host_restored import DNF_OPTIONS, dnf_command, lost_repository_ignored
+
+DNF_SOURCES = "/etc/yum.repos.d"
+
+Json = Dict[str, Any]
+
+
+def copy_files(source: str, target: str, pattern: str = "*") -> None:
+    os.makedirs(target)
+    for path in filter(os.path.isfile, glob.glob(os.path.join(source, pattern))):
+        shutil.copy2(path, target)
+
+
+def save_draft(path: str, data: bytes, mode: int = 0o600) -> None:
+    with open(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, mode), "wb") as file:
+        file.write(data)
+
+
+def draft_sources(request: Json, present: str, folder: str) -> None:
+    """Puts the host's sources and the planned ones into `folder`/sources, and the planned keys beside them."""
+    copy_files(present, folder + "/sources")
+    files = {path: text.encode() for path, text in request["sources"].items()}
+    key = request.get("repositoryKey")
+    if key:
+        with lost_repository_ignored():
+            files[key["path"]] = download_key(key["url"])
+    keys = {path: f"{folder}/{os.path.basename(path)}" for path in files if not path.endswith((".list", ".repo"))}
+    for path, data in files.items():
+        if path in keys:
+            # apt checks signatures as the user _apt.
+            save_draft(keys[path], data, 0o644)
+        else:
+            save_draft(f"{folder}/sources/{os.path.basename(path)}", data)
+    # In the host's own sources too: apt refuses two keys for one repository.
+    for source in glob.glob(folder + "/sources/*"):
+        for path, draft in keys.items():
+            save_draft(source, read_bytes(source).replace(path.encode(), draft.encode()))
+
+
+def draft_apt(request: Json, folder: str) -> None:
+    """From here on, this process's apt uses the copies."""
+    draft_sources(request, apt_setting("Dir::Etc::sourceparts/d"), folder)
+    # With the host's lists, only changes are downloaded.
+    copy_files(apt_setting("Dir::State::lists/d"), folder + "/lists", "*_*")
+    status = read_bytes(apt_setting("Dir::State::status/f"))
+    for name in read_holds()["ours"]:
+        held = rf"(?m)^(Package: {re.escape(name)}\n(?:.+\n)*?Status: )hold"
+        status = re.sub(held.encode(), rb"\1install", status)
+    save_draft(folder + "/status", status)
+    os.makedirs(folder + "/cache/archives/partial")
+    places = {"Etc::sourceparts": "sources", "State::lists": "lists", "State::status": "status", "Cache": "cache"}
+    lines = [f'Dir::{name} "{folder}/{place}";' for name, place in places.items()]
+    lines += [f'Dir::Log "{folder}";', 'APT::Get::AutomaticRemove "false";']
+    # Hooks would tell other programs that the host's own lists are fresh.
+    lines += [f"#clear APT::Update::{hook};" for hook in ("Pre-Invoke", "Post-Invoke", "Post-Invoke-Success")]
+    # apt reads APT_CONFIG first, then apt.conf.d, and its main file last.
+    main = read_bytes(apt_setting("Dir::Etc::main/f")) or b""
+    save_draft(folder + "/last.conf", main + "\n".join(["", *lines, ""]).encode())
+    first = read_bytes(os.environ.get("APT_CONFIG", "")) or b""
+    save_draft(folder + "/first.conf", first + f'\nDir::Etc::main "{folder}/last.conf";\n'.encode())
+    os.environ["APT_CONFIG"] = folder + "/first.conf"
+
+
+def draft_dnf(request: Json, folder: str) -> None:
+    """dnf keeps its cache by the URL of each source, so the installation can use it too."""
+    draft_sources(request, DNF_SOURCES, folder)
+    DNF_OPTIONS.append(f"--setopt=reposdir={folder}/sources,/etc/yum/repos.d,/etc/distro.repos.d")
+    if read_holds()["ours"]:
+        DNF_OPTIONS.append("--disableexcludes=main")
+
+
+def simulate_apt(arguments: List[str], replaced: Optional[str]) -> List[str]:
+    """The other packages that it would remove."""
+    command = ["apt-get", "-q", "-y", "--simulate", "install", "--no-install-recommends", "--allow-downgrades"]
+    status, out, err = run(*command, *arguments, *([replaced + "-"] if replaced else []))
+    if status != 0:
+        raise RuntimeError(explain_apt_failure(out, err))
+    return [name for name in list_removals(out) if name != replaced]
+
+
+def simulate_dnf(arguments: List[str], replaced: Optional[str]) -> List[str]:
+    """dnf reports a conflict, and does not remove a package for it."""
+    command = [word for word in dnf_command() if word != "-y"] + ["--assumeno", "--setopt=install_weak_deps=False"]
+    if replaced:
+        must("rpm", "--erase", "--test", replaced)
+    status, out, err = run(*command, "install", *(["--allowerasing"] if replaced else []), *arguments)
+    if status != 0 and "Operation aborted" not in out + err:
+        raise RuntimeError((err or out.strip())[-1500:])
+    return []
+
+
+def simulate_in(folder: str, request: Json, packages: List[Json]) -> Json:
+    draft, simulate = (draft_apt, simulate_apt) if package_manager() == "apt" else (draft_dnf, simulate_dnf)
+    draft(request, folder)
+    # apt only warns of a source that does not answer.
+    failed_sources = re.findall(r"^Err:\d+ (.*\n.*)", refresh_lists() or "", re.M)
+    mesos = find_mesos_name(packages)
+    try:
+        arguments = choose_packages(packages)
+        removed = simulate(arguments, find_other_mesos(mesos) if mesos else None)
+    except RuntimeError as error:
+        raise RuntimeError("\n".join([str(error), *failed_sources])) from None
+    if removed:
+        return {"kind": "removes", "packages": removed}
+    unmatched = [package["name"] for package in packages if package.get("siteVersion") and package["name"] in arguments]
+    return {"kind": "possible", "unmatched": unmatched}
+
+
+def simulate_installation(request: Json) -> Json:
+    packages = list_missing_packages(request["packages"])
+    if not packages:
+        return {"kind": "possible", "unmatched": []}
+    manager = package_manager()
+    if manager in request.get("unsupported", {}):
+        return {"kind": "unsupported", "reason": request["unsupported"][manager]}
+    if manager is None or shutil.which("apt-get" if manager == "apt" else "dnf") is None:
+        return {"kind": "unknown", "reason": "the host has neither apt nor dnf"}
+    os.environ["LC_ALL"] = "C"
+    os.umask(0o022)
+    try:
+        with tempfile.TemporaryDirectory(prefix="pulumi-mesos-", dir="/var/tmp") as folder:
+            os.chmod(folder, 0o711)
+            return simulate_in(folder, request, packages)
+    except OSError as error:
+        return {"kind": "unknown", "reason": error.strerror or str(error)}
+    except RuntimeError as error:
+        if "No space left" in str(error):
+            return {"kind": "unknown", "reason": "No space left on device"}
+        if lacks_authorities() and "certificate" in str(error).lower():
+            return {"kind": "unknown", "reason": "the host does not have ca-certificates yet"}
+        return {"kind": "fails", "reason": str(error)}
+
+
+def report_simulation(request: Json) -> None:
+    system = os_release().get("PRETTY_NAME", "an unknown system")
+    print(json.dumps({**simulate_installation(request), "system": system}))

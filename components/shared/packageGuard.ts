@@ -1,0 +1,99 @@
+/** Refuses a run whose packages cannot be installed on one of the hosts, before it changes any of them. */
+import * as pulumi from "@pulumi/pulumi";
+import type { RecordedResource } from "../../clients/pulumiState";
+import type { Connection } from "../../clients/ssh/connection";
+import { groupBy } from "../../common/groupBy";
+import { asObject, asString, objectsIn } from "../../common/json";
+import type { CheckPackagesResult } from "../../provider/functions/checkPackages";
+import { describeInstallation, type Installation, mergeInstallations } from "../../provider/host/installation";
+import { type HostSetupPlan, type HostSpec, secretsIn, type SitePlan } from "../../site";
+import { REPAIR_VARIABLE } from "../../site/change/volumes/deployment";
+import { findReplacedMachines } from "../../site/change/volumes/machines";
+import { isExampleAddress } from "../../site/checks/placeholders";
+import type { DeployedPackages } from "../../site/deployed/packages";
+import { RESIZE_VARIABLE } from "../../site/plan/elastic";
+import { listServices } from "../../site/plan/services";
+import { hasEngine } from "./ownState";
+import type { VolumeCheck } from "./volumeGuard";
+
+export interface PlannedRun {
+    readonly plan: SitePlan;
+    readonly setup: readonly Pick<HostSetupPlan, "host">[];
+    /** The site's part of the state. */
+    readonly recorded: readonly RecordedResource[];
+    readonly packages: DeployedPackages;
+}
+
+function lacksPackageFile(services: readonly HostSpec[], deployed: readonly RecordedResource[]): boolean {
+    const installed = deployed
+        .filter(({ initErrors = [] }) => initErrors.length === 0)
+        .flatMap(({ inputs = {} }) => objectsIn(inputs["artifacts"]).map(({ sha256 }) => sha256));
+    return services.some(({ artifacts }) =>
+        artifacts.some(({ kind, sha256 }) => kind === "package" && !installed.includes(sha256)),
+    );
+}
+
+/**
+ * What the run installs on the hosts that can be asked now. The plugin asks the others when their tier begins.
+ * @param failed hosts whose virtual machine has failed
+ */
+export function listInstallations(
+    { plan, setup, recorded, packages }: PlannedRun,
+    failed: readonly string[],
+): Installation[] {
+    const machines = new Set(plan.instances.map(({ host }) => host));
+    const replaced = findReplacedMachines(recorded, plan.openstack, failed);
+    const prepared = new Set(setup.map(({ host }) => host));
+    const deployed = groupBy(
+        recorded.filter(({ type }) => type === "mesos:index:HostConfig"),
+        ({ inputs = {} }) => asString(inputs["host"]),
+    );
+    /** Only the state has the address and the host keys of a virtual machine. */
+    const findConnection = ({ host, connection }: Installation): Connection | undefined => {
+        if (!machines.has(host) && !machines.has(connection.jump?.host ?? "")) return connection;
+        const known = asObject(deployed.get(host)?.[0]?.inputs?.["connection"]);
+        return typeof known["address"] === "string" && !replaced.has(host)
+            ? (known as unknown as Connection)
+            : undefined;
+    };
+    return [...groupBy(listServices(plan), ({ host }) => host)].flatMap(([host, services]) => {
+        if (services.every((spec) => spec.offline === true || packages.listMissing(spec).length === 0)) return [];
+        const installation = services
+            .map((spec) =>
+                describeInstallation(
+                    { ...spec, siteVersions: packages.findSiteVersions(spec) },
+                    packages.listMissing(spec),
+                ),
+            )
+            .reduce(mergeInstallations);
+        const connection = findConnection(installation);
+        const needsSecret = Object.values(installation.sources).some((text) => secretsIn(text).length > 0);
+        if (connection === undefined || isExampleAddress(connection.address) || needsSecret) return [];
+        const isTentative = prepared.has(host) || lacksPackageFile(services, deployed.get(host) ?? []);
+        return [{ ...installation, connection, isTentative }];
+    });
+}
+
+/**
+ * Adds the simulation to the checks before a run. A restore and the autoscaler must not be stopped by a host that they leave alone.
+ * @param owner the site's component
+ */
+export function guardPackages(
+    run: PlannedRun,
+    owner: pulumi.Resource | undefined,
+    earlierCheck: VolumeCheck | undefined,
+): VolumeCheck | undefined {
+    if (!hasEngine() || process.env[REPAIR_VARIABLE] || process.env[RESIZE_VARIABLE]) return earlierCheck;
+    return async (failed) => {
+        await earlierCheck?.(failed);
+        const installations = listInstallations(run, failed);
+        if (installations.length === 0) return;
+        const { faults = [], warnings = [] } = (await pulumi.runtime.invoke(
+            "mesos:index:checkPackages",
+            { installations: JSON.stringify(installations) },
+            { parent: owner },
+        )) as CheckPackagesResult;
+        for (const warning of warnings) await pulumi.log.warn(warning);
+        if (faults.length > 0) throw new pulumi.RunError([...faults, "nothing was changed"].join("\n"));
+    };
+}

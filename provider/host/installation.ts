@@ -1,0 +1,43 @@
+/** Packages for a host, with the sources that they need. */
+import type { ManagedPackage, Preflight } from "../../site/plan/types";
+import type { HostConfigInputs } from "./config";
+import { type RequestedPackage, requestPackages } from "./packages";
+
+export interface Installation
+    extends Pick<HostConfigInputs, "host" | "connection" | "repositoryKey">, Pick<Preflight, "unsupported"> {
+    readonly packages: readonly RequestedPackage[];
+    /** Texts of the planned repositories and their keys, by path. */
+    readonly sources: Readonly<Record<string, string>>;
+    /** A setup script or a package file may still bring what is missing. @default false */
+    readonly isTentative?: boolean;
+}
+
+type Service = Pick<HostConfigInputs, "host" | "connection" | "repositoryKey" | "files" | "preflight" | "siteVersions">;
+
+const isSource = (path: string): boolean =>
+    /^\/etc\/(apt\/(sources\.list\.d|keyrings)|yum\.repos\.d|pki\/rpm-gpg)\//.test(path);
+
+export function describeInstallation(service: Service, packages: readonly ManagedPackage[]): Installation {
+    const { host, connection, repositoryKey, files, preflight, siteVersions } = service;
+    const sources = Object.entries(files).filter(([path]) => isSource(path));
+    return {
+        host,
+        connection,
+        repositoryKey,
+        unsupported: preflight.unsupported,
+        packages: requestPackages(packages, siteVersions),
+        sources: Object.fromEntries(sources.map(([path, { content }]) => [path, content])),
+    };
+}
+
+/** The services of a host are simulated together, because their packages may need or exclude each other. */
+export function mergeInstallations(first: Installation, second: Installation): Installation {
+    const added = second.packages.filter(({ name }) => !first.packages.some((one) => one.name === name));
+    return {
+        ...first,
+        repositoryKey: first.repositoryKey ?? second.repositoryKey,
+        unsupported: { ...second.unsupported, ...first.unsupported },
+        packages: [...first.packages, ...added],
+        sources: { ...first.sources, ...second.sources },
+    };
+}

@@ -1,0 +1,98 @@
+/** Asks a host's package manager whether an installation would work, without changing the host. */
+import type { Ssh } from "../../clients/ssh/ssh";
+import { HostError } from "../../common/errors";
+import { hideUrlCredentials } from "../../common/urlCredentials";
+import type { HostConfigInputs } from "./config";
+import { type Installation, describeInstallation } from "./installation";
+import { formatPackage, missingPackages, type Observation } from "./inspect";
+import { runOnHost, toPython } from "./library";
+
+/** The answer of `host_simulate.py`. */
+export type Simulation = { readonly system: string } & (
+    | {
+          readonly kind: "possible";
+          /** Packages whose `siteVersion` no source has. */ readonly unmatched: readonly string[];
+      }
+    | { readonly kind: "removes"; readonly packages: readonly string[] }
+    | { readonly kind: "fails" | "unsupported" | "unknown"; readonly reason: string }
+);
+
+export interface Finding {
+    /** `unchecked`: the simulation itself could not run. */
+    readonly level: "fault" | "warning" | "unchecked";
+    readonly text: string;
+    readonly fix?: string;
+}
+
+/** Includes the download of the package lists. */
+const TIMEOUT_SEC = 600;
+
+const KEY_FIX = "give that repository its publisher's current key; for Mesos, in `distribution.key`";
+const SOURCE_FIX =
+    "check the names and versions, and that the host's `distribution` is made for its system (docs/systems.md)";
+
+/** @returns undefined if the installation works as planned */
+export function explainSimulation({ packages }: Installation, simulation: Simulation): Finding | undefined {
+    const names = packages.map(formatPackage).join(", ");
+    switch (simulation.kind) {
+        case "unknown":
+            return { level: "unchecked", text: simulation.reason };
+        case "unsupported":
+            return { level: "fault", text: `the host runs ${simulation.system}: ${simulation.reason}` };
+        case "removes":
+            return {
+                level: "fault",
+                text: `installing ${names} would remove ${simulation.packages.join(", ")}`,
+                fix: `if the host can do without, run there or in its \`setup\`: dpkg --remove ${simulation.packages.join(" ")}`,
+            };
+        case "fails": {
+            const reason = hideUrlCredentials(simulation.reason).replaceAll("\n", "\n    ");
+            const fix = /EXPKEYSIG|NO_PUBKEY|is not signed|OpenPGP|cannot fetch/.test(reason) ? KEY_FIX : SOURCE_FIX;
+            return { level: "fault", text: `cannot install ${names} on ${simulation.system}:\n    ${reason}`, fix };
+        }
+        case "possible": {
+            const versions = packages
+                .filter(({ name }) => simulation.unmatched.includes(name))
+                .map(({ name, siteVersion = "" }) => `${name} ${siteVersion}`);
+            if (versions.length === 0) return undefined;
+            return {
+                level: "warning",
+                text: `the site runs ${versions.join(", ")}, which the host's repositories lack, so it gets their newest version`,
+                fix: "add the site's version to the repository, or set `version` to move the whole site to one that it has",
+            };
+        }
+    }
+}
+
+export class InstallationSimulator {
+    /** Packages on hosts that have passed in this run. */
+    private readonly passed = new Set<string>();
+
+    public constructor(private readonly ssh: Ssh) {}
+
+    /** @throws {HostError} when the host is out of reach or has no Python */
+    public async simulate(installation: Installation): Promise<Finding | undefined> {
+        const { host, connection, ...request } = installation;
+        const keys = request.packages.map((one) => `${host} ${connection.address} ${formatPackage(one)}`);
+        if (keys.every((key) => this.passed.has(key))) return undefined;
+        const simulation = (await runOnHost(this.ssh, host, connection, {
+            modules: ["host_install", "host_simulate"],
+            code: `report_simulation(${toPython(request)})`,
+            step: "preflight",
+            timeoutSec: TIMEOUT_SEC,
+        })) as Simulation;
+        if (simulation.kind === "possible" && request.isTentative !== true) keys.forEach((key) => this.passed.add(key));
+        return explainSimulation(installation, simulation);
+    }
+
+    /**
+     * For hosts that the check before the run could not judge, such as new machines.
+     * @returns warnings
+     * @throws {HostError} when the service's packages cannot be installed
+     */
+    public async checkService(config: HostConfigInputs, seen: Observation): Promise<string[]> {
+        const finding = await this.simulate(describeInstallation(config, missingPackages(config, seen)));
+        if (finding?.level === "fault") throw new HostError(config.host, "preflight", finding.text, finding.fix);
+        return finding?.level === "warning" ? [`${finding.text}; ${finding.fix ?? ""}`] : [];
+    }
+}

@@ -1,0 +1,48 @@
+/** Gives the repository of the site's `distribution` to hosts that install Marathon, Metronome or Mesos-DNS, but run no master. */
+import { asObject } from "../../common/json";
+import { distributionOf, mesosInstall } from "../plan/distribution";
+import type { Host } from "../plan/hosts";
+import type { HostSpec, SitePlan } from "../plan/types";
+import type { SiteConfig } from "../schema";
+import type { ReadResources } from "./state";
+
+/** Such a host has a source of its own, and apt refuses a second entry for one repository with another key. */
+function isDeployedWithout(
+    { host }: HostSpec,
+    name: string,
+    paths: readonly string[],
+    readResources: ReadResources,
+): boolean {
+    return (readResources() ?? []).some(
+        ({ inputs = {}, outputs = {} }) =>
+            inputs["host"] === host &&
+            name in asObject(outputs["packages"]) &&
+            !paths.some((path) => path in asObject(inputs["files"])),
+    );
+}
+
+export function addRepositories(
+    plan: SitePlan,
+    site: SiteConfig,
+    hosts: ReadonlyMap<string, Host>,
+    readResources: ReadResources,
+): SitePlan {
+    const addRepository = (spec: HostSpec, name = ""): HostSpec => {
+        const hasMaster = plan.masters.members.some(({ host }) => host === spec.host);
+        if (hasMaster || !spec.packages.some((one) => one.name === name)) return spec;
+        const { files, repositoryKey } = mesosInstall(distributionOf(site, hosts.get(spec.host)));
+        const paths = Object.keys(files);
+        if (paths.every((path) => path in spec.files) || isDeployedWithout(spec, name, paths, readResources))
+            return spec;
+        const shared = Object.entries(files).map(([path, file]) => [path, { ...file, isShared: true }] as const);
+        return { ...spec, repositoryKey, files: { ...spec.files, ...Object.fromEntries(shared) } };
+    };
+    return {
+        ...plan,
+        nameServers: plan.nameServers.map((spec) => addRepository(spec, site.discovery?.mesosDns?.package.name)),
+        schedulers: plan.schedulers.map((scheduler) => ({
+            ...scheduler,
+            members: scheduler.members.map((spec) => addRepository(spec, site[scheduler.kind]?.package.name)),
+        })),
+    };
+}

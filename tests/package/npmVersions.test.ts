@@ -1,0 +1,40 @@
+/** The README's two ways to install, and a colleague's `npm ci` afterwards, with each supported npm. */
+import { copyFileSync, readFileSync, rmSync } from "node:fs";
+import { basename, delimiter, join } from "node:path";
+import { makeFolder, pack, root, run } from "./support/installed";
+
+/** npm 12 does not run on Node.js 20. */
+const NODE = `node-${process.platform === "darwin" && process.arch === "arm64" ? "bin-" : ""}${process.platform}-${process.arch}@24.24.0`;
+const readme = readFileSync(join(root, "README.md"), "utf8");
+
+let packed = "";
+beforeAll(() => void (packed = pack()));
+
+describe.each(["10.9.11", "11.21.3", "12.2.3"])("npm %s", (version) => {
+    const tools = makeFolder(`npm-${version}`);
+    const path = [join(tools, "node_modules", ".bin"), process.env["PATH"]].join(delimiter);
+    const shell = (cwd: string, line: string): string => run(cwd, "env", `PATH=${path}`, "sh", "-ec", line);
+    beforeAll(() => void run(tools, "npm", "install", "--prefix", tools, "--ignore-scripts", `npm@${version}`, NODE));
+
+    function expectInstalled(site: string, command = "false"): void {
+        expect(shell(site, "npm --version").trim()).toBe(version);
+        shell(site, `${command}; npx --no pulumi-mesos init new`);
+        shell(site, "git init -q; git add .; git -c user.name=a -c user.email=a@example.org commit -qm site");
+        const clone = makeFolder(`${basename(site)}-clone`);
+        run(clone, "git", "clone", "-q", site, ".");
+        rmSync(site, { recursive: true });
+        expect(shell(clone, "npm ci; npx --no pulumi-mesos check")).toMatch(/no errors/);
+    }
+
+    test("installs a packed file", () => {
+        const site = makeFolder(`file-${version}`);
+        copyFileSync(packed, join(site, basename(packed)));
+        expectInstalled(site, /npm install \S+\.tgz/.exec(readme)?.[0]);
+    });
+
+    // Each installation from Git builds the package, so only the strictest version runs by default.
+    (version.startsWith("12.") || process.env["PULUMI_MESOS_RUNS"] ? test : test.skip)("installs from Git", () => {
+        const [command = "false"] = /npm install [^`\n]*git\+/.exec(readme) ?? [];
+        expectInstalled(makeFolder(`git-${version}`), `${command}file://${root}`);
+    });
+});

@@ -1,0 +1,80 @@
+/** The lab runs on the product's defaults. docs/tested.md lists the exceptions, each with its files and its reason. */
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { asObject, asString, isObject } from "../../../common/json";
+
+const root = join(__dirname, "..", "..", "..");
+const read = (file: string): string => readFileSync(join(root, file), "utf8");
+const listFiles = (folder: string, pattern: RegExp): string[] =>
+    readdirSync(join(root, folder)).flatMap((name) => (pattern.test(name) ? [`${folder}/${name}`] : []));
+
+/** Fields with a default that say what a site has and where, not how it behaves. */
+const DESCRIPTIVE = new Set(`DESCR`.split(/\s+/));
+
+/** Names of all fields that have a default. */
+function listSettings(schema: unknown): string[] {
+    if (Array.isArray(schema)) return schema.flatMap(listSettings);
+    if (!isObject(schema)) return [];
+    const own = Object.entries(asObject(schema["properties"])).filter(([, value]) => {
+        const field = asObject(value);
+        return !("properties" in field) && ("default" in field || asString(field["description"]).includes("Default: "));
+    });
+    return [...own.map(([name]) => name), ...Object.values(schema).flatMap(listSettings)];
+}
+
+const settings = new Set(
+    listSettings(JSON.parse(read("schema/site.schema.json"))).filter((name) => !DESCRIPTIVE.has(name)),
+);
+
+/** In YAML, in TypeScript, and in the texts that either has of the other. */
+function findOverrides(file: string, text = read(file)): string[] {
+    const code = text.replace(/\/\*\*[^]*?\*\/|(^|\s)(\/\/|#) .*/g, "").replaceAll("\\n", "\n");
+    const keys = code.matchAll(
+        /(?<!(?:readonly|const|let) )\b(\w+)"?:(?:\s(?!string|number|boolean|readonly))|[."](\w+)(?:"\])? = /g,
+    );
+    const names = Array.from(keys, ([, key, assigned]) => key ?? assigned ?? "");
+    // The tests' own waits have this name too.
+    return [...new Set(names)].filter((name) => settings.has(name) && !(name === "timeoutSec" && file.endsWith(".ts")));
+}
+
+const rows = (read("docs/tested.md").split("## Where the lab differs")[1] ?? "")
+    .split("\n")
+    .filter((line) => line.startsWith("|"))
+    .map((line) => {
+        const [, names = [], places = []] = line
+            .split("|")
+            .map((cell) => Array.from(cell.matchAll(/`([^`:]+)[^`]*`/g), ([, word = ""]) => word));
+        return { names, places, isEverywhere: line.includes("| all sites") };
+    });
+
+const files = [
+    ...["lab", "tests/openstack", "examples/program"].flatMap((folder) => listFiles(folder, /^Pulumi\..+\.yaml$/)),
+    ...readdirSync(join(root, "examples")).flatMap((name) =>
+        name.includes(".") ? [] : listFiles(`examples/${name}`, /^site\.yaml$/),
+    ),
+    ...[
+        "lab",
+        "examples/components/lab",
+        "tests/e2e/support",
+        "tests/package/support",
+        "tests/openstack/support",
+    ].flatMap((folder) => listFiles(folder, /\.ts$/)),
+];
+
+test("every override of a default has its reason in docs/tested.md", () => {
+    const isListed = (file: string, name: string): boolean =>
+        rows.some(({ names, places, isEverywhere }) => names.includes(name) && (isEverywhere || places.includes(file)));
+    const unlisted = files.flatMap((file) =>
+        findOverrides(file).flatMap((name) => (isListed(file, name) ? [] : [`${file}: ${name}`])),
+    );
+    expect(unlisted).toEqual([]);
+});
+
+test.each([
+    ["a.yaml", "masters: {members: [a], registryFetchTimeoutSec: 90}", "registryFetchTimeoutSec"],
+    ["a.yaml", "flags:\n  quiet: true", "flags"],
+    ["a.ts", 'site.masters["maxAgentPingTimeouts"] = 20;', "maxAgentPingTimeouts"],
+    ["a.ts", 'add("pools:\\n  build:\\n    drainGraceSec: 5")', "drainGraceSec"],
+])("an override is found in %s: %s", (file, text, name) => {
+    expect(findOverrides(file, text)).toEqual([name]);
+});
