@@ -4,6 +4,8 @@ The package manager works on temporary copies, so the host's packages, sources a
 answer are `Installation` and `Simulation` of provider/host/simulation.ts.
 """
 
+import contextlib
+import fcntl
 import glob
 import json
 import os
@@ -14,7 +16,7 @@ from typing import Any, Dict, List, Optional
 
 from host_apt import apt_setting, explain_apt_failure, list_removals
 from host_base import must, os_release, read_bytes, run
-from host_holds import read_holds
+from host_holds import package_lock, read_holds
 from host_install import choose_packages, download_key, find_mesos_name, lacks_authorities, refresh_lists
 from host_packages import list_missing_packages, package_manager
 from host_replace import find_other_mesos
@@ -57,12 +59,20 @@ def draft_sources(request: Json, present: str, folder: str) -> None:
             save_draft(source, read_bytes(source).replace(path.encode(), draft.encode()))
 
 
+def read_dpkg_status() -> bytes:
+    """Waits for another apt-get, such as cloud-init's: half-way through its work, dependencies are broken."""
+    path = apt_setting("Dir::State::status/f")
+    with contextlib.suppress(FileNotFoundError), open(os.path.dirname(path) + "/lock-frontend") as lock:
+        fcntl.lockf(lock, fcntl.LOCK_SH)
+    return read_bytes(path) or b""
+
+
 def draft_apt(request: Json, folder: str) -> None:
     """From here on, this process's apt uses the copies."""
     draft_sources(request, apt_setting("Dir::Etc::sourceparts/d"), folder)
     # With the host's lists, only changes are downloaded.
     copy_files(apt_setting("Dir::State::lists/d"), folder + "/lists", "*_*")
-    status = read_bytes(apt_setting("Dir::State::status/f"))
+    status = read_dpkg_status()
     for name in read_holds()["ours"]:
         held = rf"(?m)^(Package: {re.escape(name)}\n(?:.+\n)*?Status: )hold"
         status = re.sub(held.encode(), rb"\1install", status)
@@ -138,7 +148,7 @@ def simulate_installation(request: Json) -> Json:
     os.environ["LC_ALL"] = "C"
     os.umask(0o022)
     try:
-        with tempfile.TemporaryDirectory(prefix="pulumi-mesos-", dir="/var/tmp") as folder:
+        with package_lock(), tempfile.TemporaryDirectory(prefix="pulumi-mesos-", dir="/var/tmp") as folder:
             os.chmod(folder, 0o711)
             return simulate_in(folder, request, packages)
     except OSError as error:

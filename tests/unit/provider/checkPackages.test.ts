@@ -78,7 +78,7 @@ test.each<Tree>([
         distribution: { kind: "apt", repository: "deb https://repo.example.org ./", key },
     };
     const findKey = (recorded: RecordedResource[]) =>
-        listServices((planSite(changed(site), () => recorded) as { plan: SitePlan }).plan).find(
+        listServices((planSite(changed(site), () => recorded) as { plan: SitePlan }).plan).findLast(
             ({ host }) => host === "bm7",
         )?.repositoryKey?.url;
     expect(Object.keys(list(site).at(-1)?.sources ?? {})).toEqual(["/etc/apt/sources.list.d/mesos.list"]);
