@@ -10,7 +10,7 @@ import { type HostSetupPlan, type HostSpec, secretsIn, type SitePlan } from "../
 import { REPAIR_VARIABLE } from "../../site/change/volumes/deployment";
 import { findReplacedMachines } from "../../site/change/volumes/machines";
 import { isExampleAddress } from "../../site/checks/placeholders";
-import type { DeployedPackages } from "../../site/deployed/packages";
+import { DeployedPackages } from "../../site/deployed/packages";
 import { RESIZE_VARIABLE } from "../../site/plan/elastic";
 import { listServices } from "../../site/plan/services";
 import { hasEngine } from "./ownState";
@@ -21,7 +21,6 @@ export interface PlannedRun {
     readonly setup: readonly Pick<HostSetupPlan, "host">[];
     /** The site's part of the state. */
     readonly recorded: readonly RecordedResource[];
-    readonly packages: DeployedPackages;
 }
 
 function lacksPackageFile(services: readonly HostSpec[], deployed: readonly RecordedResource[]): boolean {
@@ -38,9 +37,10 @@ function lacksPackageFile(services: readonly HostSpec[], deployed: readonly Reco
  * @param failed hosts whose virtual machine has failed
  */
 export function listInstallations(
-    { plan, setup, recorded, packages }: PlannedRun,
+    { plan, setup, recorded }: PlannedRun,
     failed: readonly string[],
 ): Installation[] {
+    const packages = new DeployedPackages(recorded);
     const machines = new Set(plan.instances.map(({ host }) => host));
     const replaced = findReplacedMachines(recorded, plan.openstack, failed);
     const prepared = new Set(setup.map(({ host }) => host));

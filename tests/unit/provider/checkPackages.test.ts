@@ -8,7 +8,6 @@ import { checkPackages } from "../../../provider/functions/checkPackages";
 import type { Installation } from "../../../provider/host/installation";
 import { InstallationSimulator } from "../../../provider/host/simulation";
 import { planSite, type SitePlan } from "../../../site";
-import { DeployedPackages } from "../../../site/deployed/packages";
 import { listServices } from "../../../site/plan/services";
 import { agentService, hostConfig, observation } from "../../fakes/host";
 import { changed, openstackSection, planOf, type Tree } from "../site/sites";
@@ -25,7 +24,7 @@ const deploy = (changes: Tree, versions: Record<string, string> = {}): RecordedR
 
 function list(changes: Tree, recorded: RecordedResource[] = [], setup: { host: string }[] = []): Installation[] {
     const { plan } = planSite(changed(changes), () => recorded) as { plan: SitePlan };
-    return listInstallations({ plan, setup, recorded, packages: new DeployedPackages(recorded) }, []);
+    return listInstallations({ plan, setup, recorded }, []);
 }
 
 const newHost = { "hosts bm7": { kind: "bareMetal", address: "10.0.0.7" } };
