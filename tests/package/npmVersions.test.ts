@@ -7,8 +7,16 @@ import { makeFolder, pack, root, run } from "./support/installed";
 const NODE = `node-${process.platform === "darwin" && process.arch === "arm64" ? "bin-" : ""}${process.platform}-${process.arch}@24.24.0`;
 const readme = readFileSync(join(root, "README.md"), "utf8");
 
+const COMMIT = "git init -q; git add .; git -c user.name=a -c user.email=a@example.org commit -qm all";
+
+/** A repository of the package as it is after its build. */
+const built = makeFolder("built");
 let packed = "";
-beforeAll(() => void (packed = pack()));
+beforeAll(() => {
+    packed = pack();
+    run(built, "tar", "-xf", packed, "--strip-components=1");
+    run(built, "sh", "-ec", `npm pkg delete scripts; ${COMMIT}`);
+});
 
 describe.each(["10.9.11", "11.21.3", "12.2.3"])("npm %s", (version) => {
     const tools = makeFolder(`npm-${version}`);
@@ -19,7 +27,7 @@ describe.each(["10.9.11", "11.21.3", "12.2.3"])("npm %s", (version) => {
     function expectInstalled(site: string, command = "false"): void {
         expect(shell(site, "npm --version").trim()).toBe(version);
         shell(site, `${command}; npx --no pulumi-mesos init new`);
-        shell(site, "git init -q; git add .; git -c user.name=a -c user.email=a@example.org commit -qm site");
+        shell(site, COMMIT);
         const clone = makeFolder(`${basename(site)}-clone`);
         run(clone, "git", "clone", "-q", site, ".");
         rmSync(site, { recursive: true });
@@ -32,9 +40,10 @@ describe.each(["10.9.11", "11.21.3", "12.2.3"])("npm %s", (version) => {
         expectInstalled(site, /npm install \S+\.tgz/.exec(readme)?.[0]);
     });
 
-    // Each installation from Git builds the package, so only the strictest version runs by default.
-    (version.startsWith("12.") || process.env["PULUMI_MESOS_RUNS"] ? test : test.skip)("installs from Git", () => {
+    test("installs from Git", () => {
+        // A build takes minutes, so only the strictest version does it.
+        const repository = version.startsWith("12.") ? root : built;
         const [command = "false"] = /npm install [^`\n]*git\+/.exec(readme) ?? [];
-        expectInstalled(makeFolder(`git-${version}`), `${command}file://${root}`);
+        expectInstalled(makeFolder(`git-${version}`), `${command}file://${repository}`);
     });
 });

@@ -76,7 +76,7 @@ test.each<[string, Record<string, unknown>, string, string, string]>([
         { "masters recoveryAgentRemovalLimitPercent": 20 },
         "REMOVAL_LIMIT",
         "masters.recoveryAgentRemovalLimitPercent",
-        "20 % of the agents (3) is less than one: if an agent is down for long after a change of the leader, each new leader stops",
+        "the zone a is 34 % of the agents: if it is down for long after a change of the leader, each new leader stops, and its tasks are never replaced",
     ],
     [
         "Marathon's port",
