@@ -3,25 +3,26 @@ import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { createInterface } from "node:readline/promises";
-import { CloudApi } from "../../clients/openstack/api";
-import { currentEnvironment } from "../../clients/openstack/cloudFiles";
-import { readCloudSettings } from "../../clients/openstack/credentials";
 import { readOffer } from "../../clients/openstack/offer";
 import { findPulumiProject, type PulumiProject, stackFileOf } from "../../clients/pulumiProject";
 import { quoteForShell } from "../../common/formats/shell";
 import { PROJECT_DIR } from "../../common/project";
+import { isExampleAddress } from "../../site/checks/placeholders";
 import { parseCidr } from "../../site/plan/addresses";
 import { UsageError } from "../commandLine";
 import { exampleAnswers, type SiteAnswers } from "./answers";
 import { chooseFromCloud } from "./cloudChoice";
+import { logIn } from "./cloudLogin";
 import { renderVirtualParts } from "./cloudStack";
 import { DEFAULT_SYSTEM, type HostSystem, hostSystems, isHostSystem } from "./distribution";
 import { EDITOR_SETTINGS_FILE, editorSettings, explainEditorSettings } from "./editor";
 import { gitignore, projectNameFor, renderPackage, renderProject, renderStack } from "./files";
 import { renderProposal, surveyHosts } from "./fromHosts";
 import { describeNewHost, findNewHosts, recordHosts } from "./hostKeys";
+import { explainSource, renderNpmSettings } from "./npm";
 import { explainPipelines, renderPipelines } from "./pipelines";
 import { findPackageSource } from "./source";
+import { surveySystems } from "./systems";
 import type { InitOptions } from "./verb";
 import "../../workloads";
 
@@ -40,6 +41,17 @@ async function askForSystem(): Promise<HostSystem> {
     throw new UsageError(`"${answer}" is not one of ${hostSystems.join(", ")}`);
 }
 
+/** Shows the keys of new hosts, and reads their systems unless the options decide that. */
+async function meetHosts(answers: SiteAnswers, options: InitOptions): Promise<Pick<SiteAnswers, "system" | "systems">> {
+    const addresses = [...new Set([...answers.masters, ...answers.agents])].filter((one) => !isExampleAddress(one));
+    if (answers.knownHostsFile === undefined) await checkHostKeys(addresses);
+    if (options.system !== undefined || options.fromHosts === true) return { system: options.system };
+    const { systems, commonest, warnings } = await surveySystems(addresses, answers);
+    for (const warning of warnings) process.stderr.write(`warning: ${warning}\n`);
+    // In a cloud, the site's system is that of the machines' image.
+    return { systems, system: (options.cloud === undefined ? commonest : undefined) ?? (await askForSystem()) };
+}
+
 /** Asks for what the options do not give. */
 async function askForSite(name: string, options: InitOptions): Promise<SiteAnswers> {
     const { masters, agents, user, privateKeyFile } = exampleAnswers;
@@ -55,12 +67,11 @@ async function askForSite(name: string, options: InitOptions): Promise<SiteAnswe
         user: options.user ?? (await ask("User for SSH, root or one with passwordless sudo", user)),
         privateKeyFile: options.key ?? (await ask("Its private key", privateKeyFile)),
         knownHostsFile: options.hostKeys,
-        system: options.system ?? (options.fromHosts === true ? undefined : await askForSystem()),
     };
     const hasVirtualMasters = options.cloud !== undefined && answers.masters.length === 0;
     if (!hasVirtualMasters && ![1, 3, 5].includes(answers.masters.length))
         throw new UsageError(`--masters lists ${answers.masters.length} hosts: a quorum needs 1, 3 or 5`);
-    return answers;
+    return { ...answers, ...(await meetHosts(answers, options)) };
 }
 
 /** @returns the path from the folder, or undefined when the file exists */
@@ -75,6 +86,7 @@ function writeNew(folder: string, file: string, text: string): string | undefine
 /** @returns the new files */
 function writeSharedFiles(folder: string): readonly string[] {
     const project = projectNameFor(folder);
+    const source = findPackageSource(PROJECT_DIR, folder);
     const files: Record<string, string> = {
         "Pulumi.yaml": renderProject(project),
         // Git keeps no empty folders.
@@ -82,15 +94,17 @@ function writeSharedFiles(folder: string): readonly string[] {
         "jobs/.gitkeep": "",
         ".gitignore": gitignore,
         [EDITOR_SETTINGS_FILE]: editorSettings,
-        "package.json": renderPackage(project.toLowerCase(), findPackageSource(PROJECT_DIR, folder)),
+        "package.json": renderPackage(project.toLowerCase(), source),
+        ...renderNpmSettings(source),
     };
     return Object.entries(files).flatMap(([file, text]) => writeNew(folder, file, text) ?? []);
 }
 
-function explainMissingKey(file: string): string {
+function explainMissingKey(file: string, hasRegisteredHosts: boolean): string {
     const path = file.replace(/^~(?=\/)/, homedir());
     if (existsSync(path)) return "";
-    return `\n${file} does not exist. Create it and allow it on each host:\n  ssh-keygen -t ed25519 -f ${file}\n  ssh-copy-id -i ${file}.pub USER@ADDRESS\n`;
+    if (!hasRegisteredHosts) return `\n${file} does not exist. Create it:\n  ssh-keygen -t ed25519 -f ${file}\n`;
+    return `\n${file} does not exist. Create it and allow it on each registered host:\n  ssh-keygen -t ed25519 -f ${file}\n  ssh-copy-id -i ${file}.pub USER@ADDRESS\n`;
 }
 
 function checkName(name: string, project: PulumiProject | undefined): void {
@@ -125,7 +139,6 @@ async function checkHostKeys(addresses: readonly string[]): Promise<void> {
 }
 
 async function readRunningSite(answers: SiteAnswers): Promise<string> {
-    if (answers.knownHostsFile === undefined) await checkHostKeys([...answers.masters, ...answers.agents]);
     return renderProposal(answers, await surveyHosts(answers));
 }
 
@@ -144,13 +157,15 @@ async function readCloudSite(
         throw new UsageError(
             `--admins is "${text}": give networks such as 10.1.2.0/24, or 10.1.2.3/32 for one address`,
         );
-    const api = new CloudApi(readCloudSettings({ cloud }, { ...currentEnvironment(), cwd: folder }));
+    const { api, project } = await logIn(cloud, folder);
     const choice = chooseFromCloud(await readOffer(api), answers, options);
+    const { image, flavor } = choice;
+    process.stdout.write(`machines get the image "${image.name ?? image.id}" and the flavor ${flavor.name}\n`);
     if (text === EXAMPLE_ADMINS)
         process.stderr.write(
             `warning: openstack.security.admins is an example; replace ${text} with your own network\n`,
         );
-    return renderStack(answers, renderVirtualParts(answers, { ...choice, cloud, admins }));
+    return renderStack(answers, renderVirtualParts(answers, { ...choice, project, admins }));
 }
 
 async function proposeStack(answers: SiteAnswers, options: InitOptions, folder: string): Promise<string> {
@@ -168,19 +183,15 @@ function checkCloudOptions(name: string | undefined, options: InitOptions): void
 function explainInstall(folder: string): string {
     if (folder === PROJECT_DIR || existsSync(join(folder, "node_modules", "pulumi-mesos"))) return "";
     const source = findPackageSource(PROJECT_DIR, folder);
-    const note = source.startsWith("file:")
-        ? "That path exists only on this machine. For colleagues and pipelines, install from a Git URL instead.\n"
-        : "";
-    return `\nInstall the package in ${folder} first:\n  npm install ${quoteForShell(`pulumi-mesos@${source}`)}\n${note}`;
+    return `\nInstall the package in ${folder} first:\n  npm install ${quoteForShell(`pulumi-mesos@${source}`)}\n`;
 }
 
-async function explainNextSteps({ name, masters, agents, privateKeyFile, knownHostsFile }: SiteAnswers): Promise<void> {
-    process.stdout.write(explainMissingKey(privateKeyFile));
+function explainNextSteps({ name, masters, agents, privateKeyFile }: SiteAnswers): void {
+    process.stdout.write(explainMissingKey(privateKeyFile, masters.length + agents.length > 0));
     const examples = [...exampleAnswers.masters, ...exampleAnswers.agents];
     const addresses = [...masters, ...agents];
     if (addresses.some((address) => examples.includes(address)))
         process.stdout.write(`\nReplace the addresses in Pulumi.${name}.yaml: they are examples.\n`);
-    else if (knownHostsFile === undefined) await checkHostKeys(addresses);
     const steps = ["check", "preview", "up"].map((verb) => `  npx pulumi-mesos ${verb} -s ${name}\n`);
     process.stdout.write(`\nNext:\n${steps.join("")}`);
 }
@@ -211,5 +222,6 @@ export async function initSite(name: string | undefined, options: InitOptions): 
     process.stdout.write(explainEditorSettings(folder));
     if (ci !== undefined) process.stdout.write(explainPipelines(ci, folder));
     process.stdout.write(explainInstall(folder));
-    if (answers !== undefined) await explainNextSteps(answers);
+    process.stdout.write(explainSource(findPackageSource(PROJECT_DIR, folder), folder, ci !== undefined));
+    if (answers !== undefined) explainNextSteps(answers);
 }
