@@ -33,33 +33,6 @@ def find_unmounted(paths: List[str]) -> List[str]:
     return [path for path in paths if os.path.realpath(path) not in mounted]
 
 
-def find_docker_candidates(package: str) -> List[str]:
-    """The versions that the host's repositories offer for installation, without their epochs."""
-    if shutil.which("apt-cache"):
-        policy = run("env", "LC_ALL=C", "apt-cache", "-o", "APT::Cmd::Pattern-Only=true", "policy", package)[1]
-        return re.findall(r"Candidate: (?:\d+:)?(\d+(?:\.\d+)+)", policy)
-    if shutil.which("dnf"):
-        listed = run("dnf", "-q", "list", "--available", package)[1]
-        return re.findall(r"\s(?:\d+:)?(\d+(?:\.\d+)+)\S*-", listed)
-    return []
-
-
-def read_docker(request: Dict[str, str]) -> Dict[str, Any]:
-    """Client and daemon speak the API of the older one. The daemon need not run."""
-    is_installed = shutil.which(request["program"]) is not None
-    if is_installed:
-        texts = [run(name, "--version")[1] for name in (request["program"], "dockerd") if shutil.which(name)]
-        versions = re.findall(r"Docker version v?(\d+(?:\.\d+)+)", "".join(texts))
-    else:
-        versions = find_docker_candidates(request["package"]) if "package" in request else []
-    states = run("systemctl", "is-active", "mesos-agent", "mesos-slave")[1] if shutil.which("systemctl") else ""
-    return {
-        "version": min(versions, key=lambda one: int(one.split(".")[0])) if versions else None,
-        "isInstalled": is_installed,
-        "isAgentRunning": "active" in states.split(),
-    }
-
-
 def look_up(*arguments: str) -> List[str]:
     return [line.split()[0] for line in run("getent", *arguments)[1].splitlines()]
 
@@ -162,7 +135,6 @@ def inspect_system(request: Dict[str, Any]) -> Dict[str, Any]:
     return {
         "cgroups": read_cgroups() if request.get("cgroups") else None,
         "hasAgent": os.path.exists("/etc/systemd/system/mesos-agent.service"),
-        "docker": read_docker(request["docker"]) if request.get("docker") else None,
         "unmounted": find_unmounted(request.get("mounts", [])),
         "lacksCurl": bool(request.get("curl")) and shutil.which("curl") is None,
         "ownName": resolve_own_name(name) if name else None,

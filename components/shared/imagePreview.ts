@@ -4,6 +4,7 @@ import { CONVERT_IMAGE_FIX } from "../../clients/mesos/imageFaults";
 import { formatIssues, type Issue } from "../../common/issue";
 import type { CheckImagesResult, ImageVerdict } from "../../provider/functions/checkImages";
 import type { PulledImage } from "../../site/plan/images";
+import type { PoolPlan } from "../../site/plan/types";
 import { hasEngine } from "./ownState";
 import { hostConnection, type SiteContext } from "./serviceHost";
 
@@ -26,6 +27,7 @@ const faults = {
 
 interface ImagePreview {
     readonly site: SiteContext;
+    readonly pools: readonly PoolPlan[];
     readonly owner: pulumi.Resource | undefined;
     /** Adds the lines of the stack file. */
     readonly locate: (issues: readonly Issue[]) => readonly Issue[];
@@ -41,8 +43,8 @@ function logVerdict({ name, path, file, line }: PulledImage, verdict: ImageVerdi
 
 export function previewImages(all: readonly PulledImage[], preview: ImagePreview): void {
     if (!pulumi.runtime.isDryRun() || !hasEngine()) return;
-    const { site, owner } = preview;
-    for (const { name, agents } of site.plan.pools) {
+    const { site, pools, owner } = preview;
+    for (const { name, agents } of pools) {
         const images = all.filter(({ pool }) => pool === name);
         if (images.length === 0) continue;
         const args = {

@@ -156,7 +156,7 @@ export class Site<P extends Pool = Pool> {
         this.pools = this.createPools();
         this.createServicesBesideMesos();
         this.workloads = this.createWork();
-        previewImages(work.images, { site: this.context, owner: layout.owner, locate: site.locate });
+        previewImages(work.images, { site: this.context, pools: plan.pools, owner: layout.owner, locate: site.locate });
 
         this.cluster = pulumi.output(Promise.all(this.registrations()).then(() => plan.cluster));
         this.endpoints = plan.endpoints;

@@ -13,14 +13,14 @@ const FIRST_UNUSABLE = 26;
 const LIMIT = `Apache Mesos starts no task with Docker ${FIRST_UNUSABLE} or later`;
 const ENGINE_PACKAGES = ["docker.io", "docker-ce", "docker", "moby-engine"];
 
-export interface DockerRequest {
+interface DockerRequest {
     readonly program: string;
     /** The one among the pool's packages that brings Docker. */
     readonly package: string | undefined;
 }
 
-/** The answer of `read_docker` in host_system.py. */
-export interface DockerState {
+/** The answer of `read_docker` in host_docker.py. */
+interface DockerState {
     /** Without an installed Docker, that of the package's candidate; null if it is unknown. */
     readonly version: string | null;
     readonly isInstalled: boolean;
@@ -28,7 +28,7 @@ export interface DockerState {
 }
 
 /** @returns undefined where the version does not matter */
-export function buildDockerRequest({ preflight, packages }: HostConfigInputs): DockerRequest | undefined {
+function buildDockerRequest({ preflight, packages }: HostConfigInputs): DockerRequest | undefined {
     if (preflight.docker === undefined || preflight.flavour === "clusterd") return undefined;
     const names = packages.map(({ name }) => name);
     // A site may install clusterd without declaring its flavour.
@@ -45,14 +45,10 @@ function isDeployedPair(config: HostConfigInputs, before: HostConfigInputs | und
     return usedDocker && describeFlavourChange(before, config) === undefined;
 }
 
-/**
- * @returns warnings
- * @throws {HostError} when the change would bring Apache Mesos and a Docker that is too new together
- */
-export function checkDockerVersion(
+function judgeDocker(
     config: HostConfigInputs,
     before: HostConfigInputs | undefined,
-    docker: DockerState | null | undefined,
+    docker: DockerState | undefined,
 ): string[] {
     if (!docker) return [];
     const { version, isInstalled } = docker;
@@ -65,8 +61,13 @@ export function checkDockerVersion(
     throw new HostError(config.host, "preflight", fault, NEW_DOCKER_FIX);
 }
 
-/** {@link checkDockerVersion} before any host changes. One that cannot be asked yet is checked in its turn. */
-export async function previewDockerVersion(
+/**
+ * For a preview, and again in the host's turn. Other checks report a host that does not answer.
+ *
+ * @returns warnings
+ * @throws {HostError} when the change would bring Apache Mesos and a Docker that is too new together
+ */
+export async function checkDockerVersion(
     ssh: Ssh,
     config: HostConfigInputs,
     before?: HostConfigInputs,
@@ -74,9 +75,14 @@ export async function previewDockerVersion(
     const request = buildDockerRequest(config);
     if (request === undefined || config.offline === true) return [];
     if (JSON.stringify([config.connection, config.machine]).includes(UNKNOWN))
-        return checkDockerVersion(config, before, { version: null, isInstalled: false, isAgentRunning: false });
+        return judgeDocker(config, before, { version: null, isInstalled: false, isAgentRunning: false });
     const code = `print(json.dumps({"docker": read_docker(${toPython(request)})}))`;
-    const program = { modules: ["host_system"], code, step: "preview", timeoutSec: 90 } as const;
+    const program = {
+        modules: ["host_install", "host_simulate", "host_docker"],
+        code,
+        step: "preflight",
+        timeoutSec: 600,
+    } as const;
     const seen = await runOnHost(ssh, config.host, config.connection, program).catch(() => ({}));
-    return checkDockerVersion(config, before, (seen as { docker?: DockerState }).docker);
+    return judgeDocker(config, before, (seen as { docker?: DockerState }).docker);
 }

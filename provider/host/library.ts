@@ -8,6 +8,7 @@ import { HostError } from "../../common/errors";
 import { TEMPLATES_DIR } from "../../common/project";
 
 type Module =
+    | "host_docker"
     | "host_image"
     | "host_install"
     | "host_programs"

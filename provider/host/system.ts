@@ -4,14 +4,12 @@ import { readFlags } from "../../site/change/plannedFlags";
 import { isDnsName } from "../../site/plan/addresses";
 import { agentPaths, HAPROXY_DIR } from "../../site/plan/paths";
 import type { HostConfigInputs } from "./config";
-import { buildDockerRequest, type DockerRequest, type DockerState } from "./dockerVersion";
 
 export interface SystemRequest {
     readonly cgroups: boolean;
     /** Paths that must be mount points. */
     readonly mounts: readonly string[];
     readonly curl: boolean;
-    readonly docker: DockerRequest | undefined;
     /** The host's `address`, if that is a DNS name. */
     readonly ownName: string | undefined;
     readonly haproxyDirectory: string | undefined;
@@ -30,7 +28,6 @@ export interface SystemState {
     readonly hasAgent?: boolean;
     readonly unmounted: readonly string[];
     readonly lacksCurl: boolean;
-    readonly docker?: DockerState | null;
     readonly ownName: {
         /** The address that most programs take. */
         readonly first: string | null;
@@ -71,7 +68,6 @@ export function buildSystemRequest(config: HostConfigInputs): SystemRequest {
         cgroups: preflight.cgroup !== "any",
         // The data volume is mounted after the preflight.
         mounts: disks.filter(({ type, path }) => type === "mount" && path !== volume?.mount).map(({ path }) => path),
-        docker: buildDockerRequest(config),
         curl: service.kind === "mesosAgent",
         ownName: isDnsName(connection.address) ? connection.address : undefined,
         haproxyDirectory: service.kind === "loadBalancer" ? HAPROXY_DIR : undefined,

@@ -18,7 +18,7 @@ import {
     withInstalledVersions,
     withPreviousAccess,
 } from "../host/config";
-import { previewDockerVersion } from "../host/dockerVersion";
+import { checkDockerVersion } from "../host/dockerVersion";
 import { findDrift, inspectHost, listDueRestarts, type Observation, surveyHost } from "../host/inspect";
 import { readObservedInputs } from "../host/observedInputs";
 import { checkDocker, findPreflightFaults } from "../host/preflight";
@@ -205,7 +205,7 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
             return;
         }
         const warnings = [...(await previewDocker(config, before)), ...(await previewFlavour(config, before))];
-        warnings.push(...(await previewDockerVersion(dependencies.ssh, config, before)));
+        warnings.push(...(await checkDockerVersion(dependencies.ssh, config, before)));
         for (const line of warnings) context.log("warning", `${config.host}: ${line}`);
         const turn = await dependencies.previewOrder(config, before);
         if (planRestarts(before, config).length > 0) await previewStart(config, before, context);
@@ -277,7 +277,7 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
             if (preview) {
                 // A new server has no turn among those that restart.
                 noteUnchanged(config);
-                for (const line of await previewDockerVersion(dependencies.ssh, config))
+                for (const line of await checkDockerVersion(dependencies.ssh, config))
                     context.log("warning", `${config.host}: ${line}`);
                 await gate.previewReplacement(config, context);
                 await previewStart(config, undefined, context);

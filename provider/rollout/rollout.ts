@@ -39,7 +39,7 @@ async function runPreflight({ ssh, simulator }: Tools, { config, before, warn }:
     const faults = findPreflightFaults(config, seen);
     if (faults.length > 0) throw new HostError(config.host, "preflight", faults.join("; "));
     refuseCollisions(config, seen);
-    checkDockerVersion(config, before, seen.system?.docker).forEach((line) => warn(line));
+    for (const line of await checkDockerVersion(ssh, config, before)) warn(line);
     findPreflightWarnings(config, seen).forEach((line) => warn(line));
     const skewSec = Math.round(seen.time - Date.now() / 1000);
     if (Math.abs(skewSec) > MAX_SKEW_SEC)

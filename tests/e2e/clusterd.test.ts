@@ -73,6 +73,7 @@ async function emptyLab(): Promise<void> {
     (process.env["PULUMI_MESOS_LAB_DOCKER"] ? test : test.skip)(
         "the preview refuses a new Docker for Apache Mesos",
         async () => {
+            for (const host of [FIRST, SECOND]) await on(host, "rm -f /var/lib/apt/lists/*_*");
             declareSite(apache, {}, docker);
             expect(await refusedPreview()).toMatch(/would get Docker \d+.*Apache Mesos starts no task.*clusterd/s);
         },

@@ -5,7 +5,7 @@ import type { Ssh } from "../../../clients/ssh/ssh";
 import { UNKNOWN } from "../../../common/json";
 import { runProcess } from "../../../common/process";
 import type { HostConfigInputs } from "../../../provider/host/config";
-import { previewDockerVersion } from "../../../provider/host/dockerVersion";
+import { checkDockerVersion } from "../../../provider/host/dockerVersion";
 import { hostConfig } from "../../fakes/host";
 import { hostTest } from "../../support/hostTest";
 import { changed, planOf } from "../site/sites";
@@ -26,13 +26,14 @@ async function preview(programs: Programs, config: HostConfigInputs, before?: Ho
     for (const [name, text] of Object.entries(programs))
         writeFileSync(join(dir, name), `#!/bin/sh\necho '${text}'\n`, { mode: 0o755 });
     const ssh: Ssh = {
+        fetchHostKeys: () => Promise.reject(new Error("not needed")),
         async runCommand(_host, _connection, _command, { stdin }) {
             const input = `import os; os.environ["PATH"] = "${dir}"\n${stdin}`;
             return (await runProcess("python3", ["-"], { input, timeoutSec: 60 })).stdout.toString();
         },
     };
     try {
-        return (await previewDockerVersion(ssh, config, before)).map((line) => `warning: ${line}`).join();
+        return (await checkDockerVersion(ssh, config, before)).map((line) => `warning: ${line}`).join();
     } catch (error) {
         return `refused: ${String(error)}`;
     } finally {
