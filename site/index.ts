@@ -6,6 +6,7 @@ import { readFolders } from "./definitionFolders";
 import { keepDeployedDefaults } from "./deployed/defaults";
 import { chooseMesosDnsDefaults } from "./deployed/mesosDns";
 import { type Place, readPlace } from "./deployed/place";
+import { addRepositories } from "./deployed/repositories";
 import type { ReadResources, StackState } from "./deployed/state";
 import type { SiteFiles } from "./plan/context";
 import { expandHosts, expandNames } from "./plan/hosts";
@@ -47,10 +48,9 @@ export function planSite(
     const kept = keepDeployedDefaults(site, hosts, readResources);
     const allWarnings = [...warnings, ...kept.warnings];
     const chosen = chooseMesosDnsDefaults(kept.site, readResources, allWarnings);
-    if (chosen.openstack === undefined)
-        return { plan: makePlan(chosen, hosts, allWarnings, read?.files), site: chosen };
-    const place = readPlace(readResources() ?? []);
-    return placeSite(chosen, { ...place, addresses: addresses ?? place.addresses }, allWarnings, read?.files);
+    const place = chosen.openstack && readPlace(readResources() ?? []);
+    const planned = place === undefined ? { plan: makePlan(chosen, hosts, allWarnings, read?.files), site: chosen } : placeSite(chosen, { ...place, addresses: addresses ?? place.addresses }, allWarnings, read?.files);
+    return { ...planned, plan: addRepositories(planned.plan, chosen, hosts, readResources) };
 }
 
 /** Plans a valid site with the addresses and regions that it has in OpenStack. */

@@ -1,9 +1,11 @@
 /** Checks and plans a site, and has it registered. The stack file, `MesosSite` and the single components all come here. */
 import * as pulumi from "@pulumi/pulumi";
+import { requirePlugin } from "../../provider/sdk/pluginEntry";
 import { findAbsentHosts, keepMembers, listAssigned } from "../../site/plan/elastic";
 import { routeToScheduler } from "../../site/plan/routes";
 import { readMembers } from "../autoscale/members";
 import type { SiteCloud } from "../openstack";
+import { guardPackages } from "../shared/packageGuard";
 import { findScope } from "../shared/scope";
 import {
     type PlannedSite,
@@ -78,10 +80,8 @@ export function keepMessage(error: unknown): never {
  * @returns a promise if OpenStack assigns addresses: their ports then come first, and the site is planned again if one is new
  * @throws {pulumi.RunError} with every error in the declaration, before any resource is registered
  */
-export function createSite<P extends Pool>(
-    source: Omit<SiteSource, "state">,
-    given: Layout<P>,
-): Site<P> | Promise<Site<P>> {
+export function createSite<P extends Pool>(source: Omit<SiteSource, "state">, given: Layout<P>): Site<P> | Promise<Site<P>> {
+    requirePlugin();
     const scope = findScope(given.owner);
     const state = stateOf(scope, source.secrets);
     const site = readSite({ ...source, state });
@@ -94,7 +94,8 @@ export function createSite<P extends Pool>(
     const missing = new MissingAddresses();
     const isWaiting = listAssigned(draft.plan.openstack).length > 0;
     const layout = isWaiting ? tieInputs(given, missing) : given;
-    const checkVolumes = guardVolumes(draft.plan, layout.owner);
+    const run = { plan: draft.plan, setup: draft.setup ?? [], recorded: readRecorded(scope) };
+    const checkVolumes = guardPackages(run, layout.owner, guardVolumes(draft.plan, layout.owner));
     const cloud = openCloud(draft, layout, checkVolumes);
     const register = (plans: Plans): Site<P> => new Site({ ...plans, cloud, checkVolumes, missing }, layout);
     if (cloud === undefined || !isWaiting) return register(draft);

@@ -3,6 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { MastersArgs, RouteArgs } from "../../provider/sdk";
 import type { HostSetupPlan, SchedulerPlan, SitePlan } from "../../site";
 import { findLeavingServers } from "../../site/deployed/leaving";
+import { DeployedPackages } from "../../site/deployed/packages";
 import { listElasticPools } from "../../site/plan/elastic";
 import { declaredPrincipals, principalSecret } from "../../site/plan/principals";
 import { routeTo, routeToScheduler } from "../../site/plan/routes";
@@ -22,6 +23,7 @@ import type { ProgramCloud } from "../openstack/programCloud";
 import { SiteCertificates } from "../shared/certificates";
 import { type IHost, routeArgs } from "../shared/host";
 import type { HostSetup, HostSetupArgs } from "../shared/hostSetup";
+import { previewImages } from "../shared/imagePreview";
 import { findLaggingHosts } from "../shared/laggingHosts";
 import { waitWithoutDependency } from "../shared/outputs";
 import type { IScheduler, SchedulerServiceArgs } from "../shared/schedulerService";
@@ -144,7 +146,8 @@ export class Site<P extends Pool = Pool> {
             findLeavingServers(plan, recorded),
             options,
         );
-        const hosts = { plan, secrets: this.secrets, lacksAddresses: !missing.isEmpty, ...machines };
+        const packages = new DeployedPackages(readRecorded(findScope(layout.owner)));
+        const hosts = { plan, packages, secrets: this.secrets, lacksAddresses: !missing.isEmpty, ...machines };
         this.context = { ...hosts, setup: setup && this.createSetup(setup, hosts) };
         this.routes = {
             masters: routeArgs(routeTo(site, plan.masters.members), machines.hosts),
@@ -156,6 +159,7 @@ export class Site<P extends Pool = Pool> {
         this.pools = this.createPools();
         this.createServicesBesideMesos();
         this.workloads = this.createWork();
+        previewImages(work.images, { site: this.context, pools: plan.pools, owner: layout.owner, locate: site.locate });
 
         this.cluster = pulumi.output(Promise.all(this.registrations()).then(() => plan.cluster));
         this.endpoints = plan.endpoints;

@@ -18,7 +18,8 @@ import {
     withInstalledVersions,
     withPreviousAccess,
 } from "../host/config";
-import { findDrift, inspectHost, type Observation, surveyHost } from "../host/inspect";
+import { checkDockerVersion } from "../host/dockerVersion";
+import { findDrift, inspectHost, listDueRestarts, type Observation, surveyHost } from "../host/inspect";
 import { readObservedInputs } from "../host/observedInputs";
 import { checkDocker, findPreflightFaults } from "../host/preflight";
 import { checkCgroups } from "../host/systemChecks";
@@ -204,6 +205,7 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
             return;
         }
         const warnings = [...(await previewDocker(config, before)), ...(await previewFlavour(config, before))];
+        warnings.push(...(await checkDockerVersion(dependencies.ssh, config, before)));
         for (const line of warnings) context.log("warning", `${config.host}: ${line}`);
         const turn = await dependencies.previewOrder(config, before);
         if (planRestarts(before, config).length > 0) await previewStart(config, before, context);
@@ -275,6 +277,8 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
             if (preview) {
                 // A new server has no turn among those that restart.
                 noteUnchanged(config);
+                for (const line of await checkDockerVersion(dependencies.ssh, config))
+                    context.log("warning", `${config.host}: ${line}`);
                 await gate.previewReplacement(config, context);
                 await previewStart(config, undefined, context);
                 return { id, outputs: outputsBefore(config, true) };
@@ -315,6 +319,7 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
             if (seen === undefined) return { id, inputs, outputs };
             const { service, drift } = await observeService(config, context);
             for (const line of [...findDrift(config, seen), ...drift, ...findPreflightFaults(config, seen)]) warn(line);
+            for (const line of listDueRestarts(seen)) warn(line);
             return {
                 id,
                 // A creation that has failed must not look finished: see `hasServed`.
