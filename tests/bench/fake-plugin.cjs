@@ -119,7 +119,7 @@ function created(request) {
             host: inputs.host,
             address: inputs.connection.address,
             system: "Debian GNU/Linux 12 (bookworm)",
-            packages: {},
+            packages: Object.fromEntries(inputs.packages.map(({ name, version = "1" }) => [name, version])),
         });
         response.setId(id);
         response.setProperties(out);
