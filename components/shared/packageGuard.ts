@@ -23,6 +23,20 @@ export interface PlannedRun {
     readonly recorded: readonly RecordedResource[];
 }
 
+/** Only the state has the address and the host keys of a virtual machine. Its login there is that of whoever ran the last `up`. */
+function completeConnection(
+    host: string,
+    planned: Connection,
+    known: Connection,
+    machines: ReadonlySet<string>,
+): Connection {
+    const own = machines.has(host) ? { ...planned, address: known.address, hostKeys: known.hostKeys } : planned;
+    const { jump } = planned;
+    // A machine with a floating address is reached directly.
+    if (jump === undefined || known.jump === undefined) return { ...own, jump: undefined };
+    return { ...own, jump: { ...completeConnection(jump.host, jump, known.jump, machines), host: jump.host } };
+}
+
 function lacksPackageFile(services: readonly HostSpec[], deployed: readonly RecordedResource[]): boolean {
     const installed = deployed
         .filter(({ initErrors = [] }) => initErrors.length === 0)
@@ -48,13 +62,11 @@ export function listInstallations(
         recorded.filter(({ type }) => type === "mesos:index:HostConfig"),
         ({ inputs = {} }) => asString(inputs["host"]),
     );
-    /** Only the state has the address and the host keys of a virtual machine. */
     const findConnection = ({ host, connection }: Installation): Connection | undefined => {
         if (!machines.has(host) && !machines.has(connection.jump?.host ?? "")) return connection;
         const known = asObject(deployed.get(host)?.[0]?.inputs?.["connection"]);
-        return typeof known["address"] === "string" && !replaced.has(host)
-            ? (known as unknown as Connection)
-            : undefined;
+        if (typeof known["address"] !== "string" || replaced.has(host)) return undefined;
+        return completeConnection(host, connection, known as unknown as Connection, machines);
     };
     return [...groupBy(listServices(plan), ({ host }) => host)].flatMap(([host, services]) => {
         if (services.every((spec) => spec.offline === true || packages.listMissing(spec).length === 0)) return [];

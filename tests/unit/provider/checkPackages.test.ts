@@ -51,6 +51,25 @@ test.each<[string, Tree, string[]]>([
     expect(list(changes, deploy({})).map(({ host }) => host)).toEqual(hosts);
 });
 
+test("a machine and its bastion are reached at their recorded addresses, with the current user's key", () => {
+    const site = {
+        ...grown,
+        openstack: openstackSection(),
+        "hosts gate": { kind: "openstack", flavor: "f", address: "10.0.0.8", zone: "a", floatingIp: { pool: "p" } },
+        "hosts bm7": { kind: "openstack", flavor: "f", address: "10.0.0.7", zone: "a", ssh: { bastion: "gate" } },
+    };
+    const loginOf = (privateKeyFile: string) => ({
+        address: "10.0.0.7",
+        hostKeys: ["own"],
+        privateKeyFile,
+        jump: { host: "gate", address: "10.9.0.8", hostKeys: ["gate"], privateKeyFile },
+    });
+    const inputs = { host: "bm7", machine: {}, connection: loginOf("/colleague/key") };
+    const recorded = [{ urn: "", type: "mesos:index:HostConfig", inputs }];
+    const asked = list({ ...site, "ssh privateKeyFile": "/my/key" }, recorded).at(-1);
+    expect(asked?.connection).toMatchObject(loginOf("/my/key"));
+});
+
 test("a new host gets its pool's version of Mesos, or else the masters', and the newest of everything else", () => {
     const recorded = deploy({}, { bm4: "1.9.0", bm5: "1.9.0", bm6: "1.11.0" });
     const listVersions = (changes: Tree) =>
