@@ -49,7 +49,10 @@ export function planSite(
     const allWarnings = [...warnings, ...kept.warnings];
     const chosen = chooseMesosDnsDefaults(kept.site, readResources, allWarnings);
     const place = chosen.openstack && readPlace(readResources() ?? []);
-    const planned = place === undefined ? { plan: makePlan(chosen, hosts, allWarnings, read?.files), site: chosen } : placeSite(chosen, { ...place, addresses: addresses ?? place.addresses }, allWarnings, read?.files);
+    const planned =
+        place === undefined
+            ? { plan: makePlan(chosen, hosts, allWarnings, read?.files), site: chosen }
+            : placeSite(chosen, { ...place, addresses: addresses ?? place.addresses }, allWarnings, read?.files);
     return { ...planned, plan: addRepositories(planned.plan, chosen, hosts, readResources) };
 }
 

@@ -50,10 +50,7 @@ function lacksPackageFile(services: readonly HostSpec[], deployed: readonly Reco
  * What the run installs on the hosts that can be asked now. The plugin asks the others when their tier begins.
  * @param failed hosts whose virtual machine has failed
  */
-export function listInstallations(
-    { plan, setup, recorded }: PlannedRun,
-    failed: readonly string[],
-): Installation[] {
+export function listInstallations({ plan, setup, recorded }: PlannedRun, failed: readonly string[]): Installation[] {
     const packages = new DeployedPackages(recorded);
     const machines = new Set(plan.instances.map(({ host }) => host));
     const replaced = findReplacedMachines(recorded, plan.openstack, failed);

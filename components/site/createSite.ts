@@ -80,7 +80,10 @@ export function keepMessage(error: unknown): never {
  * @returns a promise if OpenStack assigns addresses: their ports then come first, and the site is planned again if one is new
  * @throws {pulumi.RunError} with every error in the declaration, before any resource is registered
  */
-export function createSite<P extends Pool>(source: Omit<SiteSource, "state">, given: Layout<P>): Site<P> | Promise<Site<P>> {
+export function createSite<P extends Pool>(
+    source: Omit<SiteSource, "state">,
+    given: Layout<P>,
+): Site<P> | Promise<Site<P>> {
     requirePlugin();
     const scope = findScope(given.owner);
     const state = stateOf(scope, source.secrets);

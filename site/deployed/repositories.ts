@@ -42,7 +42,9 @@ export function addRepositories(
         nameServers: plan.nameServers.map((spec) => addRepository(spec, site.discovery?.mesosDns?.package.name)),
         schedulers: plan.schedulers.map((scheduler) => ({
             ...scheduler,
-            members: scheduler.members.map((spec) => addRepository(spec, (scheduler.kind === "marathon" ? site.marathon : site.metronome)?.package.name)),
+            members: scheduler.members.map((spec) =>
+                addRepository(spec, (scheduler.kind === "marathon" ? site.marathon : site.metronome)?.package.name),
+            ),
         })),
     };
 }

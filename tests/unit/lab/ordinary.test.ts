@@ -9,13 +9,15 @@ const listFiles = (folder: string, pattern: RegExp): string[] =>
     readdirSync(join(root, folder)).flatMap((name) => (pattern.test(name) ? [`${folder}/${name}`] : []));
 
 /** Fields with a default that say what a site has and where, not how it behaves. */
-const DESCRIPTIVE = new Set(`address admins agents apps attributes bastion ca candidates certificates cidr cloud commander container
+const DESCRIPTIVE = new Set(
+    `address admins agents apps attributes bastion ca candidates certificates cidr cloud commander container
     containerPath dataDir dir distribution domain environment extension extraNetworks files filesystem flavour
     folder frameworks from generations groups homesDir hosts httpPort id jobs key keyPair knownHostsFile labels
     min mount name names network networks package packages pools port principal privateKeyFile productions program
     project projects publicKeyFile quotas ref region releases retiredIds role roles serverGroups sessions setup
     slots sources stack state statusPort subnet to type update user users validations version volumeZone volumes
-    weights workDir worker zone`.split(/\s+/));
+    weights workDir worker zone`.split(/\s+/),
+);
 
 /** The tests' own code has these names too: for its waits, its requests and other servers. */
 const AMBIGUOUS = new Set(["timeoutSec", "failoverTimeoutSec", "force", "http", "ports", "quorum"]);
@@ -42,7 +44,9 @@ function findOverrides(file: string, text = read(file)): string[] {
         /(?<!(?:readonly|const|let) )\b(\w+)"?:(?:\s(?!string|number|boolean|readonly))|[."](\w+)(?:"\])? = /g,
     );
     const names = Array.from(keys, ([, key, assigned]) => key ?? assigned ?? "");
-    return [...new Set(names)].filter((name) => settings.has(name) && !(AMBIGUOUS.has(name) && /^tests.*\.ts$/.test(file)));
+    return [...new Set(names)].filter(
+        (name) => settings.has(name) && !(AMBIGUOUS.has(name) && /^tests.*\.ts$/.test(file)),
+    );
 }
 
 const rows = (read("docs/tested.md").split("## Where the lab differs")[1] ?? "")
@@ -71,7 +75,10 @@ const files = [
 
 test("every override of a default has its reason in docs/tested.md", () => {
     const isListed = (file: string, name: string): boolean =>
-        rows.some(({ names, places, isEverywhere }) => names.includes(name) && (isEverywhere || places.some((place) => file.endsWith(place))));
+        rows.some(
+            ({ names, places, isEverywhere }) =>
+                names.includes(name) && (isEverywhere || places.some((place) => file.endsWith(place))),
+        );
     const unlisted = files.flatMap((file) =>
         findOverrides(file).flatMap((name) => (isListed(file, name) ? [] : [`${file}: ${name}`])),
     );

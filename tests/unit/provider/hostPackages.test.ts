@@ -164,7 +164,9 @@ aptTest("a key is fetched through apt's proxy, and directly if that refuses", as
         }
         execFileSync("createrepo_c", [join(dir, "rpm/RPMS")]);
         const setup = `package_manager = lambda: "dnf"\nDNF_SOURCES = STATE + "/none"\nDNF_OPTIONS += ["--installroot", STATE + "/el", "--releasever=9"]`;
-        const sources = { "/etc/yum.repos.d/mesos.repo": `[mesos]\nname=Mesos\ngpgcheck=0\nbaseurl=file://${dir}/rpm/RPMS\n` };
+        const sources = {
+            "/etc/yum.repos.d/mesos.repo": `[mesos]\nname=Mesos\ngpgcheck=0\nbaseurl=file://${dir}/rpm/RPMS\n`,
+        };
         expect(await simulate({ name: "fork", siteVersion: "1-1.el8" }, setup, { sources })).toMatchObject({
             kind: "possible",
             unmatched: [],
