@@ -249,7 +249,9 @@ test("changed: followers first, the leader last, never two at once; agents in pl
 });
 
 test("cut off: a host that loses its power during up is named with the step; the next up goes on from there", async () => {
-    declareWork((site) => Object.assign(site.pools["build"] ?? {}, { gcDelayHours: 99 }));
+    // If the power goes after the restart, this run ends only when the limit is reached.
+    let limit: object = { healthTimeoutSec: 60 };
+    declareWork((site) => Object.assign(site.pools["build"] ?? {}, { gcDelayHours: 99 }, limit));
     const running = startUp();
     await running.says(/bm4: turn 1 of 2/);
     await lab("power-cut", "bm4");
@@ -267,6 +269,8 @@ test("cut off: a host that loses its power during up is named with the step; the
         async () => (await agents())?.every(({ hostname }) => hostname !== "bm4") || undefined,
         { timeoutSec: 120, everyMs: 1000 },
     );
+    limit = {};
+    declareWork();
     await powerOn("bm4");
     await up("--refresh");
     await healthy();
