@@ -34,6 +34,14 @@ export function createSecurityRules(plan: OpenStackPlan, project: Project): void
             return [name, new CloudResource(ADDRESS_GROUP, project.resourceName(name), args, project.childOptions())];
         }),
     );
+    if (
+        addressGroups.size > 0 &&
+        ![...addressGroups.keys()].some((name) => project.findRecorded(project.resourceName(name)))
+    )
+        void pulumi.log.warn(
+            "some clouds accept rules with address groups, but then admit everybody\n  fix: check that port 22 of a machine does not answer outside `admins`; if it does, use `hostNetworks` instead",
+            project,
+        );
     function remoteArgs({ remote }: SecurityRulePlan): pulumi.Inputs {
         if ("cidr" in remote) return { remoteIpPrefix: remote.cidr };
         const addresses = addressGroups.get(remote.group);

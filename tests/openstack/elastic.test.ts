@@ -124,7 +124,7 @@ test("an administrator's up and a pipeline's report keep the size; all commands 
         expect(text).toContain("pool burst: 1 machine (vm1)");
         expect(text).toContain("0 to 2 machines; wait 5 s, idle 10 s, cooldown 10 s");
         expect(text).toContain("1 core-day a day at this size, 0 to 2 within the limits");
-        expect(text).toContain("project one uses 1 of 40 cores, 1 of 20 instances");
+        expect(text).toContain("project one uses 1 of 20 cores, 1 of 10 instances");
     }
     expect(results[0]?.stdout).toContain("no change;");
 });

@@ -7,7 +7,7 @@ import { copyDir } from "../e2e/support/places";
 import { run } from "../e2e/support/processes";
 import { eventually, tell } from "../e2e/support/steps";
 import { emptyProjects, expectOnlyVolumes, holdings, openstack, serverIds } from "./support/cloud";
-import { on, QUORUM } from "./support/site";
+import { addressOf, on, QUORUM } from "./support/site";
 import { CLOUDS_FILE, HYBRID, newKey } from "./support/stack";
 
 // The copy is not built again for sources in a hidden folder.
@@ -91,7 +91,9 @@ test("restore brings back masters, a port and the state, with a volume's data an
     const announced = await mesos("restore", "-i", keyFile, "--check");
     expect(announced).toMatch(/lost: os1, os2, os3[^]*differences from the backup: 1\n.*\/later.*new since the backup/);
     await mesos("restore", "-i", keyFile);
-    expect(await readOutputs()).toEqual(outputs);
+    // In the shared network, the lost port comes back with any address.
+    await holdings();
+    expect(await readOutputs()).toEqual({ ...outputs, addresses: QUORUM.map(addressOf) });
     expect(await findStore()).toBe(task);
     expect(await on("hy1", "pgrep -cf '^sleep 7002'")).toBe("1\n");
 

@@ -53,15 +53,13 @@ const metal = new mesos.BareMetalHost("hy1", {
     ssh: { knownHostsFile: `${keys}/known_hosts` },
 });
 
-const service = { site, healthTimeoutSec: 300 };
 const agents = {
-    ...service,
+    site,
     resources: { cpus: 1, memMiB: 256, diskMiB: 512 },
     systemdSupport: false,
-    drainGraceSec: 5,
 };
-new mesos.ZooKeeperEnsemble("zk", { ...service, hosts, heapMiB: 128 });
-const masters = new mesos.MesosMasters("masters", { ...service, hosts, recoveryAgentRemovalLimitPercent: 100 });
+new mesos.ZooKeeperEnsemble("zk", { site, hosts, heapMiB: 128 });
+const masters = new mesos.MesosMasters("masters", { site, hosts });
 const pools = [
     new mesos.AgentPool("virtual", {
         ...agents,
@@ -72,7 +70,7 @@ const pools = [
     new mesos.AgentPool("metal", { ...agents, hosts: [metal], attributes: { kind: "metal" } }),
 ];
 const { server } = new mesos.MarathonService("marathon", {
-    ...service,
+    site,
     hosts: hosts.slice(0, 1),
     package: { name: "marathon-stand-in" },
     program: "/usr/bin/marathon-stand-in",
