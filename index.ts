@@ -18,12 +18,13 @@ packHostInputs();
 
 const site = createSite({ secrets: stackSecrets }, wholeLayout());
 
-const read = (field: keyof Site): unknown =>
-    site instanceof Promise ? site.then((later) => later.tie(later[field])) : site[field];
+function read(select: (registered: Site) => unknown): unknown {
+    return site instanceof Promise ? site.then((later) => later.tie(select(later))) : select(site);
+}
 
-export const cluster = read("cluster");
-export const endpoints = read("endpoints");
-export const operator = read("operator");
-export const authorities = read("authorities");
-export const frameworks = read("frameworks");
-export const workloads = read("workloads");
+export const cluster = read(({ cluster }) => cluster);
+export const endpoints = read(({ endpoints }) => endpoints);
+export const operator = read(({ operator }) => operator);
+export const authorities = read(({ authorities }) => authorities);
+export const frameworks = read(({ frameworks }) => frameworks);
+export const workloads = read(({ workloads }) => workloads);

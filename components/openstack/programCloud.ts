@@ -111,7 +111,7 @@ async function createPort(
     const domain = choose(failureDomains, await readText(zone));
     const network = choose(networks, await readText(domain?.network));
     const subnetId = domain?.subnet ?? network?.subnet;
-    const { provider } = declaration;
+    const provider = declaration.provider as openstack.Provider | undefined;
     if (provider === undefined || network?.id === undefined) {
         if ((await findAssignedAddress(host)) === undefined) return undefined;
         throw refuse(
@@ -120,7 +120,7 @@ async function createPort(
             "give the host the option `provider` again, and a `zone` whose network has an `id`",
         );
     }
-    const ipAddress = address ?? (await findAddressToKeep(host, provider as openstack.Provider, network.id));
+    const ipAddress = address ?? (await findAddressToKeep(host, provider, network.id));
     // Loaded only when it is needed: the OpenStack SDK takes most of the time that a program needs to start.
     // eslint-disable-next-line @typescript-eslint/no-require-imports
     const { networking } = require("@pulumi/openstack") as typeof openstack;

@@ -9,7 +9,7 @@ import type { AssignedPort } from "../openstack";
 import { tieTexts } from "./inputs";
 
 /** It depends on nothing, like the address in the `up` that follows: a saved plan allows no other dependencies. */
-const createUnknown = (): pulumi.Output<unknown> => pulumi.output(pulumi.unknown as object);
+const createUnknown = (): pulumi.Output<unknown> => pulumi.output(pulumi.unknown);
 
 export class MissingAddresses {
     /** By placeholder. */

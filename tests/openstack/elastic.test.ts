@@ -9,6 +9,7 @@ import { eventually, tell } from "../e2e/support/steps";
 import { type S3, startS3 } from "../support/s3";
 import { AUTOSCALER, cleanAutoscalerHost, prepareAutoscalerHost, publishStackFile } from "./support/autoscalerHost";
 import { emptyProjects, expectNoOrphans, expectOnlyVolumes, serverIds } from "./support/cloud";
+import { openSession } from "./support/mishaps";
 import { addressOf, on } from "./support/site";
 import { Stack } from "./support/stack";
 
@@ -97,13 +98,15 @@ test("the pool starts empty, and does not grow from a checkout that differs from
 });
 
 test("the backlog gets one machine, although the run is killed while Nova creates it", async () => {
+    const { askNova } = await openSession("lab-one");
     await publishStackFile(STACK_FILE);
     const isCreating = (): true | undefined => listPending().includes("vm1-instance") || undefined;
     await eventually("the instance is being created", isCreating, { timeoutSec: 600 });
-    // Stops the engine alone, so that its plugin creates a server that the state never records.
     const lock = readFileSync(join(s3.folder, ".pulumi", "locks", listLocks()[0] ?? ""), "utf8");
-    await on(AUTOSCALER, `sleep 1; kill -STOP ${(JSON.parse(lock) as { pid: number }).pid}`);
-    const orphan = await eventually("Nova has the server", async () => (await serverIds())["vm1"], { timeoutSec: 180 });
+    const findServer = async () => (await askNova<{ servers: { id: string }[] }>("GET", "/servers")).servers[0]?.id;
+    const orphan = await eventually("Nova has the server", findServer, { timeoutSec: 180 });
+    // Stops the engine first, so that the state never records the server.
+    await on(AUTOSCALER, `kill -STOP ${(JSON.parse(lock) as { pid: number }).pid}`);
     await on(AUTOSCALER, `systemctl kill -s KILL ${UNIT}`);
     expect([listLocks().length, listPending()]).toEqual([1, ["vm1-instance"]]);
 

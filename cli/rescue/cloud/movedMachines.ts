@@ -26,7 +26,7 @@ const isEnsemble = (value: Json | undefined): boolean => asObject(value)["kind"]
 /** @returns new addresses by the old ones */
 function findMoves({ plan }: Pick<RescueSite, "plan">, resources: readonly RecordedResource[]): Map<string, string> {
     const inputsOf = (kind: string): JsonObject[] =>
-        resources.flatMap(({ type, inputs = {} }) => (type === `mesos:index:${kind}` ? inputs : []));
+        resources.flatMap(({ type, inputs = {} }) => (type === `mesos:index:${kind}` ? [inputs] : []));
     const present = new Set(inputsOf("Machine").map(({ instance }) => instance));
     const planned = new Map(plan.instances.map((instance) => [instance.host, instance]));
     const moves = new Map<string, string>();
