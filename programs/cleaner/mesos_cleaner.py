@@ -100,7 +100,9 @@ def repository_of(reference: str) -> str:
 
 def can_be_pulled(tags: List[str], sources: List[str]) -> bool:
     """A name in a repository that has never had the image was given on this host."""
-    return bool(sources) and set(map(repository_of, tags)) <= set(map(repository_of, sources))
+    known = set(map(repository_of, sources))
+    # containerd records a registry without its port.
+    return bool(known) and all(known & {name, re.sub(r":\d+/", "/", name)} for name in map(repository_of, tags))
 
 
 class ContainerdStore:

@@ -87,6 +87,7 @@ pythonTest.each<[string[], string[], string]>([
     [[], ["nginx@sha256:0a"], "True"],
     [["nginx:1", "nginx:latest"], ["docker.io/library/nginx"], "True"],
     [["a.test:5000/web:1"], ["a.test:5000/web@sha256:0a"], "True"],
+    [["a.test:5000/web:1"], ["a.test/web"], "True"],
     [["a.test:5000/web:1"], ["a.test:5001/web"], "False"],
     [["nginx:1", "renamed:1"], ["nginx@sha256:0a"], "False"],
 ])("whether %j from %j can be pulled again: %s", (tags, sources, expected) => {
