@@ -42,7 +42,9 @@ class ImageRepository:
         self.basic = "Basic " + base64.b64encode(login).decode() if login else None
         self.authorization: Optional[str] = None
 
-    def send(self, url: str, authorization: Optional[str], method: str = "GET", types: List[str] = MANIFEST_TYPES) -> Any:
+    def send(
+        self, url: str, authorization: Optional[str], method: str = "GET", types: List[str] = MANIFEST_TYPES
+    ) -> Any:
         """Returns the response, whatever its status."""
         import urllib.error  # Loading these takes longer than most changes of a host.
         import urllib.request
