@@ -54,7 +54,7 @@ test("the plugin accepts the types of all inputs", () => {
     stack = new Stack(site);
     const types = preview().steps.flatMap(({ urn }) => /\$openstack:\w+\/\w+:(\w+)::/.exec(urn)?.[1] ?? []);
     expect([...new Set(types)].sort()).toEqual([
-        ...["FloatingIp", "Instance", "InterfaceAttach", "Keypair", "Network", "Port", "Router", "RouterInterface"],
+        ...["FloatingIp", "Instance", "InterfaceAttach", "Network", "Port", "Router", "RouterInterface"],
         ...["SecGroup", "SecGroupRule", "ServerGroup", "Subnet", "Volume", "VolumeAttach"],
     ]);
 });
