@@ -321,7 +321,7 @@ export const tiers = {
         around: withoutLab,
     },
     "openstack-long": {
-        what: "disasters and rare changes of virtual machines, for an hour",
+        what: "disasters and rare changes of virtual machines, for 90 minutes",
         asked: true,
         skip: needsLimits,
         parts: [onHosts("tests/openstack/long.config.js")],

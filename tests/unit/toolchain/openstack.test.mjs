@@ -112,11 +112,12 @@ describe("configuration", () => {
         for (const account of Object.values(databases)) assert.ok(accounts.has(account), account);
     });
 
-    test("clouds.yaml has a user for each project, and the administrator", () => {
+    test("clouds.yaml has two users for each project, and the administrator", () => {
         const { clouds } = YAML.parse(cloudsYaml(settings, secret));
-        assert.deepEqual(Object.keys(clouds), [...settings.projects, settings.adminCloud]);
-        for (const name of settings.projects) {
-            assert.equal(clouds[name].auth.project_name, name);
+        const users = ["lab-one", "lab-one-colleague", "lab-two", "lab-two-colleague"];
+        assert.deepEqual(Object.keys(clouds), [...users, settings.adminCloud]);
+        for (const name of users) {
+            assert.equal(clouds[name].auth.project_name, name.replace("-colleague", ""));
             assert.equal(clouds[name].auth.password, `secret-of-user-${name}`);
         }
     });
