@@ -214,6 +214,7 @@ function storeDefinition(config: BuildsConfig, site: SiteConfig, plan: BuildsCon
     const settings: StoreText = {
         dir: store.dir,
         keepRuns: store.keepRuns,
+        keepReleases: store.keepReleases,
         freeMiB: store.freeMiB,
         lostSec: store.lostSec,
         ports: { rsync: store.port, git: store.gitPort, page: store.statusPort },

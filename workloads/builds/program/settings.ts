@@ -79,6 +79,13 @@ export const releaseFields = {
 /** Settings of the store that both stack files and the store program use. */
 export const storeFields = {
     keepRuns: z.int().min(1).default(50).describe("Number of runs of each build whose results and logs are kept."),
+    keepReleases: z
+        .int()
+        .min(1)
+        .optional()
+        .describe(
+            "Number of published runs of each build whose packages are kept. Packages that only older runs use are deleted. Default: all are kept.",
+        ),
     freeMiB: z
         .int()
         .min(0)

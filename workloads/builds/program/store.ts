@@ -10,6 +10,7 @@ import { formatJson } from "../../../programs/service/statusServer";
 import { Checker, type TokenStatus } from "./checks/checker";
 import type { Check } from "./checks/queue";
 import { findRefusal, publishRun, type Refusal } from "./publish";
+import { removeOldReleases } from "./retention";
 import {
     detailsSchema,
     progressSchema,
@@ -61,6 +62,8 @@ export class Store {
     private readonly runs = new Map<string, RunRecord>();
     private readonly startMs: number;
     private isBusy = false;
+    private isRetentionDue = true;
+    private retentionTroubles: readonly string[] = [];
 
     public constructor(private readonly options: StoreOptions) {
         for (const folder of FOLDERS) mkdirSync(this.pathTo(folder), { recursive: true });
@@ -104,7 +107,7 @@ export class Store {
         const troubles = mirror
             .filter(({ trouble, isAutomatic }) => trouble !== undefined && isAutomatic !== true)
             .map(({ name, trouble }) => `cannot fetch ${name}: ${trouble}`);
-        troubles.push(...this.deliveryTroubles);
+        troubles.push(...this.deliveryTroubles, ...this.retentionTroubles);
         troubles.push(...this.checkers.flatMap((checker) => checker.troubles));
         if (freeMiB < config.freeMiB) troubles.unshift(`only ${freeMiB} MiB are free: nothing is published`);
         return {
@@ -147,6 +150,7 @@ export class Store {
                     this.discardCheckUpload(name, error),
                 );
             this.removeOldRuns();
+            this.applyRetention();
         } finally {
             this.isBusy = false;
         }
@@ -222,6 +226,7 @@ export class Store {
         const result = resultSchema.parse(readJson(join(folder, "result.json")));
         await publishRun({ ...result, ...readDetails(folder) }, folder, this.pathTo("store"));
         this.closeRun(result, folder, { state: "published", message: "" });
+        this.isRetentionDue = true;
     }
 
     /** Keeps the run's record and logs, and deletes its tarballs. */
@@ -254,6 +259,19 @@ export class Store {
         renameSync(folder, target);
         this.runs.set(name, record);
         this.options.log(`${name}: ${record.state}${record.message === "" ? "" : `: ${record.message}`}`);
+    }
+
+    private applyRetention(): void {
+        const { config, log } = this.options;
+        if (config.keepReleases === undefined || !this.isRetentionDue) return;
+        try {
+            for (const run of removeOldReleases(this.pathTo("store"), config.keepReleases))
+                log(`${run}: removed, because keepReleases is ${config.keepReleases}`);
+            this.isRetentionDue = false;
+            this.retentionTroubles = [];
+        } catch (error) {
+            this.retentionTroubles = [`old packages are not deleted: ${messageOf(error)}`];
+        }
     }
 
     private removeOldRuns(): void {

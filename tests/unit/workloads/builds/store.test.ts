@@ -276,3 +276,36 @@ test("every result opens by its link, and an invalid path is refused", async () 
         server.close();
     }
 });
+
+describe("keepReleases", () => {
+    const listPresent = (): string[] => ["zlib", "a", "b", "c"].filter((name) => existsSync(link(name)));
+
+    beforeEach(async () => {
+        for (const name of ["a", "b", "c"]) {
+            now += 1000;
+            uploadRun(`run-${name}`, { zlib: "z", [name]: name });
+            await openStore().processRuns();
+        }
+    });
+
+    test("deletes only what no kept release of any build uses, and keeps its revision taken", async () => {
+        expect(listPresent()).toEqual(["zlib", "a", "b", "c"]);
+        uploadRun("other", { b: "b" }, { build: "other.el9" });
+        const store = openStore({ keepReleases: 1 });
+        await store.processRuns();
+        expect(listPresent()).toEqual(["zlib", "b", "c"]);
+        uploadRun("different", { a: "changed" });
+        uploadRun("same", { a: "a" }, { endedAt: 0 });
+        await store.processRuns();
+        expect(["different", "same"].map((run) => store.findRun(run)?.state)).toEqual(["refused", "published"]);
+        expect(listPresent()).toEqual(["a", "b"]);
+    });
+
+    test("deletes nothing while a release cannot be read", async () => {
+        write(pathTo("store", "releases", "daily.el9", "run-b.json"), "{");
+        const store = openStore({ keepReleases: 1 });
+        await store.processRuns();
+        expect(listPresent()).toHaveLength(4);
+        expect(store.status().troubles).toEqual([expect.stringContaining("run-b.json")]);
+    });
+});
