@@ -1,7 +1,19 @@
 /** Rules for imports, which `npm run lint` checks. CONTRIBUTING.md describes the folders. */
 
 /** From the top down: a folder may import from those after it. */
-const layers = ["cli", "workloads", "components", "policy", "provider", "site", "programs", "clients", "common"];
+const layers = [
+    "cli",
+    "operations",
+    "stack",
+    "workloads",
+    "components",
+    "policy",
+    "provider",
+    "site",
+    "programs",
+    "clients",
+    "common",
+];
 
 /** Entry points, and what only development needs. */
 const outside = ["api\\.ts", "index\\.ts", "plugin\\.ts", "lab/", "tests/", "toolchain/"];
@@ -45,7 +57,7 @@ const rules = [
     {
         name: "unnamed-workloads",
         comment: "Verbs know the registry, not the workloads in it. `build` belongs to release builds.",
-        from: { path: "^cli/", pathNot: "^cli/build/" },
+        from: { path: "^(cli|operations|stack)/", pathNot: "^cli/build/" },
         to: { path: "^workloads/[^/]+/" },
     },
 ];

@@ -1,14 +1,4 @@
-/** What the code of all verbs shares with the command tree: wrong usage, colors, and options without an effect. */
-
-/** The command line is wrong: the message is printed with the usage, and the exit status is 2. */
-export class UsageError extends Error {
-    /** Each verb's bundle has its own copy of this class, so the tree cannot use `instanceof`. */
-    public readonly code = "ERR_USAGE";
-}
-
-/** Node.js throws `ERR_INVALID_URL` for a value that is not a URL. */
-export const isUsageError = (error: unknown): error is Error =>
-    /^ERR_(USAGE|INVALID_URL)/.test(String((error as { code?: unknown }).code));
+/** What the code of all verbs shares with the command tree: colors, and options without an effect. */
 
 /** Other programs read the same variables. */
 export function setColors(when: unknown): void {

@@ -1,6 +1,6 @@
 /** The command `pulumi-mesos`. */
+import { importModule } from "../common/importModule";
 import { tolerateClosedPipes } from "./closedPipes";
-import { importModule } from "./importModule";
 import { createTree } from "./tree";
 
 /** To standard error, because scripts take all of standard output for the version. */

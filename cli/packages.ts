@@ -1,4 +1,4 @@
-import { importModule } from "./importModule";
+import { importModule } from "../common/importModule";
 import { runIn, unbundledVerb } from "./unbundled";
 import type { OptionsOf } from "./verb";
 

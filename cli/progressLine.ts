@@ -1,7 +1,7 @@
 /** Shows on a terminal that a long reading of a site advances. */
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { RECEIVED_CHANNEL } from "../clients/http/body";
-import { runningSweeps } from "./sweep";
+import { runningSweeps } from "../operations/observe/sweep";
 
 const INTERVAL_MS = 1000;
 const CLEAR_LINE = "\r\u001b[K";

@@ -1,6 +1,6 @@
 /** What the verbs have in common whose code is in lab/ or toolchain/. */
-import { UsageError } from "./commandLine";
-import { importSteps } from "./importModule";
+import { UsageError } from "../common/errors";
+import { importSteps } from "../common/importModule";
 import { cwdOption, Verb, type VerbDetails } from "./verb";
 
 export const exitStatuses = { 0: "success", 1: "a step has failed" };

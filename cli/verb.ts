@@ -7,9 +7,10 @@ import {
     Option,
     type ParseOptionsResult,
 } from "@commander-js/extra-typings";
+import { isUsageError } from "../common/errors";
 import { suggestName } from "../common/nearest";
-import { isUsageError, setColors, warnOfUnusedOptions } from "./commandLine";
-import type { FindChange } from "./lock/change";
+import { setColors, warnOfUnusedOptions } from "./commandLine";
+import type { FindChange } from "./siteChange";
 
 export type ExitStatuses = Readonly<Record<number, string>>;
 

@@ -30,3 +30,13 @@ export class HostUnreachableError extends HostError {}
 
 /** The first line of an error's message: what is wrong, without the fix. */
 export const firstLine = (error: unknown): string => (error as Error).message.split("\n")[0] ?? "";
+
+/** The command line is wrong: the message is printed with the usage, and the exit status is 2. */
+export class UsageError extends Error {
+    /** Each verb's bundle has its own copy of this class, so the tree cannot use `instanceof`. */
+    public readonly code = "ERR_USAGE";
+}
+
+/** Node.js throws `ERR_INVALID_URL` for a value that is not a URL. */
+export const isUsageError = (error: unknown): error is Error =>
+    /^ERR_(USAGE|INVALID_URL)/.test(String((error as { code?: unknown }).code));

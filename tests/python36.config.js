@@ -3,9 +3,9 @@ const processes = require("./processes.config.js");
 
 const suites = [
     "engine/s3",
-    "unit/cli/rescue/owners",
-    "unit/cli/rescue/pieces",
-    "unit/cli/rescue/programs",
+    "unit/operations/rescue/owners",
+    "unit/operations/rescue/pieces",
+    "unit/operations/rescue/programs",
     "unit/clients/pythonSession",
     "unit/programs/backup/*",
     "unit/programs/cleaner",

@@ -3,7 +3,7 @@ import { createRequire } from "node:module";
 import { checkNode, ensureBundle } from "./project.mjs";
 import { isProgram, main } from "./steps.mjs";
 
-/** @returns the exports of cli/engine/run.ts, after a new build if a source has changed */
+/** @returns the exports of stack/engine/run.ts, after a new build if a source has changed */
 export async function loadEngineRunner() {
     checkNode();
     await ensureBundle();

@@ -1,6 +1,6 @@
 """Copies the installed Mesos, Marathon or Metronome for a backup, and takes such a copy back.
 
-`program` is a `PlannedProgram` of cli/rescue/programs/hosts.ts.
+`program` is a `PlannedProgram` of operations/rescue/programs/hosts.ts.
 """
 
 import glob

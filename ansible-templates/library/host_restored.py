@@ -1,6 +1,6 @@
 """Programs that `restore` has brought from a backup. Installations take them in place of their sources.
 
-A record is a `KeptProgram` of cli/rescue/manifest.ts, with the `path` of its file.
+A record is a `KeptProgram` of operations/rescue/manifest.ts, with the `path` of its file.
 """
 
 import contextlib

@@ -1,6 +1,6 @@
 /** The autoscaler as `up` copies it to its host: `node autoscaler.js [STACK]`, in the site's checkout. */
 import { PACKAGE_VARIABLE } from "../../common/project";
-import { locateStack } from "../stack";
+import { locateStack } from "../../stack/location";
 import { serve } from "./cli";
 
 async function main(): Promise<never> {

@@ -1,23 +1,23 @@
 /** `pulumi-mesos build`: runs one declared build immediately. */
 import type { Endpoint } from "../../clients/http/group";
 import { MetronomeClient } from "../../clients/metronome/client";
+import { UsageError } from "../../common/errors";
 import { withAuthorities } from "../../site/plan/certificates";
 import { routeToMembers, routeToScheduler } from "../../site/plan/routes";
 import { schedulerServer } from "../../site/plan/schedulers";
 import { listServices } from "../../site/plan/services";
 import type { SitePlan } from "../../site/plan/types";
 import type { SiteConfig } from "../../site/schema";
+import { connectBastion } from "../../stack/connections";
+import { readStackOutput, requirePlan, type StackLocation } from "../../stack/location";
+import { completeAddresses } from "../../stack/placedSite";
+import { PulumiStack } from "../../stack/pulumiStack";
+import { locateSite } from "../../stack/recordedSite";
 import { planBuilds } from "../../workloads/builds/plan/definitions";
-import { UsageError } from "../commandLine";
-import { locateSite } from "../recordedSite";
-import { connectBastion } from "../rescue/cloud/connections";
-import { PulumiStack } from "../rescue/pulumiStack";
-import { readStackOutput, requirePlan, type StackLocation } from "../stack";
 import { runBuild } from "./runBuild";
 import { formatResult } from "./runState";
 import { selectBuild } from "./selectBuild";
 import type { BuildOptions } from "./verb";
-import { completeAddresses } from "../placedSite";
 
 function parseAssignments(option: string, form: string, assignments: readonly string[]): Record<string, string> {
     return Object.fromEntries(

@@ -1,5 +1,6 @@
 /** Selects the job for the build that a command line names. Pure. */
 import { z } from "zod";
+import { UsageError } from "../../common/errors";
 import type { JsonObject } from "../../common/json";
 import { findNearest } from "../../common/nearest";
 import { isSecretName } from "../../programs/service/settings";
@@ -7,7 +8,6 @@ import type { SitePlan } from "../../site/plan/types";
 import type { SiteConfig } from "../../site/schema";
 import { buildDefinitions, buildJobId, buildName, temporaryRelease } from "../../workloads/builds/plan/definitions";
 import { releaseFields } from "../../workloads/builds/program/settings";
-import { UsageError } from "../commandLine";
 
 /** What differs from the declared release. */
 export interface BuildOptions {

@@ -8,8 +8,8 @@ import { asObject } from "../../common/json";
 import { decodeText, normalizeText } from "../../common/source/text";
 import { YamlReader } from "../../common/source/yamlReader";
 import { loadStack } from "../../site/load";
-import { runsPackageProgram } from "../packageProgram";
-import type { StackLocation } from "../stack";
+import type { StackLocation } from "../../stack/location";
+import { runsPackageProgram } from "../../stack/program/packageProgram";
 import type { ChangedFile } from "./checkout";
 
 interface Leaf {

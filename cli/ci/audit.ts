@@ -1,13 +1,13 @@
 /** `pulumi-mesos ci audit`: what goes wrong with time, while nobody changes the repository. */
 import { existsSync } from "node:fs";
-import { prepareCloudVariables } from "../cloudVariables";
-import { readRecordedSites } from "../recordedSite";
-import { backupProblems } from "../report/backups";
-import { joinMarkdown, markdown } from "../report/markdownText";
-import { findFailures } from "../report/policy";
-import type { Report } from "../report/report";
-import { locateStack, planLocation, type StackLocation } from "../stack";
-import { formatNames } from "../text";
+import { formatNames } from "../../common/wording";
+import { joinMarkdown, markdown } from "../../operations/report/markdownText";
+import { findFailures } from "../../operations/report/policy";
+import type { Report } from "../../operations/report/report";
+import { backupProblems } from "../../operations/rescue/backupStatus";
+import { prepareCloudVariables } from "../../stack/cloudVariables";
+import { locateStack, planLocation, type StackLocation } from "../../stack/location";
+import { readRecordedSites } from "../../stack/recordedSite";
 import { explainAcceptance, makePlan, showPage } from "./plan";
 import type { StepOptions } from "./verb";
 

@@ -1,17 +1,16 @@
 /** `pulumi-mesos ci deploy`. The site's lock is held from the comparison of the plans to the end of `up`. */
 import { join } from "node:path";
 import { shortStackName } from "../../clients/pulumiProject";
-import { firstLine, UserError } from "../../common/errors";
+import { firstLine, UsageError, UserError } from "../../common/errors";
 import { runProcess } from "../../common/process";
 import { PROJECT_DIR } from "../../common/project";
-import { prepareCloudVariables } from "../cloudVariables";
-import { UsageError } from "../commandLine";
-import { findLastDeployment } from "../engine/lastDeployment";
-import { runPulumi } from "../engine/run";
-import { runWithSafeguards } from "../engine/safeguards";
-import { markdown, type Markdown } from "../report/markdownText";
-import { postComment } from "../report/postComment";
-import { locateStack, type StackLocation } from "../stack";
+import { markdown, type Markdown } from "../../operations/report/markdownText";
+import { postComment } from "../../operations/report/postComment";
+import { prepareCloudVariables } from "../../stack/cloudVariables";
+import { findLastDeployment } from "../../stack/deploy/lastDeployment";
+import { runWithSafeguards } from "../../stack/deploy/safeguards";
+import { runPulumi } from "../../stack/engine/run";
+import { locateStack, type StackLocation } from "../../stack/location";
 import { Checkout } from "./checkout";
 import { type Forge, type MergedRequest, openForge } from "./forge";
 import { explainAcceptance, makePlan, type Plan, reviewMark, showPage } from "./plan";

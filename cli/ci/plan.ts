@@ -1,16 +1,16 @@
 /** A plan and its id. The comment of a request keeps the id until the deployment, so nothing else has to be stored. */
 import { createHash } from "node:crypto";
 import { appendFileSync } from "node:fs";
-import { listPortableInputs } from "../report/deviations";
-import { gatherReport } from "../report/gatherReport";
-import { markdown, type Markdown, renderHidden, renderName } from "../report/markdownText";
-import { defaultMaxBytes } from "../report/pageSize";
-import { findFailures } from "../report/policy";
-import { commentMark, renderReportPage } from "../report/renderMarkdown";
-import type { Report } from "../report/report";
-import { runPreview } from "../report/runPreview";
-import type { Preview, Step } from "../report/steps";
-import type { StackLocation } from "../stack";
+import { listPortableInputs } from "../../operations/report/deviations";
+import { gatherReport } from "../../operations/report/gatherReport";
+import { markdown, type Markdown, renderHidden, renderName } from "../../operations/report/markdownText";
+import { defaultMaxBytes } from "../../operations/report/pageSize";
+import { findFailures } from "../../operations/report/policy";
+import { commentMark, renderReportPage } from "../../operations/report/renderMarkdown";
+import type { Report } from "../../operations/report/report";
+import type { StackLocation } from "../../stack/location";
+import { runPreview } from "../../stack/preview/runPreview";
+import type { Preview, Step } from "../../stack/preview/steps";
 import type { StepOptions } from "./verb";
 
 export interface Plan {

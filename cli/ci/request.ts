@@ -1,11 +1,11 @@
 /** `pulumi-mesos ci admit` and `ci preview`. They are two steps because a request may bring another version of this package. */
 import { appendFileSync } from "node:fs";
 import { shortStackName } from "../../clients/pulumiProject";
-import { prepareCloudVariables } from "../cloudVariables";
-import { UsageError } from "../commandLine";
-import { limitLines, markdown, renderCode, renderName } from "../report/markdownText";
-import { commentOnFailure, postComment } from "../report/postComment";
-import { locateStack } from "../stack";
+import { UsageError } from "../../common/errors";
+import { limitLines, markdown, renderCode, renderName } from "../../operations/report/markdownText";
+import { commentOnFailure, postComment } from "../../operations/report/postComment";
+import { prepareCloudVariables } from "../../stack/cloudVariables";
+import { locateStack } from "../../stack/location";
 import { listApprovalReasons } from "./approval";
 import { Checkout, isCommitId } from "./checkout";
 import { openForge } from "./forge";

@@ -1,6 +1,6 @@
 /** The steps of the pipelines that `init --ci` writes. */
 import { Option } from "@commander-js/extra-typings";
-import { changesStack } from "../lock/change";
+import { changesStack } from "../siteChange";
 import { collect, cwdOption, type OptionsOf, stackVerb, Verb } from "../verb";
 
 const requestOption = () => new Option("--request <NUMBER>", "the pull or merge request").makeOptionMandatory();

@@ -2,9 +2,9 @@
 import { mkdtempSync, realpathSync, rmSync } from "node:fs";
 import { constants, tmpdir } from "node:os";
 import { join } from "node:path";
-import { preparePulumi } from "../engine/run";
+import { defaultMaxBytes } from "../../operations/report/pageSize";
+import { preparePulumi } from "../../stack/engine/run";
 import { writeReport } from "../report/cli";
-import { defaultMaxBytes } from "../report/pageSize";
 import { EXAMPLE_FILE, EXAMPLE_STACK, runEngine, useOwnBackend, useOwnHome, writeExampleProject } from "./project";
 import { runTour } from "./tour";
 import type { DemoOptions } from "./verb";

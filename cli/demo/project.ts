@@ -6,13 +6,13 @@ import { pathToFileURL } from "node:url";
 import { isMap, parse, parseDocument, stringify, visit } from "yaml";
 import { UserError } from "../../common/errors";
 import { quoteForShell } from "../../common/formats/shell";
+import { importSteps } from "../../common/importModule";
 import { asObject, type JsonObject, omitUndefined } from "../../common/json";
 import { listTree } from "../../common/listTree";
 import { PROJECT_DIR } from "../../common/project";
 import { readSourceFile } from "../../common/source/sourceFile";
 import { expandRange } from "../../site/hostRanges";
-import { preparePulumi, previewEnv } from "../engine/run";
-import { importSteps } from "../importModule";
+import { preparePulumi, previewEnv } from "../../stack/engine/run";
 import { renderProject } from "../init/files";
 
 export const EXAMPLE_STACK = "prod";

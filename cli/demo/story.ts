@@ -2,12 +2,12 @@
 import { UserError } from "../../common/errors";
 import { groupBy } from "../../common/groupBy";
 import { PROJECT_DIR } from "../../common/project";
+import { formatNames, toGiB } from "../../common/wording";
+import { markdown, renderCode, renderTable } from "../../operations/report/markdownText";
+import { renderMarkdown } from "../../operations/report/renderMarkdown";
+import type { Report } from "../../operations/report/report";
 import { formatIssues, planSiteWork } from "../../site";
-import { markdown, renderCode, renderTable } from "../report/markdownText";
-import { renderMarkdown } from "../report/renderMarkdown";
-import type { Report } from "../report/report";
-import { planStackFile } from "../stack";
-import { formatNames, toGiB } from "../text";
+import { planStackFile } from "../../stack/location";
 import { EXAMPLE_FILE, STACK_FILE } from "./project";
 
 const joinBlocks = (...blocks: readonly string[]): string => `${blocks.join("\n\n")}\n`;

@@ -2,11 +2,11 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { importModule } from "../importModule";
-import { renderHtml } from "../report/renderHtml";
-import { renderText } from "../report/renderText";
-import { createReport, type Report } from "../report/report";
-import { runPreview } from "../report/runPreview";
+import { importModule } from "../../common/importModule";
+import { renderHtml } from "../../operations/report/renderHtml";
+import { createReport, type Report } from "../../operations/report/report";
+import { runPreview } from "../../stack/preview/runPreview";
+import { renderText } from "../reportText";
 import { refusedEdits, rollingEdits, withEdits } from "./edits";
 import { EXAMPLE_FILE, EXAMPLE_STACK, runEngine, useOwnHome, writeSimulatedProject } from "./project";
 import { describeChange, describeRefusal, describeSite } from "./story";

@@ -1,7 +1,7 @@
 /** Pulumi's own commands in the command tree. */
-import type { FindChange } from "../lock/change";
+import { hasFlag, readArguments, STACK_REMOVALS, WRITING_COMMANDS } from "../../stack/engine/arguments";
+import type { FindChange } from "../siteChange";
 import { cwdOption, PassingVerb, stackOption } from "../verb";
-import { hasFlag, readArguments, STACK_REMOVALS, WRITING_COMMANDS } from "./arguments";
 
 const SUMMARIES = {
     preview: "show the changes to a stack's resources",
@@ -61,7 +61,7 @@ const pulumiVerb = (name: string, summary: string) =>
         name,
         summary,
         async (args) => {
-            const { runPulumiVerb } = await import("./cli");
+            const { runPulumiVerb } = await import("../passThrough");
             await runPulumiVerb([name, ...args]);
         },
         CHANGING_COMMANDS.includes(name) ? findChangeOf(name) : undefined,

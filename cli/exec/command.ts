@@ -1,13 +1,12 @@
 /** `pulumi-mesos exec`: a shell or a command in a task's container. */
 import { isatty } from "node:tty";
 import { commandArguments } from "../../clients/ssh/ssh";
-import { UserError } from "../../common/errors";
-import { UsageError } from "../commandLine";
-import { connectServers, findHost, openSite } from "../connect";
-import { describeTask } from "../logs/taskLogs";
-import { runSession } from "../ssh/session";
-import { type Selection, selectTasks } from "../tasks/selectTasks";
-import { type SiteTask, TaskReader } from "../tasks/siteTasks";
+import { UsageError, UserError } from "../../common/errors";
+import { connectServers, findHost, openSite } from "../../operations/observe/connect";
+import { describeTask } from "../../operations/observe/logs/taskLogs";
+import { type Selection, selectTasks } from "../../operations/observe/tasks/selectTasks";
+import { type SiteTask, TaskReader } from "../../operations/observe/tasks/siteTasks";
+import { runSession } from "../sshSession";
 import { formatHostCommand } from "./hostCommand";
 import type { ExecOptions } from "./verb";
 

@@ -1,4 +1,4 @@
-import { CommandVerb } from "../ssh/verb";
+import { CommandVerb } from "../commandVerb";
 import { clusterOption, cwdOption, kindOption, type OptionsOf, stackOption } from "../verb";
 
 const declareExec = () =>

@@ -1,14 +1,13 @@
 /** `pulumi-mesos export ansible`. */
 import { readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
-import { UserError } from "../../common/errors";
-import { prepareCloudVariables } from "../cloudVariables";
-import { UsageError } from "../commandLine";
-import { runPreview } from "../report/runPreview";
-import { wasPending } from "../report/steps";
-import { PulumiStack } from "../rescue/pulumiStack";
-import { locateStack, type StackLocation } from "../stack";
-import { formatCount, formatNames } from "../text";
+import { UsageError, UserError } from "../../common/errors";
+import { formatCount, formatNames } from "../../common/wording";
+import { prepareCloudVariables } from "../../stack/cloudVariables";
+import { locateStack, type StackLocation } from "../../stack/location";
+import { runPreview } from "../../stack/preview/runPreview";
+import { wasPending } from "../../stack/preview/steps";
+import { PulumiStack } from "../../stack/pulumiStack";
 import { checkFolder, writeExport } from "./folder";
 import { readServices } from "./services";
 import type { ExportOptions } from "./verb";

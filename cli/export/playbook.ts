@@ -3,9 +3,9 @@ import { loginUser, sshOptions } from "../../clients/ssh/arguments";
 import type { Connection } from "../../clients/ssh/connection";
 import { quoteForShell } from "../../common/formats/shell";
 import { groupBy } from "../../common/groupBy";
+import { compareNames } from "../../common/wording";
 import type { HostConfigInputs } from "../../provider/host/config";
 import { hasLeader, resourcePrefix, serviceKinds } from "../../site/serviceKinds";
-import { compareNames } from "../text";
 
 /** Ansible allows only letters, digits and underscores. The prefix keeps groups apart from each other and from hosts. */
 const groupName = (prefix: "service" | "pool" | "zone", name: string): string =>

@@ -1,8 +1,7 @@
 /** `init --cloud`: chooses zones, image, flavor and network from what a cloud offers. */
 import type { CloudOffer, OfferedFlavor, OfferedImage, OfferedSubnet } from "../../clients/openstack/offer";
-import { UserError } from "../../common/errors";
-import { UsageError } from "../commandLine";
-import { sortNames } from "../text";
+import { UsageError, UserError } from "../../common/errors";
+import { sortNames } from "../../common/wording";
 import type { SiteAnswers } from "./answers";
 import { DEFAULT_SYSTEM, type HostSystem } from "./distribution";
 

@@ -3,7 +3,7 @@ import { statSync } from "node:fs";
 import { CloudApi } from "../../clients/openstack/api";
 import { currentEnvironment, readCloudsFile } from "../../clients/openstack/cloudFiles";
 import { type CloudRef, readCloudSettings } from "../../clients/openstack/credentials";
-import { UsageError } from "../commandLine";
+import { UsageError } from "../../common/errors";
 
 /** What openstacksdk calls the cloud that the variables `OS_*` describe. */
 const VARIABLES = "envvars";

@@ -1,5 +1,5 @@
 /** `pulumi-mesos lab host`: single hosts of the lab. */
-import { importModule } from "../importModule";
+import { importModule } from "../../common/importModule";
 import { exitStatuses, runIn, unbundledVerb } from "../unbundled";
 import { Verb, type VerbDetails } from "../verb";
 

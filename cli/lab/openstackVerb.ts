@@ -1,5 +1,5 @@
 /** `pulumi-mesos lab openstack`: a real OpenStack on this machine. */
-import { importModule } from "../importModule";
+import { importModule } from "../../common/importModule";
 import { runIn, unbundledVerb } from "../unbundled";
 import type { VerbDetails } from "../verb";
 

@@ -1,6 +1,6 @@
 /** `pulumi-mesos lab`: a whole site on this machine. */
 import { InvalidArgumentError, Option } from "@commander-js/extra-typings";
-import { importModule } from "../importModule";
+import { importModule } from "../../common/importModule";
 import { runIn, unbundledVerb } from "../unbundled";
 import { hostVerb } from "./hostVerb";
 import { openstackVerb } from "./openstackVerb";

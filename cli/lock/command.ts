@@ -1,13 +1,12 @@
 /** The site's lock for the command tree, and `pulumi-mesos unlock`. */
-import { UserError } from "../../common/errors";
+import { isUsageError, UserError } from "../../common/errors";
 import { createHolder, describeHolder } from "../../provider/lock/holder";
 import { Share } from "../../provider/lock/share";
 import { SiteLocked } from "../../provider/lock/siteLock";
-import { isUsageError } from "../commandLine";
-import { locateStack, type StackLocation } from "../stack";
-import type { SiteChange } from "./change";
-import { holdLock, warn } from "./hold";
-import { findLockHosts } from "./hosts";
+import { locateStack, type StackLocation } from "../../stack/location";
+import { holdLock, warn } from "../../stack/lock/hold";
+import { findLockHosts } from "../../stack/lock/hosts";
+import type { SiteChange } from "../siteChange";
 import type { UnlockOptions } from "./verb";
 
 /** Runs a verb's action, or sets the exit status to 1 if another command has the lock. */

@@ -1,13 +1,13 @@
 /** `pulumi-mesos logs`: the output of tasks, and the journal of services. */
-import { firstLine } from "../../common/errors";
+import { firstLine, UsageError } from "../../common/errors";
+import { connectServers, findHost, type OpenSite, openSite } from "../../operations/observe/connect";
+import { findUnits, readJournal } from "../../operations/observe/logs/journal";
+import { describeEnd, describeTask, TaskLogs } from "../../operations/observe/logs/taskLogs";
+import { belongsTo, type Selection, selectTasks } from "../../operations/observe/tasks/selectTasks";
+import { type SiteTask, TaskReader } from "../../operations/observe/tasks/siteTasks";
 import { listServices } from "../../site/plan/services";
-import { UsageError, warnOfUnusedOptions } from "../commandLine";
-import { connectServers, findHost, type OpenSite, openSite } from "../connect";
+import { warnOfUnusedOptions } from "../commandLine";
 import { pauseUnlessAborted, watchInterruption } from "../interruption";
-import { belongsTo, type Selection, selectTasks } from "../tasks/selectTasks";
-import { type SiteTask, TaskReader } from "../tasks/siteTasks";
-import { findUnits, readJournal } from "./journal";
-import { describeEnd, describeTask, TaskLogs } from "./taskLogs";
 import type { LogsOptions } from "./verb";
 
 interface Request {

@@ -1,6 +1,6 @@
 import type { ParseOptionsResult } from "@commander-js/extra-typings";
+import { readArguments } from "../../stack/engine/arguments";
 import { exitWithReader } from "../closedPipes";
-import { readArguments } from "../engine/arguments";
 import { clusterOption, cwdOption, kindOption, type OptionsOf, stackOption, Verb } from "../verb";
 
 /** The subcommands of `pulumi logs`, with their aliases. They manage the engine's own log files. */
@@ -59,7 +59,7 @@ export function logsVerb() {
     const verb = createVerb();
     return declareLogs(verb).action(async (name, service, options) => {
         if (verb.pulumiArguments !== undefined) {
-            const { runPulumiVerb } = await import("../engine/cli");
+            const { runPulumiVerb } = await import("../passThrough");
             return runPulumiVerb(verb.pulumiArguments);
         }
         if (options.follow === true) exitWithReader();

@@ -3,14 +3,13 @@ import { createReadStream, readFileSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { rootCertificates } from "node:tls";
 import { hashDownload, hashImage, hashStream } from "../../clients/downloads";
-import { firstLine, UserError } from "../../common/errors";
+import { firstLine, UsageError, UserError } from "../../common/errors";
 import { isImageName } from "../../common/imageName";
 import { formatIssues } from "../../common/issue";
 import { hideUrlCredentials } from "../../common/urlCredentials";
 import { loadStack } from "../../site/load";
-import { UsageError } from "../commandLine";
-import { PulumiStack } from "../rescue/pulumiStack";
-import { locateStack, type StackLocation } from "../stack";
+import { locateStack, type StackLocation } from "../../stack/location";
+import { PulumiStack } from "../../stack/pulumiStack";
 import { addPins, findUnpinned, type UnpinnedSource } from "./sources";
 import type { PinOptions } from "./verb";
 

@@ -1,22 +1,21 @@
 /** `pulumi-mesos reboot`. */
 import { openSsh } from "../../clients/ssh/ssh";
-import { UserError } from "../../common/errors";
+import { UsageError, UserError } from "../../common/errors";
 import { groupBy } from "../../common/groupBy";
+import { formatNames } from "../../common/wording";
+import { type DeployedHost, listDeployedHosts, selectHosts } from "../../operations/reboot/hosts";
+import type { RebootSettings } from "../../operations/reboot/hostSteps";
+import { Rebooter } from "../../operations/reboot/rebooter";
+import { type HostResult, isSuccess, RebootRun } from "../../operations/reboot/run";
 import { Connections } from "../../provider/resources/connections";
 import { createLiveClients } from "../../provider/rollout/liveClients";
 import { hostDependencies } from "../../provider/rollout/tiers";
 import { listServices } from "../../site/plan/services";
-import { UsageError } from "../commandLine";
-import { locateSite } from "../recordedSite";
-import { PulumiStack } from "../rescue/pulumiStack";
-import { requirePlan } from "../stack";
-import { formatNames } from "../text";
-import { type DeployedHost, listDeployedHosts, selectHosts } from "./hosts";
-import type { RebootSettings } from "./hostSteps";
-import { Rebooter } from "./rebooter";
-import { type HostResult, isSuccess, RebootRun } from "./run";
+import { requirePlan } from "../../stack/location";
+import { completeAddresses } from "../../stack/placedSite";
+import { PulumiStack } from "../../stack/pulumiStack";
+import { locateSite } from "../../stack/recordedSite";
 import type { RebootOptions } from "./verb";
-import { completeAddresses } from "../placedSite";
 
 function readSettings(
     names: readonly string[],

@@ -1,4 +1,4 @@
-import { changesStack } from "../lock/change";
+import { changesStack } from "../siteChange";
 import { clusterOption, type OptionsOf, stackVerb } from "../verb";
 
 const declareReboot = () =>

@@ -1,18 +1,19 @@
 /** `pulumi-mesos report`: reports what a preview would change. */
 import { appendFileSync, writeFileSync } from "node:fs";
 import { shortStackName } from "../../clients/pulumiProject";
-import { prepareCloudVariables } from "../cloudVariables";
-import { UsageError, warnOfUnusedOptions } from "../commandLine";
-import { findProject, locateStack } from "../stack";
-import { formatNames } from "../text";
-import { findDeviations } from "./deviations";
-import { gatherReport } from "./gatherReport";
-import { findFailures, parsePolicy, type PolicyWord } from "./policy";
-import { commentOnFailure, postComment } from "./postComment";
-import { renderMarkdown } from "./renderMarkdown";
-import { renderText } from "./renderText";
-import { readRecordedPreview, runPreview } from "./runPreview";
-import type { Preview } from "./steps";
+import { UsageError } from "../../common/errors";
+import { formatNames } from "../../common/wording";
+import { findDeviations } from "../../operations/report/deviations";
+import { gatherReport } from "../../operations/report/gatherReport";
+import { findFailures, parsePolicy, type PolicyWord } from "../../operations/report/policy";
+import { commentOnFailure, postComment } from "../../operations/report/postComment";
+import { renderMarkdown } from "../../operations/report/renderMarkdown";
+import { prepareCloudVariables } from "../../stack/cloudVariables";
+import { findProject, locateStack } from "../../stack/location";
+import { readRecordedPreview, runPreview } from "../../stack/preview/runPreview";
+import type { Preview } from "../../stack/preview/steps";
+import { warnOfUnusedOptions } from "../commandLine";
+import { renderText } from "../reportText";
 import type { ReportOptions } from "./verb";
 import "../../workloads";
 

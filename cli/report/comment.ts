@@ -1,7 +1,7 @@
 /** `npm run comment`: puts a page into the pull or merge request of this pipeline. */
 import { readFileSync } from "node:fs";
-import { UsageError } from "../commandLine";
-import { postComment } from "./postComment";
+import { UsageError } from "../../common/errors";
+import { postComment } from "../../operations/report/postComment";
 
 /** @param file `-` is standard input */
 export async function commentWithFile(stack: string, file: string, pull: string | undefined): Promise<void> {

@@ -1,9 +1,9 @@
 /** The verbs for pipelines. */
 import { Option } from "@commander-js/extra-typings";
+import { dangerKinds } from "../../operations/report/dangers/danger";
+import { defaultMaxBytes } from "../../operations/report/pageSize";
+import { policyWords } from "../../operations/report/policy";
 import { collect, type OptionsOf, stackVerb, Verb } from "../verb";
-import { dangerKinds } from "./dangers/danger";
-import { defaultMaxBytes } from "./pageSize";
-import { policyWords } from "./policy";
 
 const declareReport = () =>
     stackVerb("report", {

@@ -2,25 +2,44 @@
 import { resolve } from "node:path";
 import type { BackupStore } from "../../clients/backups/backupStore";
 import { parseExport } from "../../clients/pulumiState";
-import { UserError } from "../../common/errors";
+import { isUsageError, UsageError, UserError } from "../../common/errors";
+import { adoptSites, checkAdoption } from "../../operations/rescue/adopt";
+import { checkBackup, createBackup } from "../../operations/rescue/backup";
+import {
+    describeFacts,
+    findFaults,
+    findLatest,
+    formatAge,
+    hostParts,
+    parseBackupName,
+    type Part,
+} from "../../operations/rescue/manifest";
+import {
+    findSources,
+    openBackups,
+    type OpenedBackup,
+    type OpenParts,
+    readEncrypted,
+} from "../../operations/rescue/openBackup";
+import { describeProgram, readEncryptedProgram, readProgram } from "../../operations/rescue/programs/store";
+import { describeBareSite, ProgramSites } from "../../operations/rescue/programSites";
+import { Progress } from "../../operations/rescue/progress";
+import { restoreSite } from "../../operations/rescue/restore";
+import { RestoredStack } from "../../operations/rescue/restoredStack";
+import {
+    readSite,
+    requireBackup,
+    requirementsFor,
+    type RescueContext,
+    type RescueSite,
+} from "../../operations/rescue/site";
+import { connectMachines, openSiteStore } from "../../operations/rescue/siteStore";
 import { keepMembers } from "../../site/plan/elastic";
-import { recoverMembers } from "../autoscale/members";
-import { prepareCloudVariables } from "../cloudVariables";
-import { isUsageError, UsageError } from "../commandLine";
-import type { RecordedSite, StackLocation } from "../stack";
-import { adoptSites, checkAdoption } from "./adopt";
-import { checkBackup, createBackup } from "./backup";
-import { describeFacts, findFaults, findLatest, formatAge, hostParts, parseBackupName, type Part } from "./manifest";
-import { findSources, openBackups, type OpenedBackup, type OpenParts, readEncrypted } from "./openBackup";
-import { describeProgram, readEncryptedProgram, readProgram } from "./programs/store";
-import { describeBareSite, ProgramSites } from "./programSites";
-import { Progress } from "./progress";
-import { PulumiStack } from "./pulumiStack";
-import { restoreSite } from "./restore";
-import { RestoredStack } from "./restoredStack";
-import { readSite, requireBackup, requirementsFor, type RescueContext, type RescueSite } from "./site";
-import { connectMachines, openSiteStore } from "./siteStore";
-import { locateSite, readRecordedSites } from "../recordedSite";
+import { prepareCloudVariables } from "../../stack/cloudVariables";
+import type { RecordedSite, StackLocation } from "../../stack/location";
+import { recoverMembers } from "../../stack/members";
+import { PulumiStack } from "../../stack/pulumiStack";
+import { locateSite, readRecordedSites } from "../../stack/recordedSite";
 
 const printLine = (text: string): boolean => process.stdout.write(`${text}\n`);
 

@@ -1,6 +1,6 @@
 /** The verbs for backups and for recovery. */
 import { Option } from "@commander-js/extra-typings";
-import { changesStack, type FindChange } from "../lock/change";
+import { changesStack, type FindChange } from "../siteChange";
 import { clusterOption, collect, type ExitStatuses, stackVerb, Verb } from "../verb";
 import type { RescueCommand, RescueOptions } from "./cli";
 

@@ -1,10 +1,10 @@
 /** `pulumi-mesos restart`: new instances of an app or pod. */
 import { DeploymentWatch } from "../../clients/marathon/deploymentWatch";
-import { UsageError } from "../commandLine";
-import { connectServers, openSite } from "../connect";
-import { formatCount } from "../text";
-import { findWorkToChange } from "../why/listTargets";
-import { restartInstances, type RestartResult } from "./restart";
+import { UsageError } from "../../common/errors";
+import { formatCount } from "../../common/wording";
+import { connectServers, openSite } from "../../operations/observe/connect";
+import { findWorkToChange } from "../../operations/observe/listTargets";
+import { restartInstances, type RestartResult } from "../../operations/work/restart";
 import type { RestartOptions } from "./verb";
 
 function parseTimeout(text: string): number {

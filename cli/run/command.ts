@@ -1,15 +1,15 @@
 /** `pulumi-mesos run`: starts a job now. */
 import type { OutputStream } from "../../clients/mesos/agent";
 import type { MetronomeClient } from "../../clients/metronome/client";
+import { UsageError } from "../../common/errors";
 import { asString, objectsIn } from "../../common/json";
-import { UsageError } from "../commandLine";
-import { connectServers, openSite } from "../connect";
+import { connectServers, openSite } from "../../operations/observe/connect";
+import { findWorkToChange } from "../../operations/observe/listTargets";
+import { describeTask, TaskLogs } from "../../operations/observe/logs/taskLogs";
+import { TaskReader } from "../../operations/observe/tasks/siteTasks";
+import { formatTaskState } from "../../operations/observe/tasks/taskList";
+import { followRun, type RunResult } from "../../operations/work/followRun";
 import { watchInterruption } from "../interruption";
-import { describeTask, TaskLogs } from "../logs/taskLogs";
-import { TaskReader } from "../tasks/siteTasks";
-import { formatTaskState } from "../tasks/taskList";
-import { findWorkToChange } from "../why/listTargets";
-import { followRun, type RunResult } from "./followRun";
 import type { RunOptions } from "./verb";
 
 interface Refusal {

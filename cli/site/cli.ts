@@ -12,8 +12,8 @@ import { drawSite, insertPicture } from "../../site/picture";
 import type { WorkSummary } from "../../site/plan/workSummary";
 import { describePlan, describeWork } from "../../site/summary";
 import { hidePlaceholders } from "../../site/unknownValues";
+import { findProject, locateStack, planStackFile } from "../../stack/location";
 import { warnOfUnusedOptions } from "../commandLine";
-import { findProject, locateStack, planStackFile } from "../stack";
 import { type Declaration, readProgramSites, type SiteOptions } from "./programSites";
 import "../../workloads";
 

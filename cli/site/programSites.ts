@@ -5,10 +5,10 @@ import { type Issue, makeIssue } from "../../common/issue";
 import { findOrigin } from "../../components/site/inspector";
 import type { PlanResult } from "../../site";
 import type { LoadedStack } from "../../site/load";
-import { findOwnProgram, inspectProgram, loadProgramStack } from "../program/inspect";
-import { listCheckedWork } from "../program/ownWork";
-import { declaresSite, locateSite } from "../recordedSite";
-import { findProject, locateStack, planLocation, type RecordedSite, type StackLocation } from "../stack";
+import { findProject, locateStack, planLocation, type RecordedSite, type StackLocation } from "../../stack/location";
+import { findOwnProgram, inspectProgram, loadProgramStack } from "../../stack/program/inspect";
+import { listCheckedWork } from "../../stack/program/ownWork";
+import { declaresSite, locateSite } from "../../stack/recordedSite";
 
 export type SiteOptions = Parameters<typeof locateSite>[0];
 

@@ -2,9 +2,9 @@
 import { loginUser } from "../../clients/ssh/arguments";
 import { findBastion } from "../../clients/ssh/route";
 import { loginArguments } from "../../clients/ssh/ssh";
-import { UsageError } from "../commandLine";
-import { findHost, openSite, type SiteHost } from "../connect";
-import { runSession } from "./session";
+import { UsageError } from "../../common/errors";
+import { findHost, openSite, type SiteHost } from "../../operations/observe/connect";
+import { runSession } from "../sshSession";
 import type { SshOptions } from "./verb";
 
 async function describeLogin({ host, connection }: SiteHost): Promise<object> {

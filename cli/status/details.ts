@@ -1,15 +1,15 @@
 /** The pages behind the live status: tasks, their output, and the answers of `why`. They only read. */
+import { UsageError } from "../../common/errors";
 import { html, type Html, type HtmlContent, joinHtml } from "../../common/html";
-import { UsageError } from "../commandLine";
-import { describeEnd, describeTask, TaskLogs } from "../logs/taskLogs";
-import { selectTasks, type SubjectKind } from "../tasks/selectTasks";
-import { TaskReader } from "../tasks/siteTasks";
-import { describeEmpty, taskCells, taskColumns } from "../tasks/table";
-import { readTaskList, type TaskList, type TaskRow } from "../tasks/taskList";
-import type { Answer, Reason } from "../why/answer";
-import { answerQuestion } from "../why/command";
-import type { Target } from "../why/findTarget";
-import type { SiteServers } from "../why/servers";
+import type { Answer, Reason } from "../../operations/diagnose/answer";
+import { answerQuestion } from "../../operations/diagnose/question";
+import type { Target } from "../../operations/observe/findTarget";
+import { describeEnd, describeTask, TaskLogs } from "../../operations/observe/logs/taskLogs";
+import type { SiteServers } from "../../operations/observe/servers";
+import { selectTasks, type SubjectKind } from "../../operations/observe/tasks/selectTasks";
+import { TaskReader } from "../../operations/observe/tasks/siteTasks";
+import { readTaskList, type TaskList, type TaskRow } from "../../operations/observe/tasks/taskList";
+import { describeEmpty, taskCells, taskColumns } from "../taskTable";
 import { renderLink, renderTable } from "./page";
 
 export interface DetailPage {

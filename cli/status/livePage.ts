@@ -1,11 +1,11 @@
 /** The status page that `--serve` serves: it updates itself, and works without a script by a reload. */
 import { createHash } from "node:crypto";
 import { html, type Html } from "../../common/html";
+import { style } from "../../common/pageStyle";
+import type { SiteStatus } from "../../operations/observe/status/model";
 import type { DetailPage } from "./details";
-import type { SiteStatus } from "./model";
 import { renderDocument, renderHeader, renderMain, titleOf } from "./page";
 import { refreshScript } from "./refreshScript";
-import { style } from "./style";
 
 export interface LivePage {
     readonly stack: string;

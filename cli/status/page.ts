@@ -1,12 +1,17 @@
 /** The state of a site as one HTML file, without scripts and without anything to load. */
 import { html, type Html, type HtmlContent, joinHtml } from "../../common/html";
-import { formatBackup } from "../report/backups";
-import { toGiB } from "../text";
-import { fullNameOf, isDefinition } from "../work/item";
-import { type HostStatus, servicesOnHosts, type ServiceStatus, type SiteStatus } from "./model";
+import { style } from "../../common/pageStyle";
+import { toGiB } from "../../common/wording";
+import {
+    type HostStatus,
+    servicesOnHosts,
+    type ServiceStatus,
+    type SiteStatus,
+} from "../../operations/observe/status/model";
+import { type Fact, factsOf, formatTime, listUndeclared, verdictOf } from "../../operations/observe/status/summary";
+import { fullNameOf, isDefinition } from "../../operations/observe/work/item";
+import { formatBackup } from "../../operations/rescue/backupStatus";
 import { anchorOf, renderBar, renderPicture } from "./picture";
-import { style } from "./style";
-import { type Fact, factsOf, formatTime, listUndeclared, verdictOf } from "./summary";
 
 function renderFact({ name, text, state, load }: Fact): Html {
     const attribute = state === "well" ? "" : html` class="${state}"`;

@@ -1,8 +1,15 @@
 /** The picture of a site: its zones, each with its servers and the agents of each pool. */
 import { groupBy } from "../../common/groupBy";
 import { html, type Html, joinHtml } from "../../common/html";
-import { formatCount } from "../text";
-import { type HostStatus, type ServiceStatus, type SiteStatus, sumLoads, type Usage, type Zone } from "./model";
+import { formatCount } from "../../common/wording";
+import {
+    type HostStatus,
+    type ServiceStatus,
+    type SiteStatus,
+    sumLoads,
+    type Usage,
+    type Zone,
+} from "../../operations/observe/status/model";
 
 /** Id of the host's row in the page's table. */
 export const anchorOf = (name: string): string => `host-${encodeURIComponent(name)}`;

@@ -6,12 +6,11 @@ import type { Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { privateFolder } from "../../clients/ssh/privateFolder";
-import { firstLine } from "../../common/errors";
+import { firstLine, isUsageError, UsageError } from "../../common/errors";
+import type { SiteStatus } from "../../operations/observe/status/model";
 import { type Answer, createHttpServer, type RequestHandler } from "../../programs/service/httpServer";
-import { isUsageError, UsageError } from "../commandLine";
 import type { DetailReader } from "./details";
 import { contentSecurityPolicy, renderDetailPage, renderLivePage } from "./livePage";
-import type { SiteStatus } from "./model";
 
 export interface ServeOptions {
     readonly stack: string;

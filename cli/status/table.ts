@@ -1,7 +1,15 @@
 /** The state of a site for a terminal: a line for each host and each piece of work, then the facts of the whole site, then its problems. */
-import { alignColumns, formatCount, toGiB } from "../text";
-import type { Expiry, HostStatus, ServiceStatus, SiteStatus, Usage, WorkStatus, Zone } from "./model";
-import { factsOf, formatTime, listUndeclared, nextExpiry, verdictOf } from "./summary";
+import { alignColumns, formatCount, toGiB } from "../../common/wording";
+import type {
+    Expiry,
+    HostStatus,
+    ServiceStatus,
+    SiteStatus,
+    Usage,
+    WorkStatus,
+    Zone,
+} from "../../operations/observe/status/model";
+import { factsOf, formatTime, listUndeclared, nextExpiry, verdictOf } from "../../operations/observe/status/summary";
 
 export interface Terminal {
     /** Longer lines are cut. @default - no limit */

@@ -1,9 +1,9 @@
 /** `pulumi-mesos tasks`: what runs where. */
-import { UsageError } from "../commandLine";
-import { connectServers, openSite } from "../connect";
+import { UsageError } from "../../common/errors";
+import { connectServers, openSite } from "../../operations/observe/connect";
+import { readTaskList } from "../../operations/observe/tasks/taskList";
 import { withProgressLine } from "../progressLine";
-import { formatTaskTable } from "./table";
-import { readTaskList } from "./taskList";
+import { formatTaskTable } from "../taskTable";
 import type { TasksOptions } from "./verb";
 
 /** @returns the exit status */

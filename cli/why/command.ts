@@ -1,97 +1,10 @@
 /** `pulumi-mesos why`: why something does not run. */
-import { listServices } from "../../site/plan/services";
-import { hasColors, UsageError } from "../commandLine";
-import { connectServers, openSite } from "../connect";
+import { exitStatusOf, formatAnswer } from "../../operations/diagnose/answer";
+import { answerQuestion } from "../../operations/diagnose/question";
+import { connectServers, openSite } from "../../operations/observe/connect";
+import { hasColors } from "../commandLine";
 import { withProgressLine } from "../progressLine";
-import { fullNameOf } from "../work/item";
-import { readOtherWork } from "../work/otherWork";
-import { type Answer, exitStatusOf, formatAnswer } from "./answer";
-import {
-    explainAgent,
-    explainDeclaredHost,
-    explainScheduledJob,
-    explainScheduler,
-    explainWork,
-    type Surroundings,
-} from "./explain";
-import { findTarget, isNamedBy, matchTargets, type Target, unknownTarget } from "./findTarget";
-import { listFrameworks, listHosts, readWorkNames } from "./listTargets";
-import { explainItem, toWorkTarget, type WorkTarget } from "./otherWork";
-import type { SiteServers } from "./servers";
 import type { WhyOptions } from "./verb";
-
-async function explainTarget(servers: SiteServers, { kind, name }: Target, around: Surroundings): Promise<Answer> {
-    switch (kind) {
-        case "app":
-        case "pod":
-            return explainWork(servers, kind, name, around);
-        case "job":
-            return explainScheduledJob(servers, name, around);
-        case "host": {
-            const isDeclared = listServices(servers.access.plan).some(({ host }) => host === name);
-            return (isDeclared ? undefined : explainAgent(name, around)) ?? explainDeclaredHost(servers, name, around);
-        }
-        case "framework":
-            return explainScheduler(servers, name, around);
-    }
-}
-
-/** A name that fits one app, job, host or framework means that one, whatever other work the site has: scripts rely on it. */
-function chooseTarget(
-    query: string,
-    targets: readonly Target[],
-    others: readonly WorkTarget[],
-): Target | WorkTarget | undefined {
-    const [first, ...rest] = matchTargets(query, targets);
-    if (first !== undefined && rest.length === 0) return first;
-    const hasNamesake = others.some((other) => isNamedBy(query, other));
-    if (first !== undefined && (isNamedBy(query, first) || !hasNamesake)) return findTarget(query, targets);
-    const matches = matchTargets(query, others);
-    if (matches.length <= 1) return matches[0];
-    throw new UsageError(
-        `"${query}" can be ${matches.map(({ item }) => fullNameOf(item)).join(", ")}: give one of these`,
-    );
-}
-
-/**
- * @param query a name or a part of one
- * @throws {UsageError} when nothing, or more than one thing, has the name
- */
-export async function answerQuestion(
-    servers: SiteServers,
-    query: string,
-    kind: Target["kind"] | undefined,
-    nowMs: number,
-): Promise<Answer> {
-    if (query === "") throw new UsageError("give a name, such as /shop/web");
-    const [mesos, work, items] = await Promise.all([
-        servers.readMesos(),
-        readWorkNames(servers),
-        kind === undefined ? readOtherWork(servers, !query.startsWith("/")) : [],
-    ]);
-    const known = [...work, ...listHosts(servers, mesos), ...listFrameworks(servers, mesos)];
-    const targets = known.filter((target) => kind === undefined || target.kind === kind);
-    const others = items.map(toWorkTarget);
-    const namesakes = others.filter((other) => isNamedBy(query, other));
-    const target = chooseTarget(query, targets, others);
-    if (target !== undefined && "item" in target) return explainItem(target.item);
-    if (target !== undefined) {
-        const answer = await explainTarget(servers, target, { mesos, nowMs });
-        const notes = namesakes.map(
-            ({ item }) => `There is also ${item.kind} ${item.name}: ask \`why ${fullNameOf(item)}\`.`,
-        );
-        return { ...answer, notes: [...answer.notes, ...notes] };
-    }
-    if (servers.failures.size === 0)
-        throw unknownTarget(
-            query,
-            [...targets, ...others],
-            kind ? [kind] : ["app", "pod", "job", "host", "framework", "other work"],
-        );
-    throw new Error(
-        `"${query}" is not declared, and not every server could be asked: ${[...servers.failures.values()].join("; ")}`,
-    );
-}
 
 /** @returns the exit status */
 export async function showAnswer(query: string, { kind, json, ...options }: WhyOptions): Promise<number> {

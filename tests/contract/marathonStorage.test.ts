@@ -1,12 +1,12 @@
 /** The stand-in shares the code that reads and writes Marathon's records, so this compares it with what the real Marathon stored. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { findInstances, recordInstances } from "../../cli/rescue/catchUp/instances";
 import { formatInstance, parseInstance } from "../../clients/marathon/storage/instances";
 import { definitionPath, frameworkIdPath, readFrameworkId, recordPath } from "../../clients/marathon/storage/layout";
 import { decodeMessage } from "../../clients/marathon/storage/messages";
 import { parseAgentState } from "../../clients/mesos/inventory";
 import { asObject, type JsonObject } from "../../common/json";
+import { findInstances, recordInstances } from "../../operations/rescue/catchUp/instances";
 
 const { path, record, agentState } = JSON.parse(
     readFileSync(join(__dirname, "facts", "marathon-1.11-instance.json"), "utf8"),

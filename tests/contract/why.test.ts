@@ -1,11 +1,11 @@
 /** The reasons that `why` finds in the recorded answers of real servers. */
-import type { Answer } from "../../cli/why/answer";
-import { findQueueEntry } from "../../cli/why/launchQueue";
-import { readApp } from "../../cli/why/reasons/app";
-import { explainJob } from "../../cli/why/reasons/job";
-import { readPod } from "../../cli/why/reasons/pod";
-import { explainWorkload } from "../../cli/why/reasons/workload";
 import { asObject, asString, type JsonObject } from "../../common/json";
+import type { Answer } from "../../operations/diagnose/answer";
+import { findQueueEntry } from "../../operations/diagnose/launchQueue";
+import { readApp } from "../../operations/diagnose/reasons/app";
+import { explainJob } from "../../operations/diagnose/reasons/job";
+import { readPod } from "../../operations/diagnose/reasons/pod";
+import { explainWorkload } from "../../operations/diagnose/reasons/workload";
 import { exchanges } from "./recordings";
 
 function answerTo(server: string, name: string): JsonObject {

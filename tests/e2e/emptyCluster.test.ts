@@ -2,7 +2,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { SiteStatus } from "../../cli/status/model";
+import type { SiteStatus } from "../../operations/observe/status/model";
 import { leadingMaster } from "./support/endpoints";
 import { addressOf, AGENTS, on, QUORUM } from "./support/hosts";
 import { ROOT } from "./support/places";

@@ -1,7 +1,7 @@
 /** A day on call: every everyday verb on a site whose work and hosts fail. The tests go on from each other. */
 import { readFileSync, statSync } from "node:fs";
-import type { SiteStatus } from "../../cli/status/model";
-import type { TaskList } from "../../cli/tasks/taskList";
+import type { SiteStatus } from "../../operations/observe/status/model";
+import type { TaskList } from "../../operations/observe/tasks/taskList";
 import { AGENTS, lab, on, powerOn, QUORUM } from "./support/hosts";
 import { healthy, onTheLabThroughout } from "./support/site";
 import { preview, type Site, up } from "./support/stack";

@@ -1,5 +1,5 @@
 /** Patch day: `pulumi-mesos reboot` on a site with work. The tests go on from each other. */
-import type { HostResult } from "../../cli/reboot/run";
+import type { HostResult } from "../../operations/reboot/run";
 import { ChangingSite } from "./support/changingSite";
 import { agentIds, agents, operatorCall } from "./support/endpoints";
 import { History } from "./support/history";

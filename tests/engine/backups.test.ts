@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { PulumiStack } from "../../cli/rescue/pulumiStack";
+import { PulumiStack } from "../../stack/pulumiStack";
 import { Stack } from "./stack";
 
 let stack: Stack;

@@ -1,7 +1,7 @@
 /** Hosts that do not answer: agents stay pending, a quorum refuses, and a lost member is replaced. The tests go on from each other. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Report } from "../../cli/report/report";
+import type { Report } from "../../operations/report/report";
 import { type Site, siteOf, Stack } from "./stack";
 
 const lab = siteOf("lab/Pulumi.lab.yaml");

@@ -1,7 +1,7 @@
 /** The policy pack by the real engine: what it refuses, what it only says, and how a site tunes it. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Report } from "../../cli/report/report";
+import type { Report } from "../../operations/report/report";
 import { type Services, startServices } from "./services";
 import { type Site, siteOf, Stack } from "./stack";
 

@@ -4,7 +4,7 @@
  */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Report } from "../../cli/report/report";
+import type { Report } from "../../operations/report/report";
 import { resourcesWithVolume } from "../fakes/volumes";
 import { type Site, siteOf, Stack } from "./stack";
 

@@ -4,8 +4,8 @@
  */
 import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { readNodes } from "../../cli/rescue/archive";
 import { decryptWith } from "../../clients/age";
+import { readNodes } from "../../operations/rescue/archive";
 import { version } from "../../package.json";
 import { Stack } from "./stack";
 

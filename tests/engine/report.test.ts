@@ -4,9 +4,9 @@
 import { mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { factOf, parseEvents } from "../../cli/report/events";
-import type { Report } from "../../cli/report/report";
 import { listTree } from "../../common/listTree";
+import type { Report } from "../../operations/report/report";
+import { factOf, parseEvents } from "../../stack/preview/events";
 import { type Services, startServices } from "./services";
 import { type Site, siteOf, Stack } from "./stack";
 

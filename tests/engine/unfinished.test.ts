@@ -1,7 +1,7 @@
 /** Updates that fail half-way are recorded as begun: the next run compares with what is really there, whatever the stack file declares. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Report } from "../../cli/report/report";
+import type { Report } from "../../operations/report/report";
 import { type Services, startServices } from "./services";
 import { type Site, siteOf, Stack } from "./stack";
 

@@ -1,7 +1,7 @@
 /** Changes that lose persistent volumes, by the real engine: refused before anything is touched, and possible with the printed fix. */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Report } from "../../cli/report/report";
+import type { Report } from "../../operations/report/report";
 import { appWithVolume, resourcesWithVolume } from "../fakes/volumes";
 import { changed } from "../unit/site/sites";
 import { type Services, startServices } from "./services";

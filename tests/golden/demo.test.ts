@@ -6,8 +6,8 @@ import { wantsTour } from "../../cli/demo/cli";
 import { rollingEdits, withEdits } from "../../cli/demo/edits";
 import { STACK_FILE, writeSimulatedProject } from "../../cli/demo/project";
 import { describeSite } from "../../cli/demo/story";
-import { renderText } from "../../cli/report/renderText";
-import { planStackFile } from "../../cli/stack";
+import { renderText } from "../../cli/reportText";
+import { planStackFile } from "../../stack/location";
 
 const project = mkdtempSync(join(tmpdir(), "pulumi-mesos-demo-"));
 afterAll(() => rmSync(project, { recursive: true }));

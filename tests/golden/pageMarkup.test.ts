@@ -1,13 +1,13 @@
 /** No text on a web page may become markup. An HTML parser that is not ours reads the pages. */
 import fc from "fast-check";
 import { parsers } from "prettier/plugins/html";
-import { createPages } from "../../cli/autoscale/pages";
-import { markdown, renderCode, renderFold, renderTable } from "../../cli/report/markdownText";
-import { renderHtml } from "../../cli/report/renderHtml";
 import { renderAnswer, renderTasks } from "../../cli/status/details";
 import { renderDetailPage, renderLivePage } from "../../cli/status/livePage";
 import { renderPage } from "../../cli/status/page";
 import { html, type Html } from "../../common/html";
+import { createPages } from "../../operations/autoscale/pages";
+import { markdown, renderCode, renderFold, renderTable } from "../../operations/report/markdownText";
+import { renderHtml } from "../../operations/report/renderHtml";
 import { formatRunPage, formatStorePage } from "../../workloads/builds/program/report";
 import { formatCampaignPage } from "../../workloads/campaigns/program/report";
 import { formatWorkQueuePage } from "../../workloads/workQueue/program/report";

@@ -5,11 +5,11 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
-import { type EngineEvent, parseEvents } from "../../cli/report/events";
-import { renderMarkdown } from "../../cli/report/renderMarkdown";
-import { renderText } from "../../cli/report/renderText";
-import { createReport, type Report } from "../../cli/report/report";
-import { readPreview } from "../../cli/report/steps";
+import { renderText } from "../../cli/reportText";
+import { renderMarkdown } from "../../operations/report/renderMarkdown";
+import { createReport, type Report } from "../../operations/report/report";
+import { type EngineEvent, parseEvents } from "../../stack/preview/events";
+import { readPreview } from "../../stack/preview/steps";
 
 const readEvents = (name: string): EngineEvent[] =>
     parseEvents(gunzipSync(readFileSync(join(__dirname, "report", `${name}.events.gz`))).toString("utf8"));

@@ -4,11 +4,11 @@ import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import fc from "fast-check";
 import { parsers } from "prettier/plugins/markdown";
-import { parseEvents } from "../../cli/report/events";
-import { markdown, renderName, renderTable } from "../../cli/report/markdownText";
-import { renderMarkdown } from "../../cli/report/renderMarkdown";
-import { createReport, type Report } from "../../cli/report/report";
-import { readPreview } from "../../cli/report/steps";
+import { markdown, renderName, renderTable } from "../../operations/report/markdownText";
+import { renderMarkdown } from "../../operations/report/renderMarkdown";
+import { createReport, type Report } from "../../operations/report/report";
+import { parseEvents } from "../../stack/preview/events";
+import { readPreview } from "../../stack/preview/steps";
 
 interface MarkdownNode {
     type: string;

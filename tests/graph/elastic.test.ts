@@ -1,8 +1,8 @@
 import { spawnSync } from "node:child_process";
 import { pathToFileURL } from "node:url";
-import { belongsToHosts } from "../../cli/autoscale/guard";
 import { findStateFolder } from "../../clients/pulumiProject";
 import { readMembers } from "../../components/autoscale/members";
+import { belongsToHosts } from "../../operations/autoscale/guard";
 import { elasticSite } from "../unit/site/elasticSite";
 import { planOf } from "../unit/site/sites";
 import { register, type Registered } from "./register";

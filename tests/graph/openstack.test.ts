@@ -1,5 +1,5 @@
 /** The resources of virtual machines, with Pulumi's mocks. */
-import { findAccessChanges } from "../../cli/report/accessChanges";
+import { findAccessChanges } from "../../operations/report/accessChanges";
 import { changed, openstackSection } from "../unit/site/sites";
 import { register, type Registered, siteOf } from "./register";
 

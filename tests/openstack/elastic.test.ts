@@ -1,9 +1,9 @@
 /** An elastic pool from a backlog to an empty project, with a killed run in between. The state is in an S3 store. */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { AutoscalerStatus } from "../../cli/autoscale/status";
 import { MetronomeClient } from "../../clients/metronome/client";
 import { listTree } from "../../common/listTree";
+import type { AutoscalerStatus } from "../../operations/observe/pools/status";
 import type { Status as CampaignStatus } from "../../workloads/campaigns/program/report";
 import { eventually, tell } from "../e2e/support/steps";
 import { type S3, startS3 } from "../support/s3";

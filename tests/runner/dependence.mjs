@@ -57,7 +57,7 @@ export const needs = [
     },
     { path: "tests/driver/sandbox.ts", needs: ["lab/mesos/"], why: "the tier's setup builds it" },
     {
-        path: "cli/engine/run.ts",
+        path: "stack/engine/run.ts",
         needs: ["Pulumi.yaml", "bin/index.js", "bin/start.js", "bin/sdk.js", "bin/setup.js", "bin/plugin/"],
         why: "a stack's program and plugin are what Pulumi.yaml names",
     },

@@ -4,7 +4,7 @@
  */
 import { randomInt, randomUUID } from "node:crypto";
 import { groupBy } from "../../../common/groupBy";
-import * as recorded from "../../unit/cli/why/answers";
+import * as recorded from "../../unit/operations/diagnose/answers";
 
 export const TASKS_PER_AGENT = 5;
 export const TASKS_PER_APP = 50;

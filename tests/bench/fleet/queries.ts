@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { SiteStatus } from "../../../cli/status/model";
-import type { TaskList } from "../../../cli/tasks/taskList";
-import type { Answer } from "../../../cli/why/answer";
+import type { Answer } from "../../../operations/diagnose/answer";
+import type { SiteStatus } from "../../../operations/observe/status/model";
+import type { TaskList } from "../../../operations/observe/tasks/taskList";
 import {
     bundle,
     judge,

@@ -1,5 +1,5 @@
 /** The verbs of `pulumi-mesos` on the lab's stack. */
-import type { TaskList } from "../../../cli/tasks/taskList";
+import type { TaskList } from "../../../operations/observe/tasks/taskList";
 import { QUORUM } from "./hosts";
 import { copyDir } from "./places";
 import { type Result, Running } from "./processes";

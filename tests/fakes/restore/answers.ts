@@ -1,10 +1,10 @@
 /** What the hosts and servers of a {@link FakeSite} answer. */
-import type { HostPart } from "../../../cli/rescue/manifest";
 import type { MesosRequest } from "../../../clients/mesos/request";
 import { ERROR_CODE, ZooKeeperError } from "../../../clients/zookeeper/errors";
 import { nodesBelow } from "../../../clients/zookeeper/tree";
 import { groupBy } from "../../../common/groupBy";
 import { asObject, asString, type JsonObject } from "../../../common/json";
+import type { HostPart } from "../../../operations/rescue/manifest";
 import { AGENTS, type Data, type FakeSite, type Instance, MARATHON, putNode, UNITS } from "./site";
 
 export type Answer = readonly [status: number, body: unknown];

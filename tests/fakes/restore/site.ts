@@ -1,5 +1,4 @@
 /** A site in memory, with what matters to a restore: data, units, holds, and a Marathon that destroys what it has no record of. */
-import type { HostPart } from "../../../cli/rescue/manifest";
 import { formatInstance } from "../../../clients/marathon/storage/instances";
 import {
     definitionPath,
@@ -11,6 +10,7 @@ import {
 } from "../../../clients/marathon/storage/layout";
 import { encodeMessage } from "../../../clients/marathon/storage/messages";
 import { asString, type JsonObject } from "../../../common/json";
+import type { HostPart } from "../../../operations/rescue/manifest";
 
 export const ROOT = "/marathon";
 export const SERVERS = ["m1", "m2", "m3"];

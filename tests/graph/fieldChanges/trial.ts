@@ -1,15 +1,15 @@
 /** Previews a change of a fake site and applies it, with the real program and provider. This file plays the engine. */
 import { isDeepStrictEqual } from "node:util";
-import { hostChange, hostConfigType as HOST_CONFIG } from "../../../cli/report/hostChanges";
-import { isDrained, isNewAgent } from "../../../cli/report/rollout";
-import type { Step } from "../../../cli/report/steps";
 import { groupBy } from "../../../common/groupBy";
 import { UNKNOWN } from "../../../common/json";
+import { hostChange, hostConfigType as HOST_CONFIG } from "../../../operations/report/hostChanges";
+import { isDrained, isNewAgent } from "../../../operations/report/rollout";
 import type { HostConfigInputs } from "../../../provider/host/config";
 import { hostConfigType } from "../../../provider/resources/hostConfig";
 import type { Context, ResourceType } from "../../../provider/resources/resource";
 import { hostDependencies } from "../../../provider/rollout/tiers";
 import { formatPath, type Properties } from "../../../provider/wire";
+import type { Step } from "../../../stack/preview/steps";
 import { planOf, type Tree } from "../../unit/site/sites";
 import { register, type Registered } from "../register";
 import { type Effect, FakeSite, keyOf } from "./fakeSite";

@@ -1,6 +1,6 @@
 /** Amounts are printed in thousandths, as Mesos counts them. */
-import { agentStatus } from "../../../cli/status/serviceStatus";
 import { demandOfPod } from "../../../clients/marathon/definitions/demand";
+import { agentStatus } from "../../../operations/observe/status/serviceStatus";
 import type { HostSpec } from "../../../site";
 
 test("the load of an agent", () => {

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { exampleAnswers } from "../../../cli/init/answers";
 import { renderStack } from "../../../cli/init/files";
 import { addPins, findUnpinned } from "../../../cli/pin/sources";
-import { sha256 } from "../../../cli/rescue/manifest";
+import { sha256 } from "../../../operations/rescue/manifest";
 import { planSite, planSiteWork } from "../../../site";
 import { parseStack } from "../../../site/load";
 

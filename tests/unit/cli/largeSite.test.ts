@@ -1,25 +1,25 @@
 /** What the verbs ask on a site with many agents. One server on the loopback address stands for all agents. */
 import { withProgressLine } from "../../../cli/progressLine";
-import { runPython } from "../../../cli/rescue/hosts";
-import type { KeptProgram } from "../../../cli/rescue/manifest";
-import { surveyChanges } from "../../../cli/rescue/programs/keep";
-import type { RescueContext } from "../../../cli/rescue/site";
-import { readStatus } from "../../../cli/status/readStatus";
-import { readRestarts } from "../../../cli/status/restarts";
-import { SAMPLE_SIZE, sweepHosts } from "../../../cli/sweep";
-import { TaskReader } from "../../../cli/tasks/siteTasks";
-import { readTaskList } from "../../../cli/tasks/taskList";
-import { makeAnswer } from "../../../cli/why/answer";
-import { explainScheduledJob } from "../../../cli/why/explain";
-import { addCheckFailures, findPodEnd } from "../../../cli/why/sandboxes";
-import { type SiteAccess, SiteServers } from "../../../cli/why/servers";
 import { probeClient } from "../../../clients/probe";
+import { makeAnswer } from "../../../operations/diagnose/answer";
+import { explainScheduledJob } from "../../../operations/diagnose/explain";
+import { addCheckFailures, findPodEnd } from "../../../operations/diagnose/sandboxes";
+import { type SiteAccess, SiteServers } from "../../../operations/observe/servers";
+import { readStatus } from "../../../operations/observe/status/readStatus";
+import { readRestarts } from "../../../operations/observe/status/restarts";
+import { SAMPLE_SIZE, sweepHosts } from "../../../operations/observe/sweep";
+import { TaskReader } from "../../../operations/observe/tasks/siteTasks";
+import { readTaskList } from "../../../operations/observe/tasks/taskList";
+import { runPython } from "../../../operations/rescue/hosts";
+import type { KeptProgram } from "../../../operations/rescue/manifest";
+import { surveyChanges } from "../../../operations/rescue/programs/keep";
+import type { RescueContext } from "../../../operations/rescue/site";
 import { explainChecks } from "../../../provider/resources/marathonChecks";
 import type { SitePlan } from "../../../site";
 import { AnsweringServer } from "../../fakes/answers";
 
-jest.mock("../../../cli/rescue/hosts", () => ({
-    ...jest.requireActual<object>("../../../cli/rescue/hosts"),
+jest.mock("../../../operations/rescue/hosts", () => ({
+    ...jest.requireActual<object>("../../../operations/rescue/hosts"),
     runPython: jest.fn(),
 }));
 jest.setTimeout(120_000);

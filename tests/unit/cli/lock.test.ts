@@ -1,16 +1,16 @@
 /** Which command lines take the site's lock, and on which hosts. */
-import { listLockHosts } from "../../../cli/lock/hosts";
-import { completeConnections } from "../../../cli/rescue/cloud/connections";
-import { planStack } from "../../../cli/stack";
 import { PROJECT_DIR } from "../../../common/project";
+import type { SitePlan } from "../../../site";
+import { completeConnections } from "../../../stack/connections";
+import { planStack } from "../../../stack/location";
+import { listLockHosts } from "../../../stack/lock/hosts";
 import { elasticSite } from "../site/elasticSite";
 import { planOf } from "../site/sites";
-import type { SitePlan } from "../../../site";
 import { pulumiMesos } from "./runCommandLine";
 
 const mockLocked = jest.fn<undefined, [string, { stack?: string }]>();
 jest.mock("../../../cli/lock/command", () => ({ runLocked: mockLocked }));
-jest.mock("../../../cli/engine/cli", () => ({ runPulumiVerb: jest.fn() }));
+jest.mock("../../../cli/passThrough", () => ({ runPulumiVerb: jest.fn() }));
 jest.mock("../../../cli/reboot/command", () => ({ runReboot: () => 0 }));
 jest.mock("../../../cli/rescue/cli", () => ({ runRescue: () => 0 }));
 

@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pinSources } from "../../../cli/pin/command";
-import { sha256 } from "../../../cli/rescue/manifest";
+import { sha256 } from "../../../operations/rescue/manifest";
 
 const cwd = mkdtempSync(join(tmpdir(), "pin-"));
 const file = join(cwd, "Pulumi.x.yaml");

@@ -1,12 +1,12 @@
 /** What verbs make of the resources of a program with several sites. */
-import { listFoundation, listMachineTargets } from "../../../cli/program/targets";
-import { describeBareSite } from "../../../cli/rescue/programSites";
-import { readSite } from "../../../cli/rescue/site";
-import { findDifferences } from "../../../cli/why/declaredWork";
 import { factsFromFlags } from "../../../clients/marathon/definitions";
 import type { RecordedResource } from "../../../clients/pulumiState";
+import { describeBareSite } from "../../../operations/rescue/programSites";
+import { readSite } from "../../../operations/rescue/site";
 import { nameOf, typeOf } from "../../../provider/urn";
 import { listSiteRecords, SECRETS_TYPE, selectSiteResources } from "../../../site/deployed/record";
+import { findDifferences } from "../../../stack/declaredWork";
+import { listFoundation, listMachineTargets } from "../../../stack/program/targets";
 
 const ENSEMBLE = "pulumi-mesos:zookeeper:ZooKeeperEnsemble";
 

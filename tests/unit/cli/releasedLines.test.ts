@@ -22,7 +22,7 @@ function mockModule(prefix = ""): object {
 
 jest.mock("../../../cli/autoscale/cli", () => mockModule());
 jest.mock("../../../cli/build/cli", () => mockModule());
-jest.mock("../../../cli/engine/cli", () => mockModule());
+jest.mock("../../../cli/passThrough", () => mockModule());
 jest.mock("../../../cli/export/cli", () => mockModule());
 jest.mock("../../../cli/init/cli", () => mockModule());
 jest.mock("../../../cli/lock/command", () => ({
@@ -36,7 +36,7 @@ jest.mock("../../../cli/site/cli", () => mockModule());
 jest.mock("../../../cli/ssh/command", () => mockModule());
 jest.mock("../../../cli/status/cli", () => mockModule());
 jest.mock("../../../cli/why/command", () => mockModule());
-jest.mock("../../../cli/importModule", () => ({
+jest.mock("../../../common/importModule", () => ({
     importModule: (file: string) => Promise.resolve(mockModule(`${/(\w+)\.mjs$/.exec(file)?.[1] ?? ""}.`)),
     importSteps: () => Promise.resolve({ main: (work: () => Promise<unknown>) => work() }),
 }));

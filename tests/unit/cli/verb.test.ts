@@ -1,6 +1,7 @@
 import { homedir } from "node:os";
-import { hasColors, UsageError } from "../../../cli/commandLine";
+import { hasColors } from "../../../cli/commandLine";
 import { stackOption, Verb } from "../../../cli/verb";
+import { UsageError } from "../../../common/errors";
 import { capture } from "./runCommandLine";
 
 const usage = "Usage: test [options]\nRun test --help for more.\n";

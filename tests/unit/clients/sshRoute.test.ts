@@ -9,7 +9,6 @@ import { type AddressInfo, connect, createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
-import { HostDownError, runOnHost } from "../../../cli/rescue/hosts";
 import { HttpGroup } from "../../../clients/http/group";
 import { sendRequest } from "../../../clients/http/request";
 import { probeClient } from "../../../clients/probe";
@@ -21,6 +20,7 @@ import { openSsh } from "../../../clients/ssh/ssh";
 import { Tunnel } from "../../../clients/ssh/tunnel";
 import { fetchCertificateValidity } from "../../../clients/x509/validity";
 import { sessionOptionsVia } from "../../../clients/zookeeper/client";
+import { HostDownError, runOnHost } from "../../../operations/rescue/hosts";
 import { Authority } from "../../fakes/authority";
 import { hasSshd, type Sshd, startSshd } from "../../support/sshd";
 

@@ -1,8 +1,8 @@
 /** What masters and agents need to start: addresses, isolators, cgroups, disks and secrets. tests/driver starts the real ones. */
-import { extractSecrets } from "../../../cli/rescue/hostSecrets";
+import { extractSecrets } from "../../../operations/rescue/hostSecrets";
+import { causesRestart } from "../../../provider/host/config";
 import { fillSecrets } from "../../../site";
 import { classifyAgentChange } from "../../../site/change/agentChange";
-import { causesRestart } from "../../../provider/host/config";
 import { readFlags } from "../../../site/change/plannedFlags";
 import { canKeepReservations } from "../../../site/change/volumes/reservations";
 import { checkGivenSecrets } from "../../../site/checks/givenSecrets";

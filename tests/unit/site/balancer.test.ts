@@ -1,8 +1,8 @@
 /** What `check` says about the labels of apps and about `loadBalancer.tls`, and the files that hosts get for it. */
-import { extractSecrets } from "../../../cli/rescue/hostSecrets";
 import { SUPPORTED_LABELS } from "../../../clients/marathon/balancer/labels";
 import { UNSUPPORTED_LABELS } from "../../../clients/marathon/balancer/unsupported";
 import { type KeyPair, makeAuthority, makeCertificate } from "../../../clients/x509/issue";
+import { extractSecrets } from "../../../operations/rescue/hostSecrets";
 import { renderHaproxy } from "../../../programs/discovery/haproxy";
 import { parseServices } from "../../../programs/discovery/services";
 import type { LoadBalancerFile } from "../../../programs/discovery/settings";

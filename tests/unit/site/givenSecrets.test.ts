@@ -1,8 +1,8 @@
 /** Passwords that users choose, on their way to hosts and back. */
-import { extractSecrets } from "../../../cli/rescue/hostSecrets";
-import { parseUnits } from "../../../cli/why/unitState";
 import { parseZooKeeperAddress } from "../../../clients/zookeeper/address";
 import { maskSecrets, passwordsIn } from "../../../common/masking";
+import { parseUnits } from "../../../operations/diagnose/unitState";
+import { extractSecrets } from "../../../operations/rescue/hostSecrets";
 import { fillSecrets } from "../../../site";
 import { checkGivenSecrets } from "../../../site/checks/givenSecrets";
 import { repeatsSecrets } from "../../../site/plan/launchers";

@@ -2,12 +2,12 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { stringify } from "yaml";
-import { explainSyntax } from "../../../cli/engine/stackFileFaults";
 import { showStackFile } from "../../../cli/site/cli";
-import { planLocation, planStackFile, type RecordedSite } from "../../../cli/stack";
 import type { Issue } from "../../../common/issue";
 import { asObject } from "../../../common/json";
 import { loadStack } from "../../../site/load";
+import { explainSyntax } from "../../../stack/engine/stackFileFaults";
+import { planLocation, planStackFile, type RecordedSite } from "../../../stack/location";
 
 jest.setTimeout(120_000);
 const folders = mkdtempSync(join(tmpdir(), "host-files-"));

@@ -2,10 +2,10 @@
 import { mkdirSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { planStackFile } from "../../../cli/stack";
 import { currentEnvironment, readCloudsFile } from "../../../clients/openstack/cloudFiles";
 import { findPulumiProject } from "../../../clients/pulumiProject";
 import { formatIssues, type Issue, planSiteWork } from "../../../site";
+import { planStackFile } from "../../../stack/location";
 
 let root: string;
 beforeEach(() => {

@@ -1,9 +1,9 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { planStackFile } from "../../../cli/stack";
 import { formatIssues } from "../../../site";
 import { parseStack } from "../../../site/load";
+import { planStackFile } from "../../../stack/location";
 import { readSamples, refusedSamples, sampleStack } from "../../support/yamlSamples";
 
 const folder = mkdtempSync(join(tmpdir(), "stack-reader-"));

@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { listApprovalReasons } from "../../../../cli/ci/approval";
 import { Checkout } from "../../../../cli/ci/checkout";
 import { renderProject } from "../../../../cli/init/files";
-import { locateStack } from "../../../../cli/stack";
+import { locateStack } from "../../../../stack/location";
 
 const folder = mkdtempSync(join(tmpdir(), "pulumi-mesos-approval-"));
 const STACK = "Pulumi.prod.yaml";

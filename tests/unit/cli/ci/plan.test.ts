@@ -1,7 +1,7 @@
 /** What counts as the reviewed plan. */
 import { openForge } from "../../../../cli/ci/forge";
 import { identifyPlan } from "../../../../cli/ci/plan";
-import type { Step } from "../../../../cli/report/steps";
+import type { Step } from "../../../../stack/preview/steps";
 import { FakeForge } from "../../../fakes/forge";
 
 const type = "mesos:index:HostConfig";

@@ -1,17 +1,17 @@
 /** Whole commands. Only the engine, which reads the stack's secrets, is left out. */
-import type { TaskList } from "../../../../cli/tasks/taskList";
 import type { JsonObject } from "../../../../common/json";
+import type { TaskList } from "../../../../operations/observe/tasks/taskList";
 import type { SitePlan } from "../../../../site";
+import { app } from "../../operations/diagnose/answers";
 import { pulumiMesos } from "../runCommandLine";
-import { app } from "../why/answers";
 import { DELETED_WEB, FakeSite, NIGHTLY, OLD_WEB, WEB, withoutSecrets } from "./fakeSite";
 
 const mockSecrets = withoutSecrets;
-jest.mock("../../../../cli/stackSecrets", () => ({
+jest.mock("../../../../stack/stackSecrets", () => ({
     readStackSecrets: (_location: unknown, plan: SitePlan) => mockSecrets(plan),
 }));
 // The signals of this process belong to jest.
-jest.mock("../../../../cli/lock/hosts", () => ({ findLockHosts: () => Promise.resolve([]) }));
+jest.mock("../../../../stack/lock/hosts", () => ({ findLockHosts: () => Promise.resolve([]) }));
 jest.mock("../../../../cli/interruption", () => ({ watchInterruption: () => new AbortController().signal }));
 
 const site = new FakeSite();

@@ -5,11 +5,11 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { text as readText } from "node:stream/consumers";
 import { stringify } from "yaml";
-import type { StackSecrets } from "../../../../cli/stackSecrets";
 import type { SitePlan } from "../../../../site";
+import type { StackSecrets } from "../../../../stack/stackSecrets";
 import { AnsweringServer } from "../../../fakes/answers";
 import { HttpFake } from "../../../fakes/httpFake";
-import { app, framework, mesosAnswers, role, slave } from "../why/answers";
+import { app, framework, mesosAnswers, role, slave } from "../../operations/diagnose/answers";
 
 export const WEB = "shop_web.instance-6f42aa48-e87a-11f1-8a14-92eacf6ffdfd._app.2";
 export const OLD_WEB = WEB.replace(/2$/, "1");

@@ -1,9 +1,9 @@
 /** Tasks, their output and the answers of `why` on the live page, in a real browser. Skipped where there is none. */
 import { readFileSync } from "node:fs";
 import type { AxeResults } from "axe-core";
-import { connectServers, openSite } from "../../../../cli/connect";
 import { createDetailReader } from "../../../../cli/status/details";
 import { startStatusServer } from "../../../../cli/status/serve";
+import { connectServers, openSite } from "../../../../operations/observe/connect";
 import type { SitePlan } from "../../../../site";
 import { stopServer } from "../../../fakes/httpFake";
 import { Browser, browserProgram, type Page } from "../../../support/browser";
@@ -12,7 +12,7 @@ import { bigSite } from "../status/samples";
 import { FakeSite, WEB, withoutSecrets } from "./fakeSite";
 
 const mockSecrets = withoutSecrets;
-jest.mock("../../../../cli/stackSecrets", () => ({
+jest.mock("../../../../stack/stackSecrets", () => ({
     readStackSecrets: (_location: unknown, plan: SitePlan) => mockSecrets(plan),
 }));
 

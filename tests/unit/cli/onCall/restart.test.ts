@@ -1,7 +1,7 @@
 /** Restarts on the lab's Marathon, with simulated tasks. */
-import { restartInstances } from "../../../../cli/restart/restart";
 import { MarathonClient, withoutVersion } from "../../../../clients/marathon/client";
 import { DeploymentWatch } from "../../../../clients/marathon/deploymentWatch";
+import { restartInstances } from "../../../../operations/work/restart";
 import { FakeMarathon } from "../../../fakes/marathon";
 import { until } from "../../../support/until";
 

@@ -1,7 +1,7 @@
 /** Output that is rotated while it is read. */
 import fc from "fast-check";
-import { TaskOutput } from "../../../../cli/logs/taskOutput";
 import type { MesosTask } from "../../../../clients/mesos/tasks";
+import { TaskOutput } from "../../../../operations/observe/logs/taskOutput";
 
 jest.mock("node:timers/promises", () => ({ setTimeout: () => Promise.resolve() }));
 

@@ -1,14 +1,14 @@
 /** The state of each kind of work, and how the status shows it. */
 import { join } from "node:path";
-import type { WorkStatus } from "../../../../cli/status/model";
 import { renderPage } from "../../../../cli/status/page";
-import { problemsOf } from "../../../../cli/status/problems";
-import { countRestarts } from "../../../../cli/status/restarts";
 import { formatTable } from "../../../../cli/status/table";
-import { describeInstances, describeJob } from "../../../../cli/work/definitions";
-import { describeAlerts } from "../../../../cli/work/otherWork";
 import { parseAppStatus } from "../../../../clients/marathon/status";
 import type { JsonObject } from "../../../../common/json";
+import type { WorkStatus } from "../../../../operations/observe/status/model";
+import { problemsOf } from "../../../../operations/observe/status/problems";
+import { countRestarts } from "../../../../operations/observe/status/restarts";
+import { describeInstances, describeJob } from "../../../../operations/observe/work/definitions";
+import { describeAlerts } from "../../../../operations/observe/work/otherWork";
 import { planSite } from "../../../../site";
 import { loadStack } from "../../../../site/load";
 import type { SiteConfig } from "../../../../site/schema";

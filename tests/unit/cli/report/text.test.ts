@@ -1,7 +1,7 @@
 import fc from "fast-check";
-import { markdown, renderCode, renderTable } from "../../../../cli/report/markdownText";
-import { renderHtml } from "../../../../cli/report/renderHtml";
-import { renderText } from "../../../../cli/report/renderText";
+import { renderText } from "../../../../cli/reportText";
+import { markdown, renderCode, renderTable } from "../../../../operations/report/markdownText";
+import { renderHtml } from "../../../../operations/report/renderHtml";
 
 const plain = { columns: 200, hasColors: false };
 

@@ -4,8 +4,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { AxeResults } from "axe-core";
-import type { SiteStatus } from "../../../../cli/status/model";
 import { renderPage } from "../../../../cli/status/page";
+import type { SiteStatus } from "../../../../operations/observe/status/model";
 import { browserProgram } from "../../../support/browser";
 import { bigSite } from "./samples";
 

@@ -1,7 +1,7 @@
 /** What the status says of services that do not answer, depending on how far a connection gets. */
-import { readStatus } from "../../../../cli/status/readStatus";
 import { formatTable } from "../../../../cli/status/table";
 import { type Reach, testReach } from "../../../../clients/ssh/reach";
+import { readStatus } from "../../../../operations/observe/status/readStatus";
 import type { SitePlan } from "../../../../site";
 
 jest.mock("../../../../clients/ssh/reach");

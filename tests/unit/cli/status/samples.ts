@@ -1,7 +1,11 @@
 /** Sample data for table and page. */
-import type { HostStatus, ServiceStatus, SiteStatus } from "../../../../cli/status/model";
-import { sumLoads } from "../../../../cli/status/model";
-import { problemsOf } from "../../../../cli/status/problems";
+import {
+    type HostStatus,
+    type ServiceStatus,
+    type SiteStatus,
+    sumLoads,
+} from "../../../../operations/observe/status/model";
+import { problemsOf } from "../../../../operations/observe/status/problems";
 
 const agent = (used: number, more: Partial<ServiceStatus> = {}): ServiceStatus => ({
     what: "agent",

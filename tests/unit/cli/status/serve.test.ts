@@ -1,8 +1,8 @@
 /** The server of the status page. */
 import { request } from "node:http";
 import type { AddressInfo } from "node:net";
-import type { SiteStatus } from "../../../../cli/status/model";
 import { parsePort, type ServeOptions, shareReading, startStatusServer } from "../../../../cli/status/serve";
+import type { SiteStatus } from "../../../../operations/observe/status/model";
 import { bigSite } from "./samples";
 
 const stops: (() => void)[] = [];

@@ -1,16 +1,20 @@
 /** Reading the status of a site, and showing it. */
 import { createServer, type RequestListener, type Server } from "node:http";
 import { type AddressInfo, createServer as createTcpServer, type Server as TcpServer } from "node:net";
-import { readBackups } from "../../../../cli/report/backups";
-import { authorityExpiries, readMemberExpiries, readServerExpiry } from "../../../../cli/status/expiries";
-import type { HostStatus, ServiceStatus, SiteStatus } from "../../../../cli/status/model";
 import { renderPage } from "../../../../cli/status/page";
-import { problemsOf } from "../../../../cli/status/problems";
-import { readStatus } from "../../../../cli/status/readStatus";
-import { agentStatus } from "../../../../cli/status/serviceStatus";
 import { formatTable } from "../../../../cli/status/table";
 import { makeAuthority } from "../../../../clients/x509/issue";
 import { html } from "../../../../common/html";
+import {
+    authorityExpiries,
+    readMemberExpiries,
+    readServerExpiry,
+} from "../../../../operations/observe/status/expiries";
+import type { HostStatus, ServiceStatus, SiteStatus } from "../../../../operations/observe/status/model";
+import { problemsOf } from "../../../../operations/observe/status/problems";
+import { readStatus } from "../../../../operations/observe/status/readStatus";
+import { agentStatus } from "../../../../operations/observe/status/serviceStatus";
+import { readBackups } from "../../../../operations/rescue/backupStatus";
 import type { HostSpec, SitePlan } from "../../../../site";
 import { Authority } from "../../../fakes/authority";
 import { bigSite } from "./samples";

@@ -3,13 +3,13 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import type { Answer } from "../../../../cli/why/answer";
+import type { Answer } from "../../../../operations/diagnose/answer";
 import type { SitePlan } from "../../../../site";
 import { AnsweringServer } from "../../../fakes/answers";
+import { app, framework, mesosAnswers, queue, role, slave, task, unusedOffer } from "../../operations/diagnose/answers";
 import { pulumiMesos } from "../runCommandLine";
-import { app, framework, mesosAnswers, queue, role, slave, task, unusedOffer } from "./answers";
 
-jest.mock("../../../../cli/stackSecrets", () => ({
+jest.mock("../../../../stack/stackSecrets", () => ({
     readStackSecrets: (_location: unknown, plan: SitePlan) => ({
         plan,
         operator: { principal: "operator", secret: "s3cret" },

@@ -4,10 +4,10 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, wr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { sha256 } from "../../../../cli/rescue/manifest";
-import { findSources, openBackups } from "../../../../cli/rescue/openBackup";
 import { encryptFor } from "../../../../clients/age";
 import { openStore } from "../../../../clients/backups/store";
+import { sha256 } from "../../../../operations/rescue/manifest";
+import { findSources, openBackups } from "../../../../operations/rescue/openBackup";
 
 const dir = mkdtempSync(join(tmpdir(), "pulumi-mesos-host-backup-"));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));

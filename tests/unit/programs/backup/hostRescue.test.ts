@@ -2,9 +2,9 @@
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir, userInfo } from "node:os";
 import { dirname, join } from "node:path";
-import { readFacts } from "../../../../cli/rescue/archive";
-import { readAgentId, readFiles } from "../../../../cli/rescue/hosts";
 import { runProcess } from "../../../../common/process";
+import { readFacts } from "../../../../operations/rescue/archive";
+import { readAgentId, readFiles } from "../../../../operations/rescue/hosts";
 import { AnsweringServer } from "../../../fakes/answers";
 import { hasSshd, startSshd } from "../../../support/sshd";
 

@@ -1,9 +1,9 @@
 /** `workloads.analysis`: files on hosts, apps, rights, and errors. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { packTasks } from "../../../../cli/autoscale/packing";
 import type { RecordedResource } from "../../../../clients/pulumiState";
 import { makeAuthority, makeCertificate } from "../../../../clients/x509/issue";
+import { packTasks } from "../../../../operations/autoscale/packing";
 import { planSite } from "../../../../site";
 import { checkGivenSecrets } from "../../../../site/checks/givenSecrets";
 import { parseStack } from "../../../../site/load";

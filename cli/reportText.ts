@@ -1,0 +1,95 @@
+/** A page as text for a terminal. */
+import { stripVTControlCharacters } from "node:util";
+import { alignColumns } from "../common/wording";
+import { type Block, readBlocks, type Spans } from "../operations/report/pageBlocks";
+import { hasColors } from "./commandLine";
+
+export interface Terminal {
+    readonly columns: number;
+    readonly hasColors: boolean;
+}
+
+/** Longer lines are hard to read. */
+const MAX_COLUMNS = 120;
+const INDENT = "  ";
+const styles = { bold: 1, red: 31, green: 32 } as const;
+
+const paint = (style: keyof typeof styles, text: string): string => `\u001b[${styles[style]}m${text}\u001b[0m`;
+const plainText = (spans: Spans): string => spans.map(({ text }) => text).join("");
+const styledText = (spans: Spans): string =>
+    spans.map(({ kind, text }) => (kind === "strong" ? paint("bold", text) : text)).join("");
+
+/** Breaks at spaces. Further lines are indented by the width of `lead`. */
+function wrapText(text: string, columns: number, lead = ""): string[] {
+    const lines: string[] = [];
+    for (const word of text.split(" ")) {
+        const last = lines.pop();
+        if (last === undefined) lines.push(lead + word);
+        else if (stripVTControlCharacters(`${last} ${word}`).length <= columns) lines.push(`${last} ${word}`);
+        else lines.push(last, " ".repeat(lead.length) + word);
+    }
+    return lines;
+}
+
+/** A table that is too wide becomes a list. */
+function formatTable(cells: readonly (readonly string[])[], columns: number): string[] {
+    const lines = alignColumns(cells);
+    if (lines.every(({ length }) => length <= columns))
+        return lines.map((line, index) => (index === 0 ? paint("bold", line) : line));
+    const [titles = [], ...rows] = cells;
+    return rows.flatMap((row) =>
+        row.flatMap((cell, index) => wrapText(cell, columns, index === 0 ? "- " : `${INDENT}${titles[index] ?? ""}: `)),
+    );
+}
+
+function paintDiff(line: string): string {
+    if (line.startsWith("+")) return paint("green", line);
+    return line.startsWith("-") ? paint("red", line) : line;
+}
+
+function formatBlock(block: Block, columns: number): string[] {
+    switch (block.kind) {
+        case "heading": {
+            const title = plainText(block.spans);
+            const rule = block.level > 2 ? [] : ["=".repeat(Math.min(title.length, columns))];
+            return [paint("bold", title), ...rule];
+        }
+        case "paragraph":
+            return wrapText(styledText(block.spans), columns);
+        case "item":
+            return wrapText(styledText(block.spans), columns, "- ");
+        case "code":
+            if (block.isDiff) return block.lines.map((line) => INDENT + paintDiff(line));
+            return block.lines.flatMap((line) =>
+                wrapText(line.trimStart(), columns, INDENT + line.replace(/\S.*/, "")),
+            );
+        case "table":
+            return formatTable(
+                block.rows.map((row) => row.map(plainText)),
+                columns,
+            );
+        case "details": {
+            const lines = block.blocks.flatMap((inner) => formatBlock(inner, columns - INDENT.length));
+            return [...wrapText(block.summary, columns, "- "), ...lines.map((line) => INDENT + line)];
+        }
+    }
+}
+
+const isListed = ({ kind }: Block): boolean => kind === "item" || kind === "details";
+
+const currentTerminal = (): Terminal => ({
+    columns: Math.min(process.stdout.columns || MAX_COLUMNS, MAX_COLUMNS),
+    hasColors: hasColors(),
+});
+
+/** @param page in Markdown */
+export function renderText(page: string, terminal = currentTerminal()): string {
+    const lines = readBlocks(page).flatMap((block, index, blocks) => {
+        const previous = blocks[index - 1];
+        const isJoined =
+            previous === undefined || previous.kind === "heading" || (isListed(previous) && isListed(block));
+        return [...(isJoined ? [] : [""]), ...formatBlock(block, terminal.columns)];
+    });
+    const text = `${lines.join("\n")}\n`;
+    return terminal.hasColors ? text : stripVTControlCharacters(text);
+}

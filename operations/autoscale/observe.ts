@@ -1,0 +1,181 @@
+/** Reads a site's agents and queues. */
+import { HttpMesosClient } from "../../clients/mesos/client";
+import { volumesIn } from "../../clients/mesos/volumes";
+import { openSsh } from "../../clients/ssh/ssh";
+import { firstLine } from "../../common/errors";
+import { asObject, type JsonObject, objectsIn } from "../../common/json";
+import type { PoolPlan, SitePlan } from "../../site";
+import { agentCapacities } from "../../site/plan/capacities";
+import { withAuthorities } from "../../site/plan/certificates";
+import { findRecordedHosts } from "../../site/plan/elastic";
+import { routeTo } from "../../site/plan/routes";
+import { schedulerRole, schedulerServer } from "../../site/plan/schedulers";
+import type { SiteConfig } from "../../site/schema";
+import { serviceKinds } from "../../site/serviceKinds";
+import type { DeclaredFramework } from "../../site/workloads/needs";
+import { listNeeds, listParts } from "../../site/workloads/workload";
+import { connectBastion } from "../../stack/connections";
+import { planStack, type StackLocation } from "../../stack/location";
+import { readPlacedSite } from "../../stack/placedSite";
+import { PulumiStack } from "../../stack/pulumiStack";
+import type { AgentState, MesosState } from "../observe/mesosState";
+import { fetchStatus } from "../observe/pools/status";
+import { SiteServers } from "../observe/servers";
+import type { Slot } from "./decide";
+import { findWaitingInstances, findWaitingRuns, limitToRoleQuotas, type Waiting } from "./demand";
+import type { RecordedState } from "./engine";
+import { agentResource } from "./guard";
+
+export interface Observation {
+    readonly mesos: MesosState;
+    readonly waiting: readonly Waiting[];
+    /** Queues that could not be read, and why. */
+    readonly unread: readonly string[];
+}
+
+/** A persistent volume counts as use, and so does a framework's reservation, which may be about to get one. */
+function isInUse({ id, hostname, total, free }: AgentState, { registered }: MesosState): boolean {
+    const reserved = asObject(objectsIn(registered).find((agent) => agent["id"] === id)?.["reserved_resources_full"]);
+    const resources = Object.values(reserved).flatMap(objectsIn);
+    if (volumesIn(resources, hostname).length > 0) return true;
+    const reservations = resources.flatMap((resource) => objectsIn(resource["reservations"]));
+    return free.cpus < total.cpus || free.memMiB < total.memMiB || reservations.some(({ type }) => type === "DYNAMIC");
+}
+
+/** Hosts that are declared as drained are left out unless they exist: they must not be created. */
+export function listSlots(
+    { site, plan }: { readonly site: SiteConfig; readonly plan: SitePlan },
+    pool: PoolPlan,
+    { resources }: RecordedState,
+    mesos: MesosState,
+): Slot[] {
+    const recorded = findRecordedHosts(resources, plan);
+    const capacities = agentCapacities(site, { ...plan, pools: [pool] });
+    const stateOf = (host: string, hostname: string): Slot["state"] => {
+        if (!recorded.has(host)) return "absent";
+        const agents = mesos.agents.filter((agent) => agent.hostname === hostname);
+        if (agents.some((agent) => isInUse(agent, mesos))) return "busy";
+        if (agents.some(({ trouble }) => trouble === undefined)) return "idle";
+        const resource = resources.find(({ urn }) => urn.endsWith(agentResource(host)));
+        return resource === undefined || (resource.initErrors ?? []).length > 0 ? "incomplete" : "unavailable";
+    };
+    return pool.agents.flatMap(({ host, service }, index): Slot[] => {
+        const capacity = capacities[index];
+        if (capacity === undefined || service.kind !== "mesosAgent") return [];
+        const state = stateOf(host, service.hostname);
+        if (service.drained !== true) return [{ host, capacity, state }];
+        return state === "absent" ? [] : [{ host, capacity, state: "drained" }];
+    });
+}
+
+export class SiteObserver {
+    private readonly masters: HttpMesosClient;
+
+    public constructor(private readonly servers: SiteServers) {
+        const { endpoints, members, tls } = servers.access.plan.masters;
+        this.masters = new HttpMesosClient(endpoints, servers.access.operator, {
+            route: routeTo(servers.access, members),
+            tls,
+        });
+    }
+
+    private async readMesos(): Promise<MesosState> {
+        const mesos = await this.servers.readMesos();
+        if (mesos === undefined)
+            throw new Error(`cannot read the masters: ${this.servers.failures.get("Mesos") ?? ""}`);
+        return mesos;
+    }
+
+    private async readMissingTasks({
+        kind,
+        listMissingTasks,
+        keepsParentQuota,
+    }: DeclaredFramework): Promise<Waiting[]> {
+        const { members = [] } =
+            listParts(this.servers.access.plan, "frameworks").find((one) => one.kind === kind) ?? {};
+        const answers = await Promise.all(
+            members.map((member) => fetchStatus<JsonObject>(member).catch(() => undefined)),
+        );
+        const leader = answers.find((status) => status?.["leads"] === true);
+        if (leader === undefined) throw new Error("no leader answers");
+        return listMissingTasks(leader).map((tasks) => ({ ...tasks, keepsParentQuota }));
+    }
+
+    /** @throws {Error} when the masters do not answer */
+    public async observe(): Promise<Observation> {
+        const { marathon, metronome, access } = this.servers;
+        const jobRole = access.site.metronome === undefined ? "*" : schedulerRole(access.site, access.site.metronome);
+        const unread: string[] = [];
+        const tryQueue = async (title: string, reading: Promise<Waiting[]> | undefined): Promise<Waiting[]> => {
+            try {
+                return (await reading) ?? [];
+            } catch (error) {
+                unread.push(`cannot read what waits in ${title}: ${firstLine(error)}`);
+                return [];
+            }
+        };
+        const [mesos, ...queues] = await Promise.all([
+            this.readMesos(),
+            ...listNeeds(access.site, "frameworks")
+                .filter(({ growsPools }) => growsPools)
+                .map((framework) => tryQueue(serviceKinds()[framework.kind].title, this.readMissingTasks(framework))),
+            tryQueue("Marathon", marathon?.readPath("/v2/queue").then(findWaitingInstances)),
+            tryQueue(
+                "Metronome",
+                metronome?.listJobsWithRuns().then((jobs) => findWaitingRuns(jobs, jobRole)),
+            ),
+        ]);
+        return { mesos, waiting: limitToRoleQuotas(queues.flat(), mesos.roles), unread };
+    }
+
+    private findAgents(hosts: readonly string[], { agents }: MesosState): AgentState[] {
+        const names = this.servers.access.plan.pools
+            .flatMap((pool) => pool.agents)
+            .flatMap(({ host, service }) =>
+                hosts.includes(host) && service.kind === "mesosAgent" ? [service.hostname] : [],
+            );
+        return agents.filter(({ hostname }) => names.includes(hostname));
+    }
+
+    /**
+     * Stops the offers of agents, so that no task starts on them before they are removed.
+     * @returns false if one has got a task since the decision
+     */
+    public async closeAgents(hosts: readonly string[]): Promise<boolean> {
+        for (const { id, trouble } of this.findAgents(hosts, await this.readMesos()))
+            if (trouble === undefined) await this.masters.deactivateAgent(id);
+        const mesos = await this.readMesos();
+        return !this.findAgents(hosts, mesos).some((agent) => isInUse(agent, mesos));
+    }
+
+    /** Undoes {@link closeAgents}. */
+    public async reopenAgents(hosts: readonly string[]): Promise<void> {
+        for (const { id, trouble } of this.findAgents(hosts, await this.readMesos()))
+            if (trouble === "deactivated" || trouble === "drained") await this.masters.reactivateAgent(id);
+    }
+}
+
+/** The declaration in the checkout, and the connections to its servers. */
+export interface ConnectedSite {
+    readonly site: SiteConfig;
+    /** With all declared hosts. */
+    readonly plan: SitePlan;
+    readonly observer: Pick<SiteObserver, "observe" | "closeAgents" | "reopenAgents">;
+}
+
+export async function connectToSite({ stack: name, folder }: StackLocation): Promise<ConnectedSite> {
+    const stack = new PulumiStack(folder, name);
+    const { plan: declared, site } = await readPlacedSite(planStack(name, folder), { stack: name, folder });
+    const authorities = declared.certificates && (await stack.readOutputs()).authorities;
+    const plan = await connectBastion(
+        authorities === undefined ? declared : withAuthorities(declared, authorities),
+        stack,
+    );
+    const marathon = site.marathon && schedulerServer("marathon", site, plan);
+    const metronome = site.metronome && schedulerServer("metronome", site, plan);
+    const logins = [marathon, metronome].flatMap((server) => server?.passwordSecret ?? []);
+    const passwords = await stack.readSecrets([plan.operator.secret, ...logins]);
+    const operator = { principal: plan.operator.principal, secret: passwords.get(plan.operator.secret) ?? "" };
+    const access = { plan, site, work: undefined, operator, passwords, ssh: openSsh };
+    return { site, plan, observer: new SiteObserver(new SiteServers(access, { marathon, metronome })) };
+}

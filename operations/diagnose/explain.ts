@@ -1,0 +1,240 @@
+/** Reads what a question needs, and has the reasons found. */
+import { HttpGroup } from "../../clients/http/group";
+import { hasMesosCheck } from "../../clients/marathon/definitions/upgrade";
+import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
+import { routeToMembers } from "../../site/plan/routes";
+import { schedulerRole } from "../../site/plan/schedulers";
+import { listServices } from "../../site/plan/services";
+import type { HostSpec, SchedulerPlan } from "../../site/plan/types";
+import { listens, serviceKinds } from "../../site/serviceKinds";
+import { findDifferences, findJobDifferences, listItems, listJobs } from "../../stack/declaredWork";
+import { listSchedulers } from "../observe/listTargets";
+import type { MesosState } from "../observe/mesosState";
+import type { SiteServers } from "../observe/servers";
+import type { ServiceStatus } from "../observe/status/model";
+import { agentStatus, doubtSilence, readMaster, readService } from "../observe/status/serviceStatus";
+import { type Answer, makeAnswer } from "./answer";
+import { findQueueEntry } from "./launchQueue";
+import { listMissingTasks } from "./missingTasks";
+import { readApp } from "./reasons/app";
+import { explainFramework } from "./reasons/framework";
+import { explainForeignAgent, explainHost, isInOrder, type ServiceFacts } from "./reasons/host";
+import { explainJob, findFailedTask } from "./reasons/job";
+import { readPod } from "./reasons/pod";
+import { explainService } from "./reasons/service";
+import type { TaskEnd } from "./reasons/taskEnd";
+import { explainWorkload } from "./reasons/workload";
+import { addCheckFailures, addOutputSize, findPodEnd, readJobEnds } from "./sandboxes";
+import { readUnits } from "./unitState";
+
+/** What the servers know, besides the thing itself. */
+export interface Surroundings {
+    readonly mesos: MesosState | undefined;
+    /** Milliseconds since 1970. */
+    readonly nowMs: number;
+}
+
+const serverTitles = { app: "Marathon", pod: "Marathon", job: "Metronome" } as const;
+type WorkKind = keyof typeof serverTitles;
+
+/** Asks the host about the units of a service that is not in order. */
+async function addUnits(
+    { access: { ssh }, failures }: SiteServers,
+    spec: HostSpec,
+    found: ServiceStatus,
+): Promise<ServiceFacts> {
+    const status = failures.has("Mesos") ? doubtSilence(found) : found;
+    const isUnitRelevant = !isInOrder(status) && status.state !== "drained";
+    return { spec, status, units: isUnitRelevant ? await readUnits(spec, ssh) : undefined };
+}
+
+const readServices = (servers: SiteServers, specs: readonly HostSpec[]): Promise<ServiceFacts[]> =>
+    Promise.all(specs.map(async (spec) => addUnits(servers, spec, await readService(spec))));
+
+/** The answer where the server that runs the work cannot be read: then that server is the reason. */
+async function explainUnreadable(servers: SiteServers, kind: WorkKind, name: string): Promise<Answer> {
+    const title = serverTitles[kind];
+    const members = listSchedulers(servers).find((one) => one.title === title)?.scheduler.members ?? [];
+    const broken = (await readServices(servers, members)).filter(({ status }) => !isInOrder(status));
+    return makeAnswer({
+        kind,
+        name,
+        state: "unknown",
+        summary: `Nothing is known about ${kind} ${name}: ${servers.failures.get(title) ?? `${title} cannot be read`}.`,
+        reasons: broken.map(({ spec, status, units }) => explainService(spec, status, units)),
+    });
+}
+
+const explainMissing = (kind: WorkKind, name: string): Answer =>
+    makeAnswer({
+        kind,
+        name,
+        summary: `The stack file declares ${kind} ${name}, but ${serverTitles[kind]} does not have it.`,
+        reasons: [
+            {
+                code: "missing",
+                text: "It was never created, somebody has deleted it, or ZooKeeper has lost its data.",
+                fix: "if `status` reports orphans, run `restore` (docs/runbooks/empty-cluster.md); otherwise run `up`",
+            },
+        ],
+    });
+
+export async function explainWork(
+    servers: SiteServers,
+    kind: "app" | "pod",
+    id: string,
+    { mesos, nowMs }: Surroundings,
+): Promise<Answer> {
+    const { marathon, access } = servers;
+    if (marathon === undefined || servers.failures.has("Marathon")) return explainUnreadable(servers, kind, id);
+    const path = kind === "app" ? `/v2/apps${id}?embed=app.readiness` : `/v2/pods${id}::status`;
+    const answers = await servers.tryRead("Marathon", () =>
+        Promise.all([
+            marathon.readObject(path),
+            marathon.readPath("/v2/queue?embed=lastUnusedOffers"),
+            marathon.readPath("/v2/deployments"),
+            marathon.readPath("/v2/info"),
+            marathon.getFacts(),
+        ]),
+    );
+    if (answers === undefined) return explainUnreadable(servers, kind, id);
+    const [body, queue, deployments, info, facts] = answers;
+    if (body === undefined) return explainMissing(kind, id);
+    const found = asObject(kind === "app" ? body["app"] : body);
+    const definition = asObject(kind === "app" ? found : found["spec"]);
+    const declared = access.work && listItems(access.work).find((item) => item.id === id);
+    const context = {
+        deployments,
+        queue: findQueueEntry(queue, id),
+        differences: facts === undefined ? [] : findDifferences(declared, definition, facts),
+        frameworkId: asString(asObject(info)["frameworkId"]) || undefined,
+    };
+    const workload =
+        kind === "app"
+            ? readApp(found, context)
+            : readPod(found, await marathon.findCurrentReferences(id, found), context);
+    let { lastEnd } = workload;
+    if (kind === "pod") lastEnd ??= await findPodEnd(servers, id, asString(definition["version"]));
+    lastEnd &&= await addOutputSize(servers, { kind, name: id }, lastEnd);
+    const answer = explainWorkload({ ...workload, lastEnd }, mesos, nowMs);
+    return hasMesosCheck(definition) ? addCheckFailures(servers, answer, nowMs) : answer;
+}
+
+/** How tasks ended, by their ids. */
+function parseEnds(tasks: readonly JsonObject[], mesos: MesosState | undefined): Map<string, TaskEnd> {
+    const hosts = new Map(mesos?.agents.map(({ id, hostname }) => [id, hostname]));
+    return new Map(
+        tasks.map((task) => {
+            const last = objectsIn(task["statuses"]).at(-1);
+            const taskId = asString(asObject(task["task_id"])["value"]);
+            const end: TaskEnd = {
+                taskId,
+                state: asString(task["state"]),
+                message: asString(last?.["message"]),
+                reason: asString(last?.["reason"]),
+                host: hosts.get(asString(asObject(task["agent_id"])["value"])) ?? "",
+                time: asNumber(last?.["timestamp"]) * 1000,
+            };
+            return [taskId, end];
+        }),
+    );
+}
+
+export async function explainScheduledJob(
+    servers: SiteServers,
+    id: string,
+    { mesos, nowMs }: Surroundings,
+): Promise<Answer> {
+    const { metronome, access } = servers;
+    if (metronome === undefined || servers.failures.has("Metronome")) return explainUnreadable(servers, "job", id);
+    const [job, ends] = await Promise.all([
+        servers.tryRead("Metronome", () => metronome.getJobWithHistory(id)),
+        servers.isLarge ? readJobEnds(servers, id) : servers.listEndedTasks().then((tasks) => parseEnds(tasks, mesos)),
+    ]);
+    if (servers.failures.has("Metronome")) return explainUnreadable(servers, "job", id);
+    if (job === undefined) return explainMissing("job", id);
+    const declared = access.work && listJobs(access.work).find(({ name }) => name === id);
+    const config = access.site.metronome;
+    const failed = findFailedTask({ job, ends });
+    if (failed?.taskId !== undefined)
+        ends.set(failed.taskId, await addOutputSize(servers, { kind: "job", name: id }, failed));
+    return explainJob(
+        {
+            job,
+            role: config === undefined ? "*" : schedulerRole(access.site, config),
+            ends,
+            differences: findJobDifferences(declared, job),
+        },
+        mesos,
+        nowMs,
+    );
+}
+
+export async function explainDeclaredHost(
+    servers: SiteServers,
+    host: string,
+    { mesos, nowMs }: Surroundings,
+): Promise<Answer> {
+    const { plan, operator } = servers.access;
+    const leader = mesos && { agents: mesos.registered, metrics: {} };
+    const readStatus = async (spec: HostSpec): Promise<ServiceStatus> => {
+        if (spec.service.kind === "mesosAgent") return agentStatus(spec, leader);
+        return spec.service.kind === "mesosMaster"
+            ? (await readMaster(spec, operator, plan.masters.tls)).status
+            : readService(spec);
+    };
+    // Nothing listens on a backup timer.
+    const specs = listServices(plan).filter((spec) => spec.host === host && listens(spec.service.kind));
+    const services = await Promise.all(specs.map(async (spec) => addUnits(servers, spec, await readStatus(spec))));
+    return explainHost(host, services, mesos, nowMs);
+}
+
+export function explainAgent(hostname: string, { mesos, nowMs }: Surroundings): Answer | undefined {
+    const agent = mesos?.agents.find((one) => one.hostname === hostname);
+    return agent && mesos && explainForeignAgent(agent, mesos, nowMs);
+}
+
+/** The status page of the server that leads. */
+async function readLeaderStatus({ kind, urls, ca, members }: SchedulerPlan): Promise<JsonObject | undefined> {
+    const { title } = serviceKinds()[kind];
+    if (kind === "marathon" || kind === "metronome") return undefined;
+    const route = routeToMembers(members);
+    const pages = await Promise.all(
+        urls.map((url) => new HttpGroup(title, { urls: [url], ca, route }).tryGet("/status.json", 3000)),
+    );
+    return pages.map(asObject).find(({ leads }) => leads === true);
+}
+
+export async function explainScheduler(
+    servers: SiteServers,
+    name: string,
+    { mesos, nowMs }: Surroundings,
+): Promise<Answer> {
+    const own = listSchedulers(servers).find(({ title }) => title === name);
+    if (own === undefined) {
+        const { plan } = servers.access;
+        const registered = mesos?.frameworks.find((one) => one.name === name);
+        const declared = plan.frameworks.find(({ principal }) => principal === (registered?.principal ?? name));
+        const facts = {
+            title: name,
+            frameworkName: registered?.name,
+            principal: declared?.principal,
+            roles: registered?.roles ?? declared?.roles ?? [],
+        };
+        return explainFramework({ ...facts, services: [], waiting: [], wantsOffers: true }, mesos, nowMs);
+    }
+    const { title, scheduler } = own;
+    const [services, status] = await Promise.all([
+        readServices(servers, scheduler.members),
+        readLeaderStatus(scheduler),
+    ]);
+    const service = scheduler.members[0]?.service;
+    const { frameworkName, principal } = service !== undefined && "frameworkName" in service ? service : {};
+    const roles = mesos?.frameworks.find((one) => one.name === frameworkName)?.roles ?? [];
+    const waiting = listMissingTasks(servers.access.site, scheduler.kind, status);
+    return explainFramework(
+        { title, frameworkName, principal, roles, services, status, waiting, wantsOffers: false },
+        mesos,
+        nowMs,
+    );
+}

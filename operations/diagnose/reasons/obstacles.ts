@@ -1,0 +1,135 @@
+/** Why a single agent does not take an instance. */
+import {
+    allowsAnother,
+    type Capacity,
+    type Demand,
+    formatConstraint,
+    hasPorts,
+    restrictToRoles,
+} from "../../../clients/marathon/definitions";
+import { resourceKinds } from "../../observe/amounts";
+import type { AgentState, MaintenanceState, MesosState } from "../../observe/mesosState";
+import type { QueueEntry, RefusedOffer } from "../launchQueue";
+
+export interface Waiting {
+    readonly demand: Demand;
+    /** The role whose quota the scheduler keeps to. @default - that of the demand */
+    readonly quotaRole?: string;
+    /** How many of them wait. */
+    readonly count: number;
+    /** What they are called. @default "instance" */
+    readonly noun?: string;
+    /** Host names of the agents of the instances that run the newest configuration, one for each. */
+    readonly placedOn: readonly string[];
+    /** @default - the scheduler does not report offers */
+    readonly queue?: QueueEntry;
+    /** The scheduler's id in Mesos. @default - unknown */
+    readonly frameworkId?: string;
+}
+
+export type LackingResource = (typeof resourceKinds)[number]["key"] | "ports";
+
+export interface Exclusion {
+    readonly kind: "unavailable" | "maintenance" | "role" | "constraint" | "gpuAgent" | "reservation" | "region";
+    /** The same for agents that are excluded for the same reason. */
+    readonly detail: string;
+}
+
+export interface Judgement {
+    readonly hostname: string;
+    readonly pool: string;
+    /** What the instance may use of the agent. */
+    readonly free: Capacity;
+    /** The same without any tasks. @default - unknown */
+    readonly total?: Capacity;
+    /** Why it is ruled out, whatever its resources. */
+    readonly exclusion?: Exclusion;
+    readonly lacking: readonly LackingResource[];
+    /** The refused offer that shows it. */
+    readonly refusedAt?: string;
+}
+
+const rolesOf = ({ acceptedRoles, role }: Demand): ReadonlySet<string> => new Set(acceptedRoles ?? ["*", role]);
+
+const isInMaintenance = ({ isDown, startMs, endMs }: MaintenanceState, nowMs: number): boolean =>
+    isDown || (startMs <= nowMs && nowMs < endMs);
+
+function findLacking(demand: Demand, free: Capacity): LackingResource[] {
+    const lacking: LackingResource[] = resourceKinds
+        .filter(({ key }) => demand[key] > free[key] + 1e-9)
+        .map(({ key }) => key);
+    return hasPorts(free, demand.hostPorts) ? lacking : [...lacking, "ports"];
+}
+
+function findExclusion(
+    { demand, placedOn }: Waiting,
+    agent: AgentState,
+    { agents, maintenance }: MesosState,
+    nowMs: number,
+): Exclusion | undefined {
+    const { hostname, trouble, free } = agent;
+    if (trouble !== undefined) return { kind: "unavailable", detail: trouble };
+    if (maintenance.some((machine) => machine.hostname === hostname && isInMaintenance(machine, nowMs)))
+        return { kind: "maintenance", detail: "" };
+    if (restrictToRoles(free, rolesOf(demand)).length === 0)
+        return { kind: "role", detail: [...rolesOf(demand)].join(" or ") };
+    const placed = placedOn.flatMap((host) => agents.find((other) => other.hostname === host)?.free ?? []);
+    const constraint = demand.constraints.find((one) => !allowsAnother(one, free, placed, demand.instances));
+    return constraint && { kind: "constraint", detail: formatConstraint(constraint) };
+}
+
+/** The most telling of the reasons for which Marathon refused an offer, apart from missing resources. */
+function readExclusion(reasons: readonly string[], demand: Demand): Exclusion | undefined {
+    // With this reason, Marathon also reports an unfulfilled constraint.
+    if (reasons.includes("AgentMaintenance")) return { kind: "maintenance", detail: "" };
+    if (reasons.includes("UnfulfilledRole")) return { kind: "role", detail: [...rolesOf(demand)].join(" or ") };
+    if (reasons.includes("UnfulfilledConstraint")) {
+        const detail = demand.constraints.map(formatConstraint).join(" or ");
+        return { kind: detail === "" ? "region" : "constraint", detail };
+    }
+    if (reasons.includes("NoCorrespondingReservationFound")) return { kind: "reservation", detail: "" };
+    return reasons.includes("DeclinedScarceResources") ? { kind: "gpuAgent", detail: "" } : undefined;
+}
+
+function readLacking(reasons: readonly string[]): LackingResource[] {
+    const lacking: LackingResource[] = resourceKinds
+        .filter(({ refusal }) => reasons.includes(refusal))
+        .map(({ key }) => key);
+    return reasons.includes("InsufficientPorts") ? [...lacking, "ports"] : lacking;
+}
+
+const restrict = (agent: Capacity, demand: Demand): Capacity =>
+    restrictToRoles(agent, rolesOf(demand))[0] ?? { ...agent, cpus: 0, memMiB: 0, diskMiB: 0, gpus: 0, ports: [] };
+
+/** Mesos knows what is free now; Marathon knows rules that Mesos does not, and has applied them to the agent's last offer. */
+function judgeAgent(waiting: Waiting, agent: AgentState, mesos: MesosState, nowMs: number): Judgement {
+    const { demand, queue } = waiting;
+    const { hostname, total } = agent;
+    const refused = queue?.refusedOffers.find((offer) => offer.agent.hostname === hostname);
+    const free = restrict(agent.free, demand);
+    return {
+        hostname,
+        pool: free.pool,
+        free,
+        total: restrict(total, demand),
+        exclusion: findExclusion(waiting, agent, mesos, nowMs) ?? readExclusion(refused?.reasons ?? [], demand),
+        lacking: findLacking(demand, free),
+        refusedAt: refused?.time,
+    };
+}
+
+const judgeOffer = ({ agent, reasons, time }: RefusedOffer, demand: Demand): Judgement => ({
+    hostname: agent.hostname,
+    pool: agent.pool,
+    free: restrict(agent, demand),
+    exclusion: readExclusion(reasons, demand),
+    lacking: readLacking(reasons),
+    refusedAt: time,
+});
+
+/** Judges every agent; without Mesos' answers, those of the refused offers. */
+export function judgeAgents(waiting: Waiting, mesos: MesosState | undefined, nowMs: number): Judgement[] {
+    const { demand, queue } = waiting;
+    if (mesos !== undefined) return mesos.agents.map((agent) => judgeAgent(waiting, agent, mesos, nowMs));
+    return (queue?.refusedOffers ?? []).map((offer) => judgeOffer(offer, demand));
+}

@@ -1,0 +1,66 @@
+/** Explains why a service on a host does not serve. */
+import type { HostSpec } from "../../../site/plan/types";
+import { titleInSentence } from "../../../site/serviceKinds";
+import type { ServiceStatus } from "../../observe/status/model";
+import type { Reason } from "../answer";
+import type { UnitReport, UnitState } from "../unitState";
+
+const formatExit = ({ exitStatus }: UnitState): string => (exitStatus === 0 ? "" : `, exit status ${exitStatus}`);
+
+/** Between two crashes, systemd reports a unit as active. A single restart is normal for a server that has lost the leadership. */
+const isCrashing = ({ active, restarts, ageSec = Infinity }: UnitState): boolean =>
+    active === "activating" || (active === "active" && restarts > 1 && ageSec < 60);
+
+/** What a member of an ensemble logs when it cannot read its data (`loadDataBase` in QuorumPeer.java). */
+const DAMAGED_DATA = /Unable to load database on disk/;
+
+const repairFix = (host: string): string =>
+    `its data is damaged. If the other members have a quorum, put the data of ${host} aside, so that it copies theirs: docs/runbooks/zookeeper.md`;
+
+function describeUnit(unit: UnitState): string {
+    const { name, active, since, restarts } = unit;
+    if (active === "failed") return `The service ${name} failed at ${since}${formatExit(unit)}.`;
+    if (active === "inactive") return `The service ${name} has been stopped since ${since}${formatExit(unit)}.`;
+    if (isCrashing(unit)) return `The service ${name} is in a crash loop: systemd has restarted it ${restarts} times.`;
+    return `The service ${name} has been running since ${since}.`;
+}
+
+const isBroken = (unit: UnitState): boolean => unit.active !== "active" || isCrashing(unit);
+
+const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+
+function suggestFix(host: string, { trouble = "" }: ServiceStatus, units: readonly UnitState[]): string {
+    if (units.some(({ active }) => active === "inactive")) return "`up` starts it again";
+    if (units.some(isBroken)) return "the log shows the cause; then `up` starts it again";
+    return trouble === "not registered"
+        ? `its log shows why the masters do not accept it; check also the network between ${host} and the masters`
+        : `\`pulumi-mesos logs ${host}\` shows its log`;
+}
+
+/**
+ * @param status in trouble
+ * @param report undefined when its host was not asked
+ */
+export function explainService({ host, service }: HostSpec, status: ServiceStatus, report?: UnitReport): Reason {
+    const subject = `${titleInSentence(service.kind)} on ${host}`;
+    const state = status.state === "unknown" ? `the state of ${subject} is unknown` : `${subject} is ${status.state}`;
+    const trouble = `${capitalize(state)}${status.trouble === undefined ? "" : `: ${status.trouble}`}.`;
+    if (report === undefined) return { code: "service", text: trouble };
+    if ("error" in report)
+        return {
+            code: "host",
+            text: `${trouble} The host does not accept SSH either.`,
+            evidence: [report.error],
+            fix: "check the host's power and network",
+        };
+    const bad = report.units.filter(isBroken);
+    const errors = bad.some(({ active }) => active !== "inactive") ? (report.errors ?? []) : [];
+    const isDamaged = service.kind === "zookeeper" && errors.some((line) => DAMAGED_DATA.test(line));
+    const shown = bad.length > 0 ? bad : report.units;
+    return {
+        code: "service",
+        text: [trouble, ...shown.map(describeUnit)].join(" "),
+        evidence: isDamaged ? errors : [...new Set([...errors, ...report.log])],
+        fix: isDamaged ? repairFix(host) : suggestFix(host, status, report.units),
+    };
+}

@@ -1,0 +1,107 @@
+/** How a verb gets from its options to a running site: its plan, SSH to its hosts, and clients of its servers. */
+import type { Connection } from "../../clients/ssh/connection";
+import { openSsh } from "../../clients/ssh/ssh";
+import { firstLine } from "../../common/errors";
+import { keepMembers } from "../../site/plan/elastic";
+import { expandHosts } from "../../site/plan/hosts";
+import { schedulerServer } from "../../site/plan/schedulers";
+import { listServices } from "../../site/plan/services";
+import type { ServerPlan, SitePlan } from "../../site/plan/types";
+import type { SiteConfig } from "../../site/schema";
+import { hasPlaceholder } from "../../site/unknownValues";
+import { completeConnections, connectBastion } from "../../stack/connections";
+import { planDeclaredWork } from "../../stack/declaredWork";
+import { ExcerptStack } from "../../stack/excerptStack";
+import { requirePlan, type StackLocation } from "../../stack/location";
+import { readMembers } from "../../stack/members";
+import { completeAddresses } from "../../stack/placedSite";
+import { PulumiStack } from "../../stack/pulumiStack";
+import { locateSite } from "../../stack/recordedSite";
+import { readStackSecrets } from "../../stack/stackSecrets";
+import { findTarget, unknownTarget } from "./findTarget";
+import { SiteServers } from "./servers";
+
+export type SiteOptions = Parameters<typeof locateSite>[0];
+
+export interface SiteHost {
+    readonly host: string;
+    readonly connection: Connection;
+}
+
+export interface OpenSite {
+    readonly location: StackLocation;
+    readonly site: SiteConfig;
+    /** With every host that an elastic pool may have. */
+    readonly declared: SitePlan;
+    /** With the hosts that exist now. */
+    readonly plan: SitePlan;
+    /** The hosts that exist now, also those without a service, ready for SSH. Reads the state if some are virtual machines. */
+    readonly listHosts: () => Promise<SiteHost[]>;
+}
+
+/**
+ * Finds and plans the site. It needs none of the stack's secrets, unless a program declares the site.
+ *
+ * @throws {UsageError} when there is no such project, stack or site
+ */
+export async function openSite(options: SiteOptions): Promise<OpenSite> {
+    const location = await locateSite(options);
+    const { plan: declared, site } = await completeAddresses(requirePlan(location), location);
+    const state = new PulumiStack(location.folder, location.stack);
+    const present = keepMembers(declared, await readMembers(declared, state));
+    const listHosts = async (): Promise<SiteHost[]> => {
+        const absent = new Set(listServices(declared).map(({ host }) => host));
+        for (const { host } of listServices(present)) absent.delete(host);
+        const hosts = [...expandHosts(site).hosts.values()]
+            .filter(({ name, address }) => !absent.has(name) && !hasPlaceholder(address))
+            .map(({ name, connection }) => ({ host: name, connection }));
+        if (present.instances.length === 0) return hosts;
+        return completeConnections(hosts, (await state.exportState())?.resources ?? []);
+    };
+    return { location, site, declared, plan: await connectBastion(present, state), listHosts };
+}
+
+/**
+ * @param query a host's name or address, or a part that only one name has
+ * @throws {UsageError} when no host, or more than one, has it
+ */
+export async function findHost({ listHosts }: OpenSite, query: string): Promise<SiteHost> {
+    const targets = (await listHosts()).map((one) => ({
+        ...one,
+        kind: "host",
+        name: one.host,
+        aliases: [one.connection.address],
+    }));
+    const found = query === "" ? undefined : findTarget(query, targets);
+    if (found === undefined) throw unknownTarget(query, targets, ["host"]);
+    return { host: found.host, connection: found.connection };
+}
+
+/** Passwords of Marathon's and Metronome's APIs, by the names of their secrets. Without them, these servers refuse to answer. */
+export async function readPasswords(
+    { recorded }: StackLocation,
+    servers: readonly (ServerPlan | undefined)[],
+    state: PulumiStack,
+): Promise<ReadonlyMap<string, string>> {
+    const names = servers.flatMap((server) => server?.passwordSecret ?? []);
+    if (names.length === 0) return new Map();
+    if (recorded !== undefined) return new Map(Object.entries(recorded.secrets));
+    try {
+        return await state.readSecrets(names);
+    } catch (error) {
+        process.stderr.write(`continuing without the passwords of the servers: ${firstLine(error)}\n`);
+        return new Map();
+    }
+}
+
+/** Clients of the masters, the agents, Marathon and Metronome, with their routes, certificates and logins. */
+export async function connectServers({ location, site, declared, ...open }: OpenSite): Promise<SiteServers> {
+    const state = new ExcerptStack(location.folder, location.stack);
+    const { plan, operator } = await readStackSecrets(location, open.plan, state);
+    const marathon = site.marathon && schedulerServer("marathon", site, plan);
+    const metronome = site.metronome && schedulerServer("metronome", site, plan);
+    const passwords = await readPasswords(location, [marathon, metronome], state);
+    const work = planDeclaredWork(location, site, declared);
+    const access = { plan, site, work, operator, passwords, ssh: openSsh };
+    return new SiteServers(access, { marathon, metronome });
+}

@@ -1,0 +1,107 @@
+/** The journal of the site's services on a host, read over SSH. */
+import { createInterface } from "node:readline";
+import { commandArguments, endSshCommands, explainResult, startSsh } from "../../../clients/ssh/ssh";
+import { UsageError } from "../../../common/errors";
+import { quoteForShell } from "../../../common/formats/shell";
+import { asObject, asString } from "../../../common/json";
+import { maskPasswords } from "../../../common/masking";
+import type { HostSpec } from "../../../site/plan/types";
+import { resourcePrefix, serviceKinds } from "../../../site/serviceKinds";
+import type { SiteHost } from "../connect";
+
+export interface JournalEntry {
+    /** ISO 8601. */
+    readonly at: string;
+    /** Without `.service`. */
+    readonly unit: string;
+    readonly line: string;
+}
+
+export interface JournalQuery {
+    readonly units: readonly string[];
+    /** Infinity for all. */
+    readonly lines: number;
+    readonly follow: boolean;
+    readonly signal: AbortSignal;
+}
+
+const shortenUnit = (unit: string): string => unit.replace(/\.(service|timer)$/, "");
+const normalize = (name: string): string => name.toLowerCase().replace(/[ _-]/g, "");
+
+/** A timer logs nothing itself: the service of the same name does. */
+const unitsOf = ({ units }: HostSpec): string[] =>
+    Object.keys(units).map((unit) => unit.replace(/\.timer$/, ".service"));
+
+/**
+ * @param specs the services on the host
+ * @param service a title as `status` shows it, or the name of a unit. @default - all
+ * @throws {UsageError} when the host has no such service
+ */
+export function findUnits(host: string, specs: readonly HostSpec[], service: string | undefined): string[] {
+    const all = [...new Set(specs.flatMap(unitsOf))];
+    if (all.length === 0)
+        throw new UsageError(`${host} runs no service of the site; try: pulumi-mesos ssh ${host} journalctl -n 100`);
+    if (service === undefined) return all;
+    const isWanted = (name: string): boolean => normalize(name) === normalize(shortenUnit(service));
+    const named = specs.filter((spec) =>
+        [serviceKinds()[spec.service.kind].title, resourcePrefix(spec)].some(isWanted),
+    );
+    const units = named.length > 0 ? named.flatMap(unitsOf) : all.filter((unit) => isWanted(shortenUnit(unit)));
+    if (units.length > 0) return [...new Set(units)];
+    throw new UsageError(`${host} has no service "${service}"; it has ${specs.map(resourcePrefix).join(", ")}`);
+}
+
+/**
+ * @param text a line of `journalctl -o json`, which writes a message that is not printable as a list of bytes
+ * @returns undefined for anything else, such as what a login script prints
+ */
+export function parseEntry(text: string): JournalEntry | undefined {
+    let fields;
+    try {
+        fields = asObject(JSON.parse(text));
+    } catch {
+        return undefined;
+    }
+    const { MESSAGE: message, __REALTIME_TIMESTAMP: microseconds, UNIT: subject, _SYSTEMD_UNIT: source } = fields;
+    if (typeof microseconds !== "string") return undefined;
+    return {
+        at: new Date(Number(microseconds) / 1000).toISOString(),
+        // systemd's own messages about a unit come from another one.
+        unit: shortenUnit(asString(subject ?? source)),
+        line: maskPasswords(Array.isArray(message) ? Buffer.from(message.map(Number)).toString() : asString(message)),
+    };
+}
+
+/** @throws {HostError} when the host cannot be reached, or the connection breaks */
+export async function readJournal(
+    { host, connection }: SiteHost,
+    { units, lines, follow, signal }: JournalQuery,
+    onEntry: (entry: JournalEntry) => void,
+): Promise<void> {
+    const step = "reading the journal";
+    const words = [
+        ...["journalctl", "--no-pager", "--quiet", "--all", "--output=json"],
+        lines === Infinity ? "--no-tail" : `--lines=${lines}`,
+        ...(follow ? ["--follow"] : []),
+        ...units.map((unit) => `--unit=${unit}`),
+    ];
+    const args = await commandArguments(host, connection, words.map(quoteForShell).join(" "), step);
+    if (signal.aborted) return;
+    const child = startSsh(args);
+    signal.addEventListener("abort", endSshCommands);
+    child.stdin.end();
+    let stderr = "";
+    let startError: Error | undefined;
+    child.stderr.setEncoding("utf8").on("data", (text: string) => (stderr += text));
+    child.on("error", (error) => (startError = error));
+    createInterface({ input: child.stdout }).on("line", (line) => {
+        const entry = parseEntry(line);
+        if (entry !== undefined) onEntry(entry);
+    });
+    const code = await new Promise<number | null>((resolve) => child.on("close", resolve));
+    signal.removeEventListener("abort", endSshCommands);
+    // A signal has ended ssh, which has a process group of its own: that was the listener above.
+    if (code === 0 || child.signalCode !== null) return;
+    const result = { code, stdout: "", stderr, isOverdue: false, startError };
+    throw await explainResult(host, connection, result, { step, timeoutSec: 0 });
+}

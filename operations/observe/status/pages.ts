@@ -1,0 +1,54 @@
+/** The web pages that a site's own services serve. */
+import type { HostSpec, SitePlan } from "../../../site/plan/types";
+import type { SiteConfig } from "../../../site/schema";
+import { serviceKinds } from "../../../site/serviceKinds";
+import { listParts, type ServicePage } from "../../../site/workloads/workload";
+
+/** Metronome has no page for people, but a browser can show its list of jobs. */
+const METRONOME_PAGE = "/v1/jobs";
+
+function masterPages({ masters }: SitePlan): ServicePage[] {
+    // During the change to TLS, some masters still accept plain text only.
+    const scheme = masters.tls?.mode === "required" ? "https" : "http";
+    return masters.endpoints.map(({ name, address, port }) => ({
+        title: `${serviceKinds().mesosMaster.title} on ${name}`,
+        url: `${scheme}://${address}:${port}/`,
+    }));
+}
+
+/** @param urls of the members, in their order */
+function memberPages(members: readonly HostSpec[], urls: readonly string[], path = "/"): ServicePage[] {
+    return members.flatMap(({ host, service }, index) => {
+        const base = urls[index];
+        const title = `${serviceKinds()[service.kind].title} on ${host}`;
+        return base === undefined ? [] : [{ title, url: new URL(path, base).href }];
+    });
+}
+
+/** Marathon and Metronome servers that the stack does not run. */
+function existingPages({ marathon, metronome }: SiteConfig): ServicePage[] {
+    const pagesOf = (title: string, urls: readonly string[] = [], path = "/"): ServicePage[] =>
+        urls.map((base) => ({ title: `${title} at ${new URL(base).host}`, url: new URL(path, base).href }));
+    return [
+        ...pagesOf(serviceKinds().marathon.title, marathon?.existing?.urls),
+        ...pagesOf(serviceKinds().metronome.title, metronome?.existing?.urls, METRONOME_PAGE),
+    ];
+}
+
+export function listPages(plan: SitePlan, site: SiteConfig): ServicePage[] {
+    const monitors = plan.monitoring?.monitors ?? [];
+    const monitorUrls = monitors.map(({ connection, service }) =>
+        "port" in service ? `http://${connection.address}:${service.port}` : "",
+    );
+    return [
+        ...masterPages(plan),
+        ...plan.schedulers.flatMap(({ kind, members, urls }) =>
+            memberPages(members, urls, kind === "metronome" ? METRONOME_PAGE : undefined),
+        ),
+        ...existingPages(site),
+        ...listParts(plan, "frameworks").flatMap(({ members, urls }) => memberPages(members, urls)),
+        ...listParts(plan, "pages"),
+        // Only the root works in all builds: Debian's has its pages below /classic.
+        ...memberPages(monitors, monitorUrls),
+    ];
+}

@@ -1,0 +1,18 @@
+/** The hosts whose changes an `up` has left pending, from the stack's state. */
+import type { RecordedResource } from "../../../clients/pulumiState";
+import { findPendingReason, stepVariables } from "../../../clients/setup/step";
+import { asObject, asString } from "../../../common/json";
+import { sortNames } from "../../../common/wording";
+import { findPending } from "../../../provider/pending";
+
+function findPendingHost(resource: RecordedResource, cluster: string): string[] {
+    const [inputs, outputs] = [asObject(resource.inputs), asObject(resource.outputs)];
+    if (findPending(outputs) !== undefined) return inputs["cluster"] === cluster ? [asString(inputs["host"])] : [];
+    const variables = asObject(inputs["environment"]);
+    const isPendingStep =
+        findPendingReason(outputs["stderr"]) !== undefined && variables[stepVariables.cluster] === cluster;
+    return isPendingStep ? [asString(variables[stepVariables.host])] : [];
+}
+
+export const listPendingHosts = (resources: readonly RecordedResource[], cluster: string): string[] =>
+    sortNames(new Set(resources.flatMap((resource) => findPendingHost(resource, cluster))));

@@ -1,0 +1,148 @@
+/** The work that Marathon and Metronome do not know: orphans, what workloads report, quotas, and alerts. */
+import { HttpGroup } from "../../../clients/http/group";
+import { firstLine } from "../../../common/errors";
+import { groupBy } from "../../../common/groupBy";
+import { asObject, asString, isObject, type JsonObject, objectsIn } from "../../../common/json";
+import { compareNames } from "../../../common/wording";
+import { routeToMembers } from "../../../site/plan/routes";
+import { listServices } from "../../../site/plan/services";
+import type { WorkState } from "../../../site/workloads/work";
+import { workloads } from "../../../site/workloads/workload";
+import { formatMoment, resourceKinds } from "../amounts";
+import { parseRoles, type RoleState } from "../mesosState";
+import type { SiteServers } from "../servers";
+import type { WorkItem } from "./item";
+import { readOrphans } from "./orphans";
+
+/** A page has no leader to wait for. */
+const timeouts = { answerMs: 5000, failoverMs: 0, retryMs: 100 };
+
+/** @returns the answer, or why there is none */
+async function readPage(
+    { access }: SiteServers,
+    host: string,
+    url: string,
+    path: string,
+): Promise<JsonObject | string> {
+    const route = routeToMembers(listServices(access.plan).filter((spec) => spec.host === host));
+    const page = new HttpGroup(`the page on ${host}`, { urls: [url], route }, timeouts);
+    try {
+        const { status, body } = await page.requestJson("GET", path);
+        return status === 200 && isObject(body) ? body : `the page on ${host} answers HTTP ${status} without a status`;
+    } catch (error) {
+        return firstLine(error);
+    }
+}
+
+const describeSilence = (host: string, reason: string): WorkState => ({
+    state: "unknown",
+    text: reason,
+    causes: [{ text: `Its server runs on ${host}.`, fix: `\`pulumi-mesos why ${host}\` shows the state of the host` }],
+});
+
+async function readReportedWork(servers: SiteServers): Promise<WorkItem[]> {
+    const { site, plan } = servers.access;
+    const reported = workloads.list().flatMap((workload) => workload.reportWork?.(site, plan.workloads) ?? []);
+    const readGroup = Array.from(
+        groupBy(reported, ({ url }) => url),
+        async ([url, group]) => {
+            const status = await readPage(servers, group[0].host, url, "status.json");
+            return group.map(({ kind, name, host, describe }) => ({
+                kind,
+                name,
+                ...(typeof status === "string" ? describeSilence(host, status) : describe(status)),
+            }));
+        },
+    );
+    return (await Promise.all(readGroup)).flat();
+}
+
+/** A quota that is used up does its job. The work that waits for it is listed on its own. */
+export function describeQuota({ limits, guarantees, consumed }: RoleState): WorkState {
+    const shares = resourceKinds.flatMap(({ field, formatShare }) => {
+        const total = limits[field] ?? guarantees[field];
+        const used = consumed[field] ?? 0;
+        if (total === undefined) return [];
+        const isLimit = field in limits;
+        return [{ used, total, isLimit, text: `${formatShare(used, total)}${isLimit ? "" : " guaranteed"}` }];
+    });
+    const limited = shares.filter(({ isLimit, total }) => isLimit && total > 0);
+    const [fullest] = limited.sort((a, b) => b.used / b.total - a.used / a.total);
+    const isFull = fullest !== undefined && fullest.used >= fullest.total;
+    return {
+        state: isFull ? "busy" : "ok",
+        text: `${isFull ? "used up: " : ""}${shares.map(({ text }) => text).join(", ")}`,
+        progress: fullest && { used: fullest.used, total: fullest.total },
+    };
+}
+
+async function readQuotas(servers: SiteServers): Promise<WorkItem[]> {
+    const answer = await servers.tryRead("Mesos", () => servers.masters.readPath("/roles"));
+    if (answer === undefined) {
+        const text = servers.failures.get("Mesos") ?? "";
+        return Object.keys(servers.access.site.quotas).map((name) => ({ kind: "quota", name, state: "unknown", text }));
+    }
+    return parseRoles(answer)
+        .map((role) => ({ kind: "quota", name: role.name, ...describeQuota(role) }))
+        .filter(({ text }) => text !== "")
+        .sort((a, b) => compareNames(a.name, b.name));
+}
+
+/** @param answers of each Prometheus to `/api/v1/rules` (docs/querying/api.md of Prometheus) */
+export function describeAlerts(answers: readonly JsonObject[]): WorkItem[] {
+    const rules = answers
+        .flatMap(({ data }) => objectsIn(asObject(data)["groups"]))
+        .flatMap((group) => objectsIn(group["rules"]))
+        .filter(({ type }) => type === "alerting");
+    return Array.from(
+        groupBy(rules, ({ name }) => asString(name)),
+        ([name, same]): WorkItem => {
+            const firing = same.flatMap(({ alerts }) => objectsIn(alerts)).filter(({ state }) => state === "firing");
+            // Each Prometheus has the same alerts.
+            const since = new Map(
+                firing.map((alert) => [
+                    asString(asObject(alert["annotations"])["summary"]),
+                    asString(alert["activeAt"]),
+                ]),
+            );
+            const [first] = since.keys();
+            if (first === undefined) return { kind: "alert", name, state: "ok", text: "does not fire" };
+            const runbook = asString(asObject(same[0]["annotations"])["runbook"]);
+            const cause = {
+                text: `Its severity is ${asString(asObject(same[0]["labels"])["severity"])}.`,
+                evidence: Array.from(since, ([summary, at]) => `since ${formatMoment(at)}: ${summary}`),
+                fix: runbook === "" ? undefined : `follow ${runbook} of pulumi-mesos`,
+            };
+            const more = since.size > 1 ? ` (and ${since.size - 1} more)` : "";
+            return { kind: "alert", name, state: "failing", text: `${first}${more}`, causes: [cause] };
+        },
+    );
+}
+
+/** Also those that do not fire. */
+async function readAlerts(servers: SiteServers): Promise<WorkItem[]> {
+    const monitors = servers.access.plan.monitoring?.monitors ?? [];
+    const answers = await Promise.all(
+        monitors.flatMap(({ host, connection, service }) =>
+            "port" in service
+                ? [readPage(servers, host, `http://${connection.address}:${service.port}`, "/api/v1/rules?type=alert")]
+                : [],
+        ),
+    );
+    const read = answers.filter((answer) => typeof answer !== "string");
+    const [first] = answers;
+    if (read.length > 0 || typeof first !== "string") return describeAlerts(read);
+    return [{ kind: "alert", name: "rules", ...describeSilence(monitors[0]?.host ?? "", first) }];
+}
+
+/** @param withOrphans finding them takes another list of all agents */
+export async function readOtherWork(servers: SiteServers, withOrphans = true): Promise<WorkItem[]> {
+    return (
+        await Promise.all([
+            withOrphans ? readOrphans(servers) : [],
+            readReportedWork(servers),
+            readQuotas(servers),
+            readAlerts(servers),
+        ])
+    ).flat();
+}

@@ -1,0 +1,114 @@
+/** The capacity of the agents before and after, and without one zone. */
+import { roundAmount } from "../../clients/mesos/amounts";
+import { groupBy } from "../../common/groupBy";
+import { asNumber } from "../../common/json";
+import { compareNames } from "../../common/wording";
+import type { Preview, Step } from "../../stack/preview/steps";
+import { hostConfigType, knownInputs } from "./hostChanges";
+import { countInstances, definitionOf } from "./workChanges";
+
+export interface Amount {
+    readonly agents: number;
+    readonly cpus: number;
+    readonly memMiB: number;
+}
+
+export interface Capacity {
+    readonly pools: Readonly<Record<string, Amount>>;
+    readonly total: Amount;
+    /** Agents in unknown zones are in `?`. */
+    readonly zones: Readonly<Record<string, Amount>>;
+    /** What remains without each zone; empty for a single zone. */
+    readonly without: Readonly<Record<string, Amount>>;
+    /** What the declared apps and pods need. */
+    readonly declared: Omit<Amount, "agents">;
+}
+
+interface Agent extends Amount {
+    readonly pool: string;
+    readonly zone: string;
+}
+
+type Side = "before" | "after";
+
+export const noCapacity: Amount = { agents: 0, cpus: 0, memMiB: 0 };
+
+const sumAmounts = (amounts: readonly Amount[]): Amount =>
+    amounts.reduce(
+        (sum, { agents, cpus, memMiB }) => ({
+            agents: sum.agents + agents,
+            cpus: roundAmount(sum.cpus + cpus),
+            memMiB: roundAmount(sum.memMiB + memMiB),
+        }),
+        noCapacity,
+    );
+
+function sumByKey(agents: readonly Agent[], key: "pool" | "zone"): Record<string, Amount> {
+    const groups = [...groupBy(agents, (agent) => agent[key])].sort(([a], [b]) => compareNames(a, b));
+    return Object.fromEntries(groups.map(([name, group]) => [name, sumAmounts(group)]));
+}
+
+/** The zone of each agent, from the stack's outputs. */
+function readZones(outputs: unknown): [string, string][] {
+    const { endpoints } = (outputs ?? {}) as { endpoints?: { agents?: { name: string; zone?: string }[] } };
+    const agents = Array.isArray(endpoints?.agents) ? endpoints.agents : [];
+    return agents.flatMap(({ name, zone }) => (zone === undefined ? [] : [[name, zone] as [string, string]]));
+}
+
+/** @returns nothing for other resources, and for a drained agent, which has no capacity */
+function readAgent(step: Step, side: Side, zones: ReadonlyMap<string, string>): Agent[] {
+    const config = step.type === hostConfigType ? knownInputs(step[side]?.inputs) : undefined;
+    if (config?.service.kind !== "mesosAgent" || config.service.drained === true) return [];
+    const { pool, resources, domain } = config.service;
+    const zone = config.zone ?? zones.get(config.host) ?? domain?.zone ?? "?";
+    return [{ pool, zone, agents: 1, cpus: asNumber(resources.cpus), memMiB: asNumber(resources.memMiB) }];
+}
+
+type Definition = ReturnType<typeof definitionOf>;
+
+/** The resources of all instances of an app or pod. */
+function demandOf(definition: Definition): Amount {
+    const containers = definition?.["containers"] as { readonly resources?: Definition }[] | undefined;
+    const parts = Array.isArray(containers) ? containers.map(({ resources }) => resources) : [definition];
+    const sum = (key: string): number => parts.reduce((total, part) => total + asNumber(part?.[key]), 0);
+    const instances = countInstances(definition);
+    return { agents: 0, cpus: instances * sum("cpus"), memMiB: instances * sum("mem") };
+}
+
+export function capacityOf({ steps, outputs }: Preview, side: Side): Capacity {
+    const other = side === "before" ? "after" : "before";
+    // Hosts that join or leave are in the outputs of one side only.
+    const zoneOfHost = new Map([...readZones(outputs[other]), ...readZones(outputs[side])]);
+    const agents = steps.flatMap((step) => readAgent(step, side, zoneOfHost));
+    const total = sumAmounts(agents);
+    const zones = sumByKey(agents, "zone");
+    const known = Object.entries(zones).filter(([zone]) => zone !== "?");
+    const remaining = known.map(([zone, lost]) => [
+        zone,
+        {
+            agents: total.agents - lost.agents,
+            cpus: roundAmount(total.cpus - lost.cpus),
+            memMiB: roundAmount(total.memMiB - lost.memMiB),
+        },
+    ]);
+    const { cpus, memMiB } = sumAmounts(
+        steps
+            .filter(({ type }) => type === "mesos:index:MarathonApp" || type === "mesos:index:MarathonPod")
+            .map((step) => demandOf(definitionOf(step, side))),
+    );
+    return {
+        pools: sumByKey(agents, "pool"),
+        total,
+        zones,
+        without: known.length < 2 ? {} : (Object.fromEntries(remaining) as Capacity["without"]),
+        declared: { cpus, memMiB },
+    };
+}
+
+/** The zones without which the fewest CPUs and the least memory remain: one zone, or two where the machines differ. */
+export function worstZones({ without }: Pick<Capacity, "without">): string[] {
+    const zones = (["cpus", "memMiB"] as const).map(
+        (resource) => Object.entries(without).sort(([, a], [, b]) => a[resource] - b[resource])[0]?.[0],
+    );
+    return [...new Set(zones.filter((zone) => zone !== undefined))];
+}

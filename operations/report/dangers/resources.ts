@@ -1,0 +1,156 @@
+/** Dangers for virtual machines, volumes, secrets, apps and capacity. */
+import { groupBy } from "../../../common/groupBy";
+import { asObject } from "../../../common/json";
+import { formatCount, formatNames, toGiB } from "../../../common/wording";
+import { splitRecorded } from "../../../provider/unfinishedReason";
+import { nameOf } from "../../../provider/urn";
+import { describeSecretRenewal } from "../../../site/change/secretChange";
+import type { Step } from "../../../stack/preview/steps";
+import { type Amount, worstZones } from "../capacity";
+import { authorityType } from "../certificates";
+import { type Changes, type Danger, dangersOf } from "./danger";
+
+const namesOf = (resources: readonly { readonly name: string }[]): string =>
+    formatNames(resources.map(({ name }) => name));
+
+const isRemoved = ({ change }: { readonly change: Step["change"] }): boolean =>
+    change === "delete" || change === "replace";
+
+/** Resources whose last change failed half-way: they may not be as the state says. */
+export function unfinishedDangers({ preview }: Changes): Danger[] {
+    const unfinished = preview.steps.flatMap(({ name, before }) => {
+        const [error] = before?.initErrors ?? [];
+        if (error === undefined) return [];
+        // Resources of other plugins have only the engine's record.
+        const { reason = error.split("\n")[0] ?? "" } = splitRecorded(asObject(before?.outputs));
+        return [{ name, reason }];
+    });
+    return Array.from(
+        groupBy(unfinished, ({ reason }) => reason),
+        ([reason, group]) => ({
+            kind: "unfinished",
+            text: `the last change failed half-way, and this run continues it: ${namesOf(group)} (${reason})`,
+        }),
+    );
+}
+
+export function machineDangers({ cloud }: Changes): Danger[] {
+    const volumes = cloud.filter((item) => item.what === "volume" && isRemoved(item));
+    const lost = volumes.filter(({ retained }) => !retained);
+    const kept = volumes.filter(({ retained }) => retained);
+    const machines = cloud.filter(({ what }) => what === "virtual machine");
+    const deleted = machines.filter(({ change }) => change === "delete");
+    const replaced = machines.filter(({ change }) => change === "replace");
+    const byCause = groupBy(replaced, ({ because }) => because.join(", ") || "unknown reason");
+    return [
+        ...dangersOf(
+            ["data", lost, `volumes are deleted with their data: ${namesOf(lost)}`],
+            ["data", kept, `volumes leave the stack, but remain in OpenStack: ${namesOf(kept)}`],
+        ),
+        ...Array.from(byCause, ([cause, group]): Danger => ({
+            kind: "machine",
+            text: `${formatCount(group.length, "virtual machine")} replaced: ${namesOf(group)} (${cause})`,
+        })),
+        ...dangersOf([
+            "machine",
+            deleted,
+            `${formatCount(deleted.length, "virtual machine")} deleted: ${namesOf(deleted)}`,
+        ]),
+    ];
+}
+
+/** The engine's error for the first protected resource that would be removed. Its advice does not suit a site. */
+const protectionError = /^unable to (?:replace|delete) resource "([^"]+)"[^]*?marked for protection/;
+
+export const isProtectionError = (message: string): boolean => protectionError.test(message);
+
+export function protectionDangers({ preview, cloud, hosts }: Changes): Danger[] {
+    const urns = preview.errors.flatMap(({ message }) => protectionError.exec(message)?.[1] ?? []);
+    const machines = urns.filter((urn) => urn.includes("compute/instance:Instance::"));
+    // A machine stands for the services on it.
+    const refused =
+        machines.length > 0 ? machines.map((urn) => nameOf(urn).replace(/-instance$/, "")) : urns.map(nameOf);
+    const removed = [
+        ...cloud.filter((item) => item.protect && isRemoved(item)).map(({ what, name }) => `${what} ${name}`),
+        ...hosts
+            .filter(({ protect, action }) => protect && action !== "changes")
+            .map(({ host, tier }) => `${tier} on ${host}`),
+    ];
+    const advice =
+        "leave it out of the change (for a new image: declare the present id under another name), or run up with `protect: false` first";
+    const end = "protected, but would be removed or replaced";
+    return dangersOf(
+        ["pet", refused, `${formatNames(refused)} is ${end}: up would change nothing; ${advice}`],
+        ["pet", removed, `${end}: ${removed.join(", ")}; up will refuse`],
+    );
+}
+
+export function secretDangers({ preview }: Changes): Danger[] {
+    const authorities = preview.steps.filter((step) => step.type === authorityType && isRemoved(step));
+    const secrets = preview.steps.filter(({ type }) => type === "mesos:index:GeneratedSecret");
+    const lost = secrets.filter(isRemoved);
+    const renewed = secrets.filter(({ change }) => change === "update");
+    const byEffect = groupBy(renewed, ({ name }) => describeSecretRenewal(name));
+    return [
+        ...dangersOf(
+            ["data", authorities, "the site's own authority is deleted: everything that trusts it needs another one"],
+            ["data", lost, `generated secrets are deleted: ${namesOf(lost)}`],
+        ),
+        ...Array.from(byEffect, ([effect, group]): Danger => ({
+            kind: "secrets",
+            text: `${group.map(({ name }) => name).join(", ")}: regenerated; ${effect}`,
+        })),
+    ];
+}
+
+/** The volumes and other data that the preview names, in a refusal or as a confirmed loss. */
+export function volumeDangers({ preview }: Changes): Danger[] {
+    const texts = preview.facts
+        .filter((fact) => fact.kind === "volumeLoss")
+        .flatMap(({ isConfirmed, losses }) => {
+            const verdict = isConfirmed ? "are given up with `confirm`" : "would be lost";
+            return losses.map(
+                ({ cause, volumes }) => `persistent volumes ${verdict}, because ${cause}: ${volumes.join("; ")}`,
+            );
+        });
+    const others = preview.facts.filter(({ kind }) => kind === "dataLoss").map(({ message }) => message);
+    return Array.from(new Set([...texts, ...others]), (text) => ({ kind: "data", text }));
+}
+
+export const workDangers = ({ work }: Changes): Danger[] =>
+    work.flatMap(({ what, id, verdict, tasks, losesVolumes }): Danger[] => {
+        if (losesVolumes) return [{ kind: "data", text: `${what} ${id} ${verdict}; its persistent volumes are lost` }];
+        return tasks > 0 ? [{ kind: "tasks", text: `${what} ${id} ${verdict}` }] : [];
+    });
+
+type Resources = Omit<Amount, "agents">;
+
+function findShortages(needed: Resources, available: Resources): string[] {
+    const [neededGiB, availableGiB] = [toGiB(needed.memMiB), toGiB(available.memMiB)];
+    return [
+        ...(needed.cpus > available.cpus ? [`${needed.cpus} CPUs declared, ${available.cpus} available`] : []),
+        ...(needed.memMiB > available.memMiB ? [`${neededGiB} GiB declared, ${availableGiB} GiB available`] : []),
+    ];
+}
+
+export function capacityDangers({ capacity }: Changes): Danger[] {
+    if (capacity === undefined) return [];
+    const { before, after } = capacity;
+    const shortages = findShortages(after.declared, after.total);
+    const zones = shortages.length > 0 ? [] : worstZones(after);
+    const shrinks = (resource: keyof Resources): boolean => after.total[resource] < before.total[resource] * 0.8;
+    const cpus = `${before.total.cpus} → ${after.total.cpus}`;
+    const memory = `${toGiB(before.total.memMiB)} GiB → ${toGiB(after.total.memMiB)} GiB`;
+    const texts = [
+        ...(shortages.length > 0 ? [`the declared apps do not fit on the agents: ${shortages.join("; ")}`] : []),
+        ...zones.flatMap((zone) => {
+            const missing = findShortages(after.declared, after.without[zone] ?? after.total);
+            return missing.length > 0
+                ? [`without zone ${zone} the declared apps do not fit: ${missing.join("; ")}`]
+                : [];
+        }),
+        ...(shrinks("cpus") ? [`the agents' CPUs shrink by more than a fifth: ${cpus}`] : []),
+        ...(shrinks("memMiB") ? [`the agents' memory shrinks by more than a fifth: ${memory}`] : []),
+    ];
+    return texts.map((text) => ({ kind: "capacity", text }));
+}

@@ -1,0 +1,261 @@
+/** The report as a Markdown page, for a comment on a pull request. */
+import { roundAmount } from "../../clients/mesos/amounts";
+import { formatCount, summarizeNames, toGiB } from "../../common/wording";
+import { describePool } from "../observe/pools/status";
+import { formatBackup } from "../rescue/backupStatus";
+import { type Amount, noCapacity, worstZones } from "./capacity";
+import { securityRule } from "./cloudChanges";
+import type { DangerKind } from "./dangers";
+import { fitSections, type Piece, type Section, sizeOf, toPieces } from "./fitSections";
+import { formatTimes, renderHosts, renderRestarts, renderSetup } from "./hostSections";
+import {
+    joinMarkdown,
+    limitLines,
+    markdown,
+    type Markdown,
+    renderCode,
+    renderHidden,
+    renderName,
+    renderTable,
+} from "./markdownText";
+import { defaultMaxBytes } from "./pageSize";
+import type { CloudGroup, Report } from "./report";
+
+/** Errors and warnings with more lines are cut. */
+const maxMessageLines = 60;
+
+const dangerTitles: Readonly<Record<DangerKind, string>> = {
+    refused: "Refused",
+    unfinished: "Unfinished",
+    quorum: "Quorum",
+    data: "Data",
+    backup: "Backup",
+    pet: "Protected",
+    machine: "Machine",
+    mixed: "Version and configuration",
+    agentId: "Agent",
+    secrets: "Secrets",
+    tls: "TLS",
+    tasks: "Tasks",
+    capacity: "Capacity",
+    policy: "Policy",
+};
+
+const renderDangers = ({ dangers }: Report): Piece[] =>
+    toPieces(dangers.map(({ kind, text }) => markdown`- **${dangerTitles[kind]}**: ${text}`));
+
+/** Messages of programs as code blocks; the first line is the short form. */
+const renderMessages = (messages: readonly string[]): Piece[] =>
+    messages.map((message) => {
+        const lines = message.split("\n");
+        return {
+            text: renderCode(limitLines(lines, maxMessageLines)),
+            short: markdown`- ${(lines[0] ?? "").slice(0, 300)}`,
+        };
+    });
+
+const renderWork = ({ work }: Report): Piece[] =>
+    toPieces(
+        work.map(({ what, id, verdict, fields }) => {
+            const isNamed = fields.some((field) => verdict.includes(field));
+            const names = fields.slice(0, 8).map(renderName);
+            const details = isNamed || names.length === 0 ? "" : markdown` (${joinMarkdown(names, ", ")})`;
+            return markdown`- ${what} **${id}** ${verdict}${details}`;
+        }),
+    );
+
+const otherTitles: Readonly<Record<string, string>> = {
+    GeneratedSecret: "generated secret",
+    ZooKeeperRoot: "ZooKeeper root",
+    Lookup: "recorded id of an image or network",
+    Machine: "host keys of a machine",
+};
+
+const participles = {
+    create: "created",
+    update: "changed",
+    replace: "replaced",
+    delete: "deleted",
+    same: "unchanged",
+} as const;
+
+/** A reviewer does not read more names; the JSON report has all. */
+const maxNames = 12;
+
+function nameResources(names: readonly string[]): string {
+    const parts = summarizeNames(names, "resources").split(", ");
+    const more = parts.length - maxNames;
+    return (more > 1 ? [...parts.slice(0, maxNames), `and ${more} more`] : parts).join(", ");
+}
+
+const renderAccess = ({ access = [] }: Report): Markdown[] =>
+    access.map(({ groups, change, access: openings }) => {
+        const noun = groups.length === 1 ? "security group" : "security groups";
+        const verb = change === "opens" ? "opened" : "closed";
+        return markdown`- ${noun} ${nameResources(groups)}: ${verb}: ${openings.join("; ")}`;
+    });
+
+function renderResources(report: Report): Piece[] {
+    const { cloud, others } = report;
+    // The dangers already name these.
+    const isDanger = ({ what, change }: CloudGroup): boolean =>
+        what === "virtual machine" && (change === "replace" || change === "delete");
+    return toPieces([
+        ...cloud
+            .filter((group) => !isDanger(group) && group.what !== securityRule)
+            .map(({ what, names, change, because, retained }) => {
+                const verb = change === "delete" && retained ? "left in OpenStack" : participles[change];
+                const reasons = because.length > 0 ? ` (${because.join(", ")})` : "";
+                return markdown`- ${what} ${verb}: ${nameResources(names)}${reasons}`;
+            }),
+        ...renderAccess(report),
+        ...others.map(({ type, names, change }) => {
+            const title = otherTitles[type] ?? type;
+            return markdown`- ${title} ${participles[change]}: ${nameResources(names)}`;
+        }),
+    ]);
+}
+
+const renderCertificates = ({ certificates }: Report): Piece[] =>
+    toPieces(certificates.map(({ names, text }) => markdown`- ${nameResources(names)}: ${text}`));
+
+function renderBackups({ backups }: Report): Piece[] {
+    // Without a declaration, only a change that requires a backup reports it.
+    if (backups === undefined || (backups.parts.length === 0 && backups.maxHours === undefined)) return [];
+    const { parts, maxHours, trouble } = backups;
+    const lines = parts.map((backup) => `${backup.part}: ${formatBackup(backup, maxHours)}`);
+    return toPieces([...(trouble === undefined ? [] : [trouble]), ...lines].map((line) => markdown`- ${line}`));
+}
+
+function formatChange(before: number, after: number, unit = ""): Markdown {
+    return before === after ? markdown`${after}${unit}` : markdown`${before}${unit} → **${after}${unit}**`;
+}
+
+const capacityCells = (name: string, before: Amount = noCapacity, after: Amount = noCapacity): Markdown[] => [
+    markdown`${name}`,
+    formatChange(before.agents, after.agents),
+    formatChange(before.cpus, after.cpus),
+    formatChange(toGiB(before.memMiB), toGiB(after.memMiB), " GiB"),
+];
+
+/** What the declared apps need, and what they leave free when any one zone is lost. */
+function formatDemand({ total, without, declared }: NonNullable<Report["capacity"]>["after"]): Markdown[] {
+    if (declared.cpus + declared.memMiB === 0) return [];
+    const zones = Object.values(without);
+    const cpus = roundAmount(Math.min(total.cpus, ...zones.map((left) => left.cpus)) - declared.cpus);
+    const memMiB = Math.min(total.memMiB, ...zones.map((left) => left.memMiB)) - declared.memMiB;
+    const spare = `; with any one zone lost, ${cpus} CPUs and ${toGiB(memMiB)} GiB remain free`;
+    const isSpare = zones.length > 0 && cpus >= 0 && memMiB >= 0;
+    return [
+        markdown`Declared apps need ${declared.cpus} CPUs and ${toGiB(declared.memMiB)} GiB${isSpare ? spare : ""}.`,
+    ];
+}
+
+function renderCapacity({ capacity }: Report): Piece[] {
+    if (capacity === undefined || capacity.before.total.agents + capacity.after.total.agents === 0) return [];
+    const { before, after } = capacity;
+    const pools = [...new Set([...Object.keys(before.pools), ...Object.keys(after.pools)])];
+    const changedPools = pools
+        .map((pool) => capacityCells(pool, before.pools[pool], after.pools[pool]))
+        .filter((cells) => cells.some((cell) => cell.source.includes("→")));
+    const zones = worstZones(after);
+    const rows = [
+        ...changedPools,
+        capacityCells("all", before.total, after.total),
+        ...zones.map((zone) =>
+            capacityCells(`without zone ${zone}`, before.without[zone] ?? before.total, after.without[zone]),
+        ),
+    ];
+    const oneZone = markdown`All agents are in one failure domain, or their zones are unknown: no capacity remains if it is lost.`;
+    return toPieces([
+        renderTable(["pool", "agents", "CPUs", "memory"], rows),
+        ...(zones.length === 0 ? [oneZone] : []),
+        ...formatDemand(after),
+    ]);
+}
+
+const renderElasticPools = ({ elasticPools = [] }: Report): Piece[] =>
+    toPieces(elasticPools.flatMap(describePool).map(({ name, text }) => markdown`- ${name}: ${text}`));
+
+const renderDrift = ({ drift = [] }: Report): Piece[] =>
+    toPieces(drift.flatMap(({ names, lines }) => lines.map((line) => markdown`- ${nameResources(names)}: ${line}`)));
+
+const sectionsOf = (report: Report): Section[] =>
+    [
+        { title: "Dangers", pieces: renderDangers(report) },
+        { title: "Errors", pieces: renderMessages(report.errors) },
+        { title: "Pending", pieces: renderMessages(report.pending ?? []) },
+        { title: "Setup scripts", pieces: renderSetup(report) },
+        { title: "Hosts", pieces: renderHosts(report) },
+        { title: "Restarts", pieces: renderRestarts(report) },
+        { title: "Apps, jobs and settings", pieces: renderWork(report) },
+        { title: "Machines and other resources", pieces: renderResources(report) },
+        { title: "Certificates", pieces: renderCertificates(report) },
+        { title: "Latest backup", pieces: renderBackups(report) },
+        { title: "Capacity", pieces: renderCapacity(report) },
+        { title: "Elastic pools", pieces: renderElasticPools(report) },
+        { title: "Drift", pieces: renderDrift(report) },
+        { title: "Not checked", pieces: toPieces(report.unseen.map((line) => markdown`- ${line}`)) },
+        { title: "Warnings", pieces: renderMessages(report.warnings) },
+    ].filter(({ pieces }) => pieces.length > 0);
+
+function summarizeChanges({ counts, verdict, capacity, drift, unseen }: Report): string {
+    const changes = (["create", "update", "replace", "delete"] as const).flatMap((change) => {
+        const count = counts[change] ?? 0;
+        return count > 0 ? [`${count} to ${change}`] : [];
+    });
+    let text = verdict === "refused" ? "nothing would change" : "no change";
+    if (changes.length > 0) text = changes.join(", ");
+    // A preview that ended early has no capacity.
+    if (changes.length > 0 && capacity === undefined) text = `incomplete: ${text}`;
+    const drifted = drift?.flatMap(({ names }) => names).length;
+    if (drifted === undefined) return `${text}; ${counts.same ?? 0} unchanged`;
+    const withoutDrift = unseen.length === 0 ? "no drift" : "not fully checked for drift";
+    return `${text}; ${counts.same ?? 0} unchanged; ${drifted === 0 ? withoutDrift : `drift in ${drifted}`}`;
+}
+
+function summarizeRestarts({ hosts, rollout }: Report): string[] {
+    const changed = new Set(hosts.flatMap((group) => group.hosts)).size;
+    if (changed === 0) return [];
+    const restarts = rollout.flatMap(({ waves }) => waves.flat()).length;
+    const verb = restarts === 1 ? "restarts" : "restart";
+    const text = `${formatCount(restarts, "service")} ${verb}: ${formatTimes(rollout)}`;
+    return ["", `On ${formatCount(changed, "host")}; ${restarts === 0 ? "no service restarts" : text}.`];
+}
+
+/** The first line of a stack's page, by which a pipeline finds its comment. */
+export const commentMark = (stack: string): Markdown => renderHidden(`pulumi-mesos report of stack ${stack}`);
+
+/** Bytes for the note about incomplete sections, if it names all of them. */
+const noteBytes = 300;
+
+/**
+ * Renders the page. If it is too long, details of hosts are left out first, then the last sections.
+ *
+ * @param maxBytes in UTF-8; at least 1000
+ */
+export function renderReportPage(report: Report, maxBytes: number): Markdown {
+    const { stack, cluster, verdict, dangers } = report;
+    const name = cluster === "" ? stack : `${stack} (cluster ${cluster})`;
+    const refused = verdict === "refused" ? markdown`**Refused.** ` : "";
+    const dangerCount =
+        dangers.length === 0 ? "No dangers found." : markdown`**${formatCount(dangers.length, "danger")}.**`;
+    const head = joinMarkdown(
+        [
+            commentMark(stack),
+            markdown`## Preview of ${name}`,
+            "",
+            markdown`${refused}${summarizeChanges(report)}. ${dangerCount}`,
+            ...summarizeRestarts(report),
+            "",
+        ],
+        "\n",
+    );
+    const { text, incomplete } = fitSections(sectionsOf(report), maxBytes - sizeOf(head) - noteBytes);
+    if (incomplete.length === 0) return markdown`${head}${text}`;
+    const note = `Too long for one page; shortened or left out: ${incomplete.join(", ")}. The JSON report is complete.`;
+    return markdown`${head}${text}\n_${note}_\n`;
+}
+
+export const renderMarkdown = (report: Report, maxBytes = defaultMaxBytes): string =>
+    renderReportPage(report, maxBytes).source;

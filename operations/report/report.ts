@@ -1,0 +1,206 @@
+/** The report as data: what `--json` prints, and what the page shows. */
+import { groupBy } from "../../common/groupBy";
+import { compareNames, sortNames, summarizeNames } from "../../common/wording";
+import { describeRefreshErrors } from "../../stack/preview/refreshErrors";
+import {
+    type Change,
+    isPartial,
+    type Preview,
+    type RefreshedResource,
+    type Step,
+    wasPending,
+} from "../../stack/preview/steps";
+import type { PoolStatus } from "../observe/pools/status";
+import type { Backups } from "../rescue/backupStatus";
+import { type AccessChange, findAccessChanges } from "./accessChanges";
+import { type Capacity, capacityOf } from "./capacity";
+import { type CertificateGroup, groupCertificates, isCertificate } from "./certificates";
+import { type CloudChange, cloudChange, findImpliedSteps } from "./cloudChanges";
+import { type Danger, errorsOf, findDangers, findViolations } from "./dangers";
+import { type HostAction, hostChange } from "./hostChanges";
+import { groupHosts, type HostGroup, omit } from "./hostGroups";
+import { groupByLines, type LineGroup } from "./lineGroups";
+import { planRollout, type RolloutStep } from "./rollout";
+import { groupSetup, isSetupStep, type SetupChange } from "./setupChanges";
+import { type WorkChange, workChange } from "./workChanges";
+
+export interface CloudGroup extends Omit<CloudChange, "name" | "protect"> {
+    readonly names: readonly string[];
+}
+
+/** Resources of other types, such as generated secrets. */
+export interface OtherGroup {
+    readonly change: Change;
+    readonly type: string;
+    readonly names: readonly string[];
+}
+
+export interface Report {
+    /** Increased when a field changes its meaning. */
+    readonly version: 1;
+    readonly stack: string;
+    readonly cluster: string;
+    readonly verdict: "refused" | "changes" | "no change";
+    /** Numbers of resources, without components and the stack itself. */
+    readonly counts: Readonly<Partial<Record<Change, number>>>;
+    readonly dangers: readonly Danger[];
+    readonly errors: readonly string[];
+    readonly warnings: readonly string[];
+    readonly hosts: readonly HostGroup[];
+    /** The site's own scripts. @default - none runs or is removed */
+    readonly setup?: readonly SetupChange[];
+    readonly rollout: readonly RolloutStep[];
+    /** Changes that wait because their host is out of reach. @default - none */
+    readonly pending?: readonly string[];
+    readonly cloud: readonly CloudGroup[];
+    /** What security groups open to whom. @default - no rule changes */
+    readonly access?: readonly AccessChange[];
+    readonly work: readonly WorkChange[];
+    /** Of the site's own authority. */
+    readonly certificates: readonly CertificateGroup[];
+    readonly others: readonly OtherGroup[];
+    /** Undefined when the preview ended early, because agents would be missing. */
+    readonly capacity: { readonly before: Capacity; readonly after: Capacity } | undefined;
+    /** Undefined when nothing was refreshed. */
+    readonly drift: readonly LineGroup[] | undefined;
+    /** What could not be read, and why. */
+    readonly unseen: readonly string[];
+    /** Undefined for a recorded preview. */
+    readonly backups?: Backups;
+    /** After the change. @default - no pool is elastic, or the preview ended early */
+    readonly elasticPools?: readonly PoolStatus[];
+}
+
+/** Whether the step is of a resource, not of a component or the stack. */
+function isResource({ before, after }: Step): boolean {
+    const type = (before ?? after)?.type;
+    return type !== undefined && !type.startsWith("pulumi:") && !type.startsWith("pulumi-mesos:");
+}
+
+const namesOf = (items: readonly { readonly name: string }[]): string[] => sortNames(items.map(({ name }) => name));
+
+function groupCloud(changes: readonly CloudChange[]): CloudGroup[] {
+    const groups = groupBy(changes, (change) => JSON.stringify(omit(change, "name", "protect")));
+    return Array.from(groups.values(), (group) => ({ ...omit(group[0], "name", "protect"), names: namesOf(group) }));
+}
+
+function groupOthers(steps: readonly Step[]): OtherGroup[] {
+    const groups = groupBy(steps, ({ change, type }) => `${change} ${type}`);
+    return Array.from(groups.values(), (group) => {
+        const [{ change, type }] = group;
+        return { change, type: type.split(":").pop() ?? type, names: namesOf(group) };
+    });
+}
+
+/** The engine's warning after the refresh of a resource whose last change is unfinished. That is a danger, not drift. */
+const unhealthyWarning = "Refreshed resource is in an unhealthy state:";
+
+/** The messages that say why the resource could not be read. */
+const listReadFailures = ({ facts }: RefreshedResource): string[] => [
+    ...new Set(facts.filter(({ kind }) => kind === "unreadable").map(({ message }) => message)),
+];
+
+function describeDrift(resource: RefreshedResource): string[] {
+    const { gone, paths, messages, before } = resource;
+    if (gone) return wasPending(before) ? [] : ["is gone"];
+    const failures = listReadFailures(resource);
+    const lines = messages
+        .filter((message) => !failures.includes(message) && !message.startsWith(unhealthyWarning))
+        .flatMap((message) => message.split("\n"));
+    // The refresh has only put the previous inputs back.
+    if (lines.length === 0 && wasPending(before)) return [];
+    if (lines.length === 0) return paths.map((path) => `${path} differs`);
+    // The resource's name already contains the host.
+    const host = before?.inputs?.["host"];
+    const prefix = typeof host === "string" ? `${host}: ` : "";
+    return lines.map((line) => (line.startsWith(prefix) ? line.slice(prefix.length) : line));
+}
+
+function findUnseen({ refreshed, steps, failed, refreshErrors = [] }: Preview): string[] {
+    // A new stack has nothing to refresh.
+    const isSkipped =
+        refreshed === undefined && !failed && steps.some((step) => step.before !== undefined && isResource(step));
+    const reasons = (refreshed ?? []).flatMap((resource) =>
+        listReadFailures(resource).map((message) => ({ name: resource.name, reason: message.split("\n")[0] ?? "" })),
+    );
+    const leaderless = steps.filter(({ facts }) => facts.some(({ kind }) => kind === "leaderUnknown"));
+    const lines = [
+        ...describeRefreshErrors(refreshErrors),
+        ...(isSkipped
+            ? ["hosts and APIs were not checked: changes are relative to the state, and drift is unknown"]
+            : []),
+        ...Array.from(
+            groupBy(reasons, ({ reason }) => reason),
+            ([reason, group]) => `${summarizeNames(namesOf(group), "resources")}: ${reason}`,
+        ),
+        ...(leaderless.length > 0
+            ? [`the leader of ${namesOf(leaderless).join(", ")} is unknown: no member answered as the leader`]
+            : []),
+    ];
+    return [...new Set(lines)];
+}
+
+const actionOrder: readonly HostAction[] = ["leaves", "moves to another machine", "changes", "joins"];
+
+/** @param backups undefined for a recorded preview */
+export function createReport(preview: Preview, backups?: Backups): Report {
+    const { steps, refreshed, stack, site, failed } = preview;
+    const hosts = steps.flatMap((step) => hostChange(step) ?? []);
+    const implied = findImpliedSteps(steps);
+    const cloud = steps.flatMap((step) => (implied.has(step) ? [] : (cloudChange(step) ?? [])));
+    const work = steps.flatMap((step) => workChange(step) ?? []);
+    const resources = steps.filter(isResource);
+    const changed = resources.filter(({ change }) => change !== "same");
+    const others = changed.filter(
+        (step) =>
+            !implied.has(step) &&
+            !isCertificate(step) &&
+            !isSetupStep(step) &&
+            !hostChange(step) &&
+            !cloudChange(step) &&
+            !workChange(step),
+    );
+    const capacity = isPartial(preview)
+        ? undefined
+        : { before: capacityOf(preview, "before"), after: capacityOf(preview, "after") };
+    const violations = findViolations(preview);
+    const setup = groupSetup(steps);
+    const pending = preview.facts
+        .filter(({ kind }) => kind === "pending")
+        .map(({ message }) => message)
+        .sort();
+    const access = findAccessChanges(steps);
+    const cluster = (site as { cluster?: unknown } | undefined)?.cluster;
+    const verdict = changed.length > 0 ? "changes" : "no change";
+    const sortedHosts = [...hosts].sort(
+        (a, b) => actionOrder.indexOf(a.action) - actionOrder.indexOf(b.action) || compareNames(a.host, b.host),
+    );
+    return {
+        version: 1,
+        stack,
+        cluster: typeof cluster === "string" ? cluster : "",
+        verdict: failed ? "refused" : verdict,
+        counts: Object.fromEntries(
+            Array.from(
+                groupBy(resources, ({ change }) => change),
+                ([change, group]) => [change, group.length],
+            ),
+        ),
+        dangers: findDangers({ preview, hosts, cloud, work, capacity, backups }),
+        errors: errorsOf(preview),
+        warnings: [...preview.warnings, ...violations.flatMap(({ isMandatory, text }) => (isMandatory ? [] : [text]))],
+        hosts: groupHosts(sortedHosts),
+        ...(setup.length > 0 && { setup }),
+        rollout: planRollout(hosts.filter(({ isPending }) => isPending !== true)),
+        ...(pending.length > 0 && { pending }),
+        cloud: groupCloud(cloud),
+        ...(access.length > 0 && { access }),
+        work,
+        certificates: groupCertificates(steps),
+        others: groupOthers(others),
+        capacity,
+        drift: refreshed && groupByLines(refreshed.map((one) => ({ name: one.name, lines: describeDrift(one) }))),
+        unseen: findUnseen(preview),
+        backups,
+    };
+}

@@ -1,0 +1,86 @@
+/** Changes of apps, jobs and operator settings. */
+import { formatCount } from "../../common/wording";
+import type { Step } from "../../stack/preview/steps";
+
+export interface WorkChange {
+    readonly what: string;
+    readonly id: string;
+    readonly change: Step["change"];
+    /** Such as `restarts 4 tasks: container.docker.image`. */
+    readonly verdict: string;
+    /** Number of tasks that end. */
+    readonly tasks: number;
+    /** Paths of changed fields, without their values, which may be secret. */
+    readonly fields: readonly string[];
+    readonly losesVolumes: boolean;
+}
+
+const titles: Readonly<Record<string, string>> = {
+    "mesos:index:MarathonApp": "app",
+    "mesos:index:MarathonPod": "pod",
+    "mesos:index:MarathonGroup": "group",
+    "mesos:index:MetronomeJob": "job",
+    "mesos:index:MetronomeSchedule": "schedule",
+    "mesos:index:MesosQuota": "quota",
+    "mesos:index:MesosWeight": "weight",
+    "mesos:index:MesosMaintenance": "maintenance",
+    "mesos:index:MesosReservation": "reservation",
+};
+
+type Definition = Readonly<Record<string, unknown>>;
+
+export function definitionOf(step: Pick<Step, "before" | "after">, side: "before" | "after"): Definition | undefined {
+    const definition = step[side]?.inputs?.["definition"];
+    return typeof definition === "object" && definition !== null ? (definition as Definition) : undefined;
+}
+
+/** The number of instances of an app or pod. */
+export function countInstances(definition: Definition | undefined): number {
+    if (definition === undefined) return 0;
+    const scaling = definition["scaling"] as Definition | undefined;
+    const count = definition["instances"] ?? scaling?.["instances"] ?? 1;
+    return typeof count === "number" ? count : 1;
+}
+
+const hasPersistentVolumes = (definition: Definition | undefined): boolean =>
+    JSON.stringify(definition?.["container"] ?? definition?.["volumes"] ?? null).includes('"persistent"');
+
+const defaultVerdicts: Readonly<Record<Step["change"], string>> = {
+    same: "stays",
+    create: "is new",
+    update: "changes",
+    delete: "is deleted",
+    replace: "is replaced",
+};
+
+function idOf(step: Step): string {
+    // The resource is named after the job. A schedule's own id says nothing, and is usually the default.
+    if (titles[step.type] === "schedule") return step.name;
+    const inputs = step.after?.inputs ?? step.before?.inputs ?? {};
+    const definition = { ...definitionOf(step, "before"), ...definitionOf(step, "after") };
+    const id = definition["id"] ?? inputs["groupId"] ?? inputs["role"];
+    return typeof id === "string" ? id : step.name;
+}
+
+/** @returns undefined for a step that changes none of these */
+export function workChange(step: Step): WorkChange | undefined {
+    const { type, change, paths, facts } = step;
+    const what = titles[type];
+    if (what === undefined || change === "same") return undefined;
+    const id = idOf(step);
+    const work = { what, id, change, fields: paths.map((path) => path.replace(/^definition\./, "")) };
+    const effect = facts.find((fact) => fact.kind === "workEffect");
+    if (what !== "app" && what !== "pod")
+        return { ...work, verdict: effect?.text ?? defaultVerdicts[change], tasks: 0, losesVolumes: false };
+    const definition = definitionOf(step, "before");
+    const isRemoved = change === "delete" || change === "replace";
+    const running = countInstances(definition);
+    const tasks = isRemoved ? running : (effect?.restartedTasks ?? 0);
+    const deleted = change === "delete" ? `is deleted: ends ${formatCount(running, "task")}` : undefined;
+    return {
+        ...work,
+        verdict: deleted ?? effect?.text ?? defaultVerdicts[change],
+        tasks,
+        losesVolumes: isRemoved && hasPersistentVolumes(definition),
+    };
+}

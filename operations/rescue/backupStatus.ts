@@ -1,0 +1,127 @@
+/** The latest backup of each part of a site, whether the hosts' timer or `pulumi-mesos backup` has made it. */
+import type { BackupStore } from "../../clients/backups/backupStore";
+import type { Ssh } from "../../clients/ssh/ssh";
+import { firstLine } from "../../common/errors";
+import { planSite } from "../../site";
+import type { SitePlan } from "../../site/plan/types";
+import type { StackLocation } from "../../stack/location";
+import { PulumiStack } from "../../stack/pulumiStack";
+import { type BackupRecord, readHostRecords, readStoreRecords } from "./backupRecords";
+import { hostParts, type Part } from "./manifest";
+import { findMembers, type RescueSite } from "./site";
+import { connectMachines, openSiteStore } from "./siteStore";
+
+export interface BackupStatus {
+    readonly part: Part;
+    /** Its age is shown, but is no problem: no timer backs up Pulumi's state beside the hosts' parts. @default false */
+    readonly isOptional?: boolean;
+    /** ISO 8601; undefined when there is no backup, or none could be read. */
+    readonly at?: string;
+    readonly ageHours?: number;
+    readonly trouble?: string;
+}
+
+export interface Backups {
+    /** Empty when the backups were not read. */
+    readonly parts: readonly BackupStatus[];
+    /** The highest age allowed, hours. */
+    readonly maxHours?: number;
+    /** Why there are no parts. */
+    readonly trouble?: string;
+}
+
+const storeTimeoutSec = 10;
+const hourMs = 3_600_000;
+
+/**
+ * Each part is copied from its current leader, so the latest record of all hosts counts. The store also has the backups of hosts that
+ * are down or were replaced.
+ */
+export async function readBackups(
+    { zookeeper, masters }: Pick<SitePlan, "zookeeper" | "masters">,
+    ssh: Ssh,
+    now: Date,
+    stored: Promise<readonly BackupRecord[]> = Promise.resolve([]),
+): Promise<BackupStatus[]> {
+    const members = { zookeeper: zookeeper.members, registry: masters.members };
+    const hosts = new Map([...zookeeper.members, ...masters.members].map((spec) => [spec.host, spec]));
+    const [ofStore, ...ofHosts] = await Promise.allSettled([
+        stored,
+        ...Array.from(hosts.values(), (spec) => readHostRecords(spec, ssh)),
+    ]);
+    const results = [...ofHosts, ofStore];
+    const records = results.flatMap((result) => (result.status === "fulfilled" ? result.value : []));
+    const errors = results.flatMap((result) => (result.status === "rejected" ? [firstLine(result.reason)] : []));
+    const isUnknown = errors.length > 0 && ofHosts.every(({ status }) => status === "rejected");
+    const trouble = isUnknown ? `not checked: ${errors[0] ?? ""}` : ["no backup yet", ...errors].join("; ");
+    const describe = (part: Part): BackupStatus => {
+        const times = records.filter((record) => record.part === part).map(({ time }) => Math.round(time * 1000));
+        if (times.length === 0) return { part, trouble };
+        const latest = Math.max(...times);
+        const ageHours = Math.round(((now.getTime() - latest) / hourMs) * 10) / 10;
+        return { part, at: new Date(latest).toISOString(), ageHours };
+    };
+    const parts = hostParts.filter((part) => members[part].length > 0);
+    return [...parts.map(describe), { ...describe("pulumi"), isOptional: parts.length > 0 }];
+}
+
+export type BackupReader = (now: Date) => Promise<BackupStatus[]>;
+
+/** Asks the hosts and `backup.to`. State and secrets are read only once, however often it is called. */
+export function createBackupReader(declared: Omit<RescueSite, "members">, ssh: Ssh): BackupReader {
+    const { site, plan, folder, stack } = declared;
+    const { backup } = site;
+    if (backup === undefined) return () => Promise.resolve([]);
+    const context = {
+        site: { ...declared, members: findMembers(site, plan) },
+        stack: new PulumiStack(folder, stack).readOnly(),
+    };
+    let connected: RescueSite | undefined;
+    let store: BackupStore | undefined;
+    const readStore = async (): Promise<BackupRecord[]> => {
+        store ??= await openSiteStore(context, backup.to, storeTimeoutSec);
+        return readStoreRecords(store, plan.cluster);
+    };
+    return async (now) => {
+        // Without the state, the failures of single hosts are reported.
+        connected ??= await connectMachines(context).catch(() => undefined);
+        return readBackups(connected?.plan ?? plan, ssh, now, readStore());
+    };
+}
+
+/** @param maxHours the highest age allowed */
+export function formatBackup({ at, ageHours, trouble }: BackupStatus, maxHours?: number): string {
+    const limit = maxHours === undefined ? "" : `; limit ${maxHours} h`;
+    return trouble ?? `${ageHours ?? "?"} h old (${at ?? "?"}${limit})`;
+}
+
+/** @returns nothing when each part has a recent backup */
+export function backupProblems({ parts, maxHours, trouble }: Backups): string[] {
+    if (trouble !== undefined) return [trouble];
+    return parts
+        .filter((backup) => backup.trouble !== undefined || (backup.ageHours ?? Infinity) > (maxHours ?? Infinity))
+        .map((backup) => `${backup.part}: ${formatBackup(backup, maxHours)}`);
+}
+
+/**
+ * Reads the backups for a report.
+ *
+ * @param config the stack's `pulumi-mesos:site`
+ * @param canConnect whether to connect to the hosts
+ */
+export async function readDeclaredBackups(
+    config: unknown,
+    location: StackLocation,
+    canConnect: boolean,
+    ssh: Ssh,
+    now = new Date(),
+): Promise<Backups> {
+    const result = planSite(config);
+    if ("issues" in result) return { parts: [], trouble: "not checked: the site has errors" };
+    const { plan, site } = result;
+    if (site.backup === undefined) return { parts: [], trouble: "none is declared (`backup`)" };
+    const maxHours = site.backup.maxAgeHours;
+    if (!canConnect) return { parts: [], maxHours, trouble: "not checked (--look no)" };
+    const parts = await createBackupReader({ ...location, site, plan }, ssh)(now);
+    return { parts: parts.filter(({ isOptional }) => isOptional !== true), maxHours };
+}

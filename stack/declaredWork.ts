@@ -1,0 +1,93 @@
+/** Apps, pods and jobs as the stack file declares them, to find what was never created and what differs. */
+import { existsSync } from "node:fs";
+import { changedFields } from "../clients/definitions/compare";
+import {
+    type App,
+    classifyChange,
+    keepAssignedPorts,
+    type MarathonFacts,
+    normalizeApp,
+    normalizePod,
+} from "../clients/marathon/definitions";
+import { normalizeJob } from "../clients/metronome/definitions";
+import { isEncrypted } from "../clients/pulumiState";
+import { isObject, type Json, type JsonObject } from "../common/json";
+import { planSiteWork, type SitePlan, secretsIn, type WorkPlan } from "../site";
+import { loadStack, parseStack } from "../site/load";
+import { listAllWork } from "../site/plan/work";
+import type { SiteConfig } from "../site/schema";
+import type { StackLocation } from "./location";
+
+/** @returns undefined when a definition has errors: `check` shows them */
+export function planDeclaredWork(
+    { file, folder, recorded }: Omit<StackLocation, "stack">,
+    site: SiteConfig,
+    plan: SitePlan,
+): WorkPlan | undefined {
+    const { values } = existsSync(file) ? loadStack(file) : parseStack("");
+    // A program may have given secrets that the stack file lacks.
+    const result = planSiteWork(site, plan, folder, recorded ? { ...values, hasSecret: () => true } : values);
+    return "work" in result ? result.work : undefined;
+}
+
+export const listItems = (work: WorkPlan): WorkPlan["items"] => listAllWork(work).items;
+export const listJobs = (work: WorkPlan): WorkPlan["jobs"] => listAllWork(work).jobs;
+
+/** Ids as the servers report them: `/shop/web` in Marathon, `nightly` in Metronome. */
+export type WorkIds = Readonly<Record<"apps" | "pods" | "jobs", readonly string[]>>;
+
+/** Everything that the site declares, including members of groups and the apps and jobs of its workloads. */
+export function listDeclaredIds(work: WorkPlan): WorkIds {
+    const idsOf = (kind: "app" | "pod"): string[] =>
+        listItems(work)
+            .filter((item) => item.kind === kind)
+            .map(({ id }) => id);
+    return { apps: idsOf("app"), pods: idsOf("pod"), jobs: listJobs(work).map(({ name }) => name) };
+}
+
+/** The declared value with the live one in place of secrets, which are not known here. */
+function keepSecrets(declared: Json, live: Json | undefined): Json {
+    if (typeof declared === "string") return secretsIn(declared).length > 0 ? (live ?? declared) : declared;
+    if (Array.isArray(declared))
+        return declared.map((item, index) => keepSecrets(item, Array.isArray(live) ? live[index] : undefined));
+    if (!isObject(declared)) return declared;
+    const liveObject = isObject(live) ? live : {};
+    return Object.fromEntries(Object.entries(declared).map(([key, item]) => [key, keepSecrets(item, liveObject[key])]));
+}
+
+/** A value from a state, with the declared one in place of what is still encrypted. */
+function fillEncrypted(recorded: Json, declared: Json | undefined): Json {
+    if (isEncrypted(recorded)) return declared ?? "";
+    if (Array.isArray(recorded))
+        return recorded.map((item, index) =>
+            fillEncrypted(item, Array.isArray(declared) ? declared[index] : undefined),
+        );
+    if (!isObject(recorded)) return recorded;
+    return Object.fromEntries(
+        Object.entries(recorded).map(([key, item]) => [
+            key,
+            fillEncrypted(item, isObject(declared) ? declared[key] : undefined),
+        ]),
+    );
+}
+
+/** The fields in which an app or pod differs from its declaration. */
+export function findDifferences(
+    item: WorkPlan["items"][number] | undefined,
+    live: JsonObject,
+    facts: MarathonFacts,
+): readonly string[] {
+    if (item === undefined) return [];
+    const normalize = item.kind === "app" ? normalizeApp : normalizePod;
+    const normal = normalize(item.definition, facts);
+    const current = normalize(fillEncrypted(live, normal), facts);
+    const declared = keepSecrets(normal, current) as App;
+    return classifyChange(current, keepAssignedPorts(declared, current)).causes;
+}
+
+/** The fields in which a job differs from its declaration, apart from its schedule. */
+export function findJobDifferences(item: WorkPlan["jobs"][number] | undefined, live: JsonObject): readonly string[] {
+    if (item === undefined) return [];
+    const current = normalizeJob(fillEncrypted(live, item.definition));
+    return changedFields(current, keepSecrets(normalizeJob(item.definition), current) as JsonObject);
+}

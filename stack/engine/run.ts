@@ -1,0 +1,188 @@
+/** Runs Pulumi on a stack, with its backend and plugins. Messages go to standard error; there are none when everything is in place. */
+import { spawn } from "node:child_process";
+import { statSync } from "node:fs";
+import { dirname, join } from "node:path";
+import type { PulumiProject } from "../../clients/pulumiProject";
+import { UserError } from "../../common/errors";
+import { importModule, importSteps } from "../../common/importModule";
+import { DEPLOYING_COMMANDS, readArguments, WRITING_COMMANDS } from "./arguments";
+import { checkBackend, type CommandStack, findStateFile, type QueryEngine, writeRecord } from "./backends";
+import { checkpointEnv, explainCheckpoints, previewEnv } from "./checkpoints";
+import {
+    acquisitionEnv,
+    type FindBackend,
+    findCommandProject,
+    findNeededPlugins,
+    findStack,
+    offerPlugins,
+} from "./commandStack";
+import { pruneHistory } from "./history";
+import { clearKilledRuns } from "./killedRuns";
+import { forwardSignals } from "./signals";
+import { explainSize, explainSyntax } from "./stackFileFaults";
+import { EXCERPT_VARIABLE, findExcerpt } from "./stateExcerpt";
+
+export { checkpointEnv, clearKilledRuns, previewEnv };
+
+export interface PreparedEngine {
+    /** The path of the program. */
+    readonly pulumi: string;
+    /** Its complete environment. */
+    readonly env: NodeJS.ProcessEnv;
+}
+
+export interface PrepareOptions {
+    /** The arguments of the command, as far as they are known. */
+    readonly args?: readonly string[];
+    /** @default - the current folder */
+    readonly cwd?: string;
+    /** Names of the plugins to prepare. @default - all */
+    readonly needed?: readonly string[];
+}
+
+/** The engine, ready for a command on a stack. */
+export interface StackRun {
+    readonly stack: CommandStack;
+    /** Runs another command on the same stack. */
+    readonly query: QueryEngine;
+    /** Runs the command with this process's terminal. @returns its exit status */
+    readonly run: (args: readonly string[]) => Promise<number>;
+}
+
+interface RunOptions {
+    readonly prepared?: PreparedEngine;
+    readonly cwd?: string;
+    /** Runs the command, if its stack is known. @default - it runs as it is */
+    readonly runOnStack?: (args: readonly string[], engine: StackRun) => Promise<number>;
+}
+
+interface EngineModule {
+    readonly ensureEngine: (
+        options: Pick<PrepareOptions, "needed"> & { projectBackend?: string },
+    ) => Promise<PreparedEngine>;
+    readonly ensurePlugins: (names: readonly string[]) => Promise<void>;
+    readonly environment: (bin: string, home: string | undefined, env: NodeJS.ProcessEnv) => NodeJS.ProcessEnv;
+    readonly findBackend: FindBackend;
+}
+
+const importEngine = (): Promise<EngineModule> => importModule("toolchain/engine.mjs");
+const importPlaces = (): Promise<{ cacheDir: () => string }> => importModule("toolchain/places.mjs");
+
+const queryOf =
+    ({ pulumi, env }: PreparedEngine): QueryEngine =>
+    async (args, timeout) =>
+        (await importSteps()).run(pulumi, args, { env, allowFailure: true, timeout });
+
+/** A fault in Pulumi.yaml is printed without a stack trace. */
+async function readProject(args: readonly string[], cwd: string | undefined): Promise<PulumiProject | undefined> {
+    try {
+        return findCommandProject(args, cwd);
+    } catch (error) {
+        throw error instanceof UserError ? new (await importSteps()).Failure(error.message) : error;
+    }
+}
+
+/** Finds, downloads or builds the engine, and cleans up after killed runs. */
+export async function preparePulumi({ args = [], cwd, needed }: PrepareOptions = {}): Promise<PreparedEngine> {
+    const { ensureEngine, findBackend } = await importEngine();
+    const { cacheDir } = await importPlaces();
+    const project = await readProject(args, cwd);
+    const engine = await ensureEngine({ needed, projectBackend: project?.backend });
+    const env: NodeJS.ProcessEnv = {
+        NODE_COMPILE_CACHE: join(cacheDir(), "node"),
+        ...process.env,
+        ...engine.env,
+        ...acquisitionEnv(project, process.env),
+    };
+    const backend = findBackend(env["PULUMI_HOME"], env, project?.backend);
+    clearKilledRuns(backend, project?.folder ?? cwd ?? ".", (await importSteps()).say);
+    return { pulumi: engine.pulumi, env };
+}
+
+/**
+ * The environment for a command on a stack, so that it reaches the backend that keeps this stack.
+ *
+ * @throws {Error} when the backend in use lacks the stack and another one has it, or when the stack file is too large
+ */
+export async function chooseBackend(
+    args: readonly string[],
+    { pulumi, env, cwd }: PreparedEngine & { readonly cwd?: string },
+): Promise<{ readonly env: NodeJS.ProcessEnv; readonly stack: CommandStack | undefined }> {
+    const { environment, findBackend } = await importEngine();
+    const stack = findStack(args, { env, cwd, findBackend });
+    if (stack === undefined) return { env, stack };
+    const { Failure, say } = await importSteps();
+    const tooLarge = explainSize(stack.file);
+    if (tooLarge !== undefined) throw new Failure(tooLarge);
+    const choice = await checkBackend(stack, queryOf({ pulumi, env }));
+    if (choice.kind === "current") return { env, stack };
+    if (choice.kind === "refused") throw new Failure(choice.message);
+    clearKilledRuns(choice.backend, stack.folder, say);
+    const chosen = environment(dirname(pulumi), env["PULUMI_HOME"], { ...env, PULUMI_BACKEND_URL: choice.backend });
+    return { env: { ...env, ...chosen, PATH: env["PATH"] }, stack: { ...stack, backend: choice.backend } };
+}
+
+/** @returns bytes; Infinity for a remote or compressed state */
+function measureState(stack: CommandStack): number {
+    if (!stack.backend.startsWith("file://")) return Infinity;
+    const file = findStateFile(stack.backend, stack);
+    if (file === undefined) return 0;
+    return file.endsWith(".json") ? statSync(file).size : Infinity;
+}
+
+async function excerptEnv(args: readonly string[], stack: CommandStack | undefined): Promise<NodeJS.ProcessEnv> {
+    const { command, words } = readArguments(args);
+    const isRead = command === "stack" && words[0] === "export";
+    const file = isRead && process.env[EXCERPT_VARIABLE] && stack && findStateFile(stack.backend, stack);
+    const backend = file && findExcerpt(file, (await importPlaces()).cacheDir());
+    return backend ? { PULUMI_BACKEND_URL: backend } : {};
+}
+
+function runInForeground({ pulumi, env }: PreparedEngine, args: readonly string[], cwd?: string): Promise<number> {
+    const child = spawn(pulumi, args, { stdio: "inherit", cwd, env });
+    const stopForwarding = forwardSignals(child);
+    return new Promise((resolve, reject) => {
+        child.on("error", reject).on("close", (code, signal) => {
+            stopForwarding();
+            if (signal !== null) process.kill(process.pid, signal);
+            resolve(code ?? 1);
+        });
+    });
+}
+
+/**
+ * Runs Pulumi with this process's terminal.
+ *
+ * @returns its exit status
+ */
+export async function runPulumi(
+    args: readonly string[],
+    { prepared, cwd, runOnStack }: RunOptions = {},
+): Promise<number> {
+    const engine = prepared ?? (await preparePulumi({ args, cwd, needed: [] }));
+    const { env, stack } = await chooseBackend(args, { ...engine, cwd });
+    const isDeployment = stack !== undefined && DEPLOYING_COMMANDS.includes(readArguments(args).command);
+    const plugins = isDeployment ? await findNeededPlugins(args, stack, queryOf({ ...engine, env })) : [];
+    const [{ ensurePlugins }, { say }] = await Promise.all([importEngine(), importSteps()]);
+    await ensurePlugins(plugins);
+    if (isDeployment) await offerPlugins(stack, plugins, { env: process.env, prepare: ensurePlugins, say });
+    const stateBytes = stack === undefined ? 0 : measureState(stack);
+    const commandEnv = {
+        ...env,
+        ...previewEnv(args, process.env, stateBytes),
+        ...checkpointEnv(args, cwd),
+        ...(await excerptEnv(args, stack)),
+    };
+    const advice = explainCheckpoints(args, commandEnv, stateBytes);
+    if (advice !== undefined) say(advice);
+    const run: StackRun["run"] = (all) => runInForeground({ ...engine, env: commandEnv }, all, cwd);
+    const named = readArguments(args).stack;
+    const selection = ["-C", stack?.folder ?? ".", "--non-interactive", ...(named === undefined ? [] : ["-s", named])];
+    const query: QueryEngine = (words, timeoutMs) => queryOf({ ...engine, env })([...words, ...selection], timeoutMs);
+    const code = await (stack && runOnStack ? runOnStack(args, { stack, query, run }) : run(args));
+    if (code !== 0 && stack !== undefined) process.stderr.write(explainSyntax(stack.file));
+    if (isDeployment && (code === 0 || findStateFile(stack.backend, stack) !== undefined)) writeRecord(stack, plugins);
+    // After a failure, somebody may need any of the earlier states.
+    if (isDeployment && code === 0 && WRITING_COMMANDS.includes(readArguments(args).command)) pruneHistory(stack, say);
+    return code;
+}

@@ -1,0 +1,46 @@
+/** A site with the addresses and regions that only its state knows. */
+import { UserError } from "../common/errors";
+import { placeSite, type SitePlan } from "../site";
+import { readPlace } from "../site/deployed/place";
+import { selectSiteResources } from "../site/deployed/record";
+import { keepMembers, listAssigned } from "../site/plan/elastic";
+import type { SiteConfig } from "../site/schema";
+import { hasPlaceholder } from "../site/unknownValues";
+import { ExcerptStack } from "./excerptStack";
+import type { StackLocation } from "./location";
+import type { StateResource } from "./pulumiStack";
+
+interface Planned {
+    readonly site: SiteConfig;
+    readonly plan: SitePlan;
+}
+
+type Location = Pick<StackLocation, "stack" | "folder" | "recorded">;
+
+/** Elastic pools keep the hosts that they have in the plan. */
+export function withPlace(planned: Planned, { recorded }: Location, resources: readonly StateResource[]): Planned {
+    if (planned.plan.openstack === undefined) return planned;
+    const { site, plan } = placeSite(planned.site, readPlace(selectSiteResources(recorded?.name, resources)));
+    return { site, plan: keepMembers(plan, new Set(planned.plan.instances.map(({ host }) => host))) };
+}
+
+export async function readPlacedSite(planned: Planned, location: Location): Promise<Planned> {
+    const state = await new ExcerptStack(location.folder, location.stack).exportState();
+    return withPlace(planned, location, state?.resources ?? []);
+}
+
+/** @throws {UserError} if no master has an address */
+export function requireAddresses({ masters }: SitePlan, { stack }: Location): void {
+    if (masters.endpoints.every(({ address }) => hasPlaceholder(address)))
+        throw new UserError(
+            `the addresses of the masters are unknown: the stack ${stack} has no state with their ports\n  fix: run pulumi-mesos up first; if the site already runs, check the backend, or see docs/runbooks/rescue.md`,
+        );
+}
+
+/** For a verb that asks the running site. It reads the state only if OpenStack assigns addresses. */
+export async function completeAddresses(planned: Planned, location: Location): Promise<Planned> {
+    if (listAssigned(planned.plan.openstack).length === 0) return planned;
+    const placed = await readPlacedSite(planned, location);
+    requireAddresses(placed.plan, location);
+    return placed;
+}

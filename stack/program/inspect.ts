@@ -1,0 +1,140 @@
+/** Finds out what the user's program declares. That needs no engine, no state, no secrets and no network. */
+import { fork } from "node:child_process";
+import { existsSync, statSync } from "node:fs";
+import { basename, dirname, join, resolve } from "node:path";
+import {
+    findPulumiProject,
+    type PulumiProject,
+    readProjectDefaults,
+    readProjectSettings,
+    shortStackName,
+} from "../../clients/pulumiProject";
+import type { RecordedResource } from "../../clients/pulumiState";
+import { asObject, asString, type Json, omitUndefined } from "../../common/json";
+import { PROJECT_DIR } from "../../common/project";
+import { UNREAD_SECRET } from "../../components/site/inspector";
+import { expandHome, hasSecure, type LoadedStack, loadStack, parseStack } from "../../site/load";
+import type { RecordedSite, StackLocation } from "../location";
+import type { ProgramReport, ProgramRequest } from "./messages";
+import { runsPackageProgram } from "./packageProgram";
+
+const TIMEOUT_SEC = 600;
+
+export interface ProgramKnowledge {
+    /** @default - all outputs of resources are unknown */
+    readonly state?: readonly RecordedResource[];
+    /** Of the stack's configuration, by `NAMESPACE:NAME`. @default - none is decrypted */
+    readonly secrets?: ReadonlyMap<string, string>;
+}
+
+export interface Inspection {
+    readonly sites: readonly RecordedSite[];
+    /** @default - the program has run to its end */
+    readonly failure?: string;
+}
+
+/** @returns undefined unless the project runs a Node.js program of the user's */
+export function findOwnProgram(folder: string): PulumiProject | undefined {
+    const project = findPulumiProject(folder);
+    if (project === undefined || runsPackageProgram(folder)) return undefined;
+    const { runtime } = readProjectSettings(project.file);
+    const entries = ["package.json", "index.ts", "index.js"];
+    const hasCode = project.main !== undefined || entries.some((name) => existsSync(join(project.folder, name)));
+    return hasCode && (asObject(runtime)["name"] ?? runtime) === "nodejs" ? project : undefined;
+}
+
+/** The stack of a program need not have a file. */
+export function loadProgramStack({ file, folder }: Pick<StackLocation, "file" | "folder">): LoadedStack {
+    const project = findPulumiProject(folder);
+    return existsSync(file)
+        ? loadStack(file)
+        : parseStack("", undefined, project?.name, folder, project && readProjectDefaults(project));
+}
+
+/** The stack's configuration by `NAMESPACE:NAME`, with its secrets encrypted. */
+export function listSettings(location: StackLocation): (readonly [string, Json])[] {
+    const project = findPulumiProject(location.folder)?.name ?? "";
+    return Object.entries(loadProgramStack(location).settings).map(([key, value]) => [
+        key.includes(":") ? key : `${project}:${key}`,
+        value,
+    ]);
+}
+
+function formatSetting(value: Json): string {
+    const hideSecret = (_key: string, item: unknown): unknown =>
+        typeof asObject(item)["secure"] === "string" ? UNREAD_SECRET : item;
+    const plain = hideSecret("", value ?? "");
+    return typeof plain === "string" ? plain : JSON.stringify(plain, hideSecret);
+}
+
+/** Folder, variables and arguments are those that Pulumi's language host would use. Secrets travel through the pipe. */
+function runProgram(project: PulumiProject, request: Omit<ProgramRequest, "entry">): Promise<ProgramReport> {
+    const { typescript, tsconfig, nodeargs } = asObject(
+        asObject(readProjectSettings(project.file)["runtime"])["options"],
+    );
+    const main = resolve(project.folder, project.main ?? ".");
+    const found = statSync(main, { throwIfNoEntry: false });
+    const fail = (failure: string): ProgramReport => ({ sites: [], resources: [], failure });
+    if (found === undefined)
+        return Promise.resolve(
+            fail(`${main} does not exist\n  fix: build the program, or correct \`main\` in ${project.file}`),
+        );
+    const child = fork(join(PROJECT_DIR, "bin", "programRunner.js"), {
+        cwd: found.isDirectory() ? main : dirname(main),
+        execArgv: asString(nodeargs).split(/\s+/).filter(Boolean),
+        env: {
+            ...process.env,
+            PULUMI_NODEJS_ROOT_DIRECTORY: project.folder,
+            PULUMI_NODEJS_TYPESCRIPT: String(typescript !== false),
+            PULUMI_NODEJS_TSCONFIG_PATH: asString(tsconfig) || undefined,
+        },
+        // Without the engine, nothing would remove secrets from what the program prints.
+        stdio: ["ignore", "ignore", "ignore", "ipc"],
+        timeout: TIMEOUT_SEC * 1000,
+    });
+    return new Promise((finish) => {
+        child.once("message", finish).on("error", ({ message }) => finish(fail(message)));
+        child.once("close", (code) =>
+            finish(
+                fail(
+                    child.killed
+                        ? `it did not finish within ${TIMEOUT_SEC} s`
+                        : `it exited early with status ${String(code)}`,
+                ),
+            ),
+        );
+        child.send({ ...request, entry: found.isDirectory() ? "." : basename(main) });
+    });
+}
+
+/** The site of the stack file is not among the results, even if the program creates it. */
+export async function inspectProgram(
+    location: StackLocation,
+    { state = [], secrets }: ProgramKnowledge = {},
+): Promise<Inspection> {
+    const project = findOwnProgram(location.folder);
+    if (project === undefined) return { sites: [] };
+    const settings = listSettings(location);
+    const { sites, resources, failure } = await runProgram(project, {
+        project: project.name,
+        stack: shortStackName(location.stack),
+        config: Object.fromEntries(settings.map(([key, value]) => [key, secrets?.get(key) ?? formatSetting(value)])),
+        secretKeys: settings.filter(([, value]) => hasSecure(value)).map(([key]) => key),
+        state,
+    });
+    return {
+        failure: [...(secrets?.values() ?? [])]
+            .filter(Boolean)
+            .reduce((text, secret) => text?.replaceAll(secret, "[secret]"), failure),
+        sites: sites.map(({ name, declaration, givenSecrets, origins }) => ({
+            name,
+            cluster: asString(asObject(declaration)["cluster"]),
+            config: expandHome(declaration),
+            secrets: omitUndefined(givenSecrets),
+            authorities: "",
+            workIds: [],
+            resources,
+            origins,
+        })),
+    };
+}

@@ -1,0 +1,354 @@
+/** Pulumi's commands for one stack, run with the project's own engine. */
+import { copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { parse } from "yaml";
+import { findPulumiProject, stackFileOf } from "../clients/pulumiProject";
+import { parseExport, type RecordedResource } from "../clients/pulumiState";
+import { UserError } from "../common/errors";
+import { asObject, asString, type Json } from "../common/json";
+import { type ProcessOptions, type ProcessResult, runProcess } from "../common/process";
+import { PROJECT_DIR } from "../common/project";
+import { ADOPTING } from "../provider/functions/clearLeftovers";
+import { nameOf } from "../provider/urn";
+import { REPAIR_VARIABLE } from "../site/change/volumes/deployment";
+import { listSiteRecords, ownConfigKey, qualifyName, selectSiteResources } from "../site/deployed/record";
+import { operatorPrincipal, principalSecret } from "../site/plan/principals";
+import type { StackLocation } from "./location";
+import { type EngineEvent, parseEvents } from "./preview/events";
+import { listMachineTargets } from "./program/targets";
+import { inScratchProject } from "./scratchProject";
+
+export interface StateResource {
+    readonly urn: string;
+    readonly type: string;
+    readonly id?: string;
+    readonly inputs?: Readonly<Record<string, unknown>>;
+    readonly outputs?: Readonly<Record<string, unknown>>;
+}
+
+export interface StackState {
+    /** Output of `pulumi stack export`, secrets encrypted. */
+    readonly text: string;
+    readonly resources: readonly StateResource[];
+}
+
+export interface StackOutputs {
+    readonly operator?: { readonly principal: string; readonly secret: string };
+    /** Certificates of the site's own authority, PEM. */
+    readonly authorities?: string;
+}
+
+const UNATTENDED = ["--yes", "--non-interactive", "--skip-preview", "--suppress-outputs"];
+const READING_COMMANDS = ["pulumi stack export", "pulumi stack output", "pulumi config", "pulumi config get"];
+/** These runs change no app and remove no agent, so the check of persistent volumes is left to the last one. */
+const REPAIR = { showOutput: true, env: { [REPAIR_VARIABLE]: "true" } };
+const COMMAND_SEC = 120;
+const DEPLOYMENT_SEC = 4 * 3600;
+
+export function parseState(text: string): readonly StateResource[] {
+    const { deployment } = JSON.parse(text) as { readonly deployment?: { readonly resources?: StateResource[] } };
+    return deployment?.resources ?? [];
+}
+
+export const findResource = (
+    resources: readonly StateResource[],
+    type: string,
+    name: string,
+): StateResource | undefined => resources.find((resource) => resource.type === type && nameOf(resource.urn) === name);
+
+/** Names and ids of all resources of a type. */
+export const listIds = (resources: readonly StateResource[], type: string): { name: string; id: string }[] =>
+    resources
+        .filter((resource) => resource.type === type)
+        .flatMap(({ urn, id }) => (id === undefined ? [] : [{ name: nameOf(urn), id }]));
+
+/** Operations that change no resource, as in the engine's own summary (pkg/backend/display/diff.go of Pulumi). */
+const UNCHANGED: readonly string[] = ["same", "read", "read-replacement", "discard"];
+
+/** The number of resources that a deployment has changed. */
+export function countChanges(events: readonly EngineEvent[]): number {
+    const counts = events.flatMap(({ summaryEvent }) => Object.entries(summaryEvent?.resourceChanges ?? {}));
+    return counts.reduce((sum, [operation, count]) => (UNCHANGED.includes(operation) ? sum : sum + count), 0);
+}
+
+/** The engine's error for a resource that depends on a target and is no longer declared (`GenerateDeletes` of Pulumi). */
+const UNTARGETED_DELETION = "will be destroyed but was not specified in --target list";
+
+/** Whether a run has updated its targets, and failed only because it must not delete other resources, which comes last. */
+export function hasOnlyDeferredDeletions(events: readonly EngineEvent[]): boolean {
+    const errors = events
+        .flatMap(({ diagnosticEvent }) => (diagnosticEvent?.severity === "error" ? diagnosticEvent.message : []))
+        .filter((message) => message.trim() !== "update failed");
+    return errors.length > 0 && errors.every((message) => message.includes(UNTARGETED_DELETION));
+}
+
+const isUnknownStack = ({ code, stderr }: ProcessResult): boolean => code !== 0 && /no stack named/.test(stderr);
+
+/** A command without its options, for messages. */
+const titleOf = (args: readonly string[]): string =>
+    ["pulumi", ...args.slice(0, 2).filter((word) => !word.startsWith("-"))].join(" ");
+
+type CommandOptions = Partial<Pick<ProcessOptions, "input" | "env" | "timeoutSec" | "showOutput">>;
+
+export class PulumiStack {
+    protected isReadOnly = false;
+    /** @default - all resources count */
+    protected scope: Pick<StackLocation, "recorded"> | undefined;
+
+    /**
+     * @param folder of Pulumi.yaml
+     * @param name as Pulumi accepts it
+     * @param toolchain folder of the programs that start the engine
+     */
+    public constructor(
+        private readonly folder: string,
+        private readonly name: string,
+        private readonly toolchain = join(PROJECT_DIR, "toolchain"),
+    ) {}
+
+    public get projectName(): string {
+        return findPulumiProject(this.folder)?.name ?? "";
+    }
+
+    /** The same stack for dry runs and queries: it is never created, and commands that write are refused. */
+    public readOnly(): PulumiStack {
+        const stack = new PulumiStack(this.folder, this.name, this.toolchain);
+        stack.isReadOnly = true;
+        stack.scope = this.scope;
+        return stack;
+    }
+
+    /** From now on, resources, secrets and outputs are those of one site. The text of the state stays whole. */
+    public narrowTo(site: Pick<StackLocation, "recorded">): void {
+        this.scope = site;
+    }
+
+    private selectOwn<T extends StateResource>(resources: readonly T[]): readonly T[] {
+        return this.scope === undefined ? resources : selectSiteResources(this.scope.recorded?.name, resources);
+    }
+
+    private get machineTargets(): string[] {
+        return listMachineTargets(this.scope?.recorded).flatMap((pattern) => ["--target", pattern]);
+    }
+
+    protected tryCommand(args: readonly string[], options: CommandOptions = {}): Promise<ProcessResult> {
+        if (this.isReadOnly && !READING_COMMANDS.includes(titleOf(args)))
+            throw new Error(`${titleOf(args)} was not run: this command must not change the stack`);
+        const all = [join(this.toolchain, "pulumi.mjs"), ...args, "--stack", this.name, "--color", "never"];
+        return runProcess(process.execPath, all, {
+            title: titleOf(args),
+            cwd: this.folder,
+            timeoutSec: COMMAND_SEC,
+            ...options,
+        });
+    }
+
+    /** @returns standard output */
+    public async runCommand(args: readonly string[], options: CommandOptions = {}): Promise<string> {
+        const { code, stdout, stderr } = await this.tryCommand(args, options);
+        if (code === 0) return stdout.toString();
+        const printed = args.includes("--show-secrets") ? "" : stdout.toString();
+        const output = options.showOutput === true ? "see the messages above" : `${printed}\n${stderr}`.trim();
+        throw new UserError(`${titleOf(args)}: exit status ${code}: ${output}`);
+    }
+
+    /** @returns undefined when the stack does not exist, or has no resources */
+    public async exportState(): Promise<StackState | undefined> {
+        const result = await this.tryCommand(["stack", "export"]);
+        if (isUnknownStack(result)) return undefined;
+        if (result.code !== 0) throw new UserError(`pulumi stack export: ${result.stderr.trim()}`);
+        const text = result.stdout.toString();
+        const resources = parseState(text);
+        return resources.length === 0 ? undefined : { text, resources: this.selectOwn(resources) };
+    }
+
+    /** Creates the stack if it does not exist. Unless it is told the provider, the engine replaces the key in the stack file. */
+    public async selectOrCreate(): Promise<void> {
+        const project = findPulumiProject(this.folder);
+        const file = project === undefined ? "" : stackFileOf(project, this.name);
+        const settings = existsSync(file) ? asObject(parse(readFileSync(file, "utf8")) as Json) : {};
+        const provider =
+            asString(settings["secretsprovider"]) || ("encryptionsalt" in settings ? "passphrase" : "default");
+        await this.runCommand(["stack", "select", "--create", "--non-interactive", "--secrets-provider", provider]);
+    }
+
+    public async importState(text: string): Promise<void> {
+        await this.selectOrCreate();
+        await this.runCommand(["stack", "import"], { input: text });
+    }
+
+    /** Empties the state. The stack stays: in Pulumi Cloud, the key of its secrets would end with it. */
+    public async discardState(): Promise<void> {
+        await this.runCommand(["stack", "import"], { input: JSON.stringify({ version: 3, deployment: {} }) });
+    }
+
+    public async refreshResources(urns: readonly string[]): Promise<void> {
+        const targets = urns.flatMap((urn) => ["--target", urn]);
+        await this.runCommand(["refresh", ...UNATTENDED, ...targets], { timeoutSec: DEPLOYMENT_SEC });
+    }
+
+    /**
+     * Runs `pulumi up`.
+     *
+     * @param options `showOutput` shows the engine's messages while it runs
+     * @returns the number of changed resources
+     */
+    public async deploy(args: readonly string[], options: Pick<CommandOptions, "showOutput" | "env">): Promise<number> {
+        const dir = mkdtempSync(join(tmpdir(), "pulumi-mesos-rescue-"));
+        try {
+            const log = join(dir, "events.json");
+            const readEvents = (): readonly EngineEvent[] =>
+                existsSync(log) ? parseEvents(readFileSync(log, "utf8")) : [];
+            await this.runCommand(
+                ["up", ...UNATTENDED, "--suppress-permalink=true", "--event-log", log, ...args],
+                // The event log is an option for developers of the engine.
+                {
+                    ...options,
+                    env: { ...process.env, ...options.env, PULUMI_DEBUG_COMMANDS: "true" },
+                    timeoutSec: DEPLOYMENT_SEC,
+                },
+            ).catch((error: unknown) => {
+                if (!hasOnlyDeferredDeletions(readEvents())) throw error;
+                process.stderr.write("These errors are expected: a later step removes what is no longer declared.\n");
+            });
+            return countChanges(readEvents());
+        } finally {
+            rmSync(dir, { recursive: true, force: true });
+        }
+    }
+
+    /** Runs `pulumi up` for these resources only. @returns the number of changed resources */
+    public async repairResources(urns: readonly string[]): Promise<number> {
+        const targets = urns.flatMap((urn) => ["--target", urn]);
+        return urns.length === 0 ? 0 : this.deploy(targets, REPAIR);
+    }
+
+    /** Creates missing virtual machines again, and changes nothing else. */
+    public async recreateMachines(): Promise<void> {
+        await this.deploy(["--refresh", ...this.machineTargets], REPAIR);
+    }
+
+    /**
+     * Records existing virtual machines in the state, with the plugin of `cloud/adoptingPlugin.ts`.
+     *
+     * @param port of the plugin
+     * @returns the engine's exit status and messages; it fails if any resource was not found
+     */
+    public async adoptMachines(port: number): Promise<{ readonly code: number; readonly output: string }> {
+        await this.selectOrCreate();
+        const args = ["up", ...this.machineTargets, "--continue-on-error", ...UNATTENDED];
+        const { code, stdout, stderr } = await this.tryCommand(args, {
+            env: { ...process.env, PULUMI_DEBUG_PROVIDERS: `openstack:${port}`, [ADOPTING]: "true" },
+            timeoutSec: DEPLOYMENT_SEC,
+        });
+        return { code, output: `${stdout.toString()}\n${stderr}`.trim() };
+    }
+
+    /** @returns the path of a plugin's program */
+    public async findPlugin(name: string): Promise<string> {
+        const program = join(this.toolchain, "engine.mjs");
+        const { code, stdout, stderr } = await runProcess(process.execPath, [program], { timeoutSec: DEPLOYMENT_SEC });
+        if (code !== 0) throw new UserError(stderr.trim().replace(/^error: /, ""));
+        const { plugins } = JSON.parse(stdout.toString()) as { readonly plugins: Readonly<Record<string, string>> };
+        return plugins[name] ?? "";
+    }
+
+    public async readOutputs(): Promise<StackOutputs> {
+        const site = this.scope?.recorded;
+        if (site === undefined)
+            return JSON.parse(await this.runCommand(["stack", "output", "--show-secrets", "--json"])) as StackOutputs;
+        const resources = parseExport(await this.runCommand(["stack", "export", "--show-secrets"]));
+        const record = listSiteRecords(resources).find(({ name }) => name === site.name);
+        const secret = (await this.readSecret(principalSecret(operatorPrincipal))) ?? "";
+        return { operator: { principal: operatorPrincipal, secret }, authorities: record?.authorities };
+    }
+
+    /** The resources of the state, with secrets in plain text. */
+    public async revealResources(): Promise<readonly RecordedResource[]> {
+        return this.selectOwn(parseExport(await this.runCommand(["stack", "export", "--show-secrets"])));
+    }
+
+    /** Values of the site's secrets by name: generated ones from the state, others from the stack's configuration. */
+    public async readSecrets(names: readonly string[]): Promise<ReadonlyMap<string, string>> {
+        const resources = await this.revealResources();
+        const values = new Map<string, string>();
+        for (const name of new Set(names)) {
+            const generated = findResource(
+                resources,
+                "mesos:index:GeneratedSecret",
+                qualifyName(this.scope?.recorded?.name, name),
+            )?.outputs?.["value"];
+            const value = typeof generated === "string" ? generated : await this.readConfigSecret(name);
+            if (value !== undefined) values.set(name, value);
+        }
+        return values;
+    }
+
+    public async readSecret(name: string): Promise<string | undefined> {
+        return (await this.readSecrets([name])).get(name);
+    }
+
+    /**
+     * A secret from the stack's configuration. The engine reads the stack file only of an existing stack, so a lost stack is created
+     * again, empty; a read-only one only in a temporary backend.
+     *
+     * @throws {UserError} when it cannot be read or decrypted
+     */
+    public async readConfigSecret(name: string, env = process.env): Promise<string | undefined> {
+        const given = this.scope?.recorded?.secrets[name];
+        if (given !== undefined) return given;
+        for (const key of this.listKeys(name)) {
+            const args = ["config", "get", key];
+            let result = await this.tryCommand(args, { env });
+            if (isUnknownStack(result)) {
+                if (this.isReadOnly) return this.readSecretOfLostStack(name);
+                await this.selectOrCreate();
+                result = await this.tryCommand(args, { env });
+            }
+            if (result.code === 0) return result.stdout.toString().trim();
+            if (!/configuration key .* not found/.test(result.stderr))
+                throw new UserError(`cannot read the secret ${name}: ${result.stderr.trim()}`);
+        }
+        return undefined;
+    }
+
+    /** Without a namespace, Pulumi takes the project's. */
+    protected listKeys(name: string): string[] {
+        if (name.includes(":")) return [name];
+        return [...new Set([ownConfigKey(this.scope?.recorded?.name, name), name, `pulumi-mesos:${name}`])];
+    }
+
+    private async readSecretOfLostStack(name: string): Promise<string | undefined> {
+        const project = findPulumiProject(this.folder);
+        if (project === undefined || !existsSync(stackFileOf(project, this.name))) return undefined;
+        return inScratchProject(project, async ({ folder, env }) => {
+            const copy = new PulumiStack(folder, "copy", this.toolchain);
+            copy.scope = this.scope;
+            // This passphrase encrypts nothing: the engine decrypts as the copied file says.
+            await copy.runCommand(["stack", "init", "--no-select", "--non-interactive"], {
+                env: { ...env, PULUMI_CONFIG_PASSPHRASE: "unused" },
+            });
+            copyFileSync(stackFileOf(project, this.name), join(folder, "Pulumi.copy.yaml"));
+            return copy.readConfigSecret(name, env);
+        });
+    }
+
+    /** @returns a message for each secret that the stack's configuration lacks */
+    public async findMissingSecrets(names: readonly string[]): Promise<string[]> {
+        const messages: string[] = [];
+        // One after the other: the first may create the stack.
+        for (const name of names)
+            if ((await this.readConfigSecret(name)) === undefined)
+                messages.push(`the stack has no secret ${name}: pulumi config set -s ${this.name} --secret ${name}`);
+        return messages;
+    }
+
+    public async setConfig(name: string, value: string): Promise<void> {
+        await this.runCommand(["config", "set", "--plaintext", name], { input: value });
+    }
+
+    public async setSecret(name: string, value: string): Promise<void> {
+        await this.runCommand(["config", "set", "--secret", name], { input: value });
+    }
+}

@@ -1,0 +1,70 @@
+import type { MarathonClient } from "../../../../clients/marathon/client";
+import type { SiteServers } from "../../../../operations/observe/servers";
+import { readOrphans } from "../../../../operations/observe/work/orphans";
+import { checkOrphanedVolumes } from "../../../../provider/resources/marathonVolumes";
+
+interface Cluster {
+    /** Whether each is connected, by id. Each has one task. */
+    readonly frameworks: Readonly<Record<string, boolean>>;
+    /** Ids of the frameworks that have a volume of /db. */
+    readonly volumes: readonly string[];
+    readonly failing?: string;
+}
+
+function mastersOf({ frameworks, volumes, failing }: Cluster): SiteServers["masters"] {
+    const resources = volumes.map((value) => ({
+        disk: { persistence: { id: `db#data#${value}` } },
+        reservations: [{ labels: { labels: [{ key: "marathon_framework_id", value }] } }],
+    }));
+    const answer = {
+        get_agents: { agents: [{ agent_info: { hostname: "a1" }, total_resources: resources }] },
+        get_frameworks: {
+            frameworks: Object.entries(frameworks).map(([value, connected]) => ({
+                framework_info: { id: { value }, name: "marathon" },
+                connected,
+            })),
+        },
+        get_tasks: { tasks: Object.keys(frameworks).map((value) => ({ framework_id: { value } })) },
+    };
+    return {
+        findLeader: () => Promise.resolve({}),
+        callOperatorApi: (type: string) =>
+            type === failing ? Promise.reject(new Error("HTTP 500")) : Promise.resolve(answer),
+    } as unknown as SiteServers["masters"];
+}
+
+test.each<[Cluster, RegExp]>([
+    [{ frameworks: { new: true }, volumes: ["new"], failing: "GET_TASKS" }, /^$/],
+    [{ frameworks: { old: false }, volumes: [] }, /^failing old: no scheduler for 1 task of marathon$/],
+    [
+        { frameworks: { old: false, new: true }, volumes: ["old", "new"] },
+        /^failing old: .*1 task and 1 volume.*another id/,
+    ],
+    [
+        { frameworks: { new: true }, volumes: ["old"] },
+        /^failing old: no scheduler for 1 volume \(\/db\).*empty-cluster/,
+    ],
+    [{ frameworks: {}, volumes: [], failing: "GET_AGENTS" }, /^unknown tasks: HTTP 500$/],
+])("the orphans of %j", async (cluster, expected) => {
+    const items = await readOrphans({ masters: mastersOf(cluster) });
+    expect(items.map(({ state, name, text }) => `${state} ${name}: ${text}`).join("\n")).toMatch(expected);
+});
+
+test.each<[string, Partial<Cluster>, boolean, RegExp]>([
+    ["is refused beside its orphaned volume", {}, false, /^\/db would start on empty volumes.*on a1.*--replace test/s],
+    ["starts anew with a confirmation", {}, true, /^$/],
+    ["has a volume of its own already", { volumes: ["old", "new"] }, false, /^$/],
+    ["has a namesake in another Marathon", { frameworks: { old: true, new: true } }, false, /^$/],
+    ["cannot be checked", { failing: "GET_AGENTS" }, false, /^warning: .*HTTP 500$/],
+])("a new database %s", async (_, cluster, confirmed, expected) => {
+    const client = { getFacts: () => Promise.resolve({}), readPath: () => Promise.resolve({ frameworkId: "new" }) };
+    const lines: string[] = [];
+    const failures = await checkOrphanedVolumes(
+        client as unknown as MarathonClient,
+        mastersOf({ frameworks: { new: true }, volumes: ["old"], ...cluster }),
+        { cluster: "test", confirmed },
+        { id: "/db", container: { volumes: [{ containerPath: "data", persistent: { size: 10 } }] } },
+        { log: (severity, line) => lines.push(`${severity}: ${line}`) },
+    );
+    expect([...lines, ...failures.map(({ reason }) => reason)].join("\n")).toMatch(expected);
+});

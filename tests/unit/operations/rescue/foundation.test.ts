@@ -1,0 +1,58 @@
+/** Restore and adopt on a site that is built on a program's own resources. */
+import { AdoptingPlugin } from "../../../../operations/rescue/cloud/adoptingPlugin";
+import { adoptMachines } from "../../../../operations/rescue/cloud/adoptMachines";
+import { recoverMachines } from "../../../../operations/rescue/cloud/recoverMachines";
+import { describeBareSite } from "../../../../operations/rescue/programSites";
+import { Progress } from "../../../../operations/rescue/progress";
+import { findSilentHosts } from "../../../../operations/rescue/reachable";
+import { readSite } from "../../../../operations/rescue/site";
+import { typeOf } from "../../../../provider/urn";
+import type { PulumiStack } from "../../../../stack/pulumiStack";
+import { smallSite } from "../../site/sites";
+
+jest.mock("../../../../operations/rescue/reachable");
+
+const NETWORK = "urn:pulumi:s::p::openstack:networking/network:Network::shop";
+const ROUTER = "urn:pulumi:s::p::openstack:networking/router:Router::shop";
+const ENSEMBLE = "urn:pulumi:s::p::pulumi-mesos:zookeeper:ZooKeeperEnsemble::zk";
+
+const resources = [
+    { urn: NETWORK, type: typeOf(NETWORK), custom: true },
+    { urn: ENSEMBLE, type: typeOf(ENSEMBLE), dependencies: [NETWORK] },
+];
+const context = {
+    site: readSite({
+        stack: "s",
+        folder: ".",
+        file: "",
+        recorded: { ...describeBareSite("small"), config: smallSite(), resources },
+    }),
+    stack: {
+        exportState: () => Promise.resolve({ text: "{}", resources }),
+        findPlugin: () => Promise.resolve("plugin"),
+        adoptMachines: () => Promise.resolve({ code: 0, output: "" }),
+    } as unknown as PulumiStack,
+    progress: new Progress(() => undefined),
+};
+
+test.each([
+    ["goes on without an agent", "bm4", false],
+    ["stops at a master that may be lost", "bm1", true],
+])("restore --check %s", async (_what, host, stops) => {
+    jest.mocked(findSilentHosts).mockResolvedValue([host]);
+    const { missing } = await recoverMachines(context, { check: true, openParts: jest.fn() }, jest.fn());
+    expect(missing !== undefined).toBe(stops);
+});
+
+function adoptWithout(urn: string) {
+    jest.spyOn(AdoptingPlugin.prototype, "listen").mockImplementationOnce(function (this: AdoptingPlugin) {
+        this.missing.push(urn);
+        return Promise.resolve(0);
+    });
+    return adoptMachines(context, jest.fn());
+}
+
+test("adopt refuses a missing network, but not another resource of the same name", async () => {
+    await expect(adoptWithout(NETWORK)).rejects.toThrow("shop (openstack:networking/network:Network)");
+    await expect(adoptWithout(ROUTER)).resolves.toMatchObject({ stack: "s" });
+});

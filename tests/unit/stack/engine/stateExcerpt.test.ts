@@ -1,0 +1,52 @@
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { withPending } from "../../../../provider/pending";
+import { EXCERPT_VARIABLE, findExcerpt, LARGE_STATE_BYTES } from "../../../../stack/engine/stateExcerpt";
+import { ExcerptStack } from "../../../../stack/excerptStack";
+
+const folder = mkdtempSync(join(tmpdir(), "pulumi-mesos-excerpt-"));
+const place = join(".pulumi", "stacks", "site", "big.json");
+const [file, cache] = [join(folder, place), join(folder, "cache")];
+beforeAll(() => mkdirSync(dirname(file), { recursive: true }));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+const service = (urn: string, kind: string, tier: string, outputs = {}): object => ({
+    urn,
+    type: "mesos:index:HostConfig",
+    inputs: { service: { kind }, rollout: { tier } },
+    outputs,
+});
+const format = (resources: readonly object[]): string => JSON.stringify({ checkpoint: { latest: { resources } } });
+const writeState = (text: string): void => writeFileSync(file, text.padEnd(LARGE_STATE_BYTES));
+const locateExcerpt = (): string => join(fileURLToPath(findExcerpt(file, cache) ?? ""), place);
+
+test("an excerpt lacks only agents that add nothing, and follows the state", () => {
+    const kept = [
+        service("m1", "mesosMaster", "masters"),
+        service("m2", "mesosMaster", "masters"),
+        service("a1", "mesosAgent", "pool/a"),
+        service("a2", "mesosAgent", "pool/a", withPending({}, { reason: "down" })),
+        service("b1", "mesosAgent", "pool/b"),
+    ];
+    writeState(format([...kept, service("a3", "mesosAgent", "pool/a"), { urn: "app", dependencies: ["a3"] }]));
+    expect(readFileSync(locateExcerpt(), "utf8")).toBe(format([...kept, { urn: "app" }]));
+    const { ino, mode } = statSync(locateExcerpt());
+    expect([statSync(locateExcerpt()).ino, mode & 0o077]).toEqual([ino, 0]);
+    writeState(format([]));
+    expect(readFileSync(locateExcerpt(), "utf8")).toBe(format([]));
+});
+
+test("a query asks for the excerpt, and keeps the environment that names its backend", async () => {
+    writeFileSync(join(folder, "pulumi.mjs"), `console.log(process.env.${EXCERPT_VARIABLE}, process.env.PATH);`);
+    const printed = await new ExcerptStack(folder, "big", folder).runCommand(["stack", "export"]);
+    expect(printed).toBe(`true ${process.env["PATH"] ?? ""}\n`);
+});
+
+test("a small or a damaged state is left to the engine", () => {
+    writeFileSync(file, format([]));
+    expect(findExcerpt(file, cache)).toBeUndefined();
+    writeState("{");
+    expect(findExcerpt(file, cache)).toBeUndefined();
+});

@@ -1,0 +1,59 @@
+/** The secrets of queries, with a stand-in for the engine that records its calls. */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { ExcerptStack } from "../../../stack/excerptStack";
+import { readStackSecrets } from "../../../stack/stackSecrets";
+import { changed, planOf } from "../site/sites";
+
+const folder = mkdtempSync(join(tmpdir(), "pulumi-mesos-secrets-"));
+afterAll(() => rmSync(folder, { recursive: true }));
+afterEach(() => jest.restoreAllMocks());
+
+const plan = planOf(changed({}));
+const operator = { principal: "operator", secret: "s3cret" };
+const asSecret = (value: unknown): object => ({
+    "4dabf18193072939515e22adb298388d": "1b47061264138c4ac30d75fd1eb44270",
+    plaintext: JSON.stringify(value),
+});
+const printState = (...resources: object[]): string =>
+    `console.log(JSON.stringify(${JSON.stringify({ deployment: { resources } })}));`;
+
+function openStack(script: string): ExcerptStack {
+    const record = `(await import("node:fs")).appendFileSync("calls", process.argv.slice(2, 5).join(" "));`;
+    writeFileSync(join(folder, "pulumi.mjs"), record + script);
+    writeFileSync(join(folder, "calls"), "");
+    return new ExcerptStack(folder, "lab", folder);
+}
+
+test("the engine starts once for the operator's credential and the passwords", async () => {
+    const state = openStack(
+        printState(
+            {
+                urn: "urn:pulumi:lab::p::t::lab",
+                type: "pulumi:pulumi:Stack",
+                outputs: { operator: asSecret(operator) },
+            },
+            {
+                urn: "urn:pulumi:lab::p::t::api",
+                type: "mesos:index:GeneratedSecret",
+                outputs: { value: asSecret("pw") },
+            },
+        ),
+    );
+    expect(await readStackSecrets({}, plan, state)).toMatchObject({ operator });
+    expect(await state.readSecret("api")).toBe("pw");
+    expect(readFileSync(join(folder, "calls"), "utf8")).toBe("stack export --show-secrets");
+});
+
+test.each([
+    [printState(), 'the stack has no output "operator"'],
+    [
+        'console.log("s3cret"); console.error("error: incorrect passphrase"); process.exitCode = 1;',
+        "pulumi stack export: exit status 1: error: incorrect passphrase",
+    ],
+])("without the credential, a query continues and says why (%#)", async (script, reason) => {
+    const write = jest.spyOn(process.stderr, "write").mockReturnValue(true);
+    expect((await readStackSecrets({}, plan, openStack(script))).operator).toBeUndefined();
+    expect(write.mock.calls).toEqual([[`continuing without the operator's credential: ${reason}\n`]]);
+});
