@@ -11,7 +11,7 @@ import os
 import shutil
 import time
 
-from host_base import file_state, make_directory, must, os_release, permissions, read_bytes, remove_files, user_id, write_file
+from host_base import STATE, file_state, make_directory, must, os_release, permissions, read_bytes, remove_files, user_id, write_file
 from host_driver import apply_driver, is_driver_outdated
 from host_holds import apply_holds, find_hold_drift
 from host_needrestart import exempt_units, find_exemption_drift, find_replaced_code
@@ -71,6 +71,7 @@ def inspect(request):
         "restored": [record["artifact"] for record in list_restored() if "artifact" in record],
         "present": [p for p in request.get("probe", []) if os.path.isdir(p) and os.listdir(p)],
         "holdDrift": find_hold_drift(request) + find_exemption_drift(units),
+        "setupSteps": os.listdir(STATE + "/setup") if os.path.isdir(STATE + "/setup") else [],
         "replacedCode": find_replaced_code(units),
         "rivals": find_rivals(request.get("rivals", [])),
         "lacksNode": bool(request.get("needsNode")) and not has_node(),

@@ -8,24 +8,27 @@
 import { text } from "node:stream/consumers";
 import { UserError } from "../../common/errors";
 import { openSsh } from "../ssh/ssh";
-import { runStep, undoStep } from "./runStep";
-import { digestStep, findPendingReason, parseStep, PENDING_PREFIX } from "./step";
+import { recordStep, runStep, undoStep } from "./runStep";
+import { digestStep, findPendingReason, parseStep, PENDING_PREFIX, RECORDED_SUFFIX } from "./step";
 
 async function main(): Promise<void> {
     const script = await text(process.stdin);
     const step = parseStep(script, process.env);
-    const { PULUMI_COMMAND_STDOUT: lastDigest = "", PULUMI_COMMAND_STDERR: lastNote } = process.env;
+    const { PULUMI_COMMAND_STDOUT: lastOutput = "", PULUMI_COMMAND_STDERR: lastNote } = process.env;
     if (process.argv[2] === "undo") {
         // It has never run.
-        if (lastDigest === "" && findPendingReason(lastNote) !== undefined) return;
+        if (lastOutput === "" && findPendingReason(lastNote) !== undefined) return;
         const note = await undoStep(openSsh, step, process.env["PULUMI_MESOS_CONFIRM"]);
         if (note !== undefined) process.stderr.write(`${note}\n`);
         return;
     }
     const digest = digestStep(script, process.env);
-    const reason = lastDigest === digest ? undefined : await runStep(openSsh, step);
+    const isDone = lastOutput.startsWith(digest);
+    const reason = isDone ? undefined : await runStep(openSsh, step);
     if (reason !== undefined) process.stderr.write(`${PENDING_PREFIX}${reason}\n`);
-    process.stdout.write(`${reason === undefined ? digest : lastDigest}\n`);
+    const hasRun = !isDone && reason === undefined;
+    if (hasRun) await recordStep(openSsh, step);
+    process.stdout.write(`${hasRun ? digest + RECORDED_SUFFIX : lastOutput}\n`);
 }
 
 main().catch((error: unknown) => {

@@ -3,7 +3,9 @@ import { HostError, HostUnreachableError } from "../../common/errors";
 import { maskSecrets, passwordsIn } from "../../common/masking";
 import type { Ssh } from "../ssh/ssh";
 import { composeHostScript, readFailure } from "./hostScript";
-import type { Step } from "./step";
+import { type Step, STEP_RECORDS } from "./step";
+import { quoteForShell } from "../../common/formats/shell";
+import { askTwice } from "../../common/lookup";
 
 /** Beyond the script's own time limit: for the connection, and for a script that must be killed. */
 const MARGIN_SEC = 60;
@@ -43,6 +45,13 @@ export async function runStep(ssh: Ssh, step: Step): Promise<string | undefined>
     }
     await runOnHost(ssh, step, step.script, title);
     return undefined;
+}
+
+/** Notes on the host that the step has run, so that a refresh notices when the host is reinstalled. */
+export async function recordStep(ssh: Ssh, { host, connection, step }: Step): Promise<void> {
+    const command = `install -D -m 644 /dev/null ${quoteForShell(`${STEP_RECORDS}/${step}`)}`;
+    const options = { step: `record of setup step ${step}`, stdin: "", timeoutSec: MARGIN_SEC };
+    await askTwice(() => ssh.runCommand(host, connection, command, options));
 }
 
 /**

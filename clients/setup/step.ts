@@ -23,7 +23,15 @@ export interface StepSettings {
     readonly isOffline?: boolean;
     /** Counts the runs in which the step was pending. Another number makes the engine start the program again. @default - none */
     readonly attempt?: string;
+    /** Counts the times that the host has lost the step. Another number runs the script again. @default 0 */
+    readonly rerun?: number;
 }
+
+/** Has an empty file for each step that has run on the host. `inspect` in host_state.py lists them. */
+export const STEP_RECORDS = "/var/lib/pulumi-mesos/setup";
+
+/** Follows the digest on standard output if the host has a record of the step. Earlier versions left none. */
+export const RECORDED_SUFFIX = " recorded";
 
 /** Begins the line on standard error with which the program says that the script has not run, and why. */
 export const PENDING_PREFIX = "pending: ";
@@ -60,6 +68,7 @@ export const stepVariables = {
     machine: `${prefix}MACHINE`,
     offline: `${prefix}OFFLINE`,
     attempt: `${prefix}ATTEMPT`,
+    rerun: `${prefix}RERUN`,
 } as const;
 
 export const ownVariable = (name: string): string => `${ownPrefix}${name}`;
@@ -69,7 +78,7 @@ export const ownVariableName = (variable: string): string | undefined =>
     variable.startsWith(ownPrefix) ? variable.slice(ownPrefix.length) : undefined;
 
 export function formatSettings(settings: StepSettings): Record<string, string> {
-    const { host, step, cluster, version, timeoutSec, undo, secrets, isOffline, attempt } = settings;
+    const { host, step, cluster, version, timeoutSec, undo, secrets, isOffline, attempt, rerun = 0 } = settings;
     return {
         [stepVariables.host]: host,
         [stepVariables.step]: step,
@@ -80,6 +89,7 @@ export function formatSettings(settings: StepSettings): Record<string, string> {
         ...(secrets.length === 0 ? {} : { [stepVariables.secrets]: [...secrets].sort().join(",") }),
         ...(isOffline === true && { [stepVariables.offline]: "true" }),
         ...(attempt !== undefined && { [stepVariables.attempt]: attempt }),
+        ...(rerun > 0 && { [stepVariables.rerun]: String(rerun) }),
     };
 }
 
@@ -104,7 +114,10 @@ export const parseConnection = (text: string, home = homedir()): Connection =>
 
 /** Whether a change of the variable runs the script again. The others only say how and where it runs. */
 export const decidesRun = (variable: string): boolean =>
-    variable === stepVariables.version || variable === stepVariables.machine || ownVariableName(variable) !== undefined;
+    variable === stepVariables.version ||
+    variable === stepVariables.machine ||
+    variable === stepVariables.rerun ||
+    ownVariableName(variable) !== undefined;
 
 /** Stands for everything that decides whether the script runs again. */
 export function digestStep(script: string, variables: Readonly<Record<string, string | undefined>>): string {

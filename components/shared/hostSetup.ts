@@ -3,7 +3,13 @@ import { join, relative } from "node:path";
 import { local } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import type { RecordedResource } from "../../clients/pulumiState";
-import { formatConnection, formatSettings, ownVariable, stepVariables } from "../../clients/setup/step";
+import {
+    formatConnection,
+    formatSettings,
+    ownVariable,
+    RECORDED_SUFFIX,
+    stepVariables,
+} from "../../clients/setup/step";
 import type { Connection } from "../../clients/ssh/connection";
 import { quoteForShell } from "../../common/formats/shell";
 import { PROJECT_DIR } from "../../common/project";
@@ -36,6 +42,7 @@ export class HostSetup extends pulumi.ComponentResource {
     private readonly steps = new Map<string, readonly pulumi.Resource[]>();
     private readonly pendingSteps: PendingSteps;
     private readonly pendingByHost = new Map<string, pulumi.Output<boolean>[]>();
+    private readonly recordsByHost = new Map<string, pulumi.Output<Record<string, number>>>();
 
     public constructor(
         name: string,
@@ -68,6 +75,18 @@ export class HostSetup extends pulumi.ComponentResource {
         return results && pulumi.all(results).apply((all) => all.includes(true) || undefined);
     }
 
+    /** @returns the input `setupSteps` of the host's services; undefined for a host without steps */
+    public listRecords(host: string): pulumi.Output<Record<string, number>> | undefined {
+        return this.recordsByHost.get(host);
+    }
+
+    private noteRecord(host: string, record: Record<string, number>, stdout: pulumi.Output<string | undefined>): void {
+        const records = pulumi
+            .all([this.recordsByHost.get(host), stdout])
+            .apply(([others = {}, text]) => (text?.endsWith(RECORDED_SUFFIX) ? { ...others, ...record } : others));
+        this.recordsByHost.set(host, pulumi.unsecret(records));
+    }
+
     /** A faulty script must not hit a whole quorum: its hosts take turns, and the first failure ends that. */
     private stepsBefore({ host, isQuorumMember }: HostSetupPlan): readonly pulumi.Resource[] {
         if (!isQuorumMember) return [];
@@ -89,7 +108,8 @@ export class HostSetup extends pulumi.ComponentResource {
             return { variable, isSecret, value: isSecret ? pulumi.secret(fillMarks(value, secret)) : value };
         });
         const secrets = own.filter(({ isSecret }) => isSecret).map(({ variable }) => variable);
-        const settings = { host, step: name, cluster: site.plan.cluster, version, timeoutSec, undo, secrets };
+        const rerun = this.pendingSteps.findRerun(host, name);
+        const settings = { host, step: name, cluster: site.plan.cluster, version, timeoutSec, undo, secrets, rerun };
         const waiting = { isOffline: plan.offline, attempt: this.pendingSteps.findAttempt(host, name) };
         const connection = pulumi.output(hostConnection(plan, site)) as pulumi.Output<Connection>;
         const dependsOn = [...(site.hosts.get(host)?.dependsOn ?? []), ...after];
@@ -122,6 +142,7 @@ export class HostSetup extends pulumi.ComponentResource {
             .unsecret(command.stderr)
             .apply((text) => this.pendingSteps.isPending(plan, name, text));
         this.pendingByHost.set(host, [...(this.pendingByHost.get(host) ?? []), isPending]);
+        this.noteRecord(host, { [name]: rerun }, command.stdout);
         return command;
     }
 }

@@ -5,21 +5,24 @@ import { findPendingReason, stepVariables } from "../../clients/setup/step";
 import { asObject, asString } from "../../common/json";
 import { encodeFact } from "../../provider/facts";
 import type { HostSetupPlan } from "../../site";
+import { groupBy } from "../../common/groupBy";
+import { countReruns } from "../../site/deployed/setupSteps";
 
 export class PendingSteps {
     /** By `HOST/STEP`. */
     private readonly steps = new Map<string, RecordedResource>();
-    /** Hosts that have been reached before. */
-    private readonly known = new Set<string>();
+    /** By host. These hosts have been reached before. */
+    private readonly services: ReadonlyMap<string, readonly RecordedResource[]>;
     /** Hosts that this run goes on without, by the tier of their agent. */
     private readonly unreachable = new Map<string, Set<string>>();
 
     public constructor(recorded: readonly RecordedResource[]) {
+        const services = recorded.filter(({ type }) => type === "mesos:index:HostConfig");
+        this.services = groupBy(services, ({ inputs }) => asString(inputs?.["host"]));
         for (const resource of recorded) {
-            const { host, environment } = resource.inputs ?? {};
+            const { environment } = resource.inputs ?? {};
             const { [stepVariables.host]: stepHost, [stepVariables.step]: step } = asObject(environment);
-            if (resource.type === "mesos:index:HostConfig") this.known.add(asString(host));
-            else if (step !== undefined) this.steps.set(`${asString(stepHost)}/${asString(step)}`, resource);
+            if (step !== undefined) this.steps.set(`${asString(stepHost)}/${asString(step)}`, resource);
         }
     }
 
@@ -30,11 +33,21 @@ export class PendingSteps {
         return findPendingReason(outputs?.["stderr"]) === undefined ? attempt : String(Number(attempt ?? 0) + 1);
     }
 
+    /** The recorded number, or the next one for a step that its host has lost. */
+    public findRerun(host: string, step: string): number {
+        const { environment } = this.steps.get(`${host}/${step}`)?.inputs ?? {};
+        return countReruns(
+            this.services.get(host) ?? [],
+            step,
+            Number(asObject(environment)[stepVariables.rerun] ?? 0),
+        );
+    }
+
     /** @returns why the run cannot go on without the host */
     private findObjection({ host, offline, isQuorumMember, rollout }: HostSetupPlan): string | undefined {
         if (offline === true) return undefined;
         if (isQuorumMember) return "it is a member of a quorum";
-        if (!this.known.has(host)) return "it has no services yet";
+        if (!this.services.has(host)) return "it has no services yet";
         if (rollout === undefined) return undefined;
         const { tier, maxUnreachable = 1 } = rollout;
         const hosts = (this.unreachable.get(tier) ?? new Set()).add(host);

@@ -41,6 +41,7 @@ export interface SiteContext {
         stepsOf(host: string): readonly pulumi.Resource[];
         /** True if one of the host's steps is pending. Rejects if it must not be. */
         isPending(host: string): pulumi.Output<true | undefined> | undefined;
+        listRecords(host: string): HostConfigArgs["setupSteps"];
     };
 }
 
@@ -86,6 +87,7 @@ export function createHostConfig(
         testSecret: testTasks && site.secrets.value(principalSecret(testTasks.principal)),
         formerPassword: site.secrets.formerValue(findStateSecret(spec)),
         awaitsSetup: site.setup?.isPending(spec.host),
+        setupSteps: site.setup?.listRecords(spec.host),
         established: isEstablished(spec.service, () => readRecorded(findScope(opts.parent))) || undefined,
         siteVersions: site.packages?.findSiteVersions(spec),
         confirmed: confirm === cluster,

@@ -25,6 +25,10 @@ export interface HostConfigInputs extends Omit<HostSpec, "files" | "protect"> {
     readonly formerPassword?: string;
     /** A setup script of the host is pending. @default false */
     readonly awaitsSetup?: boolean;
+    /** The setup steps that the host has recorded, each with the number of its reruns. @default - none */
+    readonly setupSteps?: Readonly<Record<string, number>>;
+    /** Only after a refresh: those of them whose record is gone. The program runs them again. */
+    readonly lostSteps?: Readonly<Record<string, number>>;
     /** The quorum or scheduler has served before, and is not started without its data. @default - only if this host has served */
     readonly established?: boolean;
     /** Versions that the site runs, by package. A host that lacks the package gets that one. @default - the newest */
@@ -89,6 +93,7 @@ const CONTROL_ONLY: readonly string[] = [
     "connection",
     "offline",
     "awaitsSetup",
+    "setupSteps",
     "isBehind",
     "rollout",
     "preflight",

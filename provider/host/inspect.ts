@@ -72,6 +72,8 @@ export interface Observation {
     readonly rivals?: readonly string[];
     /** Where the holds of packages differ from their pins, or needrestart is not held back; one line each. */
     readonly holdDrift?: readonly string[];
+    /** Names of the setup steps that the host has recorded. @default - unknown */
+    readonly setupSteps?: readonly string[];
     /** By unit: a program or library that was upgraded after the unit had loaded it. */
     readonly replacedCode?: Readonly<Record<string, string>>;
     readonly lacksNode?: boolean;
@@ -291,6 +293,10 @@ export function findDrift(config: HostConfigInputs, seen: Observation): string[]
         ...Object.entries(config.units).flatMap(([name, wanted]) => findUnitDrift(name, wanted, seen.units[name])),
     ];
 }
+
+/** @returns the entries of `setupSteps` of which the host has no record */
+export const findLostSteps = ({ setupSteps = {} }: HostConfigInputs, seen: Observation): [string, number][] =>
+    Object.entries(setupSteps).filter(([name]) => seen.setupSteps?.includes(name) === false);
 
 /** Not drift: `up` does not restart a service for the system's own upgrades. */
 export const listDueRestarts = ({ replacedCode = {} }: Observation): string[] =>

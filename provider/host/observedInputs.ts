@@ -2,7 +2,7 @@
 import { omitUndefined } from "../../common/json";
 import { contentDigest, parseProgramMark } from "../../common/programMark";
 import type { HostConfigInputs } from "./config";
-import { isInstalled, missingArtifacts, type Observation } from "./inspect";
+import { findLostSteps, isInstalled, missingArtifacts, type Observation } from "./inspect";
 import { needsNode } from "./packages";
 
 /** The text on the host. A program, or a file that is too large to be sent, is represented by its digest. */
@@ -34,9 +34,11 @@ export function readObservedInputs(config: HostConfigInputs, seen: Observation):
     );
     const artifacts = missingArtifacts(config, seen);
     const { holdDrift = [] } = seen;
+    const lostSteps = findLostSteps(config, seen);
     return {
-        ...(omitUndefined({ ...config, holdDrift: undefined }) as HostConfigInputs),
+        ...(omitUndefined({ ...config, holdDrift: undefined, lostSteps: undefined }) as HostConfigInputs),
         ...(holdDrift.length > 0 && { holdDrift }),
+        ...(lostSteps.length > 0 && { lostSteps: Object.fromEntries(lostSteps) }),
         files: Object.fromEntries(files),
         units: Object.fromEntries(units),
         directories: Object.fromEntries(directories),

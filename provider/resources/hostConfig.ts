@@ -19,7 +19,7 @@ import {
     withPreviousAccess,
 } from "../host/config";
 import { checkDockerVersion } from "../host/dockerVersion";
-import { findDrift, inspectHost, listDueRestarts, type Observation, surveyHost } from "../host/inspect";
+import { findDrift, findLostSteps, inspectHost, listDueRestarts, type Observation, surveyHost } from "../host/inspect";
 import { readObservedInputs } from "../host/observedInputs";
 import { checkDocker, findPreflightFaults } from "../host/preflight";
 import { checkCgroups } from "../host/systemChecks";
@@ -319,6 +319,7 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
             if (seen === undefined) return { id, inputs, outputs };
             const { service, drift } = await observeService(config, context);
             for (const line of [...findDrift(config, seen), ...drift, ...findPreflightFaults(config, seen)]) warn(line);
+            for (const [name] of findLostSteps(config, seen)) warn(`setup step ${name} has not run on this host`);
             for (const line of listDueRestarts(seen)) warn(line);
             return {
                 id,

@@ -71,6 +71,8 @@ export interface HostConfigArgs extends Omit<HostSpec, "files" | "protect" | "mo
     readonly formerPassword?: pulumi.Input<string | undefined>;
     /** A setup script of the host is pending, so this service's changes stay pending too. @default false */
     readonly awaitsSetup?: pulumi.Input<boolean | undefined>;
+    /** The setup steps that the host has recorded, each with the number of its reruns. A missing record is drift. @default - none */
+    readonly setupSteps?: pulumi.Input<Readonly<Record<string, number>>>;
     /** The quorum or scheduler has served before, and is not started without its data. @default - only if this host has served */
     readonly established?: boolean;
     /** Versions that the site runs, by package. A host that lacks the package gets that one. @default - the newest */

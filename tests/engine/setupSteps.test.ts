@@ -10,7 +10,7 @@ const secret = "hunter2-and-more";
 /** The last two arguments of ssh are the address and the command. */
 const ssh = `#!/bin/sh
 for argument; do address=$command; command=$argument; done
-ADDRESS=$address exec sh -c "$command"
+ADDRESS=$address exec sh -c "$(echo "$command" | sed "s|/var/lib/pulumi-mesos|$FAKE_HOSTS|")"
 `;
 
 /** Notes what runs where the fake hosts note what is done to them. */
