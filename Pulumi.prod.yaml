@@ -179,6 +179,10 @@ config:
       to: s3://alice-backups/mesos
       programs: true # also Mesos, Marathon and Metronome, whose downloads may disappear
       timer: {to: "s3://alice-backups/mesos"}
+      data:
+        jenkins: {app: /jenkins/server, path: /build/jenkins, pool: jenkins, exclude: [workspace]}
+        builds: {workload: builds}
+        notebooks: {workload: analysis}
     workloads:
       # ---- Builds: every night, for a tag, and for each pull request; good ones go to CVMFS and into RPMs
       builds:

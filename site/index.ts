@@ -10,6 +10,7 @@ import { addRepositories } from "./deployed/repositories";
 import type { ReadResources, StackState } from "./deployed/state";
 import type { SiteFiles } from "./plan/context";
 import { expandHosts, expandNames } from "./plan/hosts";
+import { rehearseWork } from "./plan/rehearsal";
 import { type HostSetupPlan, planSetup } from "./plan/setup";
 import { makePlan } from "./plan/site";
 import { readSiteFiles } from "./plan/siteFiles";
@@ -94,5 +95,7 @@ export function planSiteWork(
     if ("issues" in planned) return { issues: mergeRepeated([...issues, ...planned.issues]) };
     const warnings = [...apps.warnings, ...jobs.warnings, ...scripts.warnings, ...planned.work.warnings];
     const placeholders = [...planned.work.placeholders, ...scripts.placeholders];
-    return issues.length > 0 ? { issues } : { work: { ...planned.work, warnings, placeholders }, setup: scripts.setup };
+    return issues.length > 0
+        ? { issues }
+        : { work: { ...rehearseWork(site, planned.work), warnings, placeholders }, setup: scripts.setup };
 }

@@ -1,7 +1,7 @@
 /** Schema of the stack file's key `pulumi-mesos:site`. Editors use it as schema/site.schema.json. */
 import * as z from "zod";
 import { autoscalerSchema } from "./schema/autoscale";
-import { backupSchema } from "./schema/backup";
+import { backupSchema, rehearsalSchema } from "./schema/backup";
 import { certificatesSchema } from "./schema/certificates";
 import { discoverySchema, loadBalancerSchema } from "./schema/discovery";
 import { distributionSchema, pythonSchema, releaseArchive } from "./schema/distribution";
@@ -141,6 +141,7 @@ const fieldsAfterWorkloads = {
     reservations: reservationsSchema,
     maintenance: maintenanceSchema,
     backup: backupSchema.optional(),
+    rehearsal: rehearsalSchema.optional(),
     monitoring: monitoringSchema.optional(),
 };
 

@@ -79,6 +79,7 @@ const kindsAfterWorkloads: Readonly<Record<string, ServiceKind>> = {
         job: { name: "autoscaler", from: "service" },
     },
     backup: { title: "backup", servers: "timer", resource: "backup", restartSec: 5 },
+    dataBackup: { title: "data backup", servers: "timer", resource: "data-backup", restartSec: 5 },
     nodeExporter: { title: "node exporter", servers: "independent", resource: "node-exporter", restartSec: 5 },
     monitoring: {
         title: "Prometheus",

@@ -1,7 +1,8 @@
 /** Checks a whole stack file at once. */
 import type { Issue } from "../common/issue";
 import { checkAutoscale } from "./checks/autoscale";
-import { checkBackup } from "./checks/backup";
+import { checkBackup, checkRehearsal } from "./checks/backup";
+import { checkBackupData } from "./checks/backupData";
 import { checkDiscovery } from "./checks/discovery";
 import { checkDistributions } from "./checks/distributions";
 import { checkFlags } from "./checks/flags";
@@ -32,6 +33,7 @@ import { checkDomains } from "./checks/zones";
 import { checkZooKeeper } from "./checks/zookeeper";
 import { formatPath } from "./fieldPath";
 import { expandHosts, type Host } from "./plan/hosts";
+import { rehearseSite } from "./plan/rehearsal";
 import { withTaskUsers } from "./plan/taskUsers";
 import type { SiteConfig, SiteDeclaration } from "./schema";
 import { siteSchema } from "./workloads/siteSchema";
@@ -68,6 +70,8 @@ const checks: readonly Check[] = [
     checkWork,
     checkWorkloads,
     checkBackup,
+    checkBackupData,
+    checkRehearsal,
     checkTaskUsers,
     checkMesosLimits,
     checkMesosTls,
@@ -143,6 +147,10 @@ function validateConfig(config: unknown): ValidatedSite {
     if (parsed.success) {
         const site = completeSite(parsed.data, config as SiteDeclaration);
         const { hosts, report } = checkSite(site);
+        if (site.rehearsal !== undefined && report.errors.length === 0) {
+            const copy = rehearseSite(site);
+            return { site: copy, hosts: expandHosts(copy).hosts, issues: [], warnings: report.warnings };
+        }
         return { site, hosts, issues: report.errors, warnings: report.warnings };
     }
     const errors = parsed.error.issues;

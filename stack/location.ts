@@ -43,6 +43,8 @@ export interface StackLocation {
     readonly file: string;
     /** @default - the stack file declares the site */
     readonly recorded?: RecordedSite;
+    /** For a stack whose file is not marked yet. @default - as declared */
+    readonly rehearsal?: SiteConfig["rehearsal"];
 }
 
 /** The project of a folder; by default that of the current one, or of this package when that belongs to none. */
@@ -78,22 +80,32 @@ export function locateStack(
     return { stack: name, folder: project.folder, file };
 }
 
+const withRehearsal = (config: unknown, rehearsal: StackLocation["rehearsal"]): unknown =>
+    rehearsal === undefined ? config : { ...(config as object), rehearsal };
+
 /** The other parameters are those of {@link planSite}. */
 export function planStackFile(
     file: string,
     readResources?: ReadResources,
     root?: string,
+    rehearsal?: StackLocation["rehearsal"],
 ): { readonly stack: LoadedStack; readonly result: PlanResult } {
     const stack = loadStack(file);
     const result: PlanResult =
-        stack.issues.length > 0 ? { issues: stack.issues } : planSite(stack.config, readResources, root);
+        stack.issues.length > 0
+            ? { issues: stack.issues }
+            : planSite(withRehearsal(stack.config, rehearsal), readResources, root);
     return { stack, result: "issues" in result ? { issues: stack.locate(result.issues, file) } : result };
 }
 
-export function planLocation({ file, folder, recorded }: StackLocation, readResources?: ReadResources): PlanResult {
-    if (recorded === undefined) return planStackFile(file, readResources).result;
+export function planLocation(
+    { file, folder, recorded, rehearsal }: StackLocation,
+    readResources?: ReadResources,
+): PlanResult {
+    if (recorded === undefined) return planStackFile(file, readResources, undefined, rehearsal).result;
     const { config, issues, locate } = mergeHostFiles(recorded.config, folder);
-    const result = issues.length > 0 ? { issues } : planSite(expandHome(config), readResources);
+    const result =
+        issues.length > 0 ? { issues } : planSite(withRehearsal(expandHome(config), rehearsal), readResources);
     return "issues" in result ? { issues: locate(result.issues) } : result;
 }
 

@@ -18,6 +18,7 @@ import type { StackLocation } from "./location";
 import { type EngineEvent, parseEvents } from "./preview/events";
 import { listMachineTargets } from "./program/targets";
 import { inScratchProject } from "./scratchProject";
+import type { StateEdit } from "./stateEdit";
 
 export interface StateResource {
     readonly urn: string;
@@ -173,8 +174,13 @@ export class PulumiStack {
         await this.runCommand(["stack", "select", "--create", "--non-interactive", "--secrets-provider", provider]);
     }
 
-    public async importState(text: string): Promise<void> {
+    public async importState(text: string, edit: StateEdit = (same) => same): Promise<void> {
         await this.selectOrCreate();
+        await this.runCommand(["stack", "import"], { input: edit(text) });
+    }
+
+    /** @param text the stack's own state, edited */
+    public async rewriteState(text: string): Promise<void> {
         await this.runCommand(["stack", "import"], { input: text });
     }
 
@@ -184,6 +190,7 @@ export class PulumiStack {
     }
 
     public async refreshResources(urns: readonly string[]): Promise<void> {
+        if (urns.length === 0) return;
         const targets = urns.flatMap((urn) => ["--target", urn]);
         await this.runCommand(["refresh", ...UNATTENDED, ...targets], { timeoutSec: DEPLOYMENT_SEC });
     }

@@ -34,6 +34,7 @@ module.exports = [
     "unit/cli/onCall/page",
     "unit/cli/report/workflows",
     "unit/programs/cleaner",
+    "unit/programs/backup/hostData",
     "unit/programs/backup/hostBackup",
     "unit/programs/backup/hostRescue",
     "unit/provider/hostImage",

@@ -5,6 +5,8 @@ import { parseExport } from "../../clients/pulumiState";
 import { isUsageError, UsageError, UserError } from "../../common/errors";
 import { adoptSites, checkAdoption } from "../../operations/rescue/adopt";
 import { checkBackup, createBackup } from "../../operations/rescue/backup";
+import { type DataRequest, selectDataSets } from "../../operations/rescue/data/choose";
+import { listDataSnapshots, saveData } from "../../operations/rescue/data/dataBackups";
 import {
     describeFacts,
     findFaults,
@@ -24,6 +26,7 @@ import {
 import { describeProgram, readEncryptedProgram, readProgram } from "../../operations/rescue/programs/store";
 import { describeBareSite, ProgramSites } from "../../operations/rescue/programSites";
 import { Progress } from "../../operations/rescue/progress";
+import { rehearseRestore } from "../../operations/rescue/rehearsal/rehearse";
 import { restoreSite } from "../../operations/rescue/restore";
 import { RestoredStack } from "../../operations/rescue/restoredStack";
 import {
@@ -40,6 +43,7 @@ import type { RecordedSite, StackLocation } from "../../stack/location";
 import { recoverMembers } from "../../stack/members";
 import { PulumiStack } from "../../stack/pulumiStack";
 import { locateSite, readRecordedSites } from "../../stack/recordedSite";
+import type { StateEdit } from "../../stack/stateEdit";
 
 const printLine = (text: string): boolean => process.stdout.write(`${text}\n`);
 
@@ -54,6 +58,9 @@ export interface RescueOptions {
     readonly backup?: string;
     readonly survivor?: string;
     readonly replace?: string;
+    readonly data?: string | false;
+    readonly at?: string;
+    readonly rehearse?: true | readonly string[];
     readonly asOn?: readonly string[];
     readonly acceptOld?: boolean;
     readonly discardState?: boolean;
@@ -85,6 +92,16 @@ async function printBackups(call: Call): Promise<void> {
     const store = await openDeclaredStore(call);
     const names = (await store.listFolders()).filter((name) => parseBackupName(name) !== undefined).sort();
     printLine(names.length === 0 ? `${store.location} has no backups` : names.join("\n"));
+    if (call.site.plan.dataBackups === undefined || call.options.from !== undefined) return;
+    for (const [name, found] of await listDataSnapshots(await connectMachines(call).catch(() => call.site))) {
+        if (found.kind === "unknown")
+            call.progress.log(`warning: only its hosts can list the data ${name}: ${found.reason}`);
+        else
+            for (const { id, timeMs, host, source } of found.value)
+                printLine(
+                    `data ${name}  ${id.slice(0, 8)}  ${new Date(timeMs).toISOString().slice(0, 19)}Z  ${[...new Set([host, source])].join("  ")}`,
+                );
+    }
 }
 
 /** The parts of the site that the store has. Pulumi's state and the backups by hosts may be in different stores. */
@@ -155,11 +172,34 @@ async function completeFromBackup(
     });
 }
 
+/** A program's site as it will be after the edit of its state. */
+async function readEditedSite(
+    { site, stack, programSites }: Call,
+    open: () => Promise<OpenedBackup>,
+    edit: StateEdit,
+): Promise<RescueSite> {
+    const saved = (await stack.exportState()) === undefined ? (await open()).pulumi : undefined;
+    const text =
+        saved?.revealed?.state ??
+        saved?.state ??
+        JSON.stringify({ deployment: { resources: await new PulumiStack(site.folder, site.stack).revealResources() } });
+    return programSites.readAgain(site, { resources: parseExport(edit(text)), settings: saved?.revealed?.settings });
+}
+
+/** @throws {UsageError} */
+function readDataRequest({ site, options: { data, at, replace } }: Call): DataRequest {
+    const { cluster } = site.plan;
+    const request = typeof data === "string" ? { name: data, at, replace } : { isSkipped: data === false, at };
+    selectDataSets(site, request);
+    if (typeof data !== "string" && replace !== undefined && replace !== cluster)
+        throw new UsageError(`--replace must repeat the name of the cluster, which is ${cluster}`);
+    return request;
+}
+
 async function runRestore(call: Call): Promise<boolean> {
     const { site, options, progress } = call;
     const { cluster } = site.plan;
-    if (options.replace !== undefined && options.replace !== cluster)
-        throw new UsageError(`--replace must repeat the name of the cluster, which is ${cluster}`);
+    const data = readDataRequest(call);
     // A backup that is checked before machines are created is used again afterwards: it is transferred once.
     const opened = new Map<string, Promise<OpenedBackup>>();
     const programs = {
@@ -176,7 +216,7 @@ async function runRestore(call: Call): Promise<boolean> {
     };
     const openState = () => [...opened].find(([key]) => key.includes("pulumi"))?.[1] ?? openOnce(["pulumi"]);
     const completed = { ...call, site: await completeFromBackup(call, openState) };
-    const isHealthy = await restoreSite(
+    const isHealthy = await (site.site.rehearsal === undefined ? restoreSite : rehearseRestore)(
         { ...completed, stack: restoreInto(completed, openState) },
         {
             programs: site.site.backup?.programs === true ? programs : undefined,
@@ -184,9 +224,11 @@ async function runRestore(call: Call): Promise<boolean> {
             replace: options.replace === cluster,
             check: options.check === true,
             openParts: openOnce,
+            data,
+            readEdited: site.recorded && ((edit) => readEditedSite(call, openState, edit)),
         },
     );
-    printLine(progress.formatTimes());
+    printLine([...progress.results, progress.formatTimes()].join("\n"));
     return isHealthy;
 }
 
@@ -205,10 +247,13 @@ async function restoreState(call: Call): Promise<void> {
 }
 
 async function runBackup(call: Call): Promise<void> {
+    if (call.site.site.rehearsal !== undefined)
+        throw new UserError("this stack is a rehearsal, which makes no backups");
     const store = await openDeclaredStore(call);
     const context = { ...call, site: await connectMachines(call) };
     if (call.options.check) await checkBackup(context, store);
     else printLine(await createBackup(context, store));
+    await saveData(context, call.options.check === true);
 }
 
 /** All sites of a stack have lost their state together. */
@@ -283,7 +328,8 @@ async function prepareCall(name: RescueCommand, options: RescueOptions): Promise
     const session = { options, progress, programSites: new ProgramSites((line) => progress.log(line)) };
     const location = await locateSite(options, (stack) => listSites(name, stack, session));
     Object.assign(process.env, prepareCloudVariables(location, "change"));
-    return openCall(commands[name], location, session);
+    const apps = options.rehearse === true ? [] : options.rehearse?.map((id) => id.replace(/^\/?/, "/"));
+    return openCall(commands[name], { ...location, rehearsal: apps && { apps } }, session);
 }
 
 /** @returns the exit status */

@@ -14,7 +14,10 @@ const checkOption = () => new Option("--check", "only report what would be done,
 const survivorOption = () =>
     new Option("--survivor <HOST>", "restore from the data of the only host that still has it");
 const replaceOption = () =>
-    new Option("--replace <CLUSTER>", "rename existing data that is in the way; the value is the name of the cluster");
+    new Option(
+        "--replace <CLUSTER>",
+        "rename existing data that is in the way; the value is the name of the cluster, or with --data that NAME or NAME@HOST",
+    );
 const discardOption = () =>
     new Option("--discard-state", "replace the state that the stack has; the stack keeps its key");
 const asOnOption = () =>
@@ -33,7 +36,9 @@ const CHANGES: Readonly<Record<RescueCommand, FindChange | false>> = {
     backup: changesStack({ unless: "check", isRoutine: true }),
     list: false,
     inspect: false,
-    restore: changesStack({ unless: "check" }),
+    // A rehearsal takes the lock itself, once it knows that its hosts are not the original's.
+    restore: (options, args) =>
+        options["rehearse"] === undefined ? changesStack({ unless: "check" })(options, args) : undefined,
     state: changesStack({ unless: "check" }),
     adopt: changesStack({ unless: "check" }),
 };
@@ -95,7 +100,27 @@ const restoreSiteVerb = () =>
     declareVerb("restore", {
         title: "restore",
         summary: "restore what is lost",
-        options: [...readOptions(), survivorOption(), replaceOption(), clusterOption(), checkOption()],
+        options: [
+            ...readOptions(),
+            survivorOption(),
+            replaceOption(),
+            new Option("--data <NAME>", "restore only this entry of backup.data, on a site that runs").conflicts([
+                "survivor",
+                "backup",
+                "from",
+            ]),
+            new Option("--no-data", "start the apps without restoring backup.data"),
+            new Option(
+                "--at <WHEN>",
+                "take the data as it was at a time in UTC, or from a snapshot's id; default: the latest",
+            ),
+            new Option(
+                "--rehearse [APP...]",
+                "build a copy on this stack's spare hosts, in which only these apps start",
+            ).conflicts("survivor"),
+            clusterOption(),
+            checkOption(),
+        ],
         exitStatuses: {
             0: "success",
             1: "it was refused or has failed, or problems remain",

@@ -47,6 +47,8 @@ function printIssues(file: string, issues: readonly Issue[], isJson: boolean): v
 
 interface PrintedPlan extends SitePlan, WorkSummary {
     readonly openPorts: readonly OpenPorts[];
+    /** @default - there is none */
+    readonly unsavedData?: readonly string[];
     /** @default - no host has setup steps */
     readonly setup?: readonly HostSetupPlan[];
 }
@@ -89,6 +91,7 @@ function planOrPrintIssues(
             ...work.work.summary,
             warnings: [...warnings, ...mergePlaceholders(placeholders)],
             openPorts: listOpenPorts(site, plan),
+            unsavedData: work.work.unsavedData.length > 0 ? work.work.unsavedData : undefined,
             ...(work.setup.length > 0 && { setup: work.setup }),
         };
     }
@@ -126,14 +129,16 @@ export function generateFiles(commandReference: string, onlyCheck: boolean): num
     return status;
 }
 
-function printCheck(file: string, { warnings, openPorts }: PrintedPlan, isJson: boolean): void {
+function printCheck(file: string, { warnings, openPorts, unsavedData }: PrintedPlan, isJson: boolean): void {
     if (isJson) {
-        printJson({ file, issues: [], warnings, openPorts });
+        printJson({ file, issues: [], warnings, openPorts, unsavedData });
         return;
     }
     if (warnings.length > 0) printText(formatIssues(warnings, "warning"));
     const count = warnings.length === 1 ? "1 warning" : `${warnings.length} warnings`;
     printText(`${file}: no errors${warnings.length > 0 ? `, ${count}` : ""}`);
+    if (unsavedData !== undefined)
+        printText(["\nData that no backup covers (backup.data):", ...unsavedData].join("\n  "));
     if (openPorts.length > 0) printText(`\n${formatOpenPorts(openPorts)}`);
 }
 

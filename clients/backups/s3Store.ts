@@ -65,11 +65,15 @@ export class S3Store implements BackupStore {
     }
 
     /** @param prefix start of the keys, relative to the store's folder, as are the results */
-    private async listKeys(prefix = ""): Promise<string[]> {
+    private async listKeys(prefix = "", after?: string): Promise<string[]> {
         const keys: string[] = [];
-        const query = { Bucket: this.bucket, Prefix: this.prefix + prefix };
-        for await (const { Contents = [] } of paginateListObjectsV2({ client: this.client }, query))
+        const query = { Bucket: this.bucket, Prefix: this.prefix + prefix, StartAfter: after };
+        for await (const { Contents = [] } of paginateListObjectsV2({ client: this.client }, query)) {
             keys.push(...Contents.flatMap((object) => object.Key?.slice(this.prefix.length) ?? []));
+            // Skips the apps' data, which may be millions of objects. "0" follows "/".
+            if (after === undefined && keys.at(-1)?.startsWith("restic/") === true)
+                return [...keys, ...(await this.listKeys(prefix, `${this.prefix}restic0`))];
+        }
         return keys;
     }
 

@@ -3,7 +3,7 @@ import { ServiceGroup, type ServiceGroupArgs } from "../shared/serviceGroup";
 
 export type HostBackupsArgs = Required<ServiceGroupArgs>;
 
-/** A backup timer on every host of ZooKeeper and the masters. Only the leader of a quorum makes its backup, encrypted. */
+/** Backup timers: on the hosts of ZooKeeper and the masters, or on those of `backup.data`. */
 export class HostBackups extends ServiceGroup {
     public constructor(name: string, args: HostBackupsArgs, opts?: pulumi.ComponentResourceOptions) {
         super("backup:HostBackups", name, args, opts);

@@ -1,7 +1,7 @@
 /** How a new machine gets the keys for its first login. A key pair in Nova belongs to one user, so declared keys go through cloud-init. */
 import * as pulumi from "@pulumi/pulumi";
 import { readSourceFile } from "../../common/source/sourceFile";
-import { isWholeKey, parsePublicKeys, PUBLIC_KEY_FORM } from "../../site/plan/publicKeys";
+import { parsePublicKeys, PUBLIC_KEY_FORM } from "../../site/plan/publicKeys";
 import type { InstancePlan, OpenStackPlan } from "../../site/plan/types";
 
 /**
@@ -20,9 +20,6 @@ export function readPublicKeys({ keyPairs }: OpenStackPlan): ReadonlyMap<string,
     }
     return all;
 }
-
-/** Nova would have refused such a key pair. cloud-init accepts it, and nobody can log in. */
-export const isDamaged = (keys: readonly string[] | undefined): boolean => keys?.every(isWholeKey) === false;
 
 /** All other configuration comes later, over SSH. @param keys undefined for a key pair in Nova */
 export function loginArgs(

@@ -1,11 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { CloudRef } from "../../clients/openstack/credentials";
 import { clearLeftovers, serverFault } from "../../provider/sdk";
-
-/** Marks servers and ports of a site in OpenStack. Only resources with the mark are ever removed as leftovers. */
-export function siteMark(cluster: string): string {
-    return `pulumi-mesos site ${cluster}`;
-}
+import { siteMark } from "../../site/plan/cloudNames";
 
 type HookOptions = Pick<pulumi.ResourceOptions, "hooks">;
 

@@ -2,10 +2,10 @@
 import * as openstack from "@pulumi/openstack";
 import * as pulumi from "@pulumi/pulumi";
 import { asString, objectsIn } from "../../common/json";
+import { siteMark } from "../../site/plan/cloudNames";
 import type { InstancePlan, OpenStackPlan } from "../../site/plan/types";
 import { resolveOutput } from "../shared/outputs";
 import { scopedName } from "../shared/scope";
-import { siteMark } from "./hooks";
 import type { Project } from "./project";
 import type { SiteNetwork } from "./siteNetwork";
 

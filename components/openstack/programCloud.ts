@@ -4,13 +4,13 @@ import * as pulumi from "@pulumi/pulumi";
 import { asString } from "../../common/json";
 import { checkCloud } from "../../provider/sdk";
 import { nameOf } from "../../provider/urn";
+import { siteMark } from "../../site/plan/cloudNames";
 import type { SiteDeclaration } from "../../site/schema";
 import type { DeclaredHost } from "../shared/host";
 import { resolveOutput } from "../shared/outputs";
 import { hasEngine, readOwnResources } from "../shared/ownState";
 import { scopedName } from "../shared/scope";
 import type { WithInputs } from "../site/inputs";
-import { siteMark } from "./hooks";
 
 type Section = WithInputs<NonNullable<SiteDeclaration["openstack"]>>;
 

@@ -1,6 +1,7 @@
 /** The rules of a project's security groups, and the address groups that they refer to. */
 import * as pulumi from "@pulumi/pulumi";
-import type { OpenStackPlan, SecurityGroupPlan, SecurityRulePlan } from "../../site/plan/types";
+import { nameRule } from "../../site/plan/cloudNames";
+import type { OpenStackPlan, SecurityRulePlan } from "../../site/plan/types";
 import type { Project } from "./project";
 
 // The npm package is older than the plugin: it has no address groups, and its class of rules drops references to them.
@@ -8,24 +9,6 @@ const ADDRESS_GROUP = "openstack:networking/addressGroupV2:AddressGroupV2";
 const RULE = "openstack:networking/secGroupRule:SecGroupRule";
 
 class CloudResource extends pulumi.CustomResource {}
-
-/**
- * The name of a rule's resource, and then the one that it may have had. A preview must know it, so an assigned address goes by the name
- * of its host. Neutron refuses a second rule with the same content, which is why a new name needs the old one as an alias.
- */
-export function nameRule(
-    { instances, reserved = [] }: OpenStackPlan,
-    { name }: SecurityGroupPlan,
-    { protocol, ports: [low, high], remote }: SecurityRulePlan,
-): string[] {
-    const range = low === high ? `${low}` : `${low}-${high}`;
-    const prefix = `${name}-${protocol === "tcp" ? range : `${protocol}-${range}`}-from-`;
-    if ("group" in remote) return [prefix + remote.group];
-    const machine = [...instances, ...reserved].find(({ address }) => `${address}/32` === remote.cidr);
-    if (machine === undefined) return [prefix + remote.cidr];
-    const names = [prefix + remote.cidr, prefix + machine.host];
-    return machine.isAssigned ? names.reverse() : names;
-}
 
 export function createSecurityRules(plan: OpenStackPlan, project: Project): void {
     const addressGroups = new Map(

@@ -1,9 +1,10 @@
 import * as openstack from "@pulumi/openstack";
 import type * as pulumi from "@pulumi/pulumi";
 import { Lookup } from "../../provider/sdk";
+import { networkName } from "../../site/plan/cloudNames";
 import type { NetworkPlan } from "../../site/plan/types";
-import type { Project } from "./project";
 import { scopedName } from "../shared/scope";
+import type { Project } from "./project";
 
 /** A network of machines, existing or created. */
 export interface SiteNetwork {
@@ -32,11 +33,6 @@ function findNetworkId(
     const { name } = reference;
     const args = { alias: alias ?? name, cloud: project.cloud, name, generation: 1 };
     return new Lookup(scopedName(project, resource), { kind: "network", ...args }, { parent: project }).found;
-}
-
-/** The name in OpenStack of a network that the site creates, and of its subnet and router. */
-export function networkName(cluster: string, network: string): string {
-    return `${cluster}-${network}`;
 }
 
 /** Creates a network with a subnet, and a router if the plan has an external network for it. */

@@ -1,16 +1,16 @@
 import * as openstack from "@pulumi/openstack";
 import * as pulumi from "@pulumi/pulumi";
-import { type ConnectionArgs, Machine } from "../../provider/sdk";
 import { asString } from "../../common/json";
+import { type ConnectionArgs, Machine } from "../../provider/sdk";
+import { siteMark } from "../../site/plan/cloudNames";
 import { MEMBER_TYPE } from "../../site/plan/elastic";
 import { connectionThrough, type IHost } from "../shared/host";
-import { loginArgs } from "./firstLogin";
-import { siteMark } from "./hooks";
-import { createPort, listSecurityGroupIds, type PortOwner } from "./ports";
-import type { SiteNetwork } from "./siteNetwork";
 import { waitForRegistration } from "../shared/outputs";
 import { protectIf } from "../shared/protection";
 import { scopedName } from "../shared/scope";
+import { loginArgs } from "./firstLogin";
+import { createPort, listSecurityGroupIds, type PortOwner } from "./ports";
+import type { SiteNetwork } from "./siteNetwork";
 
 type DataVolume = NonNullable<NonNullable<IHost["machine"]>["volume"]>;
 

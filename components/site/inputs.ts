@@ -9,6 +9,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { escapePattern } from "../../common/formats/pattern";
 import { type Issue, makeIssue } from "../../common/issue";
 import { formatPath } from "../../site/fieldPath";
+import { REHEARSAL_KEY } from "../../site/plan/rehearsal";
 import { uuidPattern } from "../../site/schema/openstack";
 import { hidePlaceholders, placeholderAddress, placeholderId } from "../../site/unknownValues";
 import { resolveOutput } from "../shared/outputs";
@@ -169,7 +170,10 @@ export class SiteInputs {
         const plain = mapLeaves(this.written, (leaf, path) =>
             isPending(leaf) ? this.values.get(formatPath(path)) : leaf,
         );
-        return JSON.parse(JSON.stringify(plain)) as unknown;
+        const rehearsal = pulumi.runtime.getConfig(REHEARSAL_KEY);
+        const marked =
+            rehearsal === undefined ? plain : { ...(plain as object), rehearsal: JSON.parse(rehearsal) as unknown };
+        return JSON.parse(JSON.stringify(marked)) as unknown;
     }
 
     /** Those of the program, then those of the stack's configuration. */

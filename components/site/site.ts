@@ -214,6 +214,8 @@ export class Site<P extends Pool = Pool> {
         const options = this.optionsFor("masters");
         const args = { site: this.context, after: this.quorum };
         if (plan.backups.length > 0) new HostBackups(scoped("backups"), { members: plan.backups, ...args }, options);
+        if (plan.dataBackups !== undefined)
+            new HostBackups(scoped("data-backups"), { ...args, members: plan.dataBackups, after: [] }, this.options);
         if (plan.autoscaler !== undefined)
             new Autoscaler(scoped("autoscaler"), { members: [plan.autoscaler], ...args }, options);
         if (plan.monitoring !== undefined) this.layout.monitoring({ ...plan.monitoring, ...args }, options);

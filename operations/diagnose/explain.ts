@@ -2,6 +2,7 @@
 import { HttpGroup } from "../../clients/http/group";
 import { hasMesosCheck } from "../../clients/marathon/definitions/upgrade";
 import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
+import { listDataSets } from "../../site/plan/dataSets";
 import { routeToMembers } from "../../site/plan/routes";
 import { schedulerRole } from "../../site/plan/schedulers";
 import { listServices } from "../../site/plan/services";
@@ -116,7 +117,10 @@ export async function explainWork(
     let { lastEnd } = workload;
     if (kind === "pod") lastEnd ??= await findPodEnd(servers, id, asString(definition["version"]));
     lastEnd &&= await addOutputSize(servers, { kind, name: id }, lastEnd);
-    const answer = explainWorkload({ ...workload, lastEnd }, mesos, nowMs);
+    const dataName = listDataSets(access.site).find(
+        ({ source }) => source.kind === "volumes" && source.app === id,
+    )?.name;
+    const answer = explainWorkload({ ...workload, lastEnd, dataName }, mesos, nowMs);
     return hasMesosCheck(definition) ? addCheckFailures(servers, answer, nowMs) : answer;
 }
 

@@ -7,12 +7,13 @@ import type { SitePlan } from "../../site/plan/types";
 import type { StackLocation } from "../../stack/location";
 import { PulumiStack } from "../../stack/pulumiStack";
 import { type BackupRecord, readHostRecords, readStoreRecords } from "./backupRecords";
+import { type DataAge, readDataAges } from "./data/dataBackups";
 import { hostParts, type Part } from "./manifest";
 import { findMembers, type RescueSite } from "./site";
 import { connectMachines, openSiteStore } from "./siteStore";
 
 export interface BackupStatus {
-    readonly part: Part;
+    readonly part: Part | `data ${string}`;
     /** Its age is shown, but is no problem: no timer backs up Pulumi's state beside the hosts' parts. @default false */
     readonly isOptional?: boolean;
     /** ISO 8601; undefined when there is no backup, or none could be read. */
@@ -65,13 +66,19 @@ export async function readBackups(
     return [...parts.map(describe), { ...describe("pulumi"), isOptional: parts.length > 0 }];
 }
 
+function describeData({ name, timeMs, trouble }: DataAge, now: Date): BackupStatus {
+    if (timeMs === undefined) return { part: `data ${name}`, trouble };
+    const ageHours = Math.round(((now.getTime() - timeMs) / hourMs) * 10) / 10;
+    return { part: `data ${name}`, at: new Date(timeMs).toISOString(), ageHours, trouble };
+}
+
 export type BackupReader = (now: Date) => Promise<BackupStatus[]>;
 
 /** Asks the hosts and `backup.to`. State and secrets are read only once, however often it is called. */
 export function createBackupReader(declared: Omit<RescueSite, "members">, ssh: Ssh): BackupReader {
     const { site, plan, folder, stack } = declared;
     const { backup } = site;
-    if (backup === undefined) return () => Promise.resolve([]);
+    if (backup === undefined || site.rehearsal !== undefined) return () => Promise.resolve([]);
     const context = {
         site: { ...declared, members: findMembers(site, plan) },
         stack: new PulumiStack(folder, stack).readOnly(),
@@ -85,7 +92,11 @@ export function createBackupReader(declared: Omit<RescueSite, "members">, ssh: S
     return async (now) => {
         // Without the state, the failures of single hosts are reported.
         connected ??= await connectMachines(context).catch(() => undefined);
-        return readBackups(connected?.plan ?? plan, ssh, now, readStore());
+        const [parts, data] = await Promise.all([
+            readBackups(connected?.plan ?? plan, ssh, now, readStore()),
+            readDataAges(connected ?? declared, ssh),
+        ]);
+        return [...parts, ...data.map((age) => describeData(age, now))];
     };
 }
 

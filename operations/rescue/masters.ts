@@ -13,6 +13,7 @@ import { findLostAgents } from "./decide";
 import { controlService, readAgentId } from "./hosts";
 import { pollUntil } from "./poll";
 import type { RescueContext, RescueSite } from "./site";
+import type { Credential } from "../../clients/credential";
 
 /** For the sessions of lost masters to end: a new ensemble counts their time-outs from its start. */
 const SESSIONS_SEC = 90;
@@ -26,8 +27,9 @@ export async function addAuthorities({ site, stack }: RescueContext): Promise<Si
     return authorities === undefined ? plan : withAuthorities(plan, authorities);
 }
 
-export async function connectToMasters(context: RescueContext): Promise<HttpMesosClient> {
-    const { operator } = await context.stack.readOutputs();
+/** @param login of another principal than the operator */
+export async function connectToMasters(context: RescueContext, login?: Credential): Promise<HttpMesosClient> {
+    const operator = login ?? (await context.stack.readOutputs()).operator;
     const { endpoints, masters } = await addAuthorities(context);
     const route = routeTo(context.site, masters.members);
     return new HttpMesosClient(endpoints.masters, operator, { route, tls: masters.tls });

@@ -2,12 +2,18 @@
 
 export class Progress {
     private readonly times: { readonly title: string; readonly ms: number }[] = [];
+    /** What has come back, for the end of the output. */
+    public readonly results: string[] = [];
     private readonly startedAt = Date.now();
 
     public constructor(private readonly write: (line: string) => void = (line) => process.stderr.write(`${line}\n`)) {}
 
     public log(line: string): void {
         this.write(`${new Date().toTimeString().slice(0, 8)}  ${line}`);
+    }
+
+    public conclude(line: string): void {
+        this.results.push(line);
     }
 
     /** @param describe the result for the log, or "" */

@@ -4,12 +4,15 @@ import type { Connection } from "../../clients/ssh/connection";
 import { dialPort, prepareWays, timeoutVia } from "../../clients/ssh/dial";
 import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { nameOf } from "../../provider/urn";
+import { qualifyName } from "../../site/deployed/record";
 import { listServices } from "../../site/plan/services";
 import type { HostSpec } from "../../site/plan/types";
+import { resourcePrefix } from "../../site/serviceKinds";
 import { hasPlaceholder } from "../../site/unknownValues";
 import type { StackState } from "../../stack/pulumiStack";
 import type { RescueSite } from "./site";
 
+const SERVICE = "mesos:index:HostConfig";
 const GREETING_MS = 5000;
 const MAX_CONNECTIONS = 64;
 
@@ -43,25 +46,48 @@ export async function findSilentHosts({ plan }: RescueSite): Promise<string[]> {
     return [...connections.keys()].filter((_, index) => answers[index] !== true);
 }
 
-/** @returns URNs of the services on reachable hosts, and names of the others */
-export async function findReachableServices(
-    { plan }: RescueSite,
-    { resources }: StackState,
-): Promise<{ urns: string[]; unreachable: string[] }> {
-    const connections = new Map(listServices(plan).map(({ host, connection }) => [host, connection]));
+export const serviceName = ({ recorded }: RescueSite, spec: HostSpec): string =>
+    qualifyName(recorded?.name, `${resourcePrefix(spec)}-${spec.host}`);
+
+/** The services on hosts that answer. */
+export interface ReachableServices {
+    /** URNs of those in the state. */
+    readonly recorded: readonly string[];
+    /** For `--target`: the same, and patterns for those that the state lacks. */
+    readonly targets: readonly string[];
+    /** Names of the hosts that do not answer. */
+    readonly silentHosts: readonly string[];
+}
+
+export function selectTargets(site: RescueSite, targets: readonly string[], specs: readonly HostSpec[]): string[] {
+    const names = new Set(specs.map((spec) => serviceName(site, spec)));
+    return targets.filter((target) => names.has(nameOf(target)));
+}
+
+export async function findReachableServices(site: RescueSite, { resources }: StackState): Promise<ReachableServices> {
+    const recorded = resources
+        .filter(({ type }) => type === SERVICE)
+        .map(({ urn, inputs }) => ({ ...(inputs as unknown as Pick<HostSpec, "host" | "connection">), urn }));
+    const planned = listServices(site.plan).map((spec) => ({
+        ...spec,
+        urn: `**${SERVICE}::${serviceName(site, spec)}`,
+    }));
+    // The connection to a host that has left the site is only in the state.
+    const connections = new Map([...recorded, ...planned].map(({ host, connection }) => [host, connection]));
     const limit = new ConcurrencyLimit(MAX_CONNECTIONS);
-    const services = await Promise.all(
-        resources
-            .filter(({ type }) => type === "mesos:index:HostConfig")
-            .map(async ({ urn, inputs }) => {
-                // The connection to a host that has left the site is only in the state.
-                const { host, connection } = inputs as unknown as Pick<HostSpec, "host" | "connection">;
-                const ask = (): Promise<boolean> => limit.run(() => isReachable(connections.get(host) ?? connection));
-                return { urn, isUp: (await ask()) || (await ask()) };
-            }),
+    const silent = new Set<string>();
+    await Promise.all(
+        Array.from(connections, async ([host, connection]) => {
+            const ask = (): Promise<boolean> => limit.run(() => isReachable(connection));
+            if (!(await ask()) && !(await ask())) silent.add(host);
+        }),
     );
+    const known = new Set(recorded.map(({ urn }) => nameOf(urn)));
+    const listUrns = (services: typeof recorded): string[] =>
+        services.flatMap(({ host, urn }) => (silent.has(host) ? [] : urn));
     return {
-        urns: services.filter(({ isUp }) => isUp).map(({ urn }) => urn),
-        unreachable: services.filter(({ isUp }) => !isUp).map(({ urn }) => nameOf(urn)),
+        recorded: listUrns(recorded),
+        targets: listUrns([...recorded, ...planned.filter(({ urn }) => !known.has(nameOf(urn)))]),
+        silentHosts: [...silent].sort(),
     };
 }

@@ -1,9 +1,11 @@
 /** Plans a restore: inspects all hosts, opens the backup, and refuses before anything is changed. */
 import { UserError } from "../../common/errors";
 import type { StackState } from "../../stack/pulumiStack";
+import type { StateEdit } from "../../stack/stateEdit";
 import { readFacts } from "./archive";
 import { findUnrecorded } from "./catchUp/frameworks";
 import { findHoldFaults, type HoldSurvey, surveyHolds } from "./catchUp/holds";
+import type { DataRequest } from "./data/choose";
 import { decideRestore, type Decision } from "./decide";
 import { replacesCluster } from "./emptyCluster";
 import { inspectMembers, packPart } from "./hosts";
@@ -11,7 +13,7 @@ import { describeFacts, type HostPart, hostParts, type Part, partTitles, sha256 
 import type { Copy, OpenParts } from "./openBackup";
 import type { ProgramSource } from "./programs/supply";
 import type { Progress } from "./progress";
-import { type Member, parseOwnState, type RescueContext } from "./site";
+import { type Member, parseOwnState, type RescueContext, type RescueSite } from "./site";
 
 export interface RestoreOptions {
     readonly openParts: OpenParts;
@@ -23,6 +25,10 @@ export interface RestoreOptions {
     readonly replace: boolean;
     /** Only reports what would be done. */
     readonly check: boolean;
+    /** @default - all missing data, from the latest snapshots */
+    readonly data?: DataRequest;
+    /** Reads a program's site with an edited state, which may lack the resources of its addresses. @default - it is no program */
+    readonly readEdited?: (edit: StateEdit) => Promise<RescueSite>;
 }
 
 export interface PartPlan {
@@ -54,21 +60,25 @@ export const hasCopies = ({ parts }: RestorePlan): boolean =>
 /** Whether the schedulers must wait until their state, and that of the masters, is up to date. */
 export const needsHolds = (plan: RestorePlan): boolean => hasCopies(plan) || plan.holds.isHeld;
 
+export async function requireGivenSecrets({ site, stack }: RescueContext): Promise<void> {
+    const names = site.plan.secrets.filter(({ given }) => given === true).map(({ name }) => name);
+    const missing = await stack.findMissingSecrets(names);
+    if (missing.length > 0) throw new UserError(`nothing was changed: ${missing.join("\n  ")}`);
+}
+
 /** @throws {UserError} when a part cannot be restored */
 export async function planRestore(
     context: RescueContext,
     { openParts, survivor, replace }: RestoreOptions,
 ): Promise<RestorePlan> {
     const { site, stack, progress } = context;
-    const { cluster, secrets } = site.plan;
+    const { cluster } = site.plan;
     const state = await progress.runStep(
         "Pulumi's state",
         () => stack.exportState(),
         (found) => (found === undefined ? "none" : `${found.resources.length} resources`),
     );
-    const givenSecrets = secrets.filter(({ given }) => given === true).map(({ name }) => name);
-    const missing = await stack.findMissingSecrets(givenSecrets);
-    if (missing.length > 0) throw new UserError(`nothing was changed: ${missing.join("\n  ")}`);
+    await requireGivenSecrets(context);
     const usedParts = hostParts.filter((part) => site.members[part].length > 0);
     const inspectPart = async (part: HostPart) => [part, await inspectMembers(site.members[part])] as const;
     const states = new Map(await progress.runStep("hosts inspected", () => Promise.all(usedParts.map(inspectPart))));

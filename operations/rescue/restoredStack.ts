@@ -7,6 +7,7 @@ import { asObject, type Json, type JsonObject } from "../../common/json";
 import type { StackLocation } from "../../stack/location";
 import { PulumiStack } from "../../stack/pulumiStack";
 import { formatSettingPath, listEncryptedSettings, type RevealedStack } from "../../stack/stackKey";
+import type { StateEdit } from "../../stack/stateEdit";
 
 /** Fields to drop from the stack file, until a key works: none; the key, for a new one of the same provider; the provider too. */
 const KEY_ATTEMPTS = [[], ["encryptionsalt", "encryptedkey"], ["encryptionsalt", "encryptedkey", "secretsprovider"]];
@@ -58,10 +59,10 @@ export class RestoredStack extends PulumiStack {
         }
     }
 
-    public override async importState(text: string): Promise<void> {
+    public override async importState(text: string, edit?: StateEdit): Promise<void> {
         const saved = await this.openSecrets();
         if (saved === undefined)
-            return super.importState(text).catch((error: unknown) => {
+            return super.importState(text, edit).catch((error: unknown) => {
                 throw new UserError(
                     `${(error as Error).message}\n  fix: this backup needs the key that the stack had. If that is lost and the site runs, use pulumi-mesos adopt`,
                 );
@@ -75,6 +76,7 @@ export class RestoredStack extends PulumiStack {
             this.describeService(asObject(state.deployment["secrets_providers"]));
         await super.importState(
             JSON.stringify({ ...state, deployment: { ...state.deployment, secrets_providers: provider } }),
+            edit,
         );
     }
 

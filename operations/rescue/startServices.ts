@@ -1,9 +1,7 @@
 /** Starts ZooKeeper, the masters, the schedulers and then everything else, and corrects old data before it is used. */
 import { UserError } from "../../common/errors";
-import { nameOf } from "../../provider/urn";
 import { qualifyName } from "../../site/deployed/record";
-import { resourcePrefix } from "../../site/serviceKinds";
-import { findResource, type StackState } from "../../stack/pulumiStack";
+import type { StackState } from "../../stack/pulumiStack";
 import { completeSurvey, surveyAgents } from "./catchUp/agents";
 import { CatchUp } from "./catchUp/catchUp";
 import type { Comparison } from "./catchUp/compare";
@@ -11,25 +9,29 @@ import { resourcesOf } from "./catchUp/evidence";
 import { isOwnFramework } from "./catchUp/frameworks";
 import { controlHolds } from "./catchUp/holds";
 import { removeSettings, settingTypes } from "./catchUp/registry";
-import { followMovedMachines } from "./cloud/movedMachines";
+import type { DataRestore } from "./data/dataRestore";
 import { connectToMasters, endFrameworks, forgetMasters, removeLostAgents } from "./masters";
 import { reclaimPaths } from "./owners";
-import { findReachableServices } from "./reachable";
+import { describeChanges, listNewSecrets } from "./prepareHosts";
+import { type ReachableServices, selectTargets } from "./reachable";
+import { forgetOriginal, limitRehearsal } from "./rehearsal/copy";
 import { hasCopies, type RestorePlan } from "./restorePlan";
 import { parseOwnState, type RescueContext } from "./site";
 import { findMissingSettings } from "./verify";
 
-const SECRET = "mesos:index:GeneratedSecret";
 const WORK_TYPES = ["MarathonApp", "MarathonPod", "MarathonGroup", "MetronomeJob", "MetronomeSchedule"];
 
-const describeChanges = (changes: number): string => `${changes} resources changed`;
+/** A restore whose hosts are prepared, and have the data of ZooKeeper and the masters. */
+export interface Start {
+    readonly plan: RestorePlan;
+    readonly state: StackState;
+    readonly services: ReachableServices;
+    readonly data: DataRestore;
+}
 
-/** @param urns of the services on reachable hosts */
 async function startQuorum(
     context: RescueContext,
-    plan: RestorePlan,
-    state: StackState,
-    urns: readonly string[],
+    { plan, state, services: { targets: urns } }: Start,
     removedAgents: readonly string[],
 ): Promise<void> {
     const { site, stack, progress } = context;
@@ -37,9 +39,7 @@ async function startQuorum(
     const qualify = (name: string): string => qualifyName(site.recorded?.name, name);
     const urnsOf = (kind: string): string[] => urns.filter((urn) => urn.includes(`::${qualify(kind)}-`));
     // The masters have a credential for each principal, also for those that are newer than Pulumi's state.
-    const newSecrets = site.plan.secrets
-        .filter(({ name }) => findResource(state.resources, SECRET, qualify(name)) === undefined)
-        .map(({ name }) => `**${SECRET}::${qualify(name)}`);
+    const newSecrets = listNewSecrets(site, state);
     if (hasCopies(plan) || zookeeper?.isStarting === true)
         await progress.runStep("ZooKeeper", () => stack.repairResources(urnsOf("zookeeper")), describeChanges);
     if (zookeeper?.isStarting === true)
@@ -65,21 +65,19 @@ async function startQuorum(
 }
 
 /** Running agents still look for ZooKeeper at its old addresses, and must register before the schedulers ask for their tasks. */
-async function redirectAgents({ site, stack, progress }: RescueContext, urns: readonly string[]): Promise<void> {
-    const running = new Set((await surveyAgents(site, [])).found.map(({ agent }) => agent.hostname));
-    const names = site.plan.pools
-        .flatMap(({ agents }) => agents)
-        .filter(({ service }) => service.kind === "mesosAgent" && running.has(service.hostname))
-        .map(({ host }) => qualifyName(site.recorded?.name, `agent-${host}`));
-    const targets = urns.filter((urn) => names.includes(nameOf(urn)));
-    await progress.runStep("surviving agents", () => stack.repairResources(targets), describeChanges);
+async function redirectAgents({ stack, progress }: RescueContext, { state, services }: Start): Promise<void> {
+    const stranded = new Set(
+        state.resources.flatMap(({ urn, inputs }) => (inputs?.["isStranded"] === true ? urn : [])),
+    );
+    const targets = services.recorded.filter((urn) => stranded.has(urn));
+    if (targets.length > 0)
+        await progress.runStep("surviving agents", () => stack.repairResources(targets), describeChanges);
 }
 
 /** Ends the holds once the frameworks' state is up to date. @returns the problems that remain */
 async function startSchedulers(
     context: RescueContext,
-    { parts, holds }: RestorePlan,
-    urns: readonly string[],
+    { plan: { parts, holds }, services, data }: Start,
     comparison: Comparison,
 ): Promise<string[]> {
     const { site, stack, progress } = context;
@@ -97,18 +95,21 @@ async function startSchedulers(
     if (twinIds.length > 0)
         await progress.runStep("frameworks of the replaced cluster ended", () => endFrameworks(mesos, twinIds));
     const servers = [...site.plan.schedulers.flatMap(({ members }) => members), ...(site.plan.firewalls ?? [])];
-    const names = servers.map((spec) => qualifyName(site.recorded?.name, `${resourcePrefix(spec)}-${spec.host}`));
+    if (site.site.rehearsal !== undefined) await forgetOriginal(context);
     const startDetached = async (): Promise<number> => {
         // All at once: `up` would start those that are still installed one after the other.
         await controlHolds(
             holds.reachable.filter(({ mode }) => mode === "detached"),
             "start",
         );
-        return stack.repairResources(urns.filter((urn) => names.includes(nameOf(urn))));
+        return stack.repairResources(
+            selectTargets(site, services.targets, [...servers, ...(await data.listEmptyAgents())]),
+        );
     };
     await progress.runStep("schedulers, detached from Mesos", startDetached, describeChanges);
     for (const framework of frameworks)
         await progress.runStep(`state of ${framework.title} updated`, () => catchUp.update(framework, holds.reachable));
+    await data.restoreVolumes(comparison.evidence.nodes);
     await progress.runStep("schedulers attached to Mesos", async () => {
         await controlHolds(holds.reachable, "release");
         for (const framework of frameworks) if (!isOwnFramework(framework)) await catchUp.waitForLeader(framework);
@@ -122,24 +123,21 @@ async function startSchedulers(
  */
 export async function startServices(
     context: RescueContext,
-    plan: RestorePlan,
-    state: StackState,
+    start: Start,
     comparison: Comparison | undefined,
 ): Promise<string[]> {
     const { site, stack, progress } = context;
-    const { urns, unreachable } = await findReachableServices(site, state);
-    if (unreachable.length > 0) progress.log(`unreachable, left for a later run: ${unreachable.join(", ")}`);
+    const { plan, state, services, data } = start;
     const problems: string[] = [];
-    const moved = followMovedMachines(site, state.text);
     try {
-        if (moved !== undefined)
-            await progress.runStep("new addresses recorded", () =>
-                stack.runCommand(["stack", "import"], { input: moved }),
-            );
-        await progress.runStep("services refreshed", () => stack.refreshResources(urns));
-        await startQuorum(context, plan, state, urns, comparison?.removedAgents ?? []);
-        if (moved !== undefined && comparison !== undefined) await redirectAgents(context, urns);
-        if (comparison !== undefined) problems.push(...(await startSchedulers(context, plan, urns, comparison)));
+        await progress.runStep("services refreshed", () => stack.refreshResources(services.recorded));
+        await startQuorum(context, start, comparison?.removedAgents ?? []);
+        if (comparison === undefined) await data.restoreOnRunningSite();
+        else {
+            await redirectAgents(context, start);
+            await data.restoreDirectories();
+            problems.push(...(await startSchedulers(context, start, comparison)));
+        }
     } catch (error) {
         if (comparison === undefined || plan.holds.reachable.length === 0 || !(error instanceof UserError)) throw error;
         throw new UserError(
@@ -152,6 +150,10 @@ export async function startServices(
         if (work.length > 0)
             await progress.runStep("apps, jobs and quotas refreshed", () => stack.refreshResources(work));
     }
-    await progress.runStep("everything else", () => stack.deploy([], { showOutput: true }), describeChanges);
+    await progress.runStep(
+        "everything else",
+        () => stack.deploy(limitRehearsal(site), { showOutput: true }),
+        describeChanges,
+    );
     return problems;
 }

@@ -1,11 +1,13 @@
 /** Verifies a restored site: agents, apps, the settings of the backup, and the declaration. */
-import { HttpGroup } from "../../clients/http/group";
+import type { HttpGroup } from "../../clients/http/group";
+import { MarathonClient } from "../../clients/marathon/client";
 import type { HttpMesosClient } from "../../clients/mesos/client";
 import { asObject, objectsIn } from "../../common/json";
 import { routeToMembers } from "../../site/plan/routes";
 import type { RegistryFacts } from "./manifest";
 import { addAuthorities, connectToMasters, readAgents, type RegisteredAgents } from "./masters";
 import { pollUntil } from "./poll";
+import { limitRehearsal } from "./rehearsal/copy";
 import type { RescueContext } from "./site";
 
 const AGENTS_SEC = 120;
@@ -33,22 +35,24 @@ interface AppCounts {
 const countHealthy = ({ tasksRunning, tasksUnhealthy }: AppCounts): number => tasksRunning - tasksUnhealthy;
 
 /** @returns undefined for a site without its own Marathon */
-async function connectToMarathon(context: RescueContext): Promise<HttpGroup | undefined> {
+export async function connectToMarathon(context: RescueContext): Promise<MarathonClient | undefined> {
     const { schedulers } = await addAuthorities(context);
     const marathon = schedulers.find(({ kind }) => kind === "marathon");
     if (marathon === undefined) return undefined;
     const { urls, ca, login, members } = marathon;
     const password = login && (await context.stack.readSecret(login.secret));
     const username = password === undefined ? undefined : login?.user;
-    return new HttpGroup("Marathon", { urls, ca, username, password, route: routeToMembers(members) });
+    return new MarathonClient({ urls, ca, username, password, route: routeToMembers(members) });
 }
 
-/** Waits until all instances of the apps are healthy. */
+/** Waits until all instances of the apps are healthy. @param only their ids; by default, all apps */
 export async function waitForApps(
     marathon: Pick<HttpGroup, "requestJson">,
     timeoutSec = APPS_SEC,
+    only?: readonly string[],
 ): Promise<{ taskCount: number; problems: string[] }> {
-    const isComplete = (app: AppCounts): boolean => countHealthy(app) >= app.instances;
+    const isComplete = (app: AppCounts): boolean =>
+        countHealthy(app) >= app.instances || only?.includes(app.id) === false;
     const apps = await pollUntil(
         timeoutSec,
         async () => {
@@ -87,26 +91,28 @@ export async function verifySite(context: RescueContext): Promise<string[]> {
     const { stack, progress } = context;
     const mesos = await connectToMasters(context);
     const problems: string[] = [];
-    const { missing } = await progress.runStep(
+    const { missing, activeCount: agentCount } = await progress.runStep(
         "agents",
         () => waitForAgents(mesos),
         ({ activeCount }) => `${activeCount} active`,
     );
     if (missing.length > 0)
         problems.push(`agents have not registered again: ${missing.map(({ hostname }) => hostname).join(", ")}`);
+    progress.conclude(`agents: ${agentCount} active`);
     const marathon = await connectToMarathon(context);
     if (marathon !== undefined) {
         const apps = await progress.runStep(
             "apps",
-            () => waitForApps(marathon),
+            () => waitForApps(marathon.http),
             ({ taskCount }) => `${taskCount} tasks`,
         );
+        progress.conclude(`tasks of apps: ${apps.taskCount} running`);
         problems.push(...apps.problems);
     }
     try {
         await progress.runStep(
             "compared with the declaration",
-            () => stack.deploy(["--refresh"], { showOutput: false }),
+            () => stack.deploy(["--refresh", ...limitRehearsal(context.site)], { showOutput: false }),
             (changes) => (changes === 0 ? "everything is as declared" : `${changes} resources corrected`),
         );
     } catch (error) {

@@ -16,6 +16,7 @@ import sys
 import tempfile
 import time
 
+from mesos_claims import claim_store
 from mesos_copies import Refused, is_leader, pack
 from mesos_stores import MANIFEST, StoreError, open_store
 
@@ -85,6 +86,8 @@ def record_success(part, started, folder, size):
 
 def back_up(settings, part_settings, store):
     part = part_settings["part"]
+    # Followers too: each host of the new site shuts out its own predecessor.
+    claim_store(settings, f"{settings['to'].rstrip('/')}/.hosts/{settings['cluster']}")
     if not is_leader(part_settings):
         print(f"{part}: another host leads", flush=True)
         return
@@ -104,7 +107,7 @@ def back_up(settings, part_settings, store):
 
 def main():
     with open(sys.argv[1], encoding="utf8") as text:
-        settings = json.load(text)
+        settings = dict(json.load(text), file=sys.argv[1])
     store = open_store(settings)
     failed = False
     for part_settings in settings["parts"]:

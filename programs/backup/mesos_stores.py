@@ -32,6 +32,8 @@ class FolderStore:
     def list(self):
         return os.listdir(self.root) if os.path.isdir(self.root) else []
 
+    names = list
+
     def read(self, folder, name):
         with open(os.path.join(self.root, folder, name), "rb") as file:
             return file.read()
@@ -77,6 +79,8 @@ class SshStore:
     def list(self):
         return self.run(f"test ! -d {self.quote()} || ls -1 {self.quote()}").decode(errors="replace").splitlines()
 
+    names = list
+
     def read(self, folder, name):
         return self.run(f"cat {self.quote(folder, name)}")
 
@@ -117,15 +121,20 @@ class S3Store:
         except self.errors as error:
             raise StoreError(f"{self.bucket}: {error}") from error
 
-    def keys(self, prefix=""):
+    def keys(self, prefix="", **options):
         """Keys relative to the store's folder."""
         keys, token = [], {}
         while True:
-            page = self.call("list_objects_v2", Prefix=self.prefix + prefix, **token)
+            page = self.call("list_objects_v2", Prefix=self.prefix + prefix, **options, **token)
             keys += [entry["Key"][len(self.prefix):] for entry in page.get("Contents", [])]
+            keys += [entry["Prefix"][len(self.prefix):] for entry in page.get("CommonPrefixes", [])]
             if not page.get("IsTruncated"):
                 return keys
             token = {"ContinuationToken": page["NextContinuationToken"]}
+
+    def names(self):
+        """All files and folders, whether they are backups or not."""
+        return [key.rstrip("/") for key in self.keys(Delimiter="/") if key]
 
     def check_writable(self):
         self.call("put_object", Key=self.prefix + PROBE, Body=b"\n")

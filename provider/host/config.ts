@@ -43,6 +43,8 @@ export interface HostConfigInputs extends Omit<HostSpec, "files" | "protect"> {
     readonly volume?: DataVolume;
     /** Only in the previous inputs of a pending change: the host may have missed several runs. @default false */
     readonly isBehind?: boolean;
+    /** Only during a restore: the agent still looks for its masters at their old addresses. @default false */
+    readonly isStranded?: boolean;
     /** Only after a refresh: where the holds of packages differ from their pins, or needrestart is not held back. */
     readonly holdDrift?: readonly string[];
     /** Never an input: what this run replaces. Servers that have not been updated yet still need it. */

@@ -98,12 +98,9 @@ function checkServiceChange(before: HostConfigInputs, after: HostConfigInputs): 
 /** Refusals that ask for several runs. A host that was down during those runs has to take all steps at once. */
 const STEP_CODES: readonly string[] = ["SECRETS_TOGETHER", "TLS_STEP", "VERSION_MIXED"];
 
-/** A restore starts a quorum that is down already, and OpenStack may have given its machines new addresses. */
-const isRestoredMove = ({ code, path }: Issue, { machine }: HostConfigInputs): boolean =>
-    Boolean(process.env[REPAIR_VARIABLE]) &&
-    machine !== undefined &&
-    code === "MOVE_OUTAGE" &&
-    /^(zookeeper|hosts\..*)$/.test(path);
+/** A restore starts a quorum that is down already, and whose members may have new addresses. */
+const isRestoredMove = ({ code, path }: Issue): boolean =>
+    Boolean(process.env[REPAIR_VARIABLE]) && code === "MOVE_OUTAGE" && /^(zookeeper|hosts\..*)$/.test(path);
 
 export function checkChange(before: HostConfigInputs, after: HostConfigInputs): Issue[] {
     const applies = ({ code }: Issue): boolean => before.isBehind !== true || !STEP_CODES.includes(code);
@@ -113,7 +110,7 @@ export function checkChange(before: HostConfigInputs, after: HostConfigInputs): 
     if (!isLossConfirmed(after))
         issues.push(
             ...checkRunningMachine(before, after),
-            ...checkMoves(before, after, after.cluster).filter((issue) => !isRestoredMove(issue, after)),
+            ...checkMoves(before, after, after.cluster).filter((issue) => !isRestoredMove(issue)),
         );
     return issues.length > 0 ? issues : checkServiceChange(before, after).filter(applies);
 }

@@ -39,7 +39,7 @@ export function checkBackup({ site: { backup }, uses }: CheckInput, report: Repo
     checkS3(backup, report);
     const { to, timer } = backup;
     if (timer === undefined) return;
-    if (!uses.some(({ role }) => role === "zookeeper" || role === "mesosMaster"))
+    if (backup.data === undefined && !uses.some(({ role }) => role === "zookeeper" || role === "mesosMaster"))
         report.addError("BACKUP_NOTHING", "backup.timer", "this site runs neither ZooKeeper nor masters to back up", {
             fix: "remove the timer; existing servers are backed up where they are run",
         });
@@ -49,4 +49,19 @@ export function checkBackup({ site: { backup }, uses }: CheckInput, report: Repo
             fix: "use the same destination, because a restore takes all parts from one; or choose it with --from",
         });
     checkHostKeys(timer, report);
+}
+
+/** A copy would write its state into servers that the original uses too. */
+export function checkRehearsal({ site }: CheckInput, report: Report): void {
+    if (site.rehearsal === undefined) return;
+    for (const section of ["zookeeper", "masters", "marathon", "metronome"] as const)
+        if (site[section]?.existing !== undefined)
+            report.addError(
+                "REHEARSAL_SHARED",
+                `${section}.existing`,
+                "a rehearsal cannot use servers that others run",
+                {
+                    fix: "declare `members` on spare hosts instead",
+                },
+            );
 }

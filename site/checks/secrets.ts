@@ -2,17 +2,25 @@
 import { suggestName } from "../../common/nearest";
 import { isHeldByTasks, siteSecrets } from "../plan/generations";
 import type { CheckInput, Report } from "./report";
+import { isDataSecret } from "../plan/dataSets";
 
 /** Checks `secrets`. */
 export function checkSecrets({ site }: CheckInput, report: Report): void {
     if (site.secrets === undefined) return;
     const secrets = siteSecrets(site);
-    const generated = secrets.filter(({ given }) => given !== true).map(({ name }) => name);
+    const generated = secrets
+        .filter(({ name, given }) => given !== true && !isDataSecret(name))
+        .map(({ name }) => name);
     const requested = Object.entries(site.secrets.generations);
     for (const [name, value] of requested) {
         if (generated.includes(name)) continue;
         const path = `secrets.generations.${name}`;
-        if (secrets.some((secret) => secret.name === name))
+        if (isDataSecret(name))
+            report.addError("SECRET_FIXED", path, "cannot be renewed: a new password would not open the snapshots", {
+                value,
+                fix: "rename the entry of `backup.data`, which starts new snapshots with a new password",
+            });
+        else if (secrets.some((secret) => secret.name === name))
             report.addError("SECRET_GIVEN", path, "is not generated: it is set in the stack's configuration", {
                 value,
                 fix: `pulumi config set --secret ${name}, then up`,

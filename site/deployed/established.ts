@@ -2,6 +2,7 @@
 import type { RecordedResource } from "../../clients/pulumiState";
 import { asObject, asString, objectsIn } from "../../common/json";
 import type { Service } from "../plan/types";
+import { MOVED } from "./place";
 
 /** The outputs of a HostConfig name no system until its service has been healthy once. */
 export const hasServed = (outputs: unknown): boolean => asString(asObject(outputs)["system"]) !== "";
@@ -9,7 +10,8 @@ export const hasServed = (outputs: unknown): boolean => asString(asObject(output
 /** The clients of a quorum count too: the members' own resources leave the state when their machines are replaced. */
 export function isEstablished(service: Service, readResources: () => readonly RecordedResource[]): boolean {
     if (service.kind !== "zookeeper" && service.kind !== "mesosMaster" && !("frameworkName" in service)) return false;
-    const isMember = (address: unknown): boolean => service.members.some((member) => member.address === address);
+    const isMember = (address: unknown): boolean =>
+        address === MOVED || service.members.some((member) => member.address === address);
     const usesEnsemble = (servers: unknown): boolean =>
         Array.isArray(servers) && servers.some((server) => isMember(asString(server).replace(/:\d+$/, "")));
     return readResources().some(({ type, inputs = {}, outputs }) => {

@@ -15,6 +15,9 @@ interface PlacedResource extends Pick<RecordedResource, "urn" | "type" | "provid
     readonly outputs?: Readonly<Record<string, unknown>>;
 }
 
+/** In the state during a restore, in place of the address of a server that has moved and has no new one yet. */
+export const MOVED = "moved.invalid";
+
 export const PORT_TYPE = "openstack:networking/port:Port";
 
 /** Without the name of the site. */

@@ -13,6 +13,8 @@ export interface MonitoredServices {
     /** Jobs of services that work independently, such as load balancers. */
     readonly access: readonly string[];
     readonly backups: boolean;
+    /** @default - none */
+    readonly dataSets?: readonly { readonly name: string; readonly hosts: readonly string[] }[];
     /** @default false */
     readonly autoscaler?: boolean;
     /** The alerts of workloads. @default - none */
@@ -254,6 +256,29 @@ function backupAlerts(hours: number): Alert[] {
     ];
 }
 
+/** Only for the declared hosts: one that no longer saves the data keeps its last sample. */
+function dataAlerts({ dataSets = [] }: MonitoredServices, hours: number): Alert[] {
+    if (dataSets.length === 0) return [];
+    const series = dataSets.map(
+        ({ name, hosts }) =>
+            `mesos_data_backup_last_success_timestamp_seconds{data="${name}",instance=~"${hosts.join("|")}"}`,
+    );
+    return [
+        critical(
+            "DataBackupOld",
+            "backup",
+            `time() - (${series.join(" or ")}) > ${hours * 3600}`,
+            `the data {{ $labels.data }} on ${host} has had no successful backup for more than ${hours} h`,
+        ),
+        warning(
+            "DataBackupMissing",
+            "backup",
+            series.map((one) => `absent(${one})`).join(" or "),
+            "no host reports a backup of the data {{ $labels.data }}",
+        ),
+    ];
+}
+
 const exporterAlert = warning(
     "ExporterDown",
     "check",
@@ -298,6 +323,7 @@ export function alertRules(services: MonitoredServices, thresholds: Thresholds):
         access: access.map(accessAlert),
         ...Object.fromEntries([...ofWorkloads].map(([name, entries]) => [name, entries.map(({ alert }) => alert)])),
         backup: backups ? backupAlerts(thresholds.backupAgeHours) : [],
+        data: dataAlerts(services, thresholds.backupAgeHours),
         certificates: certificates ? [certificateAlert(thresholds.certificateDays)] : [],
     };
     return Object.entries(groups)

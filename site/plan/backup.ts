@@ -14,6 +14,7 @@ import type { HostSpec, ManagedFile, SchedulerPlan, SecretPlan } from "./types";
 import { zookeeperMembers } from "./zookeeper";
 import { zookeeperInstall } from "./zookeeperInstall";
 import { frameworkStates } from "./zookeeperRoot";
+import { dataSecret, listDataSets } from "./dataSets";
 
 /** The stack's secret with the private key for an SSH target. The administrator creates it. */
 const backupKeySecret = "backup-key";
@@ -22,15 +23,12 @@ const backupKeySecret = "backup-key";
 export const s3Secrets = { accessKey: "backup-s3-access-key", secretKey: "backup-s3-secret-key" } as const;
 
 /** Programs of `programs/backup`. */
-export const backupPrograms = ["mesos_backup.py", "mesos_copies.py", "mesos_stores.py"] as const;
+export const backupPrograms = ["mesos_backup.py", "mesos_claims.py", "mesos_copies.py", "mesos_stores.py"] as const;
 
 const paths = {
     programs: "/usr/local/lib/pulumi-mesos/backup",
     directory: "/etc/pulumi-mesos/backup",
     settings: "/etc/pulumi-mesos/backup/settings.json",
-    key: "/etc/pulumi-mesos/backup/id",
-    knownHosts: "/etc/pulumi-mesos/backup/known_hosts",
-    s3Key: "/etc/pulumi-mesos/backup/s3-key.ini",
     service: "/etc/systemd/system/mesos-backup.service",
     timer: "/etc/systemd/system/mesos-backup.timer",
 };
@@ -70,9 +68,19 @@ type BackupConfig = NonNullable<SiteConfig["backup"]>;
 
 const targetSecrets = { ssh: [backupKeySecret], s3: Object.values(s3Secrets), folder: [] };
 
-export function backupSecrets({ backup }: SiteConfig): SecretPlan[] {
-    if (backup?.timer === undefined) return [];
-    return targetSecrets[storeKindOf(backup.timer.to)].map((name) => ({ name, length: 0, given: true }));
+const withLogin = (secret: string, login: string | undefined): string =>
+    login === undefined ? secret : `${secret}-${login}`;
+
+export function backupSecrets(site: SiteConfig): SecretPlan[] {
+    if (site.backup?.timer === undefined) return [];
+    const sets = listDataSets(site);
+    const logins = [undefined, ...sets.map(({ config }) => config.login)];
+    return [
+        ...targetSecrets[storeKindOf(site.backup.timer.to)].flatMap((name) =>
+            logins.map((login) => ({ name: withLogin(name, login), length: 0, given: true })),
+        ),
+        ...sets.map(({ name }) => ({ name: dataSecret(name), length: 40 })),
+    ];
 }
 
 /** The target's host keys in the format of known_hosts. */
@@ -82,15 +90,15 @@ function formatKnownHosts(target: string, keys: readonly string[]): string {
     return keys.map((key) => `${name} ${key}\n`).join("");
 }
 
-const sshOptions = [
-    ...["-i", paths.key, "-o", "IdentitiesOnly=yes"],
-    ...["-o", `UserKnownHostsFile=${paths.knownHosts}`, "-o", "StrictHostKeyChecking=yes"],
+const listSshOptions = (key: string, knownHosts: string): string[] => [
+    ...["-i", key, "-o", "IdentitiesOnly=yes"],
+    ...["-o", `UserKnownHostsFile=${knownHosts}`, "-o", "StrictHostKeyChecking=yes"],
 ];
 
 /** In the format of Amazon's clients. */
-const s3Key = `[default]
-aws_access_key_id = ${secretMark(s3Secrets.accessKey)}
-aws_secret_access_key = ${secretMark(s3Secrets.secretKey)}
+const formatS3Key = (login: string | undefined): string => `[default]
+aws_access_key_id = ${secretMark(withLogin(s3Secrets.accessKey, login))}
+aws_secret_access_key = ${secretMark(withLogin(s3Secrets.secretKey, login))}
 `;
 
 /** What a host needs to write to a target. */
@@ -101,34 +109,47 @@ interface TargetAccess {
     readonly settings: object;
 }
 
-function targetAccess({ s3 }: BackupConfig, { to, hostKeys }: NonNullable<BackupConfig["timer"]>): TargetAccess {
+/**
+ * @param prefix of the paths of its files
+ * @param login a separate account at the store
+ */
+export function targetAccess(
+    { s3 }: BackupConfig,
+    { to, hostKeys }: NonNullable<BackupConfig["timer"]>,
+    prefix: string,
+    login?: string,
+): TargetAccess {
+    const [key, knownHosts, s3Key] = [`${prefix}id`, `${prefix}known_hosts`, `${prefix}s3-key.ini`];
     switch (storeKindOf(to)) {
         case "ssh":
             return {
                 packages: ["openssh-client"],
                 files: {
-                    [paths.knownHosts]: managedFile(formatKnownHosts(to, hostKeys)),
-                    [paths.key]: managedFile(`${secretMark(backupKeySecret)}\n`),
+                    [knownHosts]: managedFile(formatKnownHosts(to, hostKeys)),
+                    [key]: managedFile(`${secretMark(withLogin(backupKeySecret, login))}\n`),
                 },
-                settings: { sshOptions },
+                settings: {
+                    to: login === undefined ? to : to.replace(/^ssh:\/\/([^@/]+@)?/, `ssh://${login}@`),
+                    sshOptions: listSshOptions(key, knownHosts),
+                },
             };
         case "s3":
             return {
                 packages: ["python3-boto3"],
-                files: { [paths.s3Key]: managedFile(s3Key) },
-                settings: { s3: { ...s3, keyFile: paths.s3Key } },
+                files: { [s3Key]: managedFile(formatS3Key(login)) },
+                settings: { to, s3: { ...s3, keyFile: s3Key } },
             };
         case "folder":
-            return { packages: [], files: {}, settings: {} };
+            return { packages: [], files: {}, settings: { to } };
     }
 }
 
 /** Plans a timer for every ZooKeeper member and every master. The leader of a part backs it up. */
 export function planBackups({ site, hosts }: PlanContext, frameworks: readonly SchedulerPlan[]): HostSpec[] {
     const { cluster, backup } = site;
-    if (backup?.timer === undefined) return [];
-    const { at, to, healthTimeoutSec } = backup.timer;
-    const access = targetAccess(backup, backup.timer);
+    if (backup?.timer === undefined || site.rehearsal !== undefined) return [];
+    const { at, healthTimeoutSec } = backup.timer;
+    const access = targetAccess(backup, backup.timer, `${paths.directory}/`);
     const ensemble = zookeeperMembers(site, hosts).map(({ name }) => name);
     const masters = resolveHosts(site.masters.members ?? [], hosts).map(({ name }) => name);
     const names = [...new Set([...ensemble, ...masters])];
@@ -151,9 +172,9 @@ export function planBackups({ site, hosts }: PlanContext, frameworks: readonly S
         const settings = {
             cluster,
             host: host.name,
+            hosts: names,
             recipients: backup.recipients,
             keep: backup.keep,
-            to,
             ...access.settings,
             parts: [
                 ...(ensemble.includes(host.name) ? [zookeeperBackupSettings(site, statePaths)] : []),

@@ -9,6 +9,7 @@ import { mesosGivenSecrets } from "./mesosSecrets";
 import { executorKeySecret, principalSecrets } from "./principals";
 import { schedulerSecrets } from "./schedulers";
 import type { SecretPlan } from "./types";
+import { isDataSecret } from "./dataSets";
 
 /** Renewing them moves or loses running tasks, so `secrets.generation` does not apply to them. */
 export const isHeldByTasks = (name: string): boolean =>
@@ -27,7 +28,7 @@ export function siteSecrets(site: SiteConfig): SecretPlan[] {
     const { generation, generations = {} } = site.secrets ?? {};
     // Several services may read the same given secret.
     return [...new Map(secrets.map((secret) => [secret.name, secret])).values()].map((secret) => {
-        if (secret.given === true) return secret;
+        if (secret.given === true || isDataSecret(secret.name)) return secret;
         return omitUndefined({
             ...secret,
             generation: isHeldByTasks(secret.name) ? undefined : generation,

@@ -250,11 +250,10 @@ export type AccessService = { readonly port: number; readonly members: readonly 
     | { readonly kind: "nameServer"; readonly domain: string }
 );
 
-/** A timer that backs up what the host leads. */
-export interface BackupService {
-    readonly kind: "backup";
-    readonly members: readonly QuorumMember[];
-}
+/** A timer that backs up what the host leads, or its part of `backup.data`. */
+export type BackupService = { readonly members: readonly QuorumMember[] } & (
+    { readonly kind: "backup" } | { readonly kind: "dataBackup" }
+);
 
 /** Rules that guard Metronome's port. */
 export interface FirewallService {

@@ -18,6 +18,7 @@ import { secretMark } from "./secrets";
 import { listServices, type ServicesPlan } from "./services";
 import { nodeCommand } from "./systems";
 import type { AccessService, Endpoint, HostSpec, LoginPlan, ManagedFile } from "./types";
+import { listDataSets } from "./dataSets";
 
 type MonitoringConfig = NonNullable<SiteConfig["monitoring"]>;
 /** APIs that may require a login. */
@@ -116,6 +117,7 @@ function monitoredServices(site: SiteConfig, plan: ServicesPlan, jobs: ExporterJ
         autoscaler: plan.autoscaler !== undefined,
         workloads: listParts(plan, "alerts"),
         backups: plan.backups.length > 0,
+        dataSets: listDataSets(site),
         certificates: Object.values(jobs)
             .flat()
             .some((target) => (target.kind === "access" ? target.certificates : target.tls) !== undefined),

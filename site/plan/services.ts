@@ -5,7 +5,7 @@ import type { HostSpec, SitePlan } from "./types";
 export type ServicesPlan = Pick<
     SitePlan,
     | ("cluster" | "zookeeper" | "masters" | "pools" | "schedulers" | "loadBalancers" | "nameServers")
-    | ("workloads" | "backups" | "endpoints" | "monitoring" | "autoscaler" | "firewalls")
+    | ("workloads" | "backups" | "dataBackups" | "endpoints" | "monitoring" | "autoscaler" | "firewalls")
 >;
 
 /** Every service of a site, in the order in which they are created. */
@@ -21,6 +21,7 @@ export function listServices(plan: ServicesPlan): HostSpec[] {
         ...listParts(plan, "services"),
         ...(plan.autoscaler === undefined ? [] : [plan.autoscaler]),
         ...plan.backups,
+        ...(plan.dataBackups ?? []),
         ...(plan.monitoring?.nodes ?? []),
         ...(plan.monitoring?.monitors ?? []),
     ];

@@ -22,6 +22,7 @@ import { listServices, type ServicesPlan } from "./services";
 import type { Endpoint, PoolPlan, SitePlan, WorkloadsPlan } from "./types";
 import { mastersStateOwner, planZooKeeper, zookeeperMembers, zookeeperServers } from "./zookeeper";
 import { planZooKeeperRoot } from "./zookeeperRoot";
+import { planDataBackups } from "./dataBackups";
 
 function planPools(context: PlanContext): PoolPlan[] {
     const { site } = context;
@@ -83,6 +84,7 @@ function planServices(context: PlanContext): ServicesPlan {
         nameServers: planNameServers(context, schedulers),
         workloads: ofWorkloads,
         backups: planBackups(context, frameworks),
+        dataBackups: planDataBackups(context, pools),
         pools,
         autoscaler: planAutoscaler(context),
         endpoints: { zookeeper: zookeeperEndpoints(context), masters, agents: agentEndpoints(context, pools) },

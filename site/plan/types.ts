@@ -253,6 +253,8 @@ export interface SitePlan {
     /** Rules that guard Metronome. @default - none */
     readonly firewalls?: readonly HostSpec[];
     readonly backups: readonly HostSpec[];
+    /** @default - the site has no `backup.data` */
+    readonly dataBackups?: readonly HostSpec[];
     /** Prometheus on the monitoring hosts, and the node exporter on every host. @default - no monitoring */
     readonly monitoring?: { readonly monitors: readonly HostSpec[]; readonly nodes: readonly HostSpec[] };
     readonly pools: readonly PoolPlan[];

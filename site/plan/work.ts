@@ -34,6 +34,7 @@ import {
     WorkReport,
 } from "./workItems";
 import { summarizeWork, type WorkSummary } from "./workSummary";
+import { checkSavedApps, listUnsavedData } from "../checks/definitions/savedData";
 
 type MarathonConfig = NonNullable<SiteConfig["marathon"]>;
 
@@ -93,6 +94,8 @@ export interface WorkPlan extends Work {
     readonly warnings: readonly Issue[];
     /** Warnings about example values in the files of apps, jobs and scripts. Only `check` shows them. */
     readonly placeholders: readonly Issue[];
+    /** A line for each piece of data that no backup covers. Only `check` shows them. */
+    readonly unsavedData: readonly string[];
     readonly summary: WorkSummary;
 }
 
@@ -186,9 +189,9 @@ function checkServer(site: SiteConfig, kind: "marathon" | "metronome", what: str
     ];
 }
 
-/** Whether a server may use agents that the stack file does not declare. */
+/** Whether a server may use agents that the stack file does not declare. Most work of a rehearsal never starts, and need not fit either. */
 const hasOtherAgents = (site: SiteConfig, kind: "marathon" | "metronome"): boolean =>
-    site[kind]?.existing !== undefined || site.masters.existing !== undefined;
+    site[kind]?.existing !== undefined || site.masters.existing !== undefined || site.rehearsal !== undefined;
 
 function planItems(items: readonly CheckedItem[]): WorkItem[] {
     const ids = items.map(({ definition }) => definition.id);
@@ -274,7 +277,7 @@ export function planWork(
         hasOtherAgents(site, "marathon"),
     );
     const checkedJobs = checkJobItems(definitions, agents, report, hasOtherAgents(site, "metronome"));
-    report.warnings.push(...checkWorkloadTasks(site, agents));
+    report.warnings.push(...checkWorkloadTasks(site, agents), ...checkSavedApps(site, items));
     const jobs = planJobs(checkedJobs);
     const ids = [...items, ...checkedJobs].map(({ definition }) => definition.id);
     checkEmptyFiles(site, files.emptyFiles, ids, state, report);
@@ -312,6 +315,7 @@ export function planWork(
             secrets: [...new Set([...secretsIn(texts), ...passwords])].sort(),
             warnings: files.sources.locate(report.warnings),
             placeholders: files.sources.locate(files.definitions.flatMap(findDefinitionPlaceholders)),
+            unsavedData: listUnsavedData(site, plan, items, agents),
             summary: summarizeWork(items, checkedJobs),
         },
     };

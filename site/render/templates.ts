@@ -4,6 +4,8 @@ import addressLaunch from "../../ansible-templates/templates/address-launch.j2";
 import autoscalerUnit from "../../ansible-templates/templates/autoscaler.service.j2";
 import backupService from "../../ansible-templates/templates/backup.service.j2";
 import backupTimer from "../../ansible-templates/templates/backup.timer.j2";
+import dataBackupService from "../../ansible-templates/templates/data-backup.service.j2";
+import dataBackupTimer from "../../ansible-templates/templates/data-backup.timer.j2";
 import cleanerUnit from "../../ansible-templates/templates/cleaner.service.j2";
 import firewallRules from "../../ansible-templates/templates/firewall.nft.j2";
 import firewallUnit from "../../ansible-templates/templates/firewall.service.j2";
@@ -43,6 +45,8 @@ const templates = {
     "autoscaler.service": autoscalerUnit,
     "backup.service": backupService,
     "backup.timer": backupTimer,
+    "data-backup.service": dataBackupService,
+    "data-backup.timer": dataBackupTimer,
     "cleaner.service": cleanerUnit,
     "firewall.nft": firewallRules,
     "firewall.service": firewallUnit,

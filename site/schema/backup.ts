@@ -1,15 +1,57 @@
 /** `backup`: what a site needs to recover from a disaster, and where it is stored. */
 import * as z from "zod";
-import { booleanField, integerField, rolloutFields } from "./values";
+import { absolutePath, booleanField, durationSec, hostList, integerField, nonEmptyText, rolloutFields } from "./values";
 
 /** `type key`, as in known_hosts without the host. */
 const hostKey = /^(ssh-ed25519|ssh-rsa|ecdsa-sha2-nistp\d+) [A-Za-z0-9+/]+=*$/;
 
+const timesOfDay = z
+    .array(z.string().regex(/^([01]\d|2[0-3]):[0-5]\d$/, { error: "must be a time of day such as 02:30" }))
+    .min(1);
+
+const plainName = z.string().regex(/^[a-z0-9][a-z0-9-]*$/, { error: "must be lower-case letters, digits and hyphens" });
+
+const dataSchema = z.strictObject({
+    app: z
+        .string()
+        .regex(/^(\/[a-z0-9.-]+)+$/, { error: "must be the full id of an app or pod, such as /shop/db" })
+        .optional()
+        .describe(
+            "App or pod whose persistent volumes are saved. With `path`, the one that uses the directory: a restore stops it meanwhile.",
+        ),
+    path: absolutePath("Directory on each of the hosts. Other file systems below it are left out.").optional(),
+    volume: nonEmptyText("Id of a persistent volume in `reservations`.").optional(),
+    workload: nonEmptyText("`builds` for the build store, or `analysis` for the notebooks of all users.").optional(),
+    hosts: hostList("For `app` and `path`: the hosts that may have the data. Only they get its password")
+        .min(1)
+        .optional(),
+    pool: nonEmptyText("Pool of these hosts; instead of `hosts`.").optional(),
+    before: nonEmptyText(
+        "Shell command that runs in each directory or volume before it is saved, such as a database's dump. If it fails, nothing is saved or deleted.",
+    ).optional(),
+    user: nonEmptyText("User of that command. Default: the owner of the directory.").optional(),
+    beforeTimeoutSec: durationSec("Time limit for that command", 3600),
+    exclude: z
+        .array(z.string().regex(/^[^/]/, { error: "must be relative to the directory, such as cache or **/*.tmp" }))
+        .default([])
+        .describe("Paths that are left out, relative to the directory, with the wildcards `*` and `**`."),
+    at: timesOfDay.optional().describe("Times of the daily backups. Default: `timer.at`."),
+    keep: z
+        .int()
+        .min(1)
+        .optional()
+        .describe("Keeps this many of the latest snapshots, and one for each of as many days. Default: `backup.keep`."),
+    keepMonthly: integerField("Also keeps one snapshot for each of this many months.", 0, 0),
+    login: plainName
+        .optional()
+        .describe(
+            "Separate account at the store: an SSH user with the secret `backup-key-LOGIN`, or the secrets `backup-s3-access-key-LOGIN` and `backup-s3-secret-key-LOGIN`. Default: the timer's account, which can delete every backup.",
+        ),
+});
+
 const timerSchema = z
     .strictObject({
-        at: z
-            .array(z.string().regex(/^([01]\d|2[0-3]):[0-5]\d$/, { error: "must be a time of day such as 02:30" }))
-            .min(1)
+        at: timesOfDay
             .default(["02:30"])
             .describe(
                 "Times of the daily backups, by the hosts' clocks. A backup that was missed while a host was off is made when it starts.",
@@ -87,6 +129,10 @@ export const backupSchema = z
             false,
         ),
         timer: timerSchema.optional(),
+        data: z
+            .record(plainName, dataSchema)
+            .optional()
+            .describe("Data that the hosts save to `timer.to` with restic, by names of your choice. Default: none."),
         maxAgeHours: z
             .number()
             .gt(0)
@@ -95,4 +141,10 @@ export const backupSchema = z
                 "Maximum age of a backup, in hours. `pulumi-mesos status` reports an older one as a problem, and a restore from it needs `--accept-old`.",
             ),
     })
-    .describe("Backups of ZooKeeper's data, the masters' registry and Pulumi's state. Default: none.");
+    .describe("Backups of ZooKeeper's data, the masters' registry, Pulumi's state and the apps' data. Default: none.");
+
+export const rehearsalSchema = z
+    .strictObject({ apps: z.array(z.string()).default([]).describe("Ids of the apps and pods that start.") })
+    .describe(
+        "Marks the site as a disposable copy; `restore --rehearse` writes it. The copy makes no backups, sends no alerts and runs no jobs, and nothing in it is protected.",
+    );

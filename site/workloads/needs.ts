@@ -43,7 +43,20 @@ export interface DeclaredFramework {
     readonly listMissingTasks: (status: JsonObject) => MissingTasks[];
 }
 
+/** A directory that `backup.data` can name by its workload. */
+export interface WorkloadData {
+    /** Tells several apart. Each has a password of its own. @default - there is only one */
+    readonly name?: string;
+    readonly host: string;
+    readonly path: string;
+    /** The app that uses it. */
+    readonly app: string;
+    /** Relative paths that are not worth saving. */
+    readonly exclude: readonly string[];
+}
+
 export interface Needs {
+    readonly data: readonly WorkloadData[];
     /** Hosts and ports. */
     readonly placements: readonly Placement[];
     readonly frameworks: readonly DeclaredFramework[];

@@ -47,6 +47,8 @@ export interface Workload extends WorkloadFields {
     readonly complete?: (site: SiteConfig, declared: SiteDeclaration) => SiteConfig;
     /** Sets the fields whose default depends on what is deployed. It follows the checks, and must not add faults. */
     readonly chooseDefaults?: (site: SiteConfig, readResources: ReadResources, warnings: Issue[]) => SiteConfig;
+    /** Its fields in a rehearsal, without whatever acts by itself. @default - it is left out */
+    readonly rehearse?: (site: SiteConfig) => Partial<SiteConfig["workloads"]>;
     /** The site may have faults. */
     readonly listNeeds: (site: SiteConfig) => Partial<Needs>;
     readonly check: Check;

@@ -19,6 +19,7 @@ module.exports = {
     distributions: "makes small sites from nothing, with each way to install Mesos",
     drains: "every agent is emptied under load",
     drift: "an agent that a killed run has left drained: rare",
+    elsewhere: "disasters with a real database, and a rehearsal: three sites from nothing",
     emptyCluster: "disasters: a member's data is damaged, and a cluster forms on emptied hosts",
     ensembleTls: "TLS is turned on step by step, once",
     exportedPlaybook: "an emergency without Pulumi; installs Ansible",

@@ -150,7 +150,12 @@ async function withPrograms(run, work) {
             { command: "rsync", package: "rsync" },
         ]),
     );
-    await tryToPrepare("some tests of backups", () => ensurePackages([{ command: "age", package: "age" }]));
+    await tryToPrepare("some tests of backups", () =>
+        ensurePackages([
+            { command: "age", package: "age" },
+            { command: "restic", package: "restic" },
+        ]),
+    );
     await tryToPrepare("the tests of the load balancer", () =>
         ensurePackages([{ file: "/usr/sbin/haproxy", package: "haproxy" }]),
     );

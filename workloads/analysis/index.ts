@@ -5,7 +5,7 @@ import type { SiteConfig } from "../../site/schema";
 import { placeFramework } from "../../site/workloads/frameworkHosts";
 import type { Needs } from "../../site/workloads/needs";
 import type { Parts, Workload } from "../../site/workloads/workload";
-import { listAnalysts, notebookHostName, withAnalystRights } from "./analysts";
+import { listAnalysts, notebookAppId, notebookHostName, withAnalystRights } from "./analysts";
 import { checkAnalysis } from "./checks";
 import { chooseTls } from "./defaults";
 import { checkAnalystUsers } from "./definitionChecks";
@@ -38,6 +38,13 @@ function listNeeds(site: SiteConfig): Partial<Needs> {
                 listMissingTasks: (status) => listMissingDaskWorkers(status, site),
             },
         ],
+        data: analysts.map(({ name, host, home }) => ({
+            name,
+            host,
+            path: home,
+            app: notebookAppId(name),
+            exclude: [],
+        })),
         secrets: analysisSecrets(site),
         httpsNames: config.tls === true ? analysts.map(({ name }) => notebookHostName(config, name)) : [],
         createdUsers: analysts.map(({ user }) => user),
@@ -55,6 +62,7 @@ export const analysis: Workload = {
     title: "interactive analysis",
     fields: analysisFields,
     complete: withAnalystRights,
+    rehearse: ({ workloads }) => ({ analysis: workloads.analysis }),
     chooseDefaults: chooseTls,
     listNeeds,
     check: checkAnalysis,

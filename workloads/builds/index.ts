@@ -10,7 +10,14 @@ import { checkBuildUsers } from "./checks/definitions";
 import { checkDeliveries } from "./checks/delivery";
 import { checkSharedUsers } from "./checks/users";
 import { buildSecrets, withBuildFiles } from "./plan/agents";
-import { buildDefinitions, buildJobId, planBuildMetrics, planBuilds, temporaryRelease } from "./plan/definitions";
+import {
+    buildDefinitions,
+    buildJobId,
+    planBuildMetrics,
+    planBuilds,
+    temporaryRelease,
+    storeAppId,
+} from "./plan/definitions";
 import { planDeliveries } from "./plan/delivery";
 import { checkJobId } from "./plan/pullChecks";
 import { reservedUsers, storeUserOf, withBuildUsers } from "./plan/users";
@@ -44,6 +51,14 @@ function listNeeds(site: SiteConfig): Partial<Needs> {
     if (config === undefined) return {};
     return {
         placements: [...placeDeliveries(config), placeStore(config)],
+        data: [
+            {
+                host: config.store.host,
+                path: config.store.dir,
+                app: storeAppId,
+                exclude: ["incoming", "checks/incoming"],
+            },
+        ],
         secrets: buildSecrets(site),
         reservedUsers: reservedUsers(site),
         metronomeClients: [{ host: config.store.host, user: storeUserOf(config) }],
@@ -91,6 +106,15 @@ export const builds: Workload = {
     title: "release builds",
     fields: buildsFields,
     complete: withBuildUsers,
+    rehearse: ({ workloads: { builds: config } }) => ({
+        builds: config && {
+            ...config,
+            releases: {},
+            checks: {},
+            deliveries: undefined,
+            mirror: { ...config.mirror, sources: {} },
+        },
+    }),
     listNeeds,
     check(input, report) {
         for (const check of [checkBuilds, checkDeliveries, checkSharedUsers]) check(input, report);

@@ -6,6 +6,7 @@ import type { QueueEntry } from "../launchQueue";
 import type { Instance } from "./instances";
 import type { TaskEnd } from "./taskEnd";
 import type { DeploymentState, Workload } from "./workload";
+import { isResident } from "../../../clients/marathon/definitions/defaults";
 
 /** What is known besides the app's or pod's own answer. */
 export interface WorkloadContext {
@@ -62,6 +63,7 @@ function parseTask(task: JsonObject, app: JsonObject): Instance {
     return {
         state: stateOfTask(task["state"]),
         host: asString(task["host"]),
+        volumeAgentId: isResident(app) ? asString(task["slaveId"]) : undefined,
         // Tasks that have not been launched yet have no version.
         isNewest: asString(task["version"] ?? changedAt) >= changedAt,
         health: findHealth(results, objectsIn(app["healthChecks"]).length > 0),

@@ -7,6 +7,8 @@ import type { Reason } from "../answer";
 export interface Instance {
     readonly state: "starting" | "running" | "unreachable" | "ended";
     readonly host: string;
+    /** The agent that has its persistent volumes. @default - it has none */
+    readonly volumeAgentId?: string;
     /** Whether it has the newest configuration. */
     readonly isNewest: boolean;
     /** `unknown`: no check has passed or failed yet. `unchecked`: it has no health check. */
@@ -43,6 +45,28 @@ function explainGroup(group: readonly Instance[], { code, verbs, rest, evidence 
         },
     ];
 }
+
+/** Whether another agent has taken the place of the one that had its volumes. */
+export const hasLostVolumes = (
+    { state, host, volumeAgentId }: Instance,
+    agents: readonly { readonly id: string; readonly hostname: string }[],
+): boolean =>
+    state !== "running" &&
+    Boolean(volumeAgentId) &&
+    agents.some(({ hostname }) => hostname === host) &&
+    agents.every(({ id }) => id !== volumeAgentId);
+
+/** @param dataName the entry of `backup.data` that saves the volumes */
+export const explainLostVolumes = (instances: readonly Instance[], dataName: string | undefined): Reason[] =>
+    explainGroup(instances, {
+        code: "volumeLost",
+        verbs: ["waits", "wait"],
+        rest: "for persistent volumes that went with the former agent: the host has a new agent, without them",
+        fix:
+            dataName === undefined
+                ? "no backup has them (`backup.data`); to start on empty ones, wipe the instance (docs/runbooks/storage.md)"
+                : `pulumi-mesos restore --data ${dataName}`,
+    });
 
 export function explainInstances(instances: readonly Instance[]): Reason[] {
     const running = instances.filter(({ state }) => state === "running");

@@ -5,6 +5,7 @@ import { findDeployments, type WorkloadContext } from "./app";
 import type { Instance } from "./instances";
 import type { TaskEnd } from "./taskEnd";
 import type { Workload } from "./workload";
+import { isResident } from "../../../clients/marathon/definitions/defaults";
 
 const states: Readonly<Record<string, Instance["state"]>> = {
     STAGING: "starting",
@@ -21,7 +22,7 @@ function findFailedConditions(containers: readonly JsonObject[]): { name: string
     );
 }
 
-function parseInstance(instance: JsonObject, isNewest: boolean): Instance {
+function parseInstance(instance: JsonObject, isNewest: boolean, spec: JsonObject): Instance {
     const status = asString(instance["status"]);
     const containers = objectsIn(instance["containers"]);
     const failed = findFailedConditions(containers);
@@ -31,6 +32,7 @@ function parseInstance(instance: JsonObject, isNewest: boolean): Instance {
     return {
         state: isUnreachable ? "unreachable" : (states[status] ?? "ended"),
         host: asString(instance["agentHostname"]),
+        volumeAgentId: isResident(spec) ? asString(instance["agentId"]) : undefined,
         isNewest,
         health: isUnhealthy ? (isPending ? "unknown" : "unhealthy") : "unchecked",
         healthCause: isUnhealthy ? failed.map(({ name }) => `container ${name} is not healthy`).join(", ") : undefined,
@@ -68,7 +70,9 @@ export function readPod(
         kind: "pod",
         id,
         demand: demandOfPod(spec as App),
-        instances: started.map((instance) => parseInstance(instance, current.has(asString(instance["specReference"])))),
+        instances: started.map((instance) =>
+            parseInstance(instance, current.has(asString(instance["specReference"])), spec),
+        ),
         deployments: findDeployments(deployments, id),
         lastEnd: parseTermination(status),
         queue,

@@ -5,7 +5,7 @@ import { formatDuration } from "../../observe/amounts";
 import type { MesosState } from "../../observe/mesosState";
 import { type Answer, makeAnswer, type Reason } from "../answer";
 import type { QueueEntry } from "../launchQueue";
-import { explainInstances, type Instance, isReady } from "./instances";
+import { explainInstances, explainLostVolumes, hasLostVolumes, type Instance, isReady } from "./instances";
 import { explainWaiting } from "./placement";
 import { explainEnd, type TaskEnd } from "./taskEnd";
 
@@ -33,6 +33,8 @@ export interface Workload {
     readonly frameworkId?: string;
     /** Marathon 1.11 never starts an update of it. @default false */
     readonly cannotUpdate?: boolean;
+    /** The entry of `backup.data` that saves its volumes. @default - none */
+    readonly dataName?: string;
 }
 
 function summarize({ id, demand, instances }: Workload): string {
@@ -106,10 +108,12 @@ export function explainWorkload(workload: Workload, mesos: MesosState | undefine
     const { kind, id, demand, instances, differences, lastEnd } = workload;
     const newest = instances.filter(({ isNewest }) => isNewest);
     const isComplete = newest.filter(isReady).length >= demand.instances;
+    const lost = isComplete ? [] : instances.filter((one) => hasLostVolumes(one, mesos?.agents ?? []));
     const reasons = [
+        ...explainLostVolumes(lost, workload.dataName),
         ...explainQueue(workload, mesos, nowMs),
         ...(isComplete ? [] : explainFailures(workload)),
-        ...explainInstances(newest),
+        ...explainInstances(newest.filter((one) => !lost.includes(one))),
     ];
     const changes = explainDeployment(workload, reasons.length > 0);
     const stale: Reason[] =

@@ -131,7 +131,9 @@ export async function readStatus(options: StatusOptions): Promise<SiteStatus> {
         pending,
         expiries: [...expiries.flat(), ...authorityExpiries(authorities, nowMs)],
         // Only a timer promises that a backup exists.
-        backups: backups.filter(({ at }) => at !== undefined || plan.backups.length > 0),
+        backups: backups.filter(
+            ({ at }) => at !== undefined || plan.backups.length > 0 || plan.dataBackups !== undefined,
+        ),
         maxBackupHours,
         pages,
         autoscaler: options.autoscaler,

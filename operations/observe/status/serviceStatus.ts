@@ -146,6 +146,7 @@ export async function readService(spec: HostSpec, explain = explainSilence): Pro
         service.kind === "mesosMaster" ||
         service.kind === "mesosAgent" ||
         service.kind === "backup" ||
+        service.kind === "dataBackup" ||
         service.kind === "firewall"
     )
         throw new Error(`the ${what} on ${host} does not report its state`);

@@ -149,6 +149,7 @@ function decideUndeclared(subject: Subject): Decision {
 function decide(subject: Subject, evidence: Evidence): Decision {
     const { id, kind, declared, deployed, stored, found, unseen, before, lost } = subject;
     if (declared !== undefined) return decideDeclared(subject, declared, evidence);
+    if (evidence.isRehearsal === true) return { action: { source: "none" } };
     if (found.length > 0) return decideUndeclared(subject);
     const origin = findOrigin(evidence, TYPES[kind], id);
     const isRemoved = deployed === undefined ? origin === "stack" : !unseen.some(hasVolumes);
@@ -212,8 +213,9 @@ function planApp(subject: Subject, evidence: Evidence): AppPlan {
     const contents = [...(running > 0 ? [formatCount(running, "running instance")] : []), ...listVolumes(found)];
     const fate = contents.length === 0 ? "" : `; ${fix === undefined ? "kept" : "LOST"}: ${contents.join(", ")}`;
     const isKept = action.source !== "none" && fix === undefined;
+    const successor = evidence.savedApps?.includes(id) === true ? "its latest snapshot" : "an empty one";
     const notes = [
-        ...listVolumes(lost).map((volume) => `${volume} is gone with its agent; a new instance gets an empty one`),
+        ...listVolumes(lost).map((volume) => `${volume} is gone with its agent; a new instance gets ${successor}`),
         ...listVolumes(unseen).map((volume) => `${volume} is kept, and waits for its agent`),
     ];
     const differences = [

@@ -5,16 +5,13 @@ import { frameworkIdPath } from "../../../clients/marathon/storage/layout";
 import { encodeMessage } from "../../../clients/marathon/storage/messages";
 import { MetronomeClient } from "../../../clients/metronome/client";
 import { schedulerClient } from "../../../clients/schedulerHealth";
-import { sessionOptionsVia } from "../../../clients/zookeeper/client";
-import { ifNodeExists } from "../../../clients/zookeeper/errors";
-import { ZooKeeperSession } from "../../../clients/zookeeper/session";
+import type { ZooKeeperSession } from "../../../clients/zookeeper/session";
 import { type NodeTree, readTree, writeNode } from "../../../clients/zookeeper/tree";
 import { UserError } from "../../../common/errors";
 import type { JsonObject } from "../../../common/json";
 import { routeToMembers } from "../../../site/plan/routes";
 import { fillSecrets } from "../../../site/plan/secrets";
 import { addAuthorities } from "../masters";
-import { ensembleOf } from "../owners";
 import { pollUntil } from "../poll";
 import type { RescueContext } from "../site";
 import { type Comparison, type FrameworkPlan, planFrameworks, readWork, refuseLosses } from "./compare";
@@ -23,8 +20,7 @@ import { type Framework, isOwnFramework, listFrameworks, ownIdPath } from "./fra
 import { controlHolds, type Hold } from "./holds";
 import { type FillSecrets, type Rewrite, updateMarathon } from "./marathon";
 import { updateMetronome } from "./metronome";
-
-const SESSION_MS = 60_000;
+import { changeNodes, inSession } from "./nodes";
 
 export class CatchUp {
     private constructor(
@@ -44,15 +40,9 @@ export class CatchUp {
         );
     }
 
-    private async asOwner<T>({ stateOwner }: Framework, work: (session: ZooKeeperSession) => Promise<T>): Promise<T> {
-        const { servers, route } = ensembleOf(this.context.site);
-        const digest = { user: stateOwner.user, password: this.secrets[stateOwner.secret] ?? "" };
-        const session = await ZooKeeperSession.open({ digest, ...sessionOptionsVia(servers, route, SESSION_MS) });
-        try {
-            return await work(session);
-        } finally {
-            await session.close();
-        }
+    private asOwner<T>(framework: Framework, work: (session: ZooKeeperSession) => Promise<T>): Promise<T> {
+        const { user, secret } = framework.stateOwner;
+        return inSession(this.context.site, { user, password: this.secrets[secret] ?? "" }, work);
     }
 
     private async readNodes(): Promise<NodeTree> {
@@ -119,8 +109,7 @@ export class CatchUp {
         await controlHolds(servers, "stop");
         if (rewrite === undefined) return;
         await this.asOwner(plan, async (session) => {
-            for (const [path, data] of rewrite(await readTree(session, `${plan.path}/state`)))
-                await (data === undefined ? ifNodeExists(session.removeNode(path)) : writeNode(session, path, data));
+            await changeNodes(session, rewrite(await readTree(session, `${plan.path}/state`)));
         });
     }
 }

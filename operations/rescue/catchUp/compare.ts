@@ -6,9 +6,11 @@ import { askTwice, lookUp } from "../../../common/lookup";
 import { formatNames } from "../../../common/wording";
 import { isLossConfirmed } from "../../../provider/resources/resource";
 import { formatIssues, planSiteWork, type WorkPlan } from "../../../site";
+import { rehearseWork } from "../../../site/plan/rehearsal";
 import { loadProgramStack } from "../../../stack/program/inspect";
 import { addOwnWork } from "../../../stack/program/ownWork";
 import { readNodes } from "../archive";
+import { selectDataSets } from "../data/choose";
 import type { HostPart } from "../manifest";
 import type { Copy } from "../openBackup";
 import type { RestoreOptions } from "../restorePlan";
@@ -56,7 +58,8 @@ export function readWork(
         secret: (name) => secrets?.[name],
         isOutdated: true,
     });
-    if ("work" in result) return recorded ? addOwnWork(result.work, recorded, resources) : result.work;
+    if ("work" in result)
+        return recorded ? rehearseWork(site, addOwnWork(result.work, recorded, resources)) : result.work;
     const issues = formatIssues(stack.locate(result.issues, file));
     throw new UserError(`the definitions of apps and jobs have errors; nothing was changed\n${issues}`);
 }
@@ -119,15 +122,21 @@ export async function compareWithSite(
         former: await readFormerState(options, copyId, { site, progress }),
     };
     const work = readWork(site, states.resources);
-    const removedAgents = findRemovedAgents(states, site.plan);
+    const [zookeeper, registry] = [copies.get("zookeeper"), copies.get("registry")?.facts];
+    const isRehearsal = site.site.rehearsal !== undefined;
+    const originals =
+        isRehearsal && registry?.part === "registry" ? registry.agents.map(({ hostname }) => hostname) : [];
+    const removedAgents = [...findRemovedAgents(states, site.plan), ...originals];
     const agents = await progress.runStep(
         "tasks and volumes on the agents",
         () => surveyAgents(site, removedAgents, lostMachines),
         ({ silent }) => (silent.length === 0 ? "" : `no answer from ${formatNames(silent)}`),
     );
-    const [zookeeper, registry] = [copies.get("zookeeper"), copies.get("registry")?.facts];
+    const savedApps = selectDataSets(site, options.data).flatMap(({ source }) =>
+        source.kind === "volumes" ? source.app : [],
+    );
     const nodes = zookeeper === undefined ? new Map<string, Buffer>() : await readNodes(zookeeper.archive);
-    const evidence = { ...states, nodes, agents, work, replace: options.replace };
+    const evidence = { ...states, nodes, agents, work, savedApps, isRehearsal, replace: options.replace };
     const frameworks = zookeeper === undefined ? [] : planFrameworks(site, evidence);
     const differences = [
         ...(registry?.part === "registry" ? compareRegistry(registry, evidence) : []),

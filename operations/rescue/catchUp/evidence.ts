@@ -27,6 +27,10 @@ export interface Evidence {
     /** Pulumi's state. It may itself come from a backup. */
     readonly resources: readonly RecordedResource[];
     readonly former: FormerState;
+    /** Apps and pods whose volumes the restore takes from `backup.data`. @default - none */
+    readonly savedApps?: readonly string[];
+    /** Only the work that the user has named is kept. @default false */
+    readonly isRehearsal?: boolean;
     /** `--replace` was given. @default false */
     readonly replace?: boolean;
 }

@@ -3,8 +3,9 @@ import { parseTaskId, parseVolumeId, reservationLabels } from "../../../clients/
 import { readFrameworkId } from "../../../clients/marathon/storage/layout";
 import { type FoundTask, isActive } from "../../../clients/mesos/inventory";
 import type { NodeTree } from "../../../clients/zookeeper/tree";
-import { asObject } from "../../../common/json";
+import { asObject, objectsIn } from "../../../common/json";
 import { formatCount, formatNames } from "../../../common/wording";
+import { localName } from "../../../site/deployed/place";
 import type { SchedulerPlan, SitePlan } from "../../../site/plan/types";
 import { titleInSentence } from "../../../site/serviceKinds";
 import { listSchedulerPlans, workloads } from "../../../site/workloads/workload";
@@ -32,8 +33,14 @@ export function listFrameworks(plan: SitePlan): Framework[] {
 /** @returns a refusal for each framework that is newer than Pulumi's state, which therefore lacks its passwords */
 export function findUnrecorded(plan: SitePlan, resources: readonly StateResource[]): string[] {
     const recorded = new Set(resources.map(({ inputs }) => asObject(inputs?.["service"])["kind"]));
+    // After a move, the state has a framework's password, but none of its servers.
+    const names = new Set(resources.map(localName));
+    const users = resources.flatMap(({ inputs }) => objectsIn(inputs?.["users"])).map(({ principal }) => principal);
     return listFrameworks(plan)
-        .filter(({ kind }) => !recorded.has(kind))
+        .filter(
+            ({ kind, stateOwner }) =>
+                !recorded.has(kind) && !names.has(stateOwner.secret) && !users.includes(stateOwner.user),
+        )
         .map(
             ({ title }) =>
                 `Pulumi's state does not know ${title}\n  fix: restore with the stack file from before it was added, then add it again and run up`,

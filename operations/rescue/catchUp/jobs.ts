@@ -51,6 +51,7 @@ function describeDeclared(declared: readonly JobItem[], stored: readonly string[
 export function planJobs(metronome: Pick<IdentifiedFramework, "id" | "path">, evidence: Evidence): JobsPlan {
     const { nodes, agents, work, resources } = evidence;
     const stored = listJobNodes(nodes, metronome.path).map(({ jobId }) => jobId);
+    if (evidence.isRehearsal === true) return { wanted: [], paused: [], removed: stored, runs: [], differences: [] };
     const deployed = new Map(resourcesOf(resources, JOB).map(({ id = "", inputs }) => [id, inputs?.["definition"]]));
     const wanted = [...listJobs(work)];
     const differences = describeDeclared(wanted, stored, evidence);

@@ -1,21 +1,23 @@
-/** Recreates lost virtual machines from Pulumi's state, before their hosts are inspected. */
-import { cloudRef } from "../../../provider/sdk/cloudRef";
-import { SEPARATOR } from "../../../site/deployed/record";
+/** Creates the declared virtual machines that do not exist, before their hosts are inspected. */
+import { parseExport, type RecordedResource } from "../../../clients/pulumiState";
+import { localName } from "../../../site/deployed/place";
 import { listAssigned } from "../../../site/plan/elastic";
-import type { OpenStackPlan } from "../../../site/plan/types";
+import type { InstancePlan, SitePlan } from "../../../site/plan/types";
 import { hasPlaceholder } from "../../../site/unknownValues";
 import { isReal, listFoundation } from "../../../stack/program/targets";
-import { listIds, type StateResource } from "../../../stack/pulumiStack";
-import { listVolumes } from "../backup";
+import type { StateResource } from "../../../stack/pulumiStack";
 import { type HostPart, hostParts } from "../manifest";
+import { announceMove, leaveOldPlace } from "../place/newPlace";
+import { type CloudSurvey, NO_CLOUD, surveyCloud } from "../place/projects";
 import type { Progress } from "../progress";
 import { findSilentHosts } from "../reachable";
-import type { RestoreOptions } from "../restorePlan";
+import { requireGivenSecrets, type RestoreOptions } from "../restorePlan";
 import { addMachineConnections, hasUnknowns, parseOwnState, type RescueContext, type RescueSite } from "../site";
 import type { Connect } from "./adoptMachines";
 import { mountVolumes } from "./mountVolumes";
+import { requireRoom } from "./room";
 
-/** Names of hosts whose machine, or data volume, is in the state but no longer in the cloud. */
+/** Names of hosts whose machine, or data volume, is declared but not in the cloud. */
 export interface LostResources {
     readonly machines: ReadonlySet<string>;
     readonly volumes: ReadonlySet<string>;
@@ -30,29 +32,29 @@ export interface MissingMachines {
     readonly stateText: string;
 }
 
-/** @throws {CloudUnreachable} when a cloud does not answer: it is not known then what is lost */
-export async function findLostResources(
-    { projects, instances }: Pick<OpenStackPlan, "projects" | "instances">,
+/** What the state lacks is lost too: a refresh, or a restore that has failed, removes it from there. */
+export function findLostResources(
+    instances: readonly InstancePlan[],
     resources: readonly StateResource[],
-    connect: Connect,
-): Promise<LostResources> {
-    const existing = new Set<string>();
-    for (const project of projects) {
-        const api = connect(cloudRef(project));
-        for (const { id } of await api.listServers()) existing.add(id);
-        if (instances.some((instance) => instance.project === project.name && instance.dataVolume !== undefined))
-            for (const { id } of await api.listVolumes()) existing.add(id);
-    }
-    const findLost = (recorded: readonly { readonly name: string; readonly id: string }[], suffix: string) =>
-        new Set(
-            recorded
-                .filter(({ id }) => !existing.has(id))
-                .map(({ name }) => name.slice(name.indexOf(SEPARATOR) + 1, -suffix.length)),
-        );
-    return {
-        machines: findLost(listIds(resources, "openstack:compute/instance:Instance"), "-instance"),
-        volumes: findLost(listVolumes(resources), "-data"),
-    };
+    { ids }: Pick<CloudSurvey, "ids">,
+): LostResources {
+    const existing = new Set(resources.filter(({ id = "" }) => ids.has(id)).map(localName));
+    const findLost = (declared: readonly InstancePlan[], suffix: string): Set<string> =>
+        new Set(declared.map(({ host }) => host).filter((host) => !existing.has(host + suffix)));
+    const withVolume = instances.filter(({ dataVolume }) => dataVolume !== undefined);
+    return { machines: findLost(instances, "-instance"), volumes: findLost(withVolume, "-data") };
+}
+
+/** Whether an earlier run has created an instance, but has not seen it boot or has not attached its volume. */
+function hasUnfinished({ instances }: SitePlan, resources: readonly RecordedResource[]): boolean {
+    const finished = new Map(
+        resources.filter(({ initErrors }) => !initErrors?.length).map((one) => [localName(one), one]),
+    );
+    return instances.some(({ host, dataVolume }) => {
+        const id = finished.get(`${host}-instance`)?.id;
+        const isAttached = dataVolume === undefined || finished.has(`${host}-data-attachment`);
+        return id === undefined || finished.get(`${host}-machine`)?.inputs?.["instance"] !== id || !isAttached;
+    });
 }
 
 /** Parts that have lost the data of most members. Only a backup has them. */
@@ -71,54 +73,83 @@ export function findLostParts(
 const holdsData = ({ members }: RescueSite, name: string): boolean =>
     hostParts.some((part) => members[part].some(({ host }) => host === name));
 
-/**
- * Creates no machine if its data can only come from a backup, and no valid backup exists.
- *
- * @returns the site with the connections to its machines, and whether the state was imported from the backup; `missing` if `check` was
- *   set and machines are lost, because then not all hosts can be inspected
- */
-export async function recoverMachines(
-    { site, stack, progress, readAgain }: RescueContext,
-    options: Pick<RestoreOptions, "openParts" | "survivor" | "check">,
-    connect: Connect,
-): Promise<{ readonly site: RescueSite; readonly isImported: boolean; readonly missing?: MissingMachines }> {
-    const { openstack } = site.plan;
-    const hasFoundation = site.recorded !== undefined && listFoundation(site.recorded).some(isReal);
-    if (openstack === undefined && !hasFoundation) return { site, isImported: false };
-    const state = await stack.exportState();
-    const stateText = state?.text ?? (await options.openParts(["pulumi"])).pulumi?.state ?? "";
-    const resources = state?.resources ?? parseOwnState(site, stateText);
-    const recordedSite = addMachineConnections(site, resources);
-    const lost = await progress.runStep(
-        "virtual machines",
-        () => findLostResources(recordedSite.plan.openstack ?? { projects: [], instances: [] }, resources, connect),
-        ({ machines }) => (machines.size === 0 ? "all exist" : `lost: ${[...machines].sort().join(", ")}`),
-    );
-    // Only a refresh can tell whether the machines that a program creates itself still exist.
-    const silent = hasFoundation ? await findSilentHosts(recordedSite) : [];
+export interface RecoveredMachines {
+    /** With the connections to its machines. */
+    readonly site: RescueSite;
+    readonly cloud: CloudSurvey;
+    /** The state has just come from the backup. */
+    readonly isImported: boolean;
+    /** Set by a check that has found lost machines, because then not all hosts can be inspected. */
+    readonly missing?: MissingMachines;
+}
+
+type Options = Pick<RestoreOptions, "openParts" | "survivor" | "check" | "readEdited">;
+
+/** Only a refresh can tell whether the machines that a program creates itself still exist. */
+async function mayLackOwnMachines(site: RescueSite, progress: Progress, check: boolean): Promise<boolean> {
+    const silent = await findSilentHosts(site);
     if (silent.length > 0)
         progress.log(
             `no answer from ${silent.join(", ")}: the program's own machines are refreshed, and created again if they are lost`,
         );
     // A check needs only the hosts with data, so a dead agent does not cut it short.
-    const needed = silent.filter((host) => !options.check || holdsData(site, host));
-    const lacksAddresses = listAssigned(recordedSite.plan.openstack).some(({ address }) => hasPlaceholder(address));
-    if (lost.machines.size + needed.length === 0 && !hasUnknowns(site) && !lacksAddresses) {
-        if (!options.check) await mountAndLog(recordedSite, resources, progress);
-        return { site: recordedSite, isImported: false };
-    }
+    return silent.some((host) => !check || holdsData(site, host));
+}
+
+/** Refuses what would stop the restore once the machines exist. @returns the parts that must come from a backup */
+async function checkAhead(context: RescueContext, options: Options, lost: LostResources): Promise<HostPart[]> {
+    const { site, progress } = context;
+    await requireGivenSecrets(context);
     const parts = options.survivor === undefined ? findLostParts(site, lost) : [];
     if (parts.length > 0) await progress.runStep("backup opened and verified", () => options.openParts(parts));
-    if (options.check) {
-        const missing = { lostMachines: lost.machines, parts, stateText };
-        return { site: recordedSite, isImported: false, missing };
+    return parts;
+}
+
+/** Creates no machine if its data can only come from a backup, and no valid backup exists. */
+export async function recoverMachines(
+    context: RescueContext,
+    options: Options,
+    connect: Connect,
+): Promise<RecoveredMachines> {
+    const { site: declared, stack, progress, readAgain } = context;
+    const hasFoundation = declared.recorded !== undefined && listFoundation(declared.recorded).some(isReal);
+    if (declared.plan.openstack === undefined && !hasFoundation)
+        return { site: declared, cloud: NO_CLOUD, isImported: false };
+    const state = await stack.exportState();
+    const formerText = state?.text ?? (await options.openParts(["pulumi"])).pulumi?.state ?? "";
+    const former = addMachineConnections(declared, parseOwnState(declared, formerText));
+    const cloud = await surveyCloud(declared, parseExport(formerText), connect);
+    const edit = leaveOldPlace(former, cloud);
+    const stateText = edit(formerText);
+    const placed = stateText === formerText ? undefined : await options.readEdited?.(edit);
+    const resources = parseOwnState(declared, stateText);
+    const site = addMachineConnections(placed ?? declared, resources);
+    const lost = findLostResources(site.plan.instances, resources, cloud);
+    const names = [...lost.machines].sort().join(", ");
+    progress.log(`virtual machines: ${names === "" ? "all exist" : `lost: ${names}`}`);
+    const isIncomplete =
+        (hasFoundation && (await mayLackOwnMachines(site, progress, options.check))) ||
+        hasUnfinished(site.plan, resources) ||
+        hasUnknowns(site) ||
+        listAssigned(site.plan.openstack).some(({ address }) => hasPlaceholder(address));
+    if (lost.machines.size === 0 && !isIncomplete) {
+        if (!options.check) await mountAndLog(site, resources, progress);
+        return { site, cloud, isImported: false };
     }
-    if (state === undefined) await progress.runStep("Pulumi's state: imported", () => stack.importState(stateText));
+    announceMove({ ...context, site: former }, formerText, cloud);
+    const parts = await checkAhead({ ...context, site }, options, lost);
+    await requireRoom(site, resources, connect);
+    if (options.check)
+        return { site, cloud, isImported: false, missing: { lostMachines: lost.machines, parts, stateText } };
+    if (state === undefined)
+        await progress.runStep("Pulumi's state: imported", () => stack.importState(formerText, edit));
+    else if (stateText !== formerText) await stack.rewriteState(stateText);
     await progress.runStep("virtual machines recreated", () => stack.recreateMachines());
-    const newResources = (await stack.exportState())?.resources ?? [];
-    const connectedSite = addMachineConnections((await readAgain?.()) ?? site, newResources);
-    await mountAndLog(connectedSite, newResources, progress);
-    return { site: connectedSite, isImported: state === undefined };
+    const created = (await stack.exportState())?.resources ?? [];
+    const connected = addMachineConnections((await readAgain?.()) ?? declared, created);
+    await mountAndLog(connected, created, progress);
+    const ids = new Set(created.flatMap(({ id }) => id ?? []));
+    return { site: connected, cloud: { ...cloud, ids }, isImported: state === undefined };
 }
 
 const mountAndLog = (site: RescueSite, resources: readonly StateResource[], progress: Progress): Promise<string[]> =>

@@ -137,7 +137,7 @@ test("a backup is needed if most members of a part have lost their data, not onl
     expect(gone(["os1", "os2", "os3"], ["os1", "os2"])).toEqual(["zookeeper", "registry"]);
 });
 
-test("resources in the state that no longer exist in their project are lost", async () => {
+test("what is declared and not in the cloud is lost, whether or not the state has it", () => {
     const resource = (type: string, name: string, id: string) => ({
         urn: `urn:pulumi:s::p::x$${type}::${name}`,
         type,
@@ -149,10 +149,10 @@ test("resources in the state that no longer exist in their project are lost", as
         resource("openstack:blockstorage/volume:Volume", "os1-data", "v1"),
         resource("openstack:blockstorage/volume:Volume", "os2-data", "v2"),
     ];
-    const api = cloud({
-        listServers: answer([{ id: "s1", name: "os1", status: "ACTIVE", metadata: {} }]),
-        listVolumes: answer([{ id: "v2", name: "os2-data", attachments: [] }]),
-    });
-    const { machines, volumes } = await findLostResources(planned().openstack, state, () => api);
-    expect([[...machines], [...volumes]]).toEqual([["os2"], ["os1"]]);
+    const instances = planned().openstack.instances.filter(({ host }) => host.startsWith("os"));
+    const { machines, volumes } = findLostResources(instances, state, { ids: new Set(["s1", "v2"]) });
+    expect([[...machines], [...volumes]]).toEqual([
+        ["os2", "os3"],
+        ["os1", "os3"],
+    ]);
 });

@@ -1,6 +1,15 @@
 /** Backups by hosts, with the real age. The copies themselves are tested on the lab. */
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+    mkdirSync,
+    mkdtempSync,
+    readdirSync,
+    readFileSync,
+    rmSync,
+    statSync,
+    utimesSync,
+    writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
@@ -25,8 +34,9 @@ const requirements = {
 };
 
 /** Runs the program with a leader that has these facts. It records its success below `dir`. */
-function backUp(settings: object, { leads = true, now = 1_800_000_000, more = "" } = {}) {
+function backUp(settings: object, { leads = true, now = 1_800_000_000, more = "", deployed = 1000 } = {}) {
     writeFileSync(join(dir, "settings.json"), JSON.stringify(settings));
+    utimesSync(join(dir, "settings.json"), deployed, deployed);
     const code = `
 import io, sys, tarfile, json
 sys.dont_write_bytecode = True
@@ -55,7 +65,7 @@ m.main()
 }
 
 function settingsFor(to: string, recipients: readonly string[], keep = 2): object {
-    return { cluster: "alpha", host: "m1", recipients, keep, to, parts: [{ part: "zookeeper" }] };
+    return { cluster: "alpha", host: "m1", hosts: ["m1", "m2"], recipients, keep, to, parts: [{ part: "zookeeper" }] };
 }
 
 function newKey(name: string): string {
@@ -75,6 +85,7 @@ onlyWithAge(
             expect([result.status, result.stderr]).toEqual([0, ""]);
         }
         expect(readdirSync(place).sort()).toEqual([
+            ".hosts",
             // Made by `npm run backup`, which removes its own backups.
             "alpha-20270101T000000Z",
             "alpha-20270116T080000Z-zookeeper",
@@ -103,7 +114,20 @@ onlyWithAge(
 onlyWithAge("a host that does not lead makes no backup, which is not an error", () => {
     const { status, stdout } = backUp(settingsFor(join(dir, "none"), [newKey("n.key")]), { leads: false });
     expect([status, stdout]).toEqual([0, "zookeeper: another host leads\n"]);
-    expect(readdirSync(dir)).not.toContain("none");
+    expect(readdirSync(join(dir, "none"))).toEqual([".hosts"]);
+});
+
+onlyWithAge.each([
+    ["its namesake", { host: "m1" }, 1],
+    ["a site with other names", { host: "n1", hosts: ["n1"] }, 1],
+    ["only a peer", { host: "m2" }, 0],
+])("a host comes back after %s was deployed", (title, successor, status) => {
+    const place = mkdtempSync(join(dir, "moved-"));
+    const settings = settingsFor(place, [newKey(`${title}.key`)], 1);
+    expect(backUp({ ...settings, ...successor }, { deployed: 2000 }).status).toBe(0);
+    const before = readdirSync(place).join();
+    expect(backUp(settings, { now: 1_800_090_000 }).status).toBe(status);
+    expect(readdirSync(place).join() === before).toBe(status === 1);
 });
 
 onlyWithAge.each<[string, string, RegExp]>([

@@ -1,0 +1,260 @@
+/** Puts `backup.data` in place before its apps start: directories before their agents, volumes before Marathon knows them. */
+import { type App, factsFromFlags, normalizeApp, normalizePod } from "../../../clients/marathon/definitions";
+import type { InstanceRecord } from "../../../clients/marathon/storage/instances";
+import type { NodeTree } from "../../../clients/zookeeper/tree";
+import { UserError } from "../../../common/errors";
+import { formatCount, formatNames } from "../../../common/wording";
+import { nameOf } from "../../../provider/urn";
+import type { HostSpec } from "../../../site/plan/types";
+import type { WorkPlan } from "../../../site/plan/work";
+import { listItems } from "../../../stack/declaredWork";
+import type { StackState } from "../../../stack/pulumiStack";
+import { readWork } from "../catchUp/compare";
+import { controlHolds, surveyHolds } from "../catchUp/holds";
+import { readAgentId, runOnEach } from "../hosts";
+import { formatAge } from "../manifest";
+import { type ReachableServices, selectTargets, serviceName } from "../reachable";
+import type { RestoreOptions } from "../restorePlan";
+import { parseOwnState, type RescueContext } from "../site";
+import { connectToMarathon, waitForApps } from "../verify";
+import { type DataRequest, matchDirectories, mayReplace, selectDataSets, selectSnapshots } from "./choose";
+import { HostData, type Snapshot, type Transfer } from "./hostData";
+import { pauseApp } from "./pauseApp";
+import { countMissing, listFillable, planVolumes, type VolumeQuestion } from "./planVolumes";
+import { VolumeKeeper } from "./volumeKeeper";
+
+export class DataRestore {
+    private readonly request: DataRequest;
+    private readonly isDryRun: boolean;
+    private stores: readonly HostData[];
+    private work: WorkPlan | undefined;
+    private hasRestored = false;
+
+    public constructor(
+        private readonly context: RescueContext,
+        { data = {}, check }: Pick<RestoreOptions, "data" | "check">,
+        private readonly state: StackState,
+        private readonly services: ReachableServices,
+    ) {
+        this.request = data;
+        this.isDryRun = check;
+        this.stores = selectDataSets(context.site, data).map(
+            (set) => new HostData(context.site.plan, set, services.silentHosts),
+        );
+    }
+
+    public get hosts(): string[] {
+        return this.stores.flatMap((store) => store.hosts);
+    }
+
+    private get isNamed(): boolean {
+        return this.request.name !== undefined;
+    }
+
+    private note({ set }: HostData, text: string): void {
+        this.context.progress.conclude(`data ${set.name}: ${text}`);
+    }
+
+    private findDefinition(id: string | undefined): App | undefined {
+        const { site } = this.context;
+        const work = (this.work ??= readWork(site, parseOwnState(site, this.state.text)));
+        const item = listItems(work).find((one) => one.id === id);
+        const facts = { ...factsFromFlags(work.marathon), enforcedGroups: work.marathon?.enforcedGroups };
+        return item && (item.kind === "app" ? normalizeApp : normalizePod)(item.definition, facts);
+    }
+
+    private async listLatest(store: HostData): Promise<Snapshot[]> {
+        return selectSnapshots(await store.listSnapshots(), this.request.at);
+    }
+
+    private async transfer(store: HostData, transfers: readonly Transfer[]): Promise<void> {
+        await runOnEach(transfers, async (transfer) => {
+            const { host, path, snapshot } = transfer;
+            const origin = `snapshot ${snapshot.id.slice(0, 8)}, ${formatAge(new Date(snapshot.timeMs), new Date())} old`;
+            const title = `data ${store.set.name} on ${host}`;
+            this.hasRestored = true;
+            this.context.progress.log(`${title}: ${path} ${this.isDryRun ? "would get" : "gets"} ${origin}`);
+            if (this.isDryRun) return;
+            const former = await this.context.progress.runStep(title, () => store.restore(transfer));
+            if (former === null) this.note(store, `the files in ${path} on ${host} were still there, and are used`);
+            else this.note(store, `on ${host} from ${origin}${former && `; the former data is in ${former}`}`);
+        });
+    }
+
+    /** Into directories and volumes that a running task may have. */
+    private async refill(store: HostData, transfers: readonly Transfer[]): Promise<void> {
+        const idle = this.isNamed ? (await this.listEmptyAgents()).map(({ host }) => host) : [];
+        const mayBeInUse = this.isNamed && !this.isDryRun && transfers.some(({ host }) => !idle.includes(host));
+        const definition = mayBeInUse ? this.findDefinition(store.set.source.app) : undefined;
+        const work = (): Promise<void> => this.transfer(store, transfers);
+        await (definition === undefined ? work() : pauseApp(this.context, definition, work));
+    }
+
+    /** The data's agents that have never run, or have lost their disks. */
+    public async listEmptyAgents(): Promise<HostSpec[]> {
+        const hosts = new Set(this.hosts);
+        const agents = this.context.site.plan.pools
+            .flatMap((pool) => pool.agents)
+            .filter(({ host }) => hosts.has(host));
+        const recorded = new Set(this.services.recorded.map(nameOf));
+        const areEmpty = await runOnEach(agents, async (agent) => {
+            if (!recorded.has(serviceName(this.context.site, agent))) return true;
+            return agent.service.kind === "mesosAgent" && (await readAgentId(agent, agent.service.workDir)) === "";
+        });
+        return agents.filter((_, index) => areEmpty[index]);
+    }
+
+    /** Names the way out, because a failure here keeps the whole site from coming back. */
+    private async forEachStore(areVolumes: boolean, work: (store: HostData) => Promise<void>): Promise<void> {
+        try {
+            for (const store of this.stores)
+                if ((store.set.source.kind === "volumes") === areVolumes) await work(store);
+        } catch (error) {
+            if (this.isNamed || !(error instanceof UserError)) throw error;
+            throw new UserError(
+                `${error.message}\n  to start the apps without the data that is still missing, add --no-data`,
+            );
+        }
+    }
+
+    public restoreDirectories(): Promise<void> {
+        return this.forEachStore(false, async (store) => {
+            const { name, hosts } = store.set;
+            for (const host of hosts)
+                if (!store.hosts.includes(host)) this.note(store, `NOT restored on ${host}, which does not answer`);
+            const transfers: Transfer[] = [];
+            for (const { host, path, hasData, isKnown } of await store.inspect()) {
+                const existing = mayReplace(this.request, host) ? "replace" : "refuse";
+                if (hasData && existing === "refuse") {
+                    const doubt = `NOT restored, because ${path} on ${host} has files; to replace them: restore --data ${name} --replace ${name}@${host}`;
+                    this.note(store, isKnown ? `left alone on ${host}, which has it` : doubt);
+                    continue;
+                }
+                const snapshot = matchDirectories(hosts, await this.listLatest(store)).get(host);
+                if (snapshot === undefined) this.note(store, `NOT restored on ${host}: there is no snapshot`);
+                else transfers.push({ host, path, snapshot, existing });
+            }
+            await this.refill(store, transfers);
+        });
+    }
+
+    private async askAboutVolumes(
+        store: HostData,
+        keeper: VolumeKeeper,
+        definition: App,
+        saved?: NodeTree,
+    ): Promise<VolumeQuestion> {
+        const { request } = this;
+        const { agents, found, absent, nodes } = await keeper.survey(definition.id);
+        const declared = this.context.site.plan.pools.flatMap((pool) => pool.agents);
+        const hostOf = ({ agent }: Pick<InstanceRecord, "agent">): string | undefined =>
+            declared.find(({ service }) => "hostname" in service && service.hostname === agent.hostname)?.host;
+        const waiting = absent.filter((instance) => {
+            const host = hostOf(instance);
+            if (host === undefined || agents.some((agent) => agent.host === host) || mayReplace(request, host))
+                return false;
+            const { name } = store.set;
+            this.note(
+                store,
+                `an instance waits for ${host}; to give up its volumes there: restore --data ${name} --replace ${name}@${host}`,
+            );
+            return true;
+        });
+        const holders = store.hosts.filter((host) => found.some((instance) => hostOf(instance) === host));
+        const places = this.isNamed ? await store.inspect(holders) : [];
+        const used = keeper.listUsedVolumes(saved?.size ? saved : nodes, definition.id);
+        return { definition, request, agents, found, waiting, places, used, hosts: store.hosts };
+    }
+
+    /** @param isHeld the restore of the whole site holds Marathon, and releases it */
+    private async withoutMarathon(isHeld: boolean, work: () => Promise<void>): Promise<void> {
+        const { reachable, errors } = await surveyHolds(this.context.site.plan);
+        if (errors.length > 0) throw new UserError(errors.join("\n"));
+        const servers = reachable.filter(({ spec }) => spec.service.kind === "marathon");
+        try {
+            await controlHolds(servers, "hold");
+            await work();
+        } finally {
+            if (!isHeld) await controlHolds(servers, "release");
+        }
+    }
+
+    /** @param saved ZooKeeper's data in the backup, while the schedulers are held */
+    public restoreVolumes(saved?: NodeTree): Promise<void> {
+        let opened: VolumeKeeper | undefined;
+        return this.forEachStore(true, async (store) => {
+            const { app = "" } = store.set.source;
+            const definition = this.findDefinition(app);
+            if (definition === undefined) {
+                this.note(
+                    store,
+                    `NOT restored, because ${app} is not ${this.context.site.site.rehearsal ? "named" : "declared"}`,
+                );
+                return;
+            }
+            const keeper = (opened ??= await VolumeKeeper.open(this.context));
+            const question = await this.askAboutVolumes(store, keeper, definition, saved);
+            const missing = countMissing(question);
+            const untouched = question.found.filter((instance) => listFillable(question, instance).length === 0);
+            for (const { agent } of untouched)
+                this.note(store, `left alone on ${agent.hostname}, which has the volumes`);
+            if (missing === 0 && untouched.length === question.found.length) return;
+            const { created, filled } = planVolumes(question, await this.listLatest(store));
+            if (created.length < missing)
+                this.note(
+                    store,
+                    `NOT restored: there is no snapshot for ${formatCount(missing - created.length, "instance")}`,
+                );
+            await this.transfer(
+                store,
+                created.flatMap(({ transfers }) => transfers),
+            );
+            const kept = question.waiting.map(({ id }) => id);
+            const create = async (): Promise<void> => {
+                for (const { room, volumeIds } of created) await keeper.create(definition, room, volumeIds, kept);
+            };
+            if (created.length > 0 && !this.isDryRun)
+                await this.context.progress.runStep(`volumes of ${app}`, () =>
+                    this.withoutMarathon(saved !== undefined, create),
+                );
+            await this.refill(store, filled);
+        });
+    }
+
+    /** @throws {UserError} also if the user has named data, and none of it could be restored */
+    public async restoreOnRunningSite(): Promise<void> {
+        const { site, stack, progress } = this.context;
+        await this.restoreDirectories();
+        const agents = this.isDryRun ? [] : selectTargets(site, this.services.targets, await this.listEmptyAgents());
+        if (agents.length > 0) await progress.runStep("agents of the data", () => stack.repairResources(agents));
+        await this.restoreVolumes();
+        const { name, replace } = this.request;
+        if (name === undefined || this.hasRestored || agents.length > 0) return;
+        const fix =
+            replace === undefined
+                ? `to move existing data aside, add --replace ${name}`
+                : "see pulumi-mesos backup list";
+        throw new UserError(["no data was restored", ...progress.results, `fix: ${fix}`].join("\n  "));
+    }
+
+    /** Only hosts can read the snapshots, so it asks those that already have restic. */
+    public async check(): Promise<void> {
+        const ready: HostData[] = [];
+        for (const store of this.stores) {
+            const bare = await store.listBareHosts();
+            if (bare.length === 0) ready.push(store);
+            else this.note(store, `its snapshots are read once restic is installed on ${formatNames(bare)}`);
+        }
+        const isComplete = ready.length === this.stores.length;
+        this.stores = ready;
+        await (this.isNamed && isComplete ? this.restoreOnRunningSite() : this.restoreDirectories());
+    }
+
+    /** @returns the problems of the data's apps */
+    public async waitForApps(): Promise<string[]> {
+        const ids = this.stores.flatMap(({ set }) => set.source.app ?? []);
+        const marathon = ids.length === 0 ? undefined : await connectToMarathon(this.context);
+        if (marathon === undefined) return [];
+        return (await this.context.progress.runStep("apps", () => waitForApps(marathon.http, undefined, ids))).problems;
+    }
+}

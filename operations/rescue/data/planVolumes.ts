@@ -1,0 +1,106 @@
+/** Decides what a restore does about the persistent volumes of one app or pod. */
+import { randomUUID } from "node:crypto";
+import type { App } from "../../../clients/marathon/definitions";
+import { parseVolumeId, toSafePath } from "../../../clients/marathon/storage/ids";
+import type { InstanceRecord } from "../../../clients/marathon/storage/instances";
+import { subtractResources } from "../../../clients/scheduler";
+import { UserError } from "../../../common/errors";
+import { volumePath } from "../../../site/plan/dataSets";
+import type { FoundInstance } from "../catchUp/instances";
+import { type DataRequest, listOrphanedInstances, mayReplace } from "./choose";
+import type { DataPlace, Snapshot, Transfer } from "./hostData";
+import { type Candidate, demandOf, describeDisk, findRoom, type Room } from "./placeInstance";
+import type { VolumeSurvey } from "./volumeKeeper";
+
+export interface NewInstance {
+    readonly room: Room;
+    readonly volumeIds: readonly string[];
+    readonly transfers: readonly Transfer[];
+}
+
+export interface VolumeQuestion extends Pick<VolumeSurvey, "agents" | "found"> {
+    readonly definition: App;
+    readonly request: DataRequest;
+    /** Those that can read the snapshots. */
+    readonly hosts: readonly string[];
+    /** The existing volumes that may be filled. */
+    readonly places: readonly DataPlace[];
+    /** Instances whose agent may come back. */
+    readonly waiting: readonly InstanceRecord[];
+    /** For each instance that was running, the ids of its volumes. */
+    readonly used: readonly (readonly string[])[];
+}
+
+export const countMissing = ({ definition, found, waiting, used }: VolumeQuestion): number =>
+    Math.max(0, Math.max(1, demandOf(definition).instances, used.length) - found.length - waiting.length);
+
+const findByName = (snapshots: readonly Snapshot[], name: string): Snapshot | undefined =>
+    snapshots.find(({ source }) => parseVolumeId(source).name === name);
+
+function planInstance({ definition, request }: VolumeQuestion, room: Room, saved: readonly Snapshot[]): NewInstance {
+    const { host, workDir } = room.agent;
+    const transfers: Transfer[] = [];
+    const volumeIds = room.volumes.map(({ name, disk }) => {
+        const snapshot = findByName(saved, name);
+        // With its old id, the volume continues its series of snapshots.
+        const uuid = /#([\w-]+)$/.exec(snapshot?.source ?? "")?.[1] ?? randomUUID();
+        const id = [toSafePath(definition.id), name, uuid].join("#");
+        const own = describeDisk(disk);
+        const path = own?.type === "mount" ? own.path : volumePath(own?.path ?? workDir, demandOf(definition).role, id);
+        // Files under the volume's id are its own: from an interrupted restore, or from a disk that has survived.
+        const unasked = own?.type === "mount" || request.at !== undefined ? "refuse" : "keep";
+        if (snapshot)
+            transfers.push({ host, path, snapshot, existing: mayReplace(request, host) ? "replace" : unasked });
+        return id;
+    });
+    if (transfers.length === 0)
+        throw new UserError(
+            `the snapshots of ${definition.id} are of volumes with other names: ${saved.map(({ source }) => parseVolumeId(source).name).join(", ")}\n  fix: declare the volumes with these names`,
+        );
+    return { room, volumeIds, transfers };
+}
+
+/** @returns none unless all of the instance's volumes are empty or may be replaced */
+export function listFillable({ places, request }: VolumeQuestion, { volumes }: FoundInstance): DataPlace[] {
+    const own = places.filter(({ source }) => volumes.some(({ id }) => id === source));
+    return own.every(({ host, hasData }) => !hasData || mayReplace(request, host)) ? own : [];
+}
+
+/** No snapshot is used twice, and none of a volume that still exists goes into another. @param latest as from `selectSnapshots` */
+export function planVolumes(
+    question: VolumeQuestion,
+    latest: readonly Snapshot[],
+): { created: NewInstance[]; filled: Transfer[] } {
+    const { definition, request, found, waiting, hosts, used } = question;
+    const existing = [...found, ...waiting].flatMap(({ reservation }) => reservation?.volumeIds ?? []);
+    const orphans = listOrphanedInstances(latest, existing, used.flat());
+    const placed = found.flatMap(
+        ({ agent }) => question.agents.find(({ description }) => description.id === agent.id)?.capacity ?? [],
+    );
+    let candidates: Candidate[] = question.agents.filter(({ host }) => hosts.includes(host));
+    const created = orphans.splice(0, countMissing(question)).map((saved) => {
+        const wasThere = ({ host }: Candidate): number => Number(host === saved[0]?.host);
+        const room = findRoom(
+            definition,
+            candidates.toSorted((a, b) => wasThere(b) - wasThere(a)),
+            placed,
+        );
+        placed.push(room.agent.capacity);
+        candidates = candidates.map((one) =>
+            one === room.agent ? { ...one, free: subtractResources(one.free, room.resources) } : one,
+        );
+        return planInstance(question, room, saved);
+    });
+    const filled = found.flatMap((instance) => {
+        const places = listFillable(question, instance);
+        const own = latest.filter((snapshot) => places.some(({ source }) => source === snapshot.source));
+        const saved = places.length === 0 || own.length > 0 ? own : (orphans.shift() ?? []);
+        return places.flatMap(({ host, path, source }): Transfer[] => {
+            const snapshot = findByName(saved, parseVolumeId(source).name);
+            return snapshot
+                ? [{ host, path, snapshot, existing: mayReplace(request, host) ? "replace" : "refuse" }]
+                : [];
+        });
+    });
+    return { created, filled };
+}

@@ -1,0 +1,54 @@
+/** What must precede data and services: the site's setup steps, which may mount disks, restic, and certificates for new addresses. */
+import { qualifyName } from "../../site/deployed/record";
+import { listServices } from "../../site/plan/services";
+import { listSetupSections } from "../../site/plan/setup";
+import { findResource, type StackState } from "../../stack/pulumiStack";
+import { type ReachableServices, selectTargets } from "./reachable";
+import type { RescueContext, RescueSite } from "./site";
+
+const SECRET = "mesos:index:GeneratedSecret";
+/** A host or pool with a new name may have a new component, without which its services cannot be created. */
+const COMPONENTS = "pulumi-mesos:*:*";
+
+export const describeChanges = (changes: number): string => `${changes} resources changed`;
+
+/** @returns patterns for the secrets that are newer than Pulumi's state */
+export const listNewSecrets = ({ plan, recorded }: RescueSite, { resources }: StackState): string[] =>
+    plan.secrets
+        .map(({ name }) => qualifyName(recorded?.name, name))
+        .filter((name) => findResource(resources, SECRET, name) === undefined)
+        .map((name) => `**${SECRET}::${name}`);
+
+/**
+ * @param only names of hosts. @default - all
+ * @returns whether setup steps may have run
+ */
+export async function prepareHosts(
+    { site, stack, progress }: RescueContext,
+    state: StackState,
+    services: ReachableServices,
+    only?: readonly string[],
+): Promise<boolean> {
+    const isChosen = (host: string): boolean => !services.silentHosts.includes(host) && (only?.includes(host) ?? true);
+    const patternFor = (type: string, name: string): string => `**${type}::${qualifyName(site.recorded?.name, name)}`;
+    const withSteps = new Set(listSetupSections(site.site).flatMap(({ hosts }) => hosts.filter(isChosen)));
+    const tools = (site.plan.dataBackups ?? []).filter(({ host }) => isChosen(host));
+    const hasNew = services.targets.length > services.recorded.length;
+    if (withSteps.size + tools.length === 0 && !hasNew) return false;
+    const inspected = listServices(site.plan).filter(
+        (spec) => withSteps.has(spec.host) || tools.some(({ host }) => host === spec.host),
+    );
+    const hasAuthority = state.resources.some(({ type }) => type === "mesos:index:CertificateAuthority");
+    const targets = [
+        patternFor(COMPONENTS, "**"),
+        ...listNewSecrets(site, state),
+        ...(hasNew ? [patternFor(hasAuthority ? "mesos:index:Certificate" : "mesos:index:Certificate*", "*")] : []),
+        ...Array.from(withSteps, (host) => patternFor("command:local:Command", `${host}/*`)),
+        ...selectTargets(site, services.targets, tools),
+    ];
+    const prepare = async (): Promise<number> => {
+        await stack.refreshResources(selectTargets(site, services.recorded, inspected));
+        return stack.repairResources(targets);
+    };
+    return (await progress.runStep("hosts prepared", prepare, describeChanges)) > 0 && withSteps.size > 0;
+}

@@ -1,0 +1,30 @@
+"""Keeps a host that was given up, and has come back, away from the backups of its successors. Python 3.6.
+
+Each host leaves a claim in the store: a folder HOST@TIME, with the time at which its settings were deployed and the
+hosts that they name. A later claim shuts a host out if it has the same name, or does not name that host.
+"""
+
+import json
+import os
+import re
+from typing import Any, Dict
+
+from mesos_stores import MANIFEST, StoreError, open_store
+
+
+def claim_store(settings: Dict[str, Any], location: str) -> None:
+    """Raises StoreError if the site has moved on without this host."""
+    store = open_store(dict(settings, to=location))
+    host, deployed = settings["host"], int(os.stat(settings["file"]).st_mtime)
+    matches = [re.fullmatch(r"([^.].*)@(\d+)", name) for name in store.list()]
+    claims = sorted((int(match.group(2)), match.group(1), match.group(0)) for match in matches if match)
+    later = [claim for claim in claims if claim[0] > deployed]
+    has_namesake = any(name == host for _, name, _ in later)
+    if has_namesake or (later and host not in json.loads(store.read(later[-1][2], MANIFEST))["hosts"]):
+        raise StoreError(
+            f"the site was deployed on other hosts after this one, so {host} no longer writes to its backups; "
+            f"if this host is the current one, run: touch {settings['file']}"
+        )
+    own = [folder for _, name, folder in claims if name == host]
+    if f"{host}@{deployed}" not in own:
+        store.publish(f"{host}@{deployed}", {MANIFEST: json.dumps({"hosts": settings["hosts"]}).encode()})

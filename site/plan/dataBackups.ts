@@ -1,0 +1,129 @@
+/** The timers with which hosts save `backup.data`. */
+import { toSafePath } from "../../clients/marathon/storage/ids";
+import { groupBy } from "../../common/groupBy";
+import { renderTemplate } from "../render/templates";
+import type { SiteConfig } from "../schema";
+import { backupPrograms, targetAccess } from "./backup";
+import type { PlanContext } from "./context";
+import { dataSecret, type DataSet, listDataSets, volumePath } from "./dataSets";
+import { enabledUnit, jsonFile, managedDirectory, managedFile, programFile, unitPath } from "./files";
+import type { Host } from "./hosts";
+import { makeHostSpec, type ServiceSpec } from "./makeHostSpec";
+import { agentPaths } from "./paths";
+import { operatorPrincipal } from "./principals";
+import { secretMark } from "./secrets";
+import type { HostSpec, PoolPlan } from "./types";
+
+const PROGRAMS = "/usr/local/lib/pulumi-mesos/data-backup";
+const SETTINGS = "/etc/pulumi-mesos/data-backup";
+const MODULES = [...backupPrograms, "mesos_data.py", "mesos_directories.py", "mesos_restic.py"];
+const MAX_HOSTS_AT_ONCE = 50;
+
+export const dataPaths = {
+    program: `${PROGRAMS}/mesos_data.py`,
+    settings: (name: string): string => `${SETTINGS}/${name}.json`,
+    /** Has `NAME.json` with the result of each last run. */
+    records: "/var/lib/pulumi-mesos/data-backup",
+};
+
+/** Of its service and its timer. */
+export const dataUnit = (name: string): string => `mesos-data-backup-${name}`;
+
+interface DataHost {
+    readonly site: SiteConfig;
+    readonly host: Host;
+    readonly agent: HostSpec | undefined;
+}
+
+function describeSource({ source }: DataSet, { host, agent }: DataHost): object {
+    if (source.kind === "directory") return { path: source.path };
+    if (agent?.service.kind !== "mesosAgent") throw new Error(`the plan has no agent on ${host.name}`);
+    const { workDir, port, tlsMode } = agent.service;
+    if (source.kind === "reserved") return { path: volumePath(workDir, source.role, source.id) };
+    return {
+        volumePrefix: `${toSafePath(source.app)}#`,
+        agent: {
+            workDir,
+            port,
+            address: host.address,
+            tls: tlsMode && { mode: tlsMode, authorities: agentPaths.tls.authorities },
+            credentials: agentPaths.httpCredentials,
+            principal: operatorPrincipal,
+        },
+    };
+}
+
+/** Mesos looks these up by name, so their files must follow them to a host where they have other ids. */
+function listTaskUsers({ site, agent }: DataHost): string[] {
+    const ofFrameworks = Object.values(site.frameworks).flatMap(({ users }) => users);
+    return [...new Set([...ofFrameworks, ...(agent?.users ?? []).map(({ name }) => name)])].sort();
+}
+
+function planSet(
+    set: DataSet,
+    place: DataHost,
+): Pick<ServiceSpec, "files" | "units"> & { packages: readonly string[] } {
+    const { cluster, backup, rehearsal } = place.site;
+    if (backup?.timer === undefined) throw new Error("the site has data backups, but no timer");
+    const { name, hosts, config } = set;
+    const { at = backup.timer.at, keep = backup.keep, keepMonthly, exclude, login } = config;
+    const access = targetAccess(backup, backup.timer, `${SETTINGS}/${name}.`, login);
+    const [settings, passwordFile] = [dataPaths.settings(name), `${SETTINGS}/${name}.password`];
+    const files = {
+        ...access.files,
+        [passwordFile]: managedFile(`${secretMark(dataSecret(name))}\n`),
+        [settings]: jsonFile({
+            ...{ cluster, name, host: place.host.name, hosts, recipients: backup.recipients, passwordFile },
+            ...access.settings,
+            isReadOnly: rehearsal && true,
+            ...describeSource(set, place),
+            before: config.before && { command: config.before, user: config.user, timeoutSec: config.beforeTimeoutSec },
+            ...{ exclude, keep, keepMonthly, users: listTaskUsers(place) },
+        }),
+    };
+    if (rehearsal !== undefined) return { packages: access.packages, files, units: {} };
+    const timer = `/etc/systemd/system/${dataUnit(name)}.timer`;
+    const service = renderTemplate("data-backup.service", { name, program: dataPaths.program, settings });
+    return {
+        packages: access.packages,
+        files: {
+            ...files,
+            [unitPath(dataUnit(name))]: managedFile(service),
+            [timer]: managedFile(renderTemplate("data-backup.timer", { name, at })),
+        },
+        units: { [`${dataUnit(name)}.timer`]: enabledUnit([timer]) },
+    };
+}
+
+function planHost(sets: readonly DataSet[], place: DataHost): HostSpec {
+    const { site, host, agent } = place;
+    const parts = sets.map((set) => planSet(set, place));
+    const packages = new Set(["age", "restic", ...parts.flatMap((part) => part.packages)]);
+    const healthTimeoutSec = site.backup?.timer?.healthTimeoutSec ?? 0;
+    const { maxUnreachable } = agent?.rollout ?? {};
+    return makeHostSpec(host, {
+        rollout: { tier: "data-backup", maxUnavailable: MAX_HOSTS_AT_ONCE, maxUnreachable, healthTimeoutSec },
+        packages: Array.from(packages, (name) => ({ name, isTool: true })),
+        // A restore needs the owners of the data before it starts the agent.
+        users: agent?.users,
+        directories: { [PROGRAMS]: managedDirectory(), [SETTINGS]: managedDirectory("root", "0700") },
+        files: Object.fromEntries([
+            ...MODULES.map((name) => [`${PROGRAMS}/${name}`, programFile(`programs/backup/${name}`)] as const),
+            ...parts.flatMap(({ files }) => Object.entries(files)),
+        ]),
+        units: Object.fromEntries(parts.flatMap(({ units }) => Object.entries(units))),
+        service: { kind: "dataBackup", members: [{ name: host.name, address: host.address, zone: host.zone }] },
+    });
+}
+
+/** @returns undefined for a site without `backup.data` */
+export function planDataBackups({ site, hosts }: PlanContext, pools: readonly PoolPlan[]): HostSpec[] | undefined {
+    const uses = listDataSets(site).flatMap((set) => set.hosts.map((host) => ({ host, set })));
+    if (uses.length === 0) return undefined;
+    const agents = new Map(pools.flatMap((pool) => pool.agents).map((agent) => [agent.host, agent]));
+    return [...groupBy(uses, ({ host }) => host)].flatMap(([name, own]) => {
+        const host = hosts.get(name);
+        const sets = own.map(({ set }) => set);
+        return host === undefined ? [] : planHost(sets, { site, host, agent: agents.get(name) });
+    });
+}

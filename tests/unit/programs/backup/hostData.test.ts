@@ -1,0 +1,121 @@
+/** Backups of data with the real restic and age, from the files that the plan gives a host. Volumes are tested on the lab. */
+import { execFileSync } from "node:child_process";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { basename, join } from "node:path";
+import { runProcess } from "../../../../common/process";
+import { fillSecrets } from "../../../../site";
+import { hostTest } from "../../../support/hostTest";
+import { changed, planOf } from "../../site/sites";
+
+const withRestic = hostTest("python3", "restic", "age");
+const asRoot = process.getuid?.() === 0 ? withRestic : test.skip;
+jest.setTimeout(300_000);
+
+let dir: string;
+const shell = (script: string): string => execFileSync("sh", ["-ec", script], { cwd: dir, encoding: "utf8" }).trim();
+const listFiles = (): string => shell("cd data; find . -printf '%p %y %m %U:%G %l\\n' | sort; cat rows");
+
+beforeEach(() => {
+    dir = mkdtempSync(join(tmpdir(), "pulumi-mesos-data-"));
+    shell("age-keygen -o key 2>/dev/null; mkdir -p etc metrics data/sub; echo one >data/rows; chmod 750 data");
+});
+afterEach(() => rmSync(dir, { recursive: true }));
+
+function deploy(entry: object = {}, password = "a-password"): void {
+    const data = { db: { path: join(dir, "data"), hosts: ["bm4"], ...entry } };
+    const backup = { recipients: [shell("age-keygen -y key")], timer: { to: join(dir, "store") }, data };
+    for (const [path, { content }] of Object.entries(planOf(changed({ backup })).dataBackups?.[0]?.files ?? {}))
+        writeFileSync(
+            join(dir, "etc", basename(path)),
+            fillSecrets(content, { "backup-data-db": password }).replaceAll(
+                "/etc/pulumi-mesos/data-backup",
+                `${dir}/etc`,
+            ),
+        );
+}
+
+/** @param patch Python that runs first @throws {Error} with the program's message */
+async function run(verb: string, request: object = {}, patch = ""): Promise<string> {
+    const code = `import os, sys
+sys.path.insert(0, "programs/backup")
+import mesos_data as m, mesos_restic
+m.RECORDS, m.METRICS, mesos_restic.CACHE = ("${dir}/" + name for name in ("records", "metrics", "cache"))
+${patch}
+m.main()`;
+    const args = ["-Bc", code, verb, join(dir, "etc", "db.json")];
+    const result = await runProcess("python3", args, { input: JSON.stringify(request), timeoutSec: 200 });
+    if (result.code !== 0) throw new Error(result.stderr);
+    return result.stdout.toString();
+}
+
+const listSnapshots = async () => JSON.parse(await run("snapshots")) as { id: string; tags: object }[];
+const restore = (snapshot: object | undefined, replace = false, patch = ""): Promise<string> =>
+    run("restore", { snapshot, path: join(dir, "data"), existing: replace ? "replace" : "refuse" }, patch);
+
+withRestic(
+    "files come back as they were, never over others without consent, and without a write to the store",
+    async () => {
+        deploy({ before: "cp rows dump", exclude: ["cache"] });
+        shell("cd data; mkdir cache sub/cache; touch cache/big sub/cache/kept; chmod 600 rows; ln -s rows link");
+        await run("save");
+        shell("rm -r data/cache");
+        const listStore = (): string => shell("find store -printf '%p %T@\\n' | sort");
+        const [saved, store] = [listFiles(), listStore()];
+        expect(saved).toContain("./dump f");
+        const [snapshot] = await listSnapshots();
+        shell("echo two >data/rows");
+        await expect(restore(snapshot)).rejects.toThrow("has data, which was not replaced");
+        await expect(restore({ ...snapshot, id: "0".repeat(64) }, true)).rejects.toThrow("restic restore");
+        const former = JSON.parse(await restore(snapshot, true)) as string;
+        expect([listFiles(), shell(`cat ${former}/rows`), listStore()]).toEqual([saved, "two", store]);
+        expect(shell("age -d -i key store/restic/*/db/bm4/password-*/password.age")).toBe("a-password");
+
+        shell("rm -r data");
+        const crash = "rename = os.rename\nos.rename = lambda a, b: (rename(a, b), os._exit(9))";
+        await expect(restore(snapshot, false, crash)).rejects.toThrow();
+        await expect(run("save")).rejects.toThrow("was interrupted");
+        await restore(snapshot);
+        expect(listFiles()).toBe(saved);
+    },
+);
+
+withRestic("only a good backup removes an older one or counts as the latest", async () => {
+    deploy({ keep: 1 });
+    await run("save");
+    const readState = (): string => shell("ls store/restic/*/db/bm4/snapshots; cat metrics/*");
+    const before = readState();
+    const fails = async (reason: string): Promise<void> => {
+        await expect(run("save")).rejects.toThrow(reason);
+        expect([readState(), shell("cat records/db.json")]).toEqual([before, expect.stringContaining(reason)]);
+    };
+    deploy({ keep: 1, before: "(echo no database >&2; exit 4) | gzip >dump" });
+    await fails("failed with exit status 4: no database");
+    deploy({ keep: 1, before: "sleep 600", beforeTimeoutSec: 1 });
+    await fails("did not finish within 1 s");
+    deploy({ keep: 1 }, "another");
+    await fails("it has another password");
+    deploy({ keep: 1 });
+    shell("rm -r data/*");
+    await fails("is missing or empty");
+    shell("echo two >data/rows");
+    await run("save");
+    const ids = shell("ls store/restic/*/db/bm4/snapshots").split("\n");
+    expect(ids.map((id) => before.includes(id))).toEqual([false]);
+});
+
+asRoot("the command runs as the owner, and files follow a user whose id has changed", async () => {
+    deploy({ before: "id -u >ran-as" });
+    mkdirSync(join(dir, "data", "of-image"));
+    shell("chown -R 4321:4321 data; chown 999:999 data/of-image; chmod 4750 data/rows");
+    await run("save");
+    const [snapshot] = await listSnapshots();
+    shell("rm -r data");
+    await restore({ ...snapshot, tags: { ...snapshot?.tags, "user:nobody": "4321:4321" } });
+    expect(shell("cd data; cat ran-as; stat -c '%U %a' . rows; stat -c %u of-image").split("\n")).toEqual([
+        "4321",
+        "nobody 750",
+        "nobody 4750",
+        "999",
+    ]);
+});
