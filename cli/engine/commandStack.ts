@@ -13,7 +13,7 @@ import { firstLine } from "../../common/errors";
 import { runsPackageProgram } from "../packageProgram";
 import { DEPLOYING_COMMANDS, type EngineArguments, readArguments, STACK_REMOVALS } from "./arguments";
 import { type CommandStack, findStateFile, type QueryEngine, readRecord } from "./backends";
-import { readProgramTexts } from "./programText";
+import { importsOtherCode, readProgramTexts } from "./programText";
 
 /**
  * @param projectBackend `backend.url` of Pulumi.yaml
@@ -120,7 +120,8 @@ export const acquisitionEnv = (project: PulumiProject | undefined, env: NodeJS.P
         : { [NO_ACQUISITION]: env[NO_ACQUISITION] || "false" };
 
 /**
- * Prepares the other plugins that a program of the user's mentions. It may still need none of them, so a failure is only reported.
+ * Prepares the other plugins that a program of the user's mentions, or all of them if it imports a library. It may still need none, so a
+ * failure is only reported.
  */
 export async function offerPlugins(
     stack: CommandStack,
@@ -129,7 +130,9 @@ export async function offerPlugins(
 ): Promise<void> {
     if (runsPackageProgram(stack.folder) || env[NO_ACQUISITION] === "true") return;
     const texts = readProgramTexts(stack.folder);
-    const mentioned = Object.entries(PLUGINS_IN_PROGRAM).filter(([, sign]) => texts.some((text) => sign.test(text)));
+    const mentioned = Object.entries(PLUGINS_IN_PROGRAM).filter(([, sign]) =>
+        texts.some((text) => sign.test(text) || importsOtherCode(text)),
+    );
     for (const [name] of mentioned.filter(([plugin]) => !needed.includes(plugin)))
         await prepare([name]).catch((error: unknown) =>
             say(

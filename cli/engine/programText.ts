@@ -1,5 +1,6 @@
 /** The sources of a program of the user's, in which the plugins that it uses are looked for. */
 import { readdirSync, readFileSync } from "node:fs";
+import { isBuiltin } from "node:module";
 import { join } from "node:path";
 
 const SOURCE = /\.([cm]?[jt]s|py|go)$|^(package\.json|(Pulumi|Main)\.ya?ml)$/;
@@ -18,3 +19,10 @@ export function readProgramTexts(folder: string): string[] {
         return [];
     }
 }
+
+const IMPORT = /\b(?:from|import|require)\s*\(?\s*["']([^"'\n]+)["']/g;
+const KNOWN_MODULE = /^(\.\/|@pulumi\/|pulumi-mesos($|\/))/;
+
+/** Whether a source imports code that may lie outside the program's folder, and declare the site there. */
+export const importsOtherCode = (text: string): boolean =>
+    Array.from(text.matchAll(IMPORT)).some(([, name = ""]) => !KNOWN_MODULE.test(name) && !isBuiltin(name));

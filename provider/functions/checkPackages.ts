@@ -3,6 +3,7 @@ import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { HostError } from "../../common/errors";
 import { groupBy } from "../../common/groupBy";
 import { asString } from "../../common/json";
+import { abbreviateList } from "../../site/checks/hosts";
 import type { Installation } from "../host/installation";
 import type { Finding, InstallationSimulator } from "../host/simulation";
 import type { PluginFunction } from "../resources/resource";
@@ -15,14 +16,9 @@ export interface CheckPackagesResult {
 type HostFinding = Finding & { readonly host: string };
 
 const MAX_HOSTS_AT_ONCE = 32;
-const MAX_NAMES = 10;
 
 function nameHosts(findings: readonly HostFinding[]): string {
-    const names = findings
-        .slice(0, MAX_NAMES)
-        .map(({ host }) => host)
-        .join(", ");
-    return findings.length > MAX_NAMES ? `${names} and ${findings.length - MAX_NAMES} more` : names;
+    return abbreviateList(findings.map(({ host }) => host)).join(", ");
 }
 
 /** One message for all hosts with the same finding. */

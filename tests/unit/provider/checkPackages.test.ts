@@ -142,7 +142,7 @@ test("a large site that is out of reach is not asked host by host", async () => 
         "hosts w[1-200]": { kind: "bareMetal", address: "10.0.1.[1-200]" },
         "pools work hosts": ["w[1-200]"],
     };
-    expect(await check(list(large))).toEqual({ faults: [], warnings: [expect.stringContaining("and 193 more")] });
+    expect(await check(list(large))).toEqual({ faults: [], warnings: [expect.stringContaining("and 198 more")] });
     expect(runCommand.mock.calls.length).toBeLessThan(65);
 });
 

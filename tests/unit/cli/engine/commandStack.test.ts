@@ -89,6 +89,16 @@ describe("plugins that nothing calls for", () => {
         expect(await offer(["openstack"])).toEqual({ prepared: ["command"], said: [] });
     });
 
+    test.each([
+        ['require("@campus/site");', ["openstack", "command"]],
+        ['import { site } from "../shared";', ["openstack", "command"]],
+        ['import "./hosts"; import fs from "fs"; import "@pulumi/pulumi"; import "pulumi-mesos";', []],
+    ])("are prepared if the site may be declared elsewhere: %s", async (text, expected) => {
+        setProgram("index.js");
+        writeFileSync(join(folder, "index.js"), text);
+        expect((await offer([])).prepared).toEqual(expected);
+    });
+
     test("are not prepared when the user has turned that off", async () => {
         setProgram("index.js");
         expect((await offer([], { PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION: "true" })).prepared).toEqual([]);
