@@ -2,22 +2,19 @@
  * Pulumi's own commands. They work on the same stack as the other verbs: the selected one, or the only one that has a file. A stack
  * that was never created is created first, so that the first preview of a new site works.
  */
-import { spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
-import { createInterface } from "node:readline";
 import { findPulumiProject, findSelectedStack, hasOwnKey, shortStackName } from "../clients/pulumiProject";
 import { UserError } from "../common/errors";
 import { importSteps } from "../common/importModule";
-import { PROJECT_DIR } from "../common/project";
+import { backUpDeployed } from "../operations/rescue/stateBackup";
 import { prepareCloudVariables } from "../stack/cloudVariables";
-import { checkDestroy, DestroyRefused } from "../stack/deploy/destroyCheck";
-import { runWithSafeguards } from "../stack/deploy/safeguards";
+import { runGuarded } from "../stack/deploy/commands";
 import { PREVIEW_COMMANDS, readArguments, splitAtDashes } from "../stack/engine/arguments";
-import { runPulumi } from "../stack/engine/run";
+import { says } from "../stack/engine/formats";
+import { preparePulumi } from "../stack/engine/run";
 import { locateStack, type StackLocation } from "../stack/location";
+import { PulumiStack } from "../stack/pulumiStack";
 
-const ENGINE = join(PROJECT_DIR, "toolchain", "pulumi.mjs");
 /** For these, a stack that was never created is created first. */
 const CREATING_COMMANDS = ["preview", "pre", "up", "update", "refresh", "import", "config"];
 const STACK_COMMANDS = [...CREATING_COMMANDS, "destroy", "logs", "watch"];
@@ -33,21 +30,19 @@ function tryLocateStack(options: { readonly stack?: string; readonly cwd?: strin
     }
 }
 
-/** Shows the progress of the first use, but not that the stack exists, which is fine. */
-function createStack({ stack, folder }: StackLocation): Promise<void> {
-    const args = [ENGINE, "-C", folder, "stack", "init", stack, "--no-select", "--non-interactive"];
-    const child = spawn(process.execPath, args, { stdio: ["ignore", "inherit", "pipe"] });
-    let exists = false;
-    createInterface({ input: child.stderr }).on("line", (line) => {
-        if (line.endsWith("already exists")) exists = true;
-        else process.stderr.write(`${line}\n`);
-    });
-    return new Promise((resolve, reject) => {
-        child.on("error", reject).on("close", (code) => {
-            if (code === 0 || exists) resolve();
-            else reject(new UserError(`cannot create the stack ${stack}`));
-        });
-    });
+async function createStack({ stack, folder }: StackLocation): Promise<void> {
+    // Shows the progress of a first use.
+    await preparePulumi({ cwd: folder, needed: [] });
+    const { code, stdout, stderr } = await new PulumiStack(folder, stack).tryCommand([
+        "stack",
+        "init",
+        "--no-select",
+        "--non-interactive",
+    ]);
+    if (says(stderr, "existingStack")) return;
+    process.stdout.write(stdout);
+    process.stderr.write(stderr);
+    if (code !== 0) throw new UserError(`cannot create the stack ${stack}`);
 }
 
 async function prepareArguments([command = "", ...rest]: readonly string[]): Promise<readonly string[]> {
@@ -67,9 +62,6 @@ async function prepareArguments([command = "", ...rest]: readonly string[]): Pro
             process.env,
             prepareCloudVariables(location, PREVIEW_COMMANDS.includes(command) ? "preview" : "change"),
         );
-    // Of a part of the stack, the plugin checks each step.
-    if (command === "destroy" && !rest.some((word) => /^(-t|-x|--target|--exclude(=|$))/.test(word)))
-        Object.assign(process.env, await checkDestroy(ENGINE, location));
     return stack === undefined && selected === undefined
         ? [command, ...options, "--stack", location.stack, ...operands]
         : args;
@@ -79,9 +71,9 @@ async function prepareArguments([command = "", ...rest]: readonly string[]): Pro
 export async function runPulumiVerb(args: readonly string[]): Promise<void> {
     try {
         const prepared = await prepareArguments(args);
-        await (await importSteps()).main(() => runPulumi(prepared, { runOnStack: runWithSafeguards }));
+        await (await importSteps()).main(async () => (await runGuarded(prepared, { backUp: backUpDeployed })).code);
     } catch (error) {
         process.stderr.write(`error: ${(error as Error).message}\n`);
-        process.exitCode = error instanceof DestroyRefused ? 1 : 3;
+        process.exitCode = 3;
     }
 }

@@ -22,6 +22,11 @@ export interface RecordedResource {
     readonly importID?: string;
     /** It was deleted for a replacement that has not been created. */
     readonly pendingReplacement?: boolean;
+    /** It was replaced, and awaits its deletion. */
+    readonly delete?: boolean;
+    /** Times that the engine records. A refresh that finds a difference counts as a modification. */
+    readonly created?: string;
+    readonly modified?: string;
     readonly protect?: boolean;
     readonly inputs?: JsonObject;
     readonly outputs?: JsonObject;
@@ -37,11 +42,34 @@ const revealSecret = (_key: string, value: unknown): unknown =>
         ? JSON.parse(value["plaintext"], revealSecret)
         : value;
 
+/** A step that a run has begun and not ended. The next run forgets all but creations. */
+export interface PendingOperation {
+    readonly type: "creating" | "updating" | "deleting" | "reading" | "importing";
+    readonly resource: RecordedResource;
+}
+
+export interface ExportedState {
+    readonly resources: readonly RecordedResource[];
+    /** @default - none */
+    readonly pending?: readonly PendingOperation[];
+}
+
+interface Export {
+    readonly deployment?: { readonly resources?: RecordedResource[]; readonly pending_operations?: PendingOperation[] };
+}
+
 /** Secrets of an export with `--show-secrets` become their values. Encrypted ones stay objects. */
-export function parseExport(text: string): readonly RecordedResource[] {
+export function parseState(text: string): ExportedState {
     // A reviver makes parsing several times slower.
-    const { deployment } = JSON.parse(text, text.includes('"plaintext"') ? revealSecret : undefined) as {
-        deployment?: { resources?: RecordedResource[] };
-    };
-    return deployment?.resources ?? [];
+    const { deployment } = JSON.parse(text, text.includes('"plaintext"') ? revealSecret : undefined) as Export;
+    return { resources: deployment?.resources ?? [], pending: deployment?.pending_operations };
+}
+
+export const parseExport = (text: string): readonly RecordedResource[] => parseState(text).resources;
+
+/** @returns the export with further resources, and without pending operations */
+export function addResources(text: string, added: readonly RecordedResource[]): string {
+    const { deployment, ...rest } = JSON.parse(text) as Export;
+    const resources = [...(deployment?.resources ?? []), ...added];
+    return JSON.stringify({ ...rest, deployment: { ...deployment, resources, pending_operations: [] } });
 }

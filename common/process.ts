@@ -1,5 +1,5 @@
 /** Runs programs on this machine. Secrets go through pipes, never through arguments. */
-import { spawn } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { UserError } from "./errors";
 
 export interface ProcessOptions {
@@ -12,6 +12,9 @@ export interface ProcessOptions {
     readonly timeoutSec: number;
     /** Copies what the program writes to standard error, as it comes. @default false */
     readonly showOutput?: boolean;
+    /** The same for its error messages alone. @default - as `showOutput` */
+    readonly showErrors?: boolean;
+    readonly onStart?: (child: ChildProcess) => void;
 }
 
 export interface ProcessResult {
@@ -30,6 +33,7 @@ export function runProcess(program: string, args: readonly string[], options: Pr
     const { title = program, input = "", cwd, env = process.env, timeoutSec, showOutput = false } = options;
     return new Promise((resolve, reject) => {
         const child = spawn(program, args, { cwd, env, stdio: "pipe" });
+        options.onStart?.(child);
         const chunks: Buffer[] = [];
         let stderr = "";
         let isOverdue = false;
@@ -43,7 +47,7 @@ export function runProcess(program: string, args: readonly string[], options: Pr
         });
         child.stderr.setEncoding("utf8").on("data", (text: string) => {
             stderr += text;
-            if (showOutput) process.stderr.write(text);
+            if (options.showErrors ?? showOutput) process.stderr.write(text);
         });
         // The program may end before it has read all of its input: its exit status reports that.
         child.stdin.on("error", () => undefined);

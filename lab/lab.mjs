@@ -7,6 +7,7 @@ import { fileURLToPath } from "node:url";
 import { runVerbIfMain } from "../toolchain/command.mjs";
 import { ensurePackages } from "../toolchain/debian.mjs";
 import { ensureEngine, hasEngine } from "../toolchain/engine.mjs";
+import { runCommandLine } from "../toolchain/command.mjs";
 import { cacheDir, findSiteDir, isCheckout, projectDir } from "../toolchain/places.mjs";
 import { checkNode, ensureBundle, ensureModules } from "../toolchain/project.mjs";
 import { venvPackages } from "../toolchain/python.mjs";
@@ -42,7 +43,7 @@ async function up({ bare, example = [] } = {}) {
     ensureEngine({ needed: [] }),
     ensureModules().then(() => ensureBundle()),
   ]);
-  const { chooseBackend, preparePulumi, runPulumi } = await loadEngineRunner();
+  const { chooseBackend, preparePulumi } = await loadEngineRunner();
   const prepared = await preparePulumi({ cwd: siteDir, needed: [] });
   if (findSiteDir() === undefined && !isCheckout) await run(process.execPath, [join(projectDir, "cli", "pulumi-mesos.mjs"), "init"], { cwd: siteDir });
   claimLab(settings);
@@ -56,7 +57,8 @@ async function up({ bare, example = [] } = {}) {
   const args = ["up", "--stack", stack, "--yes", "--skip-preview", "--non-interactive", "--suppress-permalink=true", "--suppress-outputs"];
   // Hosts that were off or recreated may differ from the state.
   if (startedHosts > 0) args.push("--refresh");
-  const code = await runPulumi(args, { prepared, cwd: siteDir });
+  await runCommandLine([...args, "--cwd", siteDir]);
+  const code = process.exitCode ?? 0;
   if (code !== 0) throw new Failure(`pulumi up: exit status ${code}; see its output above. Then run "pulumi-mesos lab" again to continue`);
   const outputs = await readOutputs(prepared);
   for (const { folder, hosts } of site.listPrograms(example)) {

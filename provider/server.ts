@@ -12,6 +12,7 @@ import { Empty } from "google-protobuf/google/protobuf/empty_pb";
 import type { Struct } from "google-protobuf/google/protobuf/struct_pb";
 import { ChangeTracker } from "../common/changeTracker";
 import { UnreachableError, UserError } from "../common/errors";
+import { readRunContext } from "../common/runContext";
 import { type Call, describeError, handleCall } from "./calls";
 import { unpackInputs } from "./packedInputs";
 import { appliedPaths, findAppliedInputs, findPending, withPending } from "./pending";
@@ -21,7 +22,6 @@ import {
     type CheckResult,
     type Context,
     InitError,
-    isUnreachableMode,
     type PluginFunction,
     type ResourceType,
     type State,
@@ -303,7 +303,7 @@ export class ProviderServer {
                     error instanceof UnreachableError ||
                     reason !== undefined ||
                     pending !== undefined ||
-                    isUnreachableMode("keep");
+                    readRunContext().unreachable === "keep";
                 if (!isKept || Object.keys(inputs.value).length === 0) throw error;
                 warnKeptAsRecorded(context, error);
                 return { id, outputs, inputs: inputs.value };

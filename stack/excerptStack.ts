@@ -1,7 +1,6 @@
 import type { RecordedResource } from "../clients/pulumiState";
-import type { ProcessOptions, ProcessResult } from "../common/process";
-import { EXCERPT_VARIABLE } from "./engine/stateExcerpt";
-import { PulumiStack } from "./pulumiStack";
+import type { ProcessResult } from "../common/process";
+import { type CommandOptions, PulumiStack } from "./pulumiStack";
 
 /** A stack for queries. Its exports may lack most agents and node exporters, so they must never be stored or imported. */
 export class ExcerptStack extends PulumiStack {
@@ -13,13 +12,7 @@ export class ExcerptStack extends PulumiStack {
         return (this.revealed ??= super.revealResources());
     }
 
-    protected override tryCommand(
-        args: readonly string[],
-        options: Partial<ProcessOptions> = {},
-    ): Promise<ProcessResult> {
-        return super.tryCommand(args, {
-            ...options,
-            env: { ...(options.env ?? process.env), [EXCERPT_VARIABLE]: "true" },
-        });
+    public override tryCommand(args: readonly string[], options: CommandOptions = {}): Promise<ProcessResult> {
+        return super.tryCommand(args, { ...options, context: { isExcerpt: true } });
     }
 }

@@ -1,7 +1,6 @@
 /** A stack as the commands see it: its file and its outputs. */
-import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
-import { basename, join, resolve } from "node:path";
+import { basename, resolve } from "node:path";
 import {
     findPulumiProject,
     findSelectedStack,
@@ -120,18 +119,4 @@ export function requirePlan(
  */
 export function planStack(stack: string, folder: string): { readonly plan: SitePlan; readonly site: SiteConfig } {
     return requirePlan(locateStack({ stack, cwd: folder }));
-}
-
-/**
- * Reads an output of a stack, with secrets in plain text.
- *
- * @param folder the folder of Pulumi.yaml
- * @throws {Error} with the last line of the engine's message
- */
-export function readStackOutput(stack: string, folder: string, name: string): unknown {
-    const engine = join(PROJECT_DIR, "toolchain", "pulumi.mjs");
-    const args = ["-C", folder, "stack", "output", name, "--json", "--show-secrets", "--stack", stack];
-    const { status, stdout, stderr } = spawnSync(process.execPath, [engine, ...args], { encoding: "utf8" });
-    if (status !== 0) throw new Error(stderr.trim().split("\n").at(-1));
-    return JSON.parse(stdout);
 }

@@ -1,9 +1,10 @@
 /** The current hosts of elastic pools, for commands that must not take absent hosts for lost ones. */
 import { HttpOpenStack } from "../clients/openstack/client";
 import { firstLine } from "../common/errors";
+import { updateRunContext } from "../common/runContext";
 import { cloudRef } from "../provider/sdk/cloudRef";
 import type { SitePlan } from "../site";
-import { chooseMembers, findRecordedHosts, listElasticPools, RESIZE_VARIABLE } from "../site/plan/elastic";
+import { chooseMembers, findRecordedHosts, listElasticPools } from "../site/plan/elastic";
 import type { PulumiStack } from "./pulumiStack";
 
 type StateSource = Pick<PulumiStack, "exportState">;
@@ -28,6 +29,6 @@ export async function recoverMembers(plan: SitePlan, stack: StateSource): Promis
     const servers = await Promise.all(projects.map((project) => new HttpOpenStack(cloudRef(project)).listServers()));
     const own = servers.flat().filter(({ metadata }) => metadata["pulumi-mesos-site"]?.endsWith(` ${plan.cluster}`));
     const members = chooseMembers(plan, new Set(own.map(({ name }) => name)));
-    process.env[RESIZE_VARIABLE] = JSON.stringify({ add: [...members], remove: [] });
+    updateRunContext({ resize: { add: [...members], remove: [] } });
     return members;
 }

@@ -1,20 +1,25 @@
 /** Pulumi's commands for one stack, run with the project's own engine. */
+import type { ChildProcess } from "node:child_process";
 import { copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { findPulumiProject, stackFileOf } from "../clients/pulumiProject";
-import { parseExport, type RecordedResource } from "../clients/pulumiState";
+import { type ExportedState, parseExport, parseState, type RecordedResource } from "../clients/pulumiState";
 import { UserError } from "../common/errors";
 import { asObject, asString, type Json } from "../common/json";
 import { type ProcessOptions, type ProcessResult, runProcess } from "../common/process";
 import { PROJECT_DIR } from "../common/project";
-import { ADOPTING } from "../provider/functions/clearLeftovers";
+import { type RunContext, runContextEnv } from "../common/runContext";
 import { nameOf } from "../provider/urn";
-import { REPAIR_VARIABLE } from "../site/change/volumes/deployment";
 import { listSiteRecords, ownConfigKey, qualifyName, selectSiteResources } from "../site/deployed/record";
 import { operatorPrincipal, principalSecret } from "../site/plan/principals";
+import { composeMessage, findLastDeployment, type Update } from "./deploy/lastDeployment";
+import { says } from "./engine/formats";
+import { areLocksStale } from "./engine/killedRuns";
+import { ABORT_SIGNAL, endOnAbort } from "./engine/signals";
 import type { StackLocation } from "./location";
+import { askForPassphrase, isInTerminal } from "./passphrase";
 import { type EngineEvent, parseEvents } from "./preview/events";
 import { listMachineTargets } from "./program/targets";
 import { inScratchProject } from "./scratchProject";
@@ -27,10 +32,9 @@ export interface StateResource {
     readonly outputs?: Readonly<Record<string, unknown>>;
 }
 
-export interface StackState {
+export interface StackState extends ExportedState {
     /** Output of `pulumi stack export`, secrets encrypted. */
     readonly text: string;
-    readonly resources: readonly StateResource[];
 }
 
 export interface StackOutputs {
@@ -39,17 +43,18 @@ export interface StackOutputs {
     readonly authorities?: string;
 }
 
-const UNATTENDED = ["--yes", "--non-interactive", "--skip-preview", "--suppress-outputs"];
-const READING_COMMANDS = ["pulumi stack export", "pulumi stack output", "pulumi config", "pulumi config get"];
+export const UNATTENDED = ["--yes", "--non-interactive", "--skip-preview", "--suppress-outputs"];
+const READING_COMMANDS = [
+    "pulumi stack export",
+    "pulumi stack output",
+    "pulumi stack history",
+    "pulumi config",
+    "pulumi config get",
+];
 /** These runs change no app and remove no agent, so the check of persistent volumes is left to the last one. */
-const REPAIR = { showOutput: true, env: { [REPAIR_VARIABLE]: "true" } };
+const REPAIR: CommandOptions = { showOutput: true, context: { purpose: "repair" } };
 const COMMAND_SEC = 120;
-const DEPLOYMENT_SEC = 4 * 3600;
-
-export function parseState(text: string): readonly StateResource[] {
-    const { deployment } = JSON.parse(text) as { readonly deployment?: { readonly resources?: StateResource[] } };
-    return deployment?.resources ?? [];
-}
+export const DEPLOYMENT_SEC = 4 * 3600;
 
 export const findResource = (
     resources: readonly StateResource[],
@@ -72,24 +77,35 @@ export function countChanges(events: readonly EngineEvent[]): number {
     return counts.reduce((sum, [operation, count]) => (UNCHANGED.includes(operation) ? sum : sum + count), 0);
 }
 
-/** The engine's error for a resource that depends on a target and is no longer declared (`GenerateDeletes` of Pulumi). */
-const UNTARGETED_DELETION = "will be destroyed but was not specified in --target list";
-
 /** Whether a run has updated its targets, and failed only because it must not delete other resources, which comes last. */
 export function hasOnlyDeferredDeletions(events: readonly EngineEvent[]): boolean {
     const errors = events
         .flatMap(({ diagnosticEvent }) => (diagnosticEvent?.severity === "error" ? diagnosticEvent.message : []))
-        .filter((message) => message.trim() !== "update failed");
-    return errors.length > 0 && errors.every((message) => message.includes(UNTARGETED_DELETION));
+        .filter((message) => !says(message.trim(), "updateFailed"));
+    return errors.length > 0 && errors.every((message) => says(message, "untargetedDeletion"));
 }
 
-const isUnknownStack = ({ code, stderr }: ProcessResult): boolean => code !== 0 && /no stack named/.test(stderr);
+const isUnknownStack = ({ code, stderr }: ProcessResult): boolean => code !== 0 && says(stderr, "unknownStack");
 
 /** A command without its options, for messages. */
 const titleOf = (args: readonly string[]): string =>
     ["pulumi", ...args.slice(0, 2).filter((word) => !word.startsWith("-"))].join(" ");
 
-type CommandOptions = Partial<Pick<ProcessOptions, "input" | "env" | "timeoutSec" | "showOutput">>;
+export interface CommandOptions extends Partial<
+    Pick<ProcessOptions, "input" | "env" | "timeoutSec" | "showOutput" | "showErrors">
+> {
+    readonly context?: RunContext;
+}
+
+function commandError(
+    args: readonly string[],
+    { code, stdout, stderr }: ProcessResult,
+    options: CommandOptions,
+): UserError {
+    const printed = args.includes("--show-secrets") ? "" : stdout.toString();
+    const output = options.showOutput === true ? "see the messages above" : `${printed}\n${stderr}`.trim();
+    return new UserError(`${titleOf(args)}: exit status ${code}: ${output}`);
+}
 
 export class PulumiStack {
     protected isReadOnly = false;
@@ -102,8 +118,8 @@ export class PulumiStack {
      * @param toolchain folder of the programs that start the engine
      */
     public constructor(
-        private readonly folder: string,
-        private readonly name: string,
+        public readonly folder: string,
+        public readonly name: string,
         private readonly toolchain = join(PROJECT_DIR, "toolchain"),
     ) {}
 
@@ -132,25 +148,72 @@ export class PulumiStack {
         return listMachineTargets(this.scope?.recorded).flatMap((pattern) => ["--target", pattern]);
     }
 
-    protected tryCommand(args: readonly string[], options: CommandOptions = {}): Promise<ProcessResult> {
-        if (this.isReadOnly && !READING_COMMANDS.includes(titleOf(args)))
-            throw new Error(`${titleOf(args)} was not run: this command must not change the stack`);
-        const all = [join(this.toolchain, "pulumi.mjs"), ...args, "--stack", this.name, "--color", "never"];
-        return runProcess(process.execPath, all, {
-            title: titleOf(args),
-            cwd: this.folder,
-            timeoutSec: COMMAND_SEC,
-            ...options,
-        });
+    protected startEngine(args: readonly string[], options: ProcessOptions): Promise<ProcessResult> {
+        const onStart = (child: ChildProcess): void => endOnAbort(child, ABORT_SIGNAL);
+        return runProcess(process.execPath, [join(this.toolchain, "pulumi.mjs"), ...args], { ...options, onStart });
+    }
+
+    /** In a terminal, it asks for a missing passphrase. */
+    public async tryCommand(
+        args: readonly string[],
+        { context, env = process.env, ...options }: CommandOptions = {},
+    ): Promise<ProcessResult> {
+        const title = titleOf(args);
+        if (this.isReadOnly && !READING_COMMANDS.includes(title))
+            throw new Error(`${title} was not run: this command must not change the stack`);
+        const start = (more?: NodeJS.ProcessEnv): Promise<ProcessResult> =>
+            this.startEngine([...args, "--stack", this.name, "--color", "never"], {
+                title,
+                cwd: this.folder,
+                timeoutSec: COMMAND_SEC,
+                ...options,
+                env: { ...env, ...runContextEnv(context), ...more },
+            });
+        const result = await this.passStaleLock(start);
+        // A mistyped passphrase must not become the key of a new stack.
+        const canAsk = isInTerminal() && !args.includes("init") && !args.includes("--create");
+        if (!says(result.stderr, "missingPassphrase") || !canAsk) return result;
+        return start({ PULUMI_CONFIG_PASSPHRASE: await askForPassphrase(this.name) });
+    }
+
+    /** Repeats a command that has met the state's lock of a killed run. */
+    public async passStaleLock<T extends Omit<ProcessResult, "stdout">>(
+        run: () => Promise<T>,
+        isStale: (message: string) => boolean = areLocksStale,
+    ): Promise<T> {
+        const result = await run();
+        if (result.code === 0 || !says(result.stderr, "lockedState") || !isStale(result.stderr)) return result;
+        await this.runCommand(["cancel", "--yes"]);
+        process.stderr.write("removed the lock of a killed run\n");
+        return run();
+    }
+
+    /** Runs a command with an event log. That has secrets, so only this user can read it, and it is deleted at the end. */
+    public async tryWithEvents(
+        args: readonly string[],
+        options: CommandOptions,
+    ): Promise<ProcessResult & { readonly events: EngineEvent[] }> {
+        const dir = mkdtempSync(join(tmpdir(), "pulumi-mesos-events-"));
+        try {
+            const log = join(dir, "events.json");
+            // The event log is an option for developers of the engine.
+            const env = { ...process.env, ...options.env, PULUMI_DEBUG_COMMANDS: "true" };
+            const result = await this.tryCommand([...args, "--event-log", log], {
+                timeoutSec: DEPLOYMENT_SEC,
+                ...options,
+                env,
+            });
+            return { ...result, events: existsSync(log) ? parseEvents(readFileSync(log, "utf8")) : [] };
+        } finally {
+            rmSync(dir, { recursive: true, force: true });
+        }
     }
 
     /** @returns standard output */
     public async runCommand(args: readonly string[], options: CommandOptions = {}): Promise<string> {
-        const { code, stdout, stderr } = await this.tryCommand(args, options);
-        if (code === 0) return stdout.toString();
-        const printed = args.includes("--show-secrets") ? "" : stdout.toString();
-        const output = options.showOutput === true ? "see the messages above" : `${printed}\n${stderr}`.trim();
-        throw new UserError(`${titleOf(args)}: exit status ${code}: ${output}`);
+        const result = await this.tryCommand(args, options);
+        if (result.code !== 0) throw commandError(args, result, options);
+        return result.stdout.toString();
     }
 
     /** @returns undefined when the stack does not exist, or has no resources */
@@ -159,8 +222,16 @@ export class PulumiStack {
         if (isUnknownStack(result)) return undefined;
         if (result.code !== 0) throw new UserError(`pulumi stack export: ${result.stderr.trim()}`);
         const text = result.stdout.toString();
-        const resources = parseState(text);
-        return resources.length === 0 ? undefined : { text, resources: this.selectOwn(resources) };
+        const { resources, pending } = parseState(text);
+        return resources.length === 0 ? undefined : { text, pending, resources: this.selectOwn(resources) };
+    }
+
+    /** @returns undefined if nothing is deployed; an error if the history cannot be read */
+    public findLastDeployment(): Promise<Update | Error | undefined> {
+        return findLastDeployment(async (args) => {
+            const result = await this.tryCommand(args);
+            return { ...result, stdout: result.stdout.toString() };
+        });
     }
 
     /** Creates the stack if it does not exist. Unless it is told the provider, the engine replaces the key in the stack file. */
@@ -189,33 +260,25 @@ export class PulumiStack {
     }
 
     /**
-     * Runs `pulumi up`.
+     * Runs `pulumi up` as a step of a rescue, which `deploy()` surrounds.
      *
      * @param options `showOutput` shows the engine's messages while it runs
      * @returns the number of changed resources
      */
-    public async deploy(args: readonly string[], options: Pick<CommandOptions, "showOutput" | "env">): Promise<number> {
-        const dir = mkdtempSync(join(tmpdir(), "pulumi-mesos-rescue-"));
-        try {
-            const log = join(dir, "events.json");
-            const readEvents = (): readonly EngineEvent[] =>
-                existsSync(log) ? parseEvents(readFileSync(log, "utf8")) : [];
-            await this.runCommand(
-                ["up", ...UNATTENDED, "--suppress-permalink=true", "--event-log", log, ...args],
-                // The event log is an option for developers of the engine.
-                {
-                    ...options,
-                    env: { ...process.env, ...options.env, PULUMI_DEBUG_COMMANDS: "true" },
-                    timeoutSec: DEPLOYMENT_SEC,
-                },
-            ).catch((error: unknown) => {
-                if (!hasOnlyDeferredDeletions(readEvents())) throw error;
-                process.stderr.write("These errors are expected: a later step removes what is no longer declared.\n");
-            });
-            return countChanges(readEvents());
-        } finally {
-            rmSync(dir, { recursive: true, force: true });
+    public async deploy(args: readonly string[], options: CommandOptions): Promise<number> {
+        const all = [
+            "up",
+            ...UNATTENDED,
+            "--suppress-permalink=true",
+            `--message=${await composeMessage(this.folder)}`,
+            ...args,
+        ];
+        const result = await this.tryWithEvents(all, options);
+        if (result.code !== 0) {
+            if (!hasOnlyDeferredDeletions(result.events)) throw commandError(all, result, options);
+            process.stderr.write("These errors are expected: a later step removes what is no longer declared.\n");
         }
+        return countChanges(result.events);
     }
 
     /** Runs `pulumi up` for these resources only. @returns the number of changed resources */
@@ -239,7 +302,8 @@ export class PulumiStack {
         await this.selectOrCreate();
         const args = ["up", ...this.machineTargets, "--continue-on-error", ...UNATTENDED];
         const { code, stdout, stderr } = await this.tryCommand(args, {
-            env: { ...process.env, PULUMI_DEBUG_PROVIDERS: `openstack:${port}`, [ADOPTING]: "true" },
+            env: { ...process.env, PULUMI_DEBUG_PROVIDERS: `openstack:${port}` },
+            context: { purpose: "adopt" },
             timeoutSec: DEPLOYMENT_SEC,
         });
         return { code, output: `${stdout.toString()}\n${stderr}`.trim() };
@@ -258,15 +322,19 @@ export class PulumiStack {
         const site = this.scope?.recorded;
         if (site === undefined)
             return JSON.parse(await this.runCommand(["stack", "output", "--show-secrets", "--json"])) as StackOutputs;
-        const resources = parseExport(await this.runCommand(["stack", "export", "--show-secrets"]));
-        const record = listSiteRecords(resources).find(({ name }) => name === site.name);
+        const record = listSiteRecords(parseExport(await this.revealState())).find(({ name }) => name === site.name);
         const secret = (await this.readSecret(principalSecret(operatorPrincipal))) ?? "";
         return { operator: { principal: operatorPrincipal, secret }, authorities: record?.authorities };
     }
 
+    /** The export with secrets in plain text. */
+    public revealState(): Promise<string> {
+        return this.runCommand(["stack", "export", "--show-secrets"]);
+    }
+
     /** The resources of the state, with secrets in plain text. */
     public async revealResources(): Promise<readonly RecordedResource[]> {
-        return this.selectOwn(parseExport(await this.runCommand(["stack", "export", "--show-secrets"])));
+        return this.selectOwn(parseExport(await this.revealState()));
     }
 
     /** Values of the site's secrets by name: generated ones from the state, others from the stack's configuration. */
@@ -307,7 +375,7 @@ export class PulumiStack {
                 result = await this.tryCommand(args, { env });
             }
             if (result.code === 0) return result.stdout.toString().trim();
-            if (!/configuration key .* not found/.test(result.stderr))
+            if (!says(result.stderr, "unknownKey"))
                 throw new UserError(`cannot read the secret ${name}: ${result.stderr.trim()}`);
         }
         return undefined;

@@ -34,7 +34,7 @@ export const formatSettingPath = ({ path: [key, ...below] }: EncryptedSetting): 
 
 /** @throws {UserError} when the stack's key is not available */
 export async function revealStack(stack: PulumiStack, stackFileText: string): Promise<RevealedStack> {
-    const state = await stack.runCommand(["stack", "export", "--show-secrets"]);
+    const state = await stack.revealState();
     const encrypted = listEncryptedSettings(stackFileText);
     if (encrypted.length === 0) return { state, settings: [] };
     const config = JSON.parse(await stack.runCommand(["config", "--show-secrets", "--json"])) as Partial<

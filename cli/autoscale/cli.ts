@@ -10,14 +10,14 @@ import { readJournal, writeJournal } from "../../operations/autoscale/journal";
 import { connectToSite } from "../../operations/autoscale/observe";
 import { createPages, formatStatus } from "../../operations/autoscale/pages";
 import { PoolCloud } from "../../operations/observe/pools/cloud";
+import { backUpDeployed } from "../../operations/rescue/stateBackup";
 import { startHttpServer } from "../../programs/service/httpServer";
 import { answerStatus } from "../../programs/service/statusServer";
-import { createHolder } from "../../provider/lock/holder";
 import { prepareCloudVariables } from "../../stack/cloudVariables";
+import { deploy } from "../../stack/deploy/deploy";
 import { locateStack, planStack, type StackLocation } from "../../stack/location";
-import { holdLock } from "../../stack/lock/hold";
-import { findLockHosts } from "../../stack/lock/hosts";
 import { completeAddresses } from "../../stack/placedSite";
+import { PulumiStack } from "../../stack/pulumiStack";
 import type { AutoscaleOptions } from "./verb";
 
 const log = (line: string): void => void process.stderr.write(`${line}\n`);
@@ -34,10 +34,12 @@ function createAutoscaler(location: StackLocation, bundle?: string): Autoscaler 
     return new Autoscaler({
         connect: () => connectToSite(location),
         readCloud: (plan, pool) => PoolCloud.read(plan, pool),
-        engine: new ResizeEngine(location, log),
+        engine: new ResizeEngine(new PulumiStack(location.folder, location.stack)),
         updateCheckout: () => updateCheckout(location, log, bundle),
-        holdLock: async (work) =>
-            holdLock(await findLockHosts(location, log), createHolder("autoscale", true), work, 0),
+        async holdLock(work) {
+            const request = { location, verb: "autoscale", isRoutine: true, consents: [], backUp: backUpDeployed };
+            await deploy({ ...request, staleCheckout: "ignore" }, () => work().then(() => ({ hasSucceeded: true })));
+        },
         journal,
         saveJournal: () => writeJournal(file, journal),
         log,

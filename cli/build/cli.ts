@@ -9,7 +9,7 @@ import { listServices } from "../../site/plan/services";
 import type { SitePlan } from "../../site/plan/types";
 import type { SiteConfig } from "../../site/schema";
 import { connectBastion } from "../../stack/connections";
-import { readStackOutput, requirePlan, type StackLocation } from "../../stack/location";
+import { requirePlan, type StackLocation } from "../../stack/location";
 import { completeAddresses } from "../../stack/placedSite";
 import { PulumiStack } from "../../stack/pulumiStack";
 import { locateSite } from "../../stack/recordedSite";
@@ -34,10 +34,8 @@ async function planTrustingSite(location: StackLocation): Promise<{ plan: SitePl
     const { stack, folder, recorded } = location;
     const { plan, site } = await completeAddresses(requirePlan(location), location);
     if (site.metronome?.tls?.issuer !== "site") return { plan, site };
-    return {
-        plan: withAuthorities(plan, recorded?.authorities ?? String(readStackOutput(stack, folder, "authorities"))),
-        site,
-    };
+    const { authorities = "" } = recorded ?? (await new PulumiStack(folder, stack).readOutputs());
+    return { plan: withAuthorities(plan, authorities), site };
 }
 
 function metronomeEndpoint(site: SiteConfig, plan: SitePlan): Endpoint {

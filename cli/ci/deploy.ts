@@ -1,16 +1,13 @@
 /** `pulumi-mesos ci deploy`. The site's lock is held from the comparison of the plans to the end of `up`. */
-import { join } from "node:path";
 import { shortStackName } from "../../clients/pulumiProject";
 import { firstLine, UsageError, UserError } from "../../common/errors";
-import { runProcess } from "../../common/process";
-import { PROJECT_DIR } from "../../common/project";
 import { markdown, type Markdown } from "../../operations/report/markdownText";
 import { postComment } from "../../operations/report/postComment";
+import { backUpDeployed } from "../../operations/rescue/stateBackup";
 import { prepareCloudVariables } from "../../stack/cloudVariables";
-import { findLastDeployment } from "../../stack/deploy/lastDeployment";
-import { runWithSafeguards } from "../../stack/deploy/safeguards";
-import { runPulumi } from "../../stack/engine/run";
+import { runGuarded } from "../../stack/deploy/commands";
 import { locateStack, type StackLocation } from "../../stack/location";
+import { PulumiStack } from "../../stack/pulumiStack";
 import { Checkout } from "./checkout";
 import { type Forge, type MergedRequest, openForge } from "./forge";
 import { explainAcceptance, makePlan, type Plan, reviewMark, showPage } from "./plan";
@@ -18,13 +15,7 @@ import type { StepOptions } from "./verb";
 
 /** @returns "" if nothing was deployed from Git */
 async function findDeployedCommit({ stack, folder }: StackLocation): Promise<string> {
-    const engine = join(PROJECT_DIR, "toolchain", "pulumi.mjs");
-    const last = await findLastDeployment(async (args) => {
-        const result = await runProcess(process.execPath, [engine, ...args, "-C", folder, "-s", stack], {
-            timeoutSec: 600,
-        });
-        return { ...result, stdout: result.stdout.toString() };
-    });
+    const last = await new PulumiStack(folder, stack).findLastDeployment();
     if (last instanceof Error) throw new UserError(`the history of ${stack} cannot be read: ${firstLine(last)}`);
     return last?.environment?.["git.head"] ?? "";
 }
@@ -79,7 +70,7 @@ export async function deployCheckout(options: StepOptions & { readonly accept?: 
     if (reason !== undefined) return stop(markdown`${reason} ${explainAcceptance(plan)}`);
     // Not --plan: while machines are replaced, dependencies differ from the preview's, and the engine would stop half-way.
     const args = ["up", "-C", location.folder, "-s", location.stack, "--yes", "--skip-preview", "--refresh"];
-    const isDone = (await runPulumi(args, { runOnStack: runWithSafeguards })) === 0;
+    const isDone = (await runGuarded(args, { backUp: backUpDeployed })).code === 0;
     const failure = markdown`## The deployment of ${stack} failed\n\nA part may be applied: see the log of the pipeline.\n`;
     await announce(stack, request, isDone ? markdown`## Deployed ${stack}\n\nPlan ${plan.id}.\n` : failure);
     return isDone ? 0 : 1;

@@ -32,7 +32,7 @@ async function reportCreation(folder: string, { json, markdown }: DemoOptions): 
     const { env } = await preparePulumi({ cwd: project });
     useOwnHome(join(folder, "home"), env["PULUMI_HOME"]);
     process.stderr.write(`previewing ${EXAMPLE_FILE}\n`);
-    await runEngine(project, ["stack", "init", EXAMPLE_STACK, "--no-select"]);
+    await runEngine(project, ["stack", "init", "--no-select"]);
     const status = await writeReport({
         stack: EXAMPLE_STACK,
         cwd: project,

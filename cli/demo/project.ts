@@ -4,15 +4,14 @@ import { mkdirSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileS
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { isMap, parse, parseDocument, stringify, visit } from "yaml";
-import { UserError } from "../../common/errors";
 import { quoteForShell } from "../../common/formats/shell";
-import { importSteps } from "../../common/importModule";
 import { asObject, type JsonObject, omitUndefined } from "../../common/json";
 import { listTree } from "../../common/listTree";
 import { PROJECT_DIR } from "../../common/project";
 import { readSourceFile } from "../../common/source/sourceFile";
 import { expandRange } from "../../site/hostRanges";
 import { preparePulumi, previewEnv } from "../../stack/engine/run";
+import { DEPLOYMENT_SEC, PulumiStack } from "../../stack/pulumiStack";
 import { renderProject } from "../init/files";
 
 export const EXAMPLE_STACK = "prod";
@@ -95,14 +94,13 @@ export function writeSimulatedProject(folder: string): void {
 
 /** @throws {UserError} with the engine's output, which is not shown otherwise */
 export async function runEngine(project: string, command: readonly string[]): Promise<void> {
-    const engine = await preparePulumi({ cwd: project, needed: [] });
+    await preparePulumi({ cwd: project, needed: [] });
     // As in a preview, the state need not be written at every step.
-    const env = { ...engine.env, ...previewEnv(["preview"]) };
-    const { run } = await importSteps();
-    const args = ["-C", project, ...command, "--non-interactive"];
-    const { code, stdout, stderr } = await run(engine.pulumi, args, { env, allowFailure: true });
-    if (code !== 0)
-        throw new UserError(`cannot create the stack of the example site\n${stdout.slice(-2000)}${stderr.trim()}`);
+    const env = { ...process.env, ...previewEnv(["preview"]) };
+    await new PulumiStack(project, EXAMPLE_STACK).runCommand([...command, "--non-interactive"], {
+        env,
+        timeoutSec: DEPLOYMENT_SEC,
+    });
 }
 
 /** These say where the engine and its plugins come from. */

@@ -41,7 +41,7 @@ export async function runTour(folder: string, html: string | undefined): Promise
     writeSimulatedProject(project);
     useOwnHome(join(folder, "home"));
     process.env["PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION"] = "true";
-    await runEngine(project, ["stack", "init", EXAMPLE_STACK]);
+    await runEngine(project, ["stack", "init"]);
     process.stderr.write("deploying it on simulated hosts …\n\n");
     await runEngine(project, ["up", "--yes", "--skip-preview", "--suppress-outputs"]);
     const preview = async (): Promise<Report> =>

@@ -5,6 +5,7 @@ import { parseExport } from "../../clients/pulumiState";
 import { isUsageError, UsageError, UserError } from "../../common/errors";
 import { adoptSites, checkAdoption } from "../../operations/rescue/adopt";
 import { checkBackup, createBackup } from "../../operations/rescue/backup";
+import { listFinalChanges } from "../../operations/rescue/finalChanges";
 import {
     describeFacts,
     findFaults,
@@ -34,8 +35,10 @@ import {
     type RescueSite,
 } from "../../operations/rescue/site";
 import { connectMachines, openSiteStore } from "../../operations/rescue/siteStore";
+import { backUpDeployed } from "../../operations/rescue/stateBackup";
 import { keepMembers } from "../../site/plan/elastic";
 import { prepareCloudVariables } from "../../stack/cloudVariables";
+import { checkCheckout, deploy, type Deployed } from "../../stack/deploy/deploy";
 import type { RecordedSite, StackLocation } from "../../stack/location";
 import { recoverMembers } from "../../stack/members";
 import { PulumiStack } from "../../stack/pulumiStack";
@@ -72,10 +75,10 @@ const openDeclaredStore = (call: Call): Promise<BackupStore> =>
         call.options.to ?? call.options.from ?? requireBackup(call.site).to,
     );
 
-async function openParts(call: Call, parts: readonly Part[]): Promise<OpenedBackup> {
+async function openParts(call: Call, parts: readonly Part[], asOf?: string): Promise<OpenedBackup> {
     const { site, options } = call;
     const store = await openDeclaredStore(call);
-    const sources = await findSources(store, site.plan.cluster, options.backup, parts);
+    const sources = await findSources(store, site.plan.cluster, options.backup, parts, asOf);
     if (options.identity === undefined)
         throw new UsageError("the backup is encrypted: give the file with its private key, -i KEYFILE");
     return openBackups(store, sources, resolve(options.identity), requirementsFor(site, options.acceptOld === true));
@@ -167,14 +170,14 @@ async function runRestore(call: Call): Promise<boolean> {
         identityFile: options.identity && resolve(options.identity),
         backup: options.backup,
     };
-    const openOnce: OpenParts = (parts) => {
-        const key = parts.join();
-        const backup = opened.get(key) ?? openParts(call, parts);
+    const openOnce: OpenParts = (parts, asOf) => {
+        const key = asOf ?? parts.join();
+        const backup = opened.get(key) ?? openParts(call, parts, asOf);
         opened.set(key, backup);
         backup.catch(() => opened.delete(key));
         return backup;
     };
-    const openState = () => [...opened].find(([key]) => key.includes("pulumi"))?.[1] ?? openOnce(["pulumi"]);
+    const openState = () => [...opened].find(([key]) => key.split(",").includes("pulumi"))?.[1] ?? openOnce(["pulumi"]);
     const completed = { ...call, site: await completeFromBackup(call, openState) };
     const isHealthy = await restoreSite(
         { ...completed, stack: restoreInto(completed, openState) },
@@ -286,11 +289,27 @@ async function prepareCall(name: RescueCommand, options: RescueOptions): Promise
     return openCall(commands[name], location, session);
 }
 
+/** @returns false when problems remain */
+async function runCall(name: RescueCommand, call: Call): Promise<boolean> {
+    const { run, changesStack } = commands[name];
+    const { site, stack, options, progress } = call;
+    const work = async () => ({ hasSucceeded: (await run(call)) !== false });
+    if (name === "restore" && options.check) {
+        for (const line of await listFinalChanges(call)) progress.log(line);
+        await checkCheckout(site, stack, "refuse");
+    }
+    if (!changesStack || options.check) return (await work()).hasSucceeded;
+    // Until a restore has succeeded, the state may be an old one or half of one, which must not become the newest backup.
+    const backUp = (deployed: Deployed) =>
+        name === "restore" && deployed.hasSucceeded ? backUpDeployed(deployed) : Promise.resolve();
+    const staleCheckout = name === "restore" ? "refuse" : "ignore";
+    return (await deploy({ location: site, verb: name, staleCheckout, backUp }, work)).hasSucceeded;
+}
+
 /** @returns the exit status */
 export async function runRescue(name: RescueCommand, options: RescueOptions): Promise<number> {
-    const command = commands[name];
     try {
-        return (await command.run(await prepareCall(name, options))) === false ? 1 : 0;
+        return (await runCall(name, await prepareCall(name, options))) ? 0 : 1;
     } catch (error) {
         if (isUsageError(error)) throw error;
         // Errors that are not the user's come with their stack trace.

@@ -1,14 +1,9 @@
 /** The size of elastic pools comes from the stack's state, so every run keeps it, whoever starts the run. */
 import * as pulumi from "@pulumi/pulumi";
 import { usesLocalBackend } from "../../clients/pulumiProject";
+import { readRunContext } from "../../common/runContext";
 import type { SitePlan } from "../../site";
-import {
-    chooseMembers,
-    findRecordedHosts,
-    listElasticPools,
-    type Resize,
-    RESIZE_VARIABLE,
-} from "../../site/plan/elastic";
+import { chooseMembers, findRecordedHosts, listElasticPools } from "../../site/plan/elastic";
 import { exportOwnState, hasEngine, readOwnResources } from "../shared/ownState";
 
 /**
@@ -27,6 +22,6 @@ export function readMembers(plan: SitePlan): ReadonlySet<string> {
         throw new pulumi.RunError(
             `cannot read the size of the elastic pools; nothing was changed\n  ${resources.message}`,
         );
-    const resize = process.env[RESIZE_VARIABLE];
-    return chooseMembers(plan, findRecordedHosts(resources, plan), resize ? (JSON.parse(resize) as Resize) : undefined);
+
+    return chooseMembers(plan, findRecordedHosts(resources, plan), readRunContext().resize);
 }

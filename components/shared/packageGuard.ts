@@ -4,14 +4,13 @@ import type { RecordedResource } from "../../clients/pulumiState";
 import type { Connection } from "../../clients/ssh/connection";
 import { groupBy } from "../../common/groupBy";
 import { asObject, asString, objectsIn } from "../../common/json";
+import { isRunFor, readRunContext } from "../../common/runContext";
 import type { CheckPackagesResult } from "../../provider/functions/checkPackages";
 import { describeInstallation, type Installation, mergeInstallations } from "../../provider/host/installation";
 import { type HostSetupPlan, type HostSpec, secretsIn, type SitePlan } from "../../site";
-import { REPAIR_VARIABLE } from "../../site/change/volumes/deployment";
 import { findReplacedMachines } from "../../site/change/volumes/machines";
 import { isExampleAddress } from "../../site/checks/placeholders";
 import { DeployedPackages } from "../../site/deployed/packages";
-import { RESIZE_VARIABLE } from "../../site/plan/elastic";
 import { listServices } from "../../site/plan/services";
 import { hasEngine } from "./ownState";
 import type { VolumeCheck } from "./volumeGuard";
@@ -92,7 +91,7 @@ export function guardPackages(
     owner: pulumi.Resource | undefined,
     earlierCheck: VolumeCheck | undefined,
 ): VolumeCheck | undefined {
-    if (!hasEngine() || process.env[REPAIR_VARIABLE] || process.env[RESIZE_VARIABLE]) return earlierCheck;
+    if (!hasEngine() || isRunFor("repair") || readRunContext().resize) return earlierCheck;
     return async (failed) => {
         await earlierCheck?.(failed);
         const installations = listInstallations(run, failed);

@@ -1,7 +1,7 @@
 /** The stack's state for the planner. */
 import * as pulumi from "@pulumi/pulumi";
 import type { RecordedResource } from "../../clients/pulumiState";
-import { REPAIR_VARIABLE } from "../../site/change/volumes/deployment";
+import { isRunFor } from "../../common/runContext";
 import type { ReadResources, StackState } from "../../site/deployed/state";
 import { exportOwnState, hasEngine, oncePerRun, readOwnResources } from "./ownState";
 import { type Scope, selectResources } from "./scope";
@@ -42,7 +42,7 @@ export function stateOf(scope: Scope | undefined, secrets: GivenSecrets): StackS
     return {
         resources: select(readResources),
         revealed: select(revealResources),
-        isOutdated: Boolean(process.env[REPAIR_VARIABLE]),
+        isOutdated: isRunFor("repair"),
         secret: secrets.text,
     };
 }

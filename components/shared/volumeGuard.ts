@@ -2,6 +2,7 @@
 import { setImmediate } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import type { RecordedResource } from "../../clients/pulumiState";
+import { isRunFor, readRunContext } from "../../common/runContext";
 import { encodeFact } from "../../provider/facts";
 import type { CheckVolumesArgs, CheckVolumesResult } from "../../provider/functions/checkVolumes";
 import { findPending } from "../../provider/pending";
@@ -13,12 +14,10 @@ import {
     emptyDeployment,
     listExpectedVolumes,
     readDeployment,
-    REPAIR_VARIABLE,
 } from "../../site/change/volumes/deployment";
 import { fixByConfirm, formatConfirmedLoss, formatRefusal } from "../../site/change/volumes/losses";
 import { findReplacedMachines } from "../../site/change/volumes/machines";
 import { findVolumeRisks, type VolumeRisk } from "../../site/change/volumes/risks";
-import { type Resize, RESIZE_VARIABLE } from "../../site/plan/elastic";
 import { exportOwnState, hasEngine, oncePerRun, readOwnResources } from "./ownState";
 import { findScope, selectResources } from "./scope";
 
@@ -51,9 +50,9 @@ const currentRun = oncePerRun(() => ({ isGuarded: false }));
 export const areVolumesGuarded = (): boolean => currentRun().isGuarded;
 
 function findRisks({ plan, owner, resources }: GuardedSite, failed: readonly string[]): VolumeRisk[] {
-    if (process.env[REPAIR_VARIABLE]) return [];
+    if (isRunFor("repair")) return [];
     const before = readDeployment(resources);
-    const resize = process.env[RESIZE_VARIABLE];
+    const { resize } = readRunContext();
     if (!resize)
         return findVolumeRisks(
             before,
@@ -61,8 +60,7 @@ function findRisks({ plan, owner, resources }: GuardedSite, failed: readonly str
             findReplacedMachines(resources, plan.openstack, failed),
         );
     // The autoscaler applies no other pending changes.
-    const { remove } = JSON.parse(resize) as Resize;
-    const services = before.services.filter(({ host }) => remove.includes(host));
+    const services = before.services.filter(({ host }) => resize.remove.includes(host));
     return findVolumeRisks({ ...emptyDeployment(), services }, emptyDeployment());
 }
 
@@ -81,7 +79,7 @@ async function checkRun(site: GuardedSite, failed: readonly string[]): Promise<v
     const { cluster, confirm } = plan;
     const risks = findRisks(site, failed);
     // A confirmation is never meant for the autoscaler.
-    const isConfirmed = !process.env[RESIZE_VARIABLE] && isLossConfirmed({ cluster, confirmed: confirm === cluster });
+    const isConfirmed = !isRunFor("autoscale") && isLossConfirmed({ cluster, confirmed: confirm === cluster });
     const args: CheckVolumesArgs = {
         cluster: findScope(owner)?.name === undefined ? undefined : cluster,
         isConfirmed,

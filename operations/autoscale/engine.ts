@@ -1,19 +1,19 @@
 /** The Pulumi commands of the autoscaler. */
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { hostname, tmpdir } from "node:os";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { isRunning, runProcess } from "../../common/process";
-import { PROJECT_DIR } from "../../common/project";
-import { nameOf } from "../../provider/urn";
+import { UserError } from "../../common/errors";
+import type { ProcessResult } from "../../common/process";
 import type { SitePlan } from "../../site";
-import { type Resize, RESIZE_VARIABLE } from "../../site/plan/elastic";
+import type { Resize } from "../../site/plan/elastic";
+import { forgetCreations, listPendingCreations } from "../../stack/deploy/interrupted";
 import { RESIZE_MESSAGE } from "../../stack/deploy/lastDeployment";
-import type { StackLocation } from "../../stack/location";
-import { readRecordedPreview } from "../../stack/preview/runPreview";
+import { says } from "../../stack/engine/formats";
+import { readPreview } from "../../stack/preview/steps";
+import { type CommandOptions, PulumiStack, UNATTENDED } from "../../stack/pulumiStack";
 import { belongsToHosts, findForbiddenSteps, listTargets } from "./guard";
 
 const TIMEOUT_SEC = 24 * 3600;
-const UNATTENDED = ["--yes", "--skip-preview", "--suppress-outputs"];
 
 export interface RecordedState {
     readonly resources: readonly { readonly urn: string; readonly initErrors?: readonly string[] }[];
@@ -34,87 +34,26 @@ export class UpdateFailed extends Error {}
 const findReason = (output: string): string | undefined =>
     (/(\S+ Nova reports: .*)/.exec(output) ?? /error: +(.*)/.exec(output))?.[1];
 
-function isEngineRunning(pid: string): boolean {
-    if (!existsSync("/proc/self")) return isRunning(Number(pid));
-    const file = `/proc/${pid}/cmdline`;
-    return existsSync(file) && /^([^\0]*\/)?pulumi\0/.test(readFileSync(file, "utf8"));
+/** @throws {Error} of the class that says why the command has failed, if it has */
+function requireSuccess(command: "preview" | "up", { code, stdout, stderr }: ProcessResult): void {
+    if (code === 0) return;
+    if (code === 128) throw new RunKilled(`pulumi ${command} was killed`);
+    const output = `${stdout.toString()}\n${stderr}`.trim();
+    if (says(output, "lockedState")) throw new StackLocked(output);
+    const message = `pulumi ${command}: ${findReason(output) ?? `exit status ${code}`}`;
+    throw command === "up" ? new UpdateFailed(message) : new Error(`${message}\n${output}`);
 }
 
-/**
- * Whether all locks are those of ended processes of this host.
- * @param message of the engine (pkg/backend/diy/lock.go of Pulumi)
- */
-export function areLocksStale(message: string, ownHost = hostname(), isEngine = isEngineRunning): boolean {
-    const locks = [...message.matchAll(/created by .*@(\S+) \(pid (\d+)\)/g)];
-    return locks.length > 0 && locks.every(([, host, pid = ""]) => host === ownHost && !isEngine(pid));
-}
-
+/** Its changes are the work of a `deploy()`. */
 export class ResizeEngine {
-    public constructor(
-        private readonly location: StackLocation,
-        private readonly log: (line: string) => void,
-    ) {}
+    public constructor(private readonly stack: PulumiStack) {}
 
-    /** @returns standard output */
-    private async run(args: readonly string[], resize?: Resize): Promise<string> {
-        const { stack, folder } = this.location;
-        const title = `pulumi ${args[0] ?? ""}`;
-        const all = [
-            join(PROJECT_DIR, "toolchain", "pulumi.mjs"),
-            ...args,
-            "--stack",
-            stack,
-            "--non-interactive",
-            "--color",
-            "never",
-        ];
-        // Event logs and plans are options that have to be switched on.
-        const env = {
-            ...process.env,
-            PULUMI_DEBUG_COMMANDS: "true",
-            PULUMI_EXPERIMENTAL: "true",
-            [RESIZE_VARIABLE]: resize && JSON.stringify(resize),
-        };
-        const showOutput = args[0] === "up";
-        const { code, stdout, stderr } = await runProcess(process.execPath, all, {
-            title,
-            cwd: folder,
-            env,
-            timeoutSec: TIMEOUT_SEC,
-            showOutput,
-        });
-        if (code === 0) return stdout.toString();
-        if (code === 128) throw new RunKilled(`${title} was killed`);
-        const output = `${args[0] === "stack" ? "" : stdout.toString()}\n${stderr}`.trim();
-        if (/currently locked|Another update is currently in progress/.test(output)) throw new StackLocked(output);
-        const message = `${title}: ${findReason(output) ?? `exit status ${code}`}`;
-        throw args[0] === "up" ? new UpdateFailed(message) : new Error(`${message}\n${output}`);
-    }
-
-    /** Runs a command that takes the lock. */
-    private async runLocking(args: readonly string[], resize?: Resize): Promise<void> {
-        try {
-            await this.run(args, resize);
-        } catch (error) {
-            if (!(error instanceof StackLocked && areLocksStale(error.message))) throw error;
-            await this.run(["cancel", "--yes"]);
-            this.log("removed the lock of a killed run");
-            await this.run(args, resize);
-        }
-    }
-
+    /** @throws {UserError} if there is none: the pools would seem empty */
     public async readState(): Promise<RecordedState> {
-        const { deployment } = JSON.parse(await this.run(["stack", "export"])) as {
-            deployment?: {
-                resources?: RecordedState["resources"];
-                pending_operations?: { type: string; resource: { urn: string } }[];
-            };
-        };
-        const pending = deployment?.pending_operations ?? [];
-        return {
-            resources: deployment?.resources ?? [],
-            pendingCreates: pending.filter(({ type }) => type === "creating").map(({ resource }) => resource.urn),
-        };
+        const state = await this.stack.exportState();
+        if (state === undefined)
+            throw new UserError(`the stack ${this.stack.name} has no state; run up first, or check the backend`);
+        return { resources: state.resources, pendingCreates: listPendingCreations(state).map(({ urn }) => urn) };
     }
 
     /**
@@ -122,16 +61,9 @@ export class ResizeEngine {
      * The engine can only forget all creations, so nothing is done if there are others.
      */
     public async clearPendingCreates(plan: SitePlan, hosts: readonly string[]): Promise<void> {
-        const { pendingCreates } = await this.readState();
-        if (pendingCreates.length === 0 || !pendingCreates.every((urn) => belongsToHosts(urn, plan, hosts))) return;
-        await this.runLocking([
-            "refresh",
-            ...UNATTENDED,
-            "--clear-pending-creates",
-            "--target",
-            "**mesos:index:CloudProject::*",
-        ]);
-        this.log(`cleared the pending creation of ${pendingCreates.map(nameOf).join(", ")}`);
+        const pending = listPendingCreations(await this.stack.exportState());
+        if (pending.length > 0 && pending.every(({ urn }) => belongsToHosts(urn, plan, hosts)))
+            await forgetCreations(this.stack, pending);
     }
 
     /**
@@ -144,19 +76,30 @@ export class ResizeEngine {
     public async apply(plan: SitePlan, resize: Resize, confirm: () => Promise<boolean>): Promise<boolean> {
         const folder = mkdtempSync(join(tmpdir(), "pulumi-mesos-autoscale-"));
         try {
-            const [saved, events] = [join(folder, "plan.json"), join(folder, "events.json")];
+            const saved = join(folder, "plan.json");
+            // Plans are an option that has to be switched on.
+            const env = { ...process.env, PULUMI_EXPERIMENTAL: "true" };
+            const options: CommandOptions = { env, context: { purpose: "autoscale", resize }, timeoutSec: TIMEOUT_SEC };
             const targets = listTargets(plan, resize).flatMap((target) => ["--target", target]);
-            await this.runLocking(
-                ["preview", "--suppress-outputs", "--save-plan", saved, "--event-log", events, ...targets],
-                resize,
+            const preview = await this.stack.tryWithEvents(
+                ["preview", "--non-interactive", "--suppress-outputs", "--save-plan", saved, ...targets],
+                options,
             );
-            const forbidden = findForbiddenSteps(readRecordedPreview(events).steps, plan, resize);
+            requireSuccess("preview", preview);
+            const forbidden = findForbiddenSteps(readPreview(preview.events).steps, plan, resize);
             if (forbidden.length > 0) throw new Error(`the plan is refused: ${forbidden.join("; ")}`);
             if (!(await confirm())) return false;
-            await this.runLocking(
-                ["up", ...UNATTENDED, "--suppress-progress", "--message", RESIZE_MESSAGE, "--plan", saved, ...targets],
-                resize,
-            );
+            const args = [
+                "up",
+                ...UNATTENDED,
+                "--suppress-progress",
+                "--message",
+                RESIZE_MESSAGE,
+                "--plan",
+                saved,
+                ...targets,
+            ];
+            requireSuccess("up", await this.stack.tryCommand(args, { ...options, showOutput: true }));
             return true;
         } finally {
             rmSync(folder, { recursive: true, force: true });

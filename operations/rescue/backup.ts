@@ -5,10 +5,11 @@ import { encryptFor } from "../../clients/age";
 import type { BackupStore } from "../../clients/backups/backupStore";
 import { manifestName } from "../../clients/backups/location";
 import { hasOwnKey } from "../../clients/pulumiProject";
+import type { RecordedResource } from "../../clients/pulumiState";
 import { openSsh } from "../../clients/ssh/ssh";
 import { firstLine, UserError } from "../../common/errors";
 import { loadStack } from "../../site/load";
-import { listIds, type StateResource } from "../../stack/pulumiStack";
+import { listIds, type StackState, type StateResource } from "../../stack/pulumiStack";
 import { revealStack } from "../../stack/stackKey";
 import { readFacts } from "./archive";
 import { writeHostRecord } from "./backupRecords";
@@ -59,11 +60,25 @@ async function backUpHostPart(part: HostPart, site: RescueSite, recipients: read
 export const listVolumes = (resources: readonly StateResource[]): { name: string; id: string }[] =>
     listIds(resources, "openstack:blockstorage/volume:Volume");
 
-async function backUpState(
+/** The facts by which a state is recognized. */
+export function identifyState(resources: readonly RecordedResource[]): { digest: string; origin: string | undefined } {
+    const withoutCiphertext = (key: string, value: unknown): unknown => (key === "ciphertext" ? "" : value);
+    const digests = resources.map(({ urn, id, modified, protect, inputs }) =>
+        sha256(JSON.stringify([urn, id, modified, protect, inputs], withoutCiphertext)),
+    );
+    return {
+        digest: sha256(digests.sort().join()),
+        origin: resources.find(({ type }) => type === "pulumi:pulumi:Stack")?.created,
+    };
+}
+
+/** @param deployed the state after a deployment. @default - it is read */
+export async function backUpState(
     { site, stack, progress }: RescueContext,
     recipients: readonly string[],
+    deployed?: StackState,
 ): Promise<EncryptedPart> {
-    const state = await stack.exportState();
+    const state = deployed ?? (await stack.exportState());
     if (state === undefined) throw new UserError(`the stack ${site.stack} has no resources yet: run pulumi up first`);
     const stackFile = existsSync(site.file) ? readFileSync(site.file, "utf8") : "";
     // A scheduled job may not have the passphrase, and its backup is far better than none.
@@ -80,6 +95,8 @@ async function backUpState(
             stack: site.stack,
             resources: state.resources.length,
             volumes: listVolumes(state.resources),
+            ...identifyState(state.resources),
+            isOfDeployment: deployed && true,
         },
         state: state.text,
         hostFiles: existsSync(site.file) ? Object.fromEntries(loadStack(site.file).hostFiles) : {},
@@ -96,7 +113,7 @@ function describePart({ facts, host, file }: EncryptedPart): string {
 }
 
 /** Stores a backup, and reads it back to compare the checksums. */
-async function storeParts(
+export async function storeParts(
     store: BackupStore,
     folder: string,
     manifest: Manifest,

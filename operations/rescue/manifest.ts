@@ -1,6 +1,6 @@
 /**
  * The format of backups, and the checks that need no key. A backup is a folder `CLUSTER-TIME` with `manifest.json`, which holds no
- * secrets, and one file for each part, encrypted with age: `zookeeper.age`, `registry.age`, `pulumi.age`. Backups by hosts have one part
+ * secrets, and one file for each part, encrypted with age: `zookeeper.age`, `registry.age`, `pulumi.age`. Backups by hosts and deployments have one part
  * each and are called `CLUSTER-TIME-PART`.
  */
 import { createHash } from "node:crypto";
@@ -50,6 +50,12 @@ const pulumiFacts = z.object({
     resources: z.number(),
     /** Data volumes, which outlive their machines and the stack. Their ids are needed to find them again. */
     volumes: z.array(z.object({ name: z.string(), id: z.string() })).default([]),
+    /** Changes with the state, but not with its encryption. Older backups lack it, and the next one. */
+    digest: z.string().optional(),
+    /** When the state began. A state that was lost and begun again has another one. */
+    origin: z.string().optional(),
+    /** A deployment has made it. It stays current until the next one, so its age does not count. */
+    isOfDeployment: z.boolean().optional(),
 });
 
 export const factsSchema = z.discriminatedUnion("part", [zookeeperFacts, registryFacts, pulumiFacts]);
@@ -145,10 +151,10 @@ export function findExpired(names: readonly string[], cluster: string, keep: num
 }
 
 /** @returns undefined when it is not the name of a backup */
-export function parseBackupName(name: string): { cluster: string; time: string; part?: HostPart } | undefined {
-    const [, cluster, time, part] = /^(.+)-(\d{8}T\d{6}Z)(?:-(zookeeper|registry))?$/.exec(name) ?? [];
+export function parseBackupName(name: string): { cluster: string; time: string; part?: Part } | undefined {
+    const [, cluster, time, part] = /^(.+)-(\d{8}T\d{6}Z)(?:-(zookeeper|registry|pulumi))?$/.exec(name) ?? [];
     if (cluster === undefined || time === undefined) return undefined;
-    return { cluster, time, part: part as HostPart | undefined };
+    return { cluster, time, part: part as Part | undefined };
 }
 
 /** The latest backup of a cluster that has a part. */
@@ -186,7 +192,9 @@ export function findFaults(manifest: Manifest, wanted: readonly Part[], requirem
     for (const part of wanted) if (manifest.parts[part] === undefined) faults.push(`it has no ${part} part`);
     const time = new Date(manifest.time);
     const ageHours = (now.getTime() - time.getTime()) / 3_600_000;
-    if (ageHours > maxAgeHours && !acceptOld)
+    const state = manifest.parts.pulumi?.facts;
+    const isAgeless = state?.part === "pulumi" && state.isOfDeployment === true;
+    if (ageHours > maxAgeHours && !acceptOld && !isAgeless)
         faults.push(
             `it is ${formatAge(time, now)} old, but backup.maxAgeHours is ${maxAgeHours}: changes since then that are neither in the repository nor on the agents would be lost. To use it anyway, add --accept-old`,
         );

@@ -38,7 +38,11 @@ export interface OpenedBackup {
     readonly pulumi?: { readonly facts: Facts } & Pick<PulumiPart, "state" | "revealed">;
 }
 
-export type OpenParts = (parts: readonly Part[]) => Promise<OpenedBackup>;
+export type OpenParts = (
+    parts: readonly Part[],
+    /** The name of a backup: later ones count only if there is no other. */
+    asOf?: string,
+) => Promise<OpenedBackup>;
 
 /** @param name of the backup to use. @default - for each part, the latest backup of the cluster that has it */
 export async function findSources(
@@ -46,9 +50,13 @@ export async function findSources(
     cluster: string,
     name: string | undefined,
     parts: readonly Part[],
+    asOf?: string,
 ): Promise<PartSources> {
     if (name !== undefined) return new Map(parts.map((part) => [part, name]));
-    const names = await store.listFolders();
+    const all = await store.listFolders();
+    const timeOf = (folder = ""): string => parseBackupName(folder)?.time ?? "";
+    const earlier = all.filter((folder) => timeOf(folder) <= timeOf(asOf));
+    const names = parts.every((part) => findLatest(earlier, cluster, part) !== undefined) ? earlier : all;
     const sources = new Map<Part, string>();
     for (const part of parts) {
         const latest = findLatest(names, cluster, part);

@@ -7,10 +7,8 @@ import type { CloudRef } from "../../clients/openstack/credentials";
 import { deleteServerAndWait } from "../../clients/openstack/deleteServer";
 import { type Clock, realClock } from "../../common/clock";
 import { UserError } from "../../common/errors";
+import { isRunFor } from "../../common/runContext";
 import type { PluginFunction } from "../resources/resource";
-
-/** Set while a lost state is rebuilt: resources that it does not contain yet are not leftovers. */
-export const ADOPTING = "PULUMI_MESOS_ADOPTING";
 
 export interface ClearLeftoversArgs {
     readonly cloud: CloudRef;
@@ -75,7 +73,7 @@ async function clearPorts(api: OpenStack, { name, mark }: ClearLeftoversArgs): P
 
 export function clearLeftovers(connect: (cloud: CloudRef) => OpenStack, clock: Clock = realClock): PluginFunction {
     return async (properties) => {
-        if (process.env[ADOPTING] !== undefined) return { removed: [] };
+        if (isRunFor("adopt")) return { removed: [] };
         const args = properties as unknown as ClearLeftoversArgs;
         const api = connect(args.cloud);
         switch (args.kind) {

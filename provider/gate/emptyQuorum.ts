@@ -11,7 +11,7 @@ import { HostError } from "../../common/errors";
 import { UNKNOWN } from "../../common/json";
 import { type Lookup, lookUp } from "../../common/lookup";
 import { contentDigest } from "../../common/programMark";
-import { REPAIR_VARIABLE } from "../../site/change/volumes/deployment";
+import { isRunFor } from "../../common/runContext";
 import type { MasterService, SchedulerService, ZooKeeperService } from "../../site/plan/types";
 import { titleInSentence } from "../../site/serviceKinds";
 import type { HostConfigInputs } from "../host/config";
@@ -123,7 +123,7 @@ export class EmptyQuorumGate {
             [...(await strategy.readRoles([before]))].flatMap(([name, role]) => (isServing(role) ? name : []));
         if ("frameworkName" in config.service) {
             // A restore keeps the schedulers away from Mesos until it has given them their ids.
-            if (process.env[REPAIR_VARIABLE] || (await listServing()).length > 0) return undefined;
+            if (isRunFor("repair") || (await listServing()).length > 0) return undefined;
             return this.judgeScheduler(config, config.service);
         }
         const quorum = quorumOf(config);

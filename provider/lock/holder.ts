@@ -2,6 +2,7 @@
 import { randomUUID } from "node:crypto";
 import { hostname, userInfo } from "node:os";
 import { asString, isObject, type Json } from "../../common/json";
+import { readRunContext } from "../../common/runContext";
 
 export interface Holder {
     readonly id: string;
@@ -15,9 +16,6 @@ export interface Holder {
     /** It is brief and often unattended, so it waits for others, and they wait for it. */
     readonly isRoutine: boolean;
 }
-
-/** Passes the holder on to the engine runs of a verb, and their plugins. */
-export const HOLDER_VARIABLE = "PULUMI_MESOS_LOCK_HOLDER";
 
 /** `USER@MACHINE`. */
 export function describeUser(): string {
@@ -52,8 +50,7 @@ export function parseHolder(value: Json | undefined): Holder | undefined {
 }
 
 /** @returns undefined unless this code runs on behalf of a verb that has the lock */
-export const readInheritedHolder = (): Holder | undefined =>
-    parseHolder(JSON.parse(process.env[HOLDER_VARIABLE] || "null") as Json);
+export const readInheritedHolder = (): Holder | undefined => parseHolder(readRunContext().holder);
 
 export function describeHolder({ user, pid, verb, sinceMs }: Holder): string {
     const seconds = Math.max(0, Math.round((Date.now() - sinceMs) / 1000));

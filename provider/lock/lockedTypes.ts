@@ -18,9 +18,23 @@ const createEngineHolder = (): Holder => ({
     pid: process.ppid,
 });
 
-/** @param onLost stops the rollouts that are under way */
-export const createPluginLock = (onLost: () => void): SiteLock =>
-    new SiteLock(readInheritedHolder() ?? createEngineHolder(), { onLost });
+/** Time for the engine to show the reason, or for the verb that has the lock to notice the loss and end the engine itself. */
+const KILL_DELAY_MS = { own: 500, inherited: 15_000 };
+
+/** When it is lost, the engine is killed: it would write its state over that of the next holder. @param onLost stops the rollouts */
+export function createPluginLock(onLost: () => void): SiteLock {
+    const [inherited, engine] = [readInheritedHolder(), process.ppid];
+    return new SiteLock(inherited ?? createEngineHolder(), {
+        onLost({ message }) {
+            onLost();
+            process.stderr.write(`error: ${message}\n`);
+            setTimeout(
+                () => process.ppid === engine && process.kill(engine, "SIGKILL"),
+                KILL_DELAY_MS[inherited ? "inherited" : "own"],
+            );
+        },
+    });
+}
 
 /** The same types, whose changes fail unless this run has the lock. */
 export function lockChanges(lock: SiteLock, types: Types): Types {
@@ -28,6 +42,13 @@ export function lockChanges(lock: SiteLock, types: Types): Types {
     let acquired = Promise.resolve();
     const acquire = (context: Context): Promise<void> =>
         (acquired = acquired.then(() => lock.acquire([...hosts.values()], (line) => context.log("warning", line))));
+    /** The engine writes the state after each answer, even after an error, so it gets none once the lock is lost. */
+    const change = <T>(context: Context, isPreview: boolean, work: () => Promise<T>): Promise<T> =>
+        isPreview
+            ? work()
+            : acquire(context)
+                  .then(work)
+                  .finally(() => lock.isLost() && new Promise(() => undefined));
     const noteHost = (name: string, inputs: Properties): void => {
         if (name !== "HostConfig") return;
         const { host, connection, service, offline } = parseHostConfig(inputs);
@@ -39,19 +60,14 @@ export function lockChanges(lock: SiteLock, types: Types): Types {
             noteHost(name, inputs);
             return type.check(inputs, previous, context);
         },
-        async create(inputs, isPreview, context) {
-            if (!isPreview) await acquire(context);
-            return type.create(inputs, isPreview, context);
-        },
-        async update(id, before, after, isPreview, context) {
-            if (!isPreview) await acquire(context);
-            return type.update(id, before, after, isPreview, context);
-        },
+        create: (inputs, isPreview, context) =>
+            change(context, isPreview, () => type.create(inputs, isPreview, context)),
+        update: (id, before, after, isPreview, context) =>
+            change(context, isPreview, () => type.update(id, before, after, isPreview, context)),
         async delete(id, inputs, outputs, context) {
             // `destroy` checks nothing.
             if (hosts.size === 0) noteHost(name, inputs);
-            await acquire(context);
-            return type.delete(id, inputs, outputs, context);
+            return change(context, false, () => type.delete(id, inputs, outputs, context));
         },
     });
     return Object.fromEntries(Object.entries(types).map(([name, type]) => [name, wrap(name, type)]));

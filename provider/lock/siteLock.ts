@@ -71,6 +71,16 @@ export class SiteLock {
         return Array.from(this.shares.values(), ({ state }) => state);
     }
 
+    public get isGranted(): boolean {
+        return this.count("granted") > 0;
+    }
+
+    /** Notices a suspension at once, even before the timers have run. */
+    public isLost(): boolean {
+        if (this.isHeld) this.tick();
+        return this.loss !== undefined;
+    }
+
     private count(kind: ShareState["kind"]): number {
         return this.states.filter((state) => state.kind === kind).length;
     }
@@ -177,7 +187,7 @@ export class SiteLock {
         const reason = this.isHeld ? this.findLoss() : undefined;
         if (reason !== undefined) {
             this.loss = new UserError(
-                `stopping: the site's lock ${reason}\n  fix: run the command again; it continues from what it finds`,
+                `stopping: the site's lock ${reason}\n  fix: pull what others have deployed, and run the command again; it continues from what it finds`,
             );
             void this.release();
             this.options.onLost(this.loss);

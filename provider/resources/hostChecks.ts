@@ -1,6 +1,7 @@
 /** Changes of a service on a host that are refused, whatever the state of the cluster. */
 import { type Issue, makeIssue } from "../../common/issue";
 import { UNKNOWN } from "../../common/json";
+import { isRunFor } from "../../common/runContext";
 import { classifyAgentUpdate } from "../../site/change/agentChange";
 import { checkAuthenticationStep } from "../../site/change/authenticationChange";
 import { describeFlavourChange } from "../../site/change/flavourChange";
@@ -11,7 +12,6 @@ import { checkSchedulerChange } from "../../site/change/schedulerChange";
 import { checkSecretsTogether } from "../../site/change/secretChange";
 import { checkTlsStep, mesosLadder, zookeeperLadder } from "../../site/change/tlsChange";
 import { checkVersionChange } from "../../site/change/versionChange";
-import { REPAIR_VARIABLE } from "../../site/change/volumes/deployment";
 import { checkZooKeeperChange } from "../../site/change/zookeeperChange";
 import { agentPaths } from "../../site/plan/paths";
 import type { HostConfigInputs } from "../host/config";
@@ -100,10 +100,7 @@ const STEP_CODES: readonly string[] = ["SECRETS_TOGETHER", "TLS_STEP", "VERSION_
 
 /** A restore starts a quorum that is down already, and OpenStack may have given its machines new addresses. */
 const isRestoredMove = ({ code, path }: Issue, { machine }: HostConfigInputs): boolean =>
-    Boolean(process.env[REPAIR_VARIABLE]) &&
-    machine !== undefined &&
-    code === "MOVE_OUTAGE" &&
-    /^(zookeeper|hosts\..*)$/.test(path);
+    isRunFor("repair") && machine !== undefined && code === "MOVE_OUTAGE" && /^(zookeeper|hosts\..*)$/.test(path);
 
 export function checkChange(before: HostConfigInputs, after: HostConfigInputs): Issue[] {
     const applies = ({ code }: Issue): boolean => before.isBehind !== true || !STEP_CODES.includes(code);

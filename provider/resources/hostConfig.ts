@@ -3,6 +3,7 @@ import type { Ssh } from "../../clients/ssh/ssh";
 import { firstLine, HostError, HostUnreachableError } from "../../common/errors";
 import { formatIssues } from "../../common/issue";
 import { asObject, type Json, UNKNOWN } from "../../common/json";
+import { readRunContext } from "../../common/runContext";
 import { describeFlavourChange } from "../../site/change/flavourChange";
 import { findAgentCause } from "../../site/change/volumes/risks";
 import { hasServed } from "../../site/deployed/established";
@@ -36,7 +37,6 @@ import {
     type DiffResult,
     InitError,
     isLossConfirmed,
-    isUnreachableMode,
     type ResourceType,
     type State,
     warnKeptAsRecorded,
@@ -224,7 +224,7 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
             // Nova knows whether a machine still exists, and the next update creates a lost one again.
             const isMachine = error instanceof HostError && config.machine !== undefined;
             if (!isMachine) {
-                const mustAnswer = isUnreachableMode("fail") && config.offline !== true;
+                const mustAnswer = readRunContext().unreachable === "fail" && config.offline !== true;
                 if (!(error instanceof HostUnreachableError) || mustAnswer) throw error;
                 dependencies.tier(config).unreachable.tolerate({ ...config, awaitsSetup: false }, error);
             }

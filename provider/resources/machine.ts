@@ -14,7 +14,7 @@ import { type Clock, realClock } from "../../common/clock";
 import { firstLine, HostError } from "../../common/errors";
 import { UNKNOWN } from "../../common/json";
 import { lookUp } from "../../common/lookup";
-import { ADOPTING } from "../functions/clearLeftovers";
+import { isRunFor } from "../../common/runContext";
 import { requireSuccessor } from "../gate/machines";
 import { findDifferences, type Properties } from "../wire";
 import { type Context, InitError, type ResourceType, type State } from "./resource";
@@ -30,7 +30,7 @@ interface Inputs {
 const parseInputs = (properties: Properties): Inputs => properties as unknown as Inputs;
 
 /** Longest time for a machine to boot, seconds: emulated ones take minutes. An adopted machine has booted long ago. */
-const BOOT_TIMEOUT_SEC = process.env[ADOPTING] === undefined ? 900 : 60;
+const BOOT_TIMEOUT_SEC = isRunFor("adopt") ? 60 : 900;
 /** How long SSH must answer before the keys of the first contact are accepted, seconds. */
 const CONSOLE_TIMEOUT_SEC = 45;
 const REPORT_INTERVAL_SEC = 30;

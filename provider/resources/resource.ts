@@ -144,9 +144,6 @@ export const keptInState = (secretOutputs?: readonly Path[]): Pick<ResourceType,
 export const isLossConfirmed = ({ confirmed, cluster }: { confirmed: boolean; cluster: string }): boolean =>
     confirmed || (cluster !== "" && process.env["PULUMI_MESOS_CONFIRM"] === cluster);
 
-/** What `report` asks of a refresh: `keep` the state of all that cannot be checked, or `fail` even for hosts that `up` would leave pending. */
-export const isUnreachableMode = (mode: "keep" | "fail"): boolean => process.env["PULUMI_MESOS_UNREACHABLE"] === mode;
-
 /** For a refresh that cannot check a resource. @param subject begins the message */
 export function warnKeptAsRecorded(context: Context, error: unknown, subject?: string): void {
     const prefix = subject === undefined ? "" : `${subject}: `;

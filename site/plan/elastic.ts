@@ -4,19 +4,14 @@
  * A site is planned with all declared hosts, and absent ones are removed afterwards. So no other host's files, and no security group,
  * depend on the size of a pool.
  */
+import type { RunContext } from "../../common/runContext";
 import type { AutoscaleLimits } from "../schema/autoscale";
 import type { InstancePlan, OpenStackPlan, PoolPlan, SitePlan } from "./types";
 
 export type ElasticPool = PoolPlan & { readonly autoscale: AutoscaleLimits };
 
 /** Hosts that one run adds and removes. */
-export interface Resize {
-    readonly add: readonly string[];
-    readonly remove: readonly string[];
-}
-
-/** The variable in which commands pass a {@link Resize} to the program, as JSON. */
-export const RESIZE_VARIABLE = "PULUMI_MESOS_RESIZE";
+export type Resize = NonNullable<RunContext["resize"]>;
 
 export const listElasticPools = ({ pools }: Pick<SitePlan, "pools">): ElasticPool[] =>
     pools.filter((pool): pool is ElasticPool => pool.autoscale !== undefined);

@@ -1,6 +1,6 @@
 /** `destroy` does not run the program, so its check of persistent volumes is made here. */
-import { spawnSync } from "node:child_process";
-import { parseExport, type RecordedResource } from "../../clients/pulumiState";
+import type { RecordedResource } from "../../clients/pulumiState";
+import { UserError } from "../../common/errors";
 import { asString } from "../../common/json";
 import { isLossConfirmed } from "../../provider/resources/resource";
 import { readVolumeAccess } from "../../provider/volumes/access";
@@ -8,37 +8,33 @@ import { liveVolumeSources, takeInventory } from "../../provider/volumes/invento
 import { listExpectedVolumes, readDeployment } from "../../site/change/volumes/deployment";
 import { findLoss, fixByEnvironment, formatConfirmedLoss, formatRefusal } from "../../site/change/volumes/losses";
 import { findVolumeRisks } from "../../site/change/volumes/risks";
+import { says } from "../engine/formats";
 import { planStackFile, type StackLocation } from "../location";
-
-export class DestroyRefused extends Error {}
+import { PulumiStack } from "../pulumiStack";
 
 const CONFIRMING_TYPES = /^mesos:index:(HostConfig|MarathonApp|MarathonPod|MesosReservation)$/;
 
-/** @throws {DestroyRefused} when the state cannot be read: the engine may succeed a moment later */
-function readResources(engine: string, { folder, stack }: StackLocation): readonly RecordedResource[] {
-    const args = [engine, "-C", folder, "stack", "export", "--show-secrets", "--non-interactive", "--stack", stack];
-    const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: "utf8", maxBuffer: Infinity });
-    if (status === 0) return parseExport(stdout);
-    // The engine itself reports that.
-    if (stderr.includes("no stack named")) return [];
-    // The engine asks for it. The plugin's gate then checks each step.
-    if (stderr.includes("passphrase must be set")) return [];
-    throw new DestroyRefused(
-        `the state cannot be read, so it is not known which volumes would be lost; nothing was changed\n${stderr.trim()}`,
-    );
-}
+/** @throws {UserError} when the state cannot be read: the engine may succeed a moment later */
+const readResources = (stack: Pick<PulumiStack, "revealResources">): Promise<readonly RecordedResource[]> =>
+    stack.revealResources().catch((error: unknown) => {
+        const { message } = error as Error;
+        // The engine itself reports these.
+        if (says(message, "unknownStack") || says(message, "missingPassphrase")) return [];
+        throw new UserError(
+            `the state cannot be read, so it is not known which volumes would be lost; nothing was changed\n${message}`,
+        );
+    });
 
 /**
- * @param engine path of the program that starts Pulumi
  * @returns variables that pass a confirmation on to the plugin
- * @throws {DestroyRefused} if volumes would be lost without a confirmation
+ * @throws {UserError} if volumes would be lost without a confirmation
  */
 export async function checkDestroy(
-    engine: string,
+    stack: Pick<PulumiStack, "revealResources">,
     location: StackLocation,
     sources = liveVolumeSources,
 ): Promise<NodeJS.ProcessEnv> {
-    const resources = readResources(engine, location);
+    const resources = await readResources(stack);
     const recorded = resources.find(
         ({ type, inputs }) => CONFIRMING_TYPES.test(type) && inputs?.["cluster"] !== undefined,
     )?.inputs;
@@ -64,7 +60,7 @@ export async function checkDestroy(
         ? ["run up once before: the state still protects some of them"]
         : [];
     if (!isLossConfirmed({ cluster, confirmed }))
-        throw new DestroyRefused(formatRefusal(losses, "nothing was changed", fixByEnvironment(cluster), ...notes));
+        throw new UserError(formatRefusal(losses, "nothing was changed", fixByEnvironment(cluster), ...notes));
     process.stderr.write(`warning: ${formatConfirmedLoss(losses)}\n`);
     return { PULUMI_MESOS_CONFIRM: cluster };
 }

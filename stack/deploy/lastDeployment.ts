@@ -5,6 +5,7 @@ import { asObject, isObject, type Json } from "../../common/json";
 import { runProcess } from "../../common/process";
 import { describeUser } from "../../provider/lock/holder";
 import type { CommandStack, QueryEngine } from "../engine/backends";
+import { says } from "../engine/formats";
 
 /** An entry of `pulumi stack history --json`. */
 export interface Update {
@@ -20,6 +21,8 @@ export interface Update {
 export interface Comparison {
     /** The run may undo the last deployment. */
     readonly isStale: boolean;
+    /** It would undo a commit. @default false */
+    readonly lacksCommit?: boolean;
     readonly text: string;
 }
 
@@ -29,7 +32,7 @@ type Checkout = Pick<CommandStack, "folder" | "file">;
 export const RESIZE_MESSAGE = "resize by the autoscaler";
 /** The second page is for a long row of the autoscaler's runs. */
 const PAGE_SIZES = [5, 1000];
-const HISTORY_MS = 60_000;
+
 const MAX_LISTED = 20;
 const SITE_KEY = "pulumi-mesos:site";
 const ORIGIN = /\(by (\S+@\S+ in .+)\)$/;
@@ -58,11 +61,8 @@ function hasDeployed({ kind, message, result, resourceChanges }: Update): boolea
 export async function findLastDeployment(query: QueryEngine): Promise<Update | Error | undefined> {
     try {
         for (const size of PAGE_SIZES) {
-            const { code, stdout, stderr } = await query(
-                ["stack", "history", "--json", `--page-size=${size}`],
-                HISTORY_MS,
-            );
-            if (code !== 0) return stderr.includes("no stack named") ? undefined : new Error(stderr.trim());
+            const { code, stdout, stderr } = await query(["stack", "history", "--json", `--page-size=${size}`]);
+            if (code !== 0) return says(stderr, "unknownStack") ? undefined : new Error(stderr.trim());
             const updates = JSON.parse(stdout) as Update[];
             const last = updates.find(hasDeployed);
             if (last !== undefined || updates.length < size) return last?.kind === "update" ? last : undefined;
@@ -115,11 +115,12 @@ export async function compareCheckout(last: Update, { folder, file }: Checkout):
     const origin = ORIGIN.exec(last.message)?.[1];
     const source = commit === undefined ? "files outside Git" : `commit ${commit.slice(0, 8)} of ${author}`;
     const summary = `last deployed at ${last.startTime}${origin === undefined ? "" : ` by ${origin}`}: ${source}${dirty === "true" ? ", with uncommitted changes" : ""}`;
-    const warn = (reason: string, fix: string, work: readonly string[] = []): Comparison => {
+    const warn = (reason: string, fix: string, work?: readonly string[]): Comparison => {
         const settings = formatList("in the site's settings, this run would:", compareSettings(last, file));
         return {
             isStale: true,
-            text: [`warning: ${reason}`, summary, ...work, ...settings, `fix: ${fix}`].join("\n  "),
+            lacksCommit: work !== undefined,
+            text: [`warning: ${reason}`, summary, ...(work ?? []), ...settings, `fix: ${fix}`].join("\n  "),
         };
     };
     if (commit !== undefined && (await runGit(folder, "merge-base", "--is-ancestor", commit, "HEAD")) === undefined) {

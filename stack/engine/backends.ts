@@ -8,6 +8,7 @@ import { dirname, join, resolve } from "node:path";
 import { unescape } from "node:querystring";
 import { findStateFolder, localBackend } from "../../clients/pulumiProject";
 import type { ProgramResult } from "../../common/importModule";
+import { says, STATE_FORMS } from "./formats";
 
 /** The stack that a command of Pulumi works on. */
 export interface CommandStack {
@@ -16,6 +17,8 @@ export interface CommandStack {
     readonly project: string;
     /** Without organization and project. */
     readonly name: string;
+    /** As it was given or selected. @default - the same */
+    readonly fullName?: string;
     /** The path of the stack file, which may not exist. */
     readonly file: string;
     /** The command creates it. */
@@ -100,7 +103,7 @@ export function findStateFile(backend: string, { folder, project, name }: Comman
     const stacks = join(top, "stacks");
     // The second form is from before Pulumi 3.61, when stacks of all projects shared a folder.
     return [join(stacks, project, name), join(stacks, name)]
-        .flatMap((path) => [`${path}.json`, `${path}.json.gz`])
+        .flatMap((path) => STATE_FORMS.map(({ ending }) => path + ending))
         .find((path) => existsSync(path));
 }
 
@@ -109,7 +112,7 @@ async function exists(stack: CommandStack, query: QueryEngine): Promise<boolean>
     if (stack.backend.startsWith("file://")) return findStateFile(stack.backend, stack) !== undefined;
     const args = ["-C", stack.folder, "stack", "--show-name", "--non-interactive", "--stack", stack.name];
     const { code, stderr } = await query(args, 30_000);
-    return code === 0 || !stderr.includes("no stack named");
+    return code === 0 || !says(stderr, "unknownStack");
 }
 
 /** @returns the other backend that keeps a stack of this name for this folder, or undefined */

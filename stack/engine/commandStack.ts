@@ -1,7 +1,6 @@
 /** The stack that a command of Pulumi works on, and the plugins that it needs. */
 import { existsSync, readFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { gunzipSync } from "node:zlib";
 import {
     findPulumiProject,
     findSelectedStack,
@@ -13,6 +12,7 @@ import { firstLine } from "../../common/errors";
 import { runsPackageProgram } from "../program/packageProgram";
 import { DEPLOYING_COMMANDS, type EngineArguments, readArguments, STACK_REMOVALS } from "./arguments";
 import { type CommandStack, findStateFile, type QueryEngine, readRecord } from "./backends";
+import { STATE_FORMS } from "./formats";
 import { importsOtherCode, readProgramTexts } from "./programText";
 
 /**
@@ -73,6 +73,7 @@ export function findStack(args: readonly string[], { env, cwd, findBackend }: Su
         folder: project.folder,
         project: project.name,
         name: shortStackName(stack),
+        fullName: stack.includes("/") ? stack : undefined,
         file: stackFileOf(project, stack),
         isNew: given.command === "stack" && verb === "init",
         backend,
@@ -86,11 +87,9 @@ const findProviders = (state: string): string[] =>
 /** The state of a remote backend is only fetched for a stack that this machine does not know. */
 async function findPluginsInState(stack: CommandStack, query: QueryEngine): Promise<readonly string[]> {
     const file = findStateFile(stack.backend, stack);
-    if (file !== undefined) {
-        const data = readFileSync(file);
-        return findProviders((file.endsWith(".gz") ? gunzipSync(data) : data).toString());
-    }
-    if (stack.backend.startsWith("file://")) return [];
+    const { unpack } = STATE_FORMS.find(({ ending }) => file?.endsWith(ending)) ?? {};
+    if (file !== undefined && unpack !== undefined) return findProviders(unpack(readFileSync(file)).toString());
+    if (file === undefined && stack.backend.startsWith("file://")) return [];
     const known = readRecord(stack)?.plugins;
     if (known !== undefined) return known;
     const { stdout } = await query(["-C", stack.folder, "stack", "export", "--stack", stack.name]);

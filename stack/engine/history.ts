@@ -7,6 +7,7 @@ import { dirname, join, relative } from "node:path";
 import { escapePattern } from "../../common/formats/pattern";
 import { groupBy } from "../../common/groupBy";
 import { type CommandStack, findBackendFolder, findStateFile } from "./backends";
+import { STATE_FORMS } from "./formats";
 
 const KEPT = { records: 1000, copies: 20, days: 14, months: 12 };
 
@@ -18,7 +19,8 @@ interface DatedFile {
 
 /** The newest first. Names have the time in nanoseconds between `start` and `end`. */
 function listFiles(folder: string, start: string, end: string): DatedFile[] {
-    const pattern = new RegExp(`^${escapePattern(start)}(\\d{13})\\d{6}${escapePattern(end)}(\\.gz|\\.zst)?$`);
+    const forms = STATE_FORMS.map(({ ending }) => escapePattern(end + ending)).join("|");
+    const pattern = new RegExp(`^${escapePattern(start)}(\\d{13})\\d{6}(${forms})$`);
     return readdirSync(folder)
         .sort()
         .reverse()
@@ -52,7 +54,7 @@ export function pruneHistory(stack: CommandStack, log: (line: string) => void, e
     if (top === undefined || state === undefined || env["PULUMI_MESOS_KEEP_HISTORY"]) return;
     const project = relative(join(top, "stacks"), dirname(state));
     const [history, backups] = [join(top, "history", project, name), join(top, "backups", project, name)];
-    removeFiles(() => listFiles(history, `${name}-`, ".history.json").slice(KEPT.records), log);
-    removeFiles(() => findSpareCopies(listFiles(history, `${name}-`, ".checkpoint.json")), log);
-    removeFiles(() => findSpareCopies(listFiles(backups, `${name}.`, ".json")), log);
+    removeFiles(() => listFiles(history, `${name}-`, ".history").slice(KEPT.records), log);
+    removeFiles(() => findSpareCopies(listFiles(history, `${name}-`, ".checkpoint")), log);
+    removeFiles(() => findSpareCopies(listFiles(backups, `${name}.`, "")), log);
 }

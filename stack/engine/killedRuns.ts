@@ -5,12 +5,13 @@ import { join } from "node:path";
 import { listTree } from "../../common/listTree";
 import { isRunning } from "../../common/process";
 import { findBackendFolder } from "./backends";
+import { parseStateLocks } from "./formats";
 
 /** Without /proc, as on macOS, any process with this pid counts, also one of another user. */
-function isEngineRunning(pid: number): boolean {
+export function isEngineRunning(pid: number): boolean {
     if (!existsSync("/proc/self/stat")) return isRunning(pid);
     try {
-        return readFileSync(`/proc/${pid}/cmdline`, "utf8").includes("pulumi");
+        return /^([^\0]*\/)?pulumi\0/.test(readFileSync(`/proc/${pid}/cmdline`, "utf8"));
     } catch (error) {
         return (error as NodeJS.ErrnoException).code === "EPERM";
     }
@@ -59,4 +60,10 @@ export function clearKilledRuns(backend: string, cwd: string, log: (line: string
     if (top === undefined) return;
     clearDeadLocks(join(top, "locks"), log);
     clearEmptyAttributes(join(top, "stacks"));
+}
+
+/** Whether all locks in the engine's message are those of ended processes of this machine. */
+export function areLocksStale(message: string, ownHost = hostname(), isEngine = isEngineRunning): boolean {
+    const locks = parseStateLocks(message);
+    return locks.length > 0 && locks.every(({ host, pid }) => host === ownHost && !isEngine(pid));
 }

@@ -5,6 +5,7 @@ import { dirname, join } from "node:path";
 import type { PulumiProject } from "../../clients/pulumiProject";
 import { UserError } from "../../common/errors";
 import { importModule, importSteps } from "../../common/importModule";
+import { readRunContext } from "../../common/runContext";
 import { DEPLOYING_COMMANDS, readArguments, WRITING_COMMANDS } from "./arguments";
 import { checkBackend, type CommandStack, findStateFile, type QueryEngine, writeRecord } from "./backends";
 import { checkpointEnv, explainCheckpoints, previewEnv } from "./checkpoints";
@@ -18,9 +19,9 @@ import {
 } from "./commandStack";
 import { pruneHistory } from "./history";
 import { clearKilledRuns } from "./killedRuns";
-import { forwardSignals } from "./signals";
+import { endOnAbort, forwardSignals } from "./signals";
 import { explainSize, explainSyntax } from "./stackFileFaults";
-import { EXCERPT_VARIABLE, findExcerpt } from "./stateExcerpt";
+import { findExcerpt } from "./stateExcerpt";
 
 export { checkpointEnv, clearKilledRuns, previewEnv };
 
@@ -43,15 +44,28 @@ export interface PrepareOptions {
 /** The engine, ready for a command on a stack. */
 export interface StackRun {
     readonly stack: CommandStack;
-    /** Runs another command on the same stack. */
-    readonly query: QueryEngine;
-    /** Runs the command with this process's terminal. @returns its exit status */
-    readonly run: (args: readonly string[]) => Promise<number>;
+
+    /** For other commands on the same stack. */
+    readonly engine: PreparedEngine;
+    /** Runs the command with this process's terminal. */
+    readonly run: (args: readonly string[], options?: ForegroundOptions) => Promise<ForegroundResult>;
+}
+
+export interface ForegroundOptions {
+    /** Further variables. */
+    readonly env?: NodeJS.ProcessEnv;
+    /** Returns the engine's error messages, besides showing them. @default false */
+    readonly keepsErrors?: boolean;
+    /** An open file, which the engine gets as /dev/fd/3. */
+    readonly file?: number;
+}
+
+export interface ForegroundResult {
+    readonly code: number;
+    readonly stderr: string;
 }
 
 interface RunOptions {
-    readonly prepared?: PreparedEngine;
-    readonly cwd?: string;
     /** Runs the command, if its stack is known. @default - it runs as it is */
     readonly runOnStack?: (args: readonly string[], engine: StackRun) => Promise<number>;
 }
@@ -133,19 +147,33 @@ function measureState(stack: CommandStack): number {
 async function excerptEnv(args: readonly string[], stack: CommandStack | undefined): Promise<NodeJS.ProcessEnv> {
     const { command, words } = readArguments(args);
     const isRead = command === "stack" && words[0] === "export";
-    const file = isRead && process.env[EXCERPT_VARIABLE] && stack && findStateFile(stack.backend, stack);
+    const file = isRead && readRunContext().isExcerpt && stack && findStateFile(stack.backend, stack);
     const backend = file && findExcerpt(file, (await importPlaces()).cacheDir());
     return backend ? { PULUMI_BACKEND_URL: backend } : {};
 }
 
-function runInForeground({ pulumi, env }: PreparedEngine, args: readonly string[], cwd?: string): Promise<number> {
-    const child = spawn(pulumi, args, { stdio: "inherit", cwd, env });
+function runInForeground(
+    engine: PreparedEngine,
+    args: readonly string[],
+    { env, keepsErrors, file }: ForegroundOptions = {},
+): Promise<ForegroundResult> {
+    const child = spawn(engine.pulumi, args, {
+        stdio: ["inherit", "inherit", keepsErrors ? "pipe" : "inherit", file],
+        env: { ...engine.env, ...env },
+    });
     const stopForwarding = forwardSignals(child);
+    endOnAbort(child, "SIGKILL");
+    let stderr = "";
+    child.stderr?.setEncoding("utf8").on("data", (text: string) => {
+        stderr = (stderr + text).slice(-20_000);
+        process.stderr.write(text);
+    });
     return new Promise((resolve, reject) => {
         child.on("error", reject).on("close", (code, signal) => {
             stopForwarding();
-            if (signal !== null) process.kill(process.pid, signal);
-            resolve(code ?? 1);
+            const isAborted = child.killed && signal === "SIGKILL";
+            if (signal !== null && !isAborted) process.kill(process.pid, signal);
+            resolve({ code: code ?? 1, stderr });
         });
     });
 }
@@ -155,12 +183,9 @@ function runInForeground({ pulumi, env }: PreparedEngine, args: readonly string[
  *
  * @returns its exit status
  */
-export async function runPulumi(
-    args: readonly string[],
-    { prepared, cwd, runOnStack }: RunOptions = {},
-): Promise<number> {
-    const engine = prepared ?? (await preparePulumi({ args, cwd, needed: [] }));
-    const { env, stack } = await chooseBackend(args, { ...engine, cwd });
+export async function runPulumi(args: readonly string[], { runOnStack }: RunOptions = {}): Promise<number> {
+    const engine = await preparePulumi({ args, needed: [] });
+    const { env, stack } = await chooseBackend(args, engine);
     const isDeployment = stack !== undefined && DEPLOYING_COMMANDS.includes(readArguments(args).command);
     const plugins = isDeployment ? await findNeededPlugins(args, stack, queryOf({ ...engine, env })) : [];
     const [{ ensurePlugins }, { say }] = await Promise.all([importEngine(), importSteps()]);
@@ -170,16 +195,16 @@ export async function runPulumi(
     const commandEnv = {
         ...env,
         ...previewEnv(args, process.env, stateBytes),
-        ...checkpointEnv(args, cwd),
+        ...checkpointEnv(args),
         ...(await excerptEnv(args, stack)),
     };
     const advice = explainCheckpoints(args, commandEnv, stateBytes);
     if (advice !== undefined) say(advice);
-    const run: StackRun["run"] = (all) => runInForeground({ ...engine, env: commandEnv }, all, cwd);
-    const named = readArguments(args).stack;
-    const selection = ["-C", stack?.folder ?? ".", "--non-interactive", ...(named === undefined ? [] : ["-s", named])];
-    const query: QueryEngine = (words, timeoutMs) => queryOf({ ...engine, env })([...words, ...selection], timeoutMs);
-    const code = await (stack && runOnStack ? runOnStack(args, { stack, query, run }) : run(args));
+    const run: StackRun["run"] = (all, options) => runInForeground({ ...engine, env: commandEnv }, all, options);
+    const code =
+        stack && runOnStack
+            ? await runOnStack(args, { stack, engine: { ...engine, env }, run })
+            : (await run(args)).code;
     if (code !== 0 && stack !== undefined) process.stderr.write(explainSyntax(stack.file));
     if (isDeployment && (code === 0 || findStateFile(stack.backend, stack) !== undefined)) writeRecord(stack, plugins);
     // After a failure, somebody may need any of the earlier states.

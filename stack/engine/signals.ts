@@ -44,3 +44,13 @@ export function forwardSignals(engine: ChildProcess): () => void {
         void witness?.end();
     };
 }
+
+/** Tells a process of this package that the site's lock is lost. An engine that ended in order would write its outdated state. */
+export const ABORT_SIGNAL = "SIGUSR2";
+
+/** @param signal `SIGKILL` for the engine, {@link ABORT_SIGNAL} for a process that starts it */
+export function endOnAbort(child: ChildProcess, signal: NodeJS.Signals): void {
+    const end = (): void => void child.kill(signal);
+    process.on(ABORT_SIGNAL, end);
+    child.once("close", () => process.off(ABORT_SIGNAL, end));
+}

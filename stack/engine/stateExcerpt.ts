@@ -20,8 +20,6 @@ import type { RecordedResource } from "../../clients/pulumiState";
 import { asObject, asString } from "../../common/json";
 import { findPending } from "../../provider/pending";
 
-/** Set for `stack export` by callers that do not need every host's resources. */
-export const EXCERPT_VARIABLE = "PULUMI_MESOS_EXCERPT";
 /** That of about 600 agents. */
 export const LARGE_STATE_BYTES = 8 * 2 ** 20;
 

@@ -1,20 +1,23 @@
 /** Runs the work of a verb under the site's lock. */
-import { type Holder, HOLDER_VARIABLE, readInheritedHolder } from "../../provider/lock/holder";
+import { readRunContext, updateRunContext } from "../../common/runContext";
+import { type Holder, readInheritedHolder } from "../../provider/lock/holder";
 import type { LockHost } from "../../provider/lock/share";
 import { SiteLock } from "../../provider/lock/siteLock";
 import type { SitePlan } from "../../site/plan/types";
+import { ABORT_SIGNAL } from "../engine/signals";
 import { listLockHosts } from "./hosts";
 
 export const warn = (line: string): void => void process.stderr.write(`warning: ${line}\n`);
 
-/** Every verb can be interrupted at any point, and an engine in the foreground then ends its current steps. */
+/** Every verb can be interrupted at any point. */
 function stopProcess({ message }: Error): void {
+    process.emit(ABORT_SIGNAL, ABORT_SIGNAL);
     process.stderr.write(`error: ${message}\n`);
     process.kill(process.pid, "SIGTERM");
 }
 
 /**
- * Programs that `work` starts share the lock. If it is lost, this process gets SIGTERM.
+ * Programs that `work` starts share the lock. If it is lost, their engines are killed and this process gets SIGTERM.
  *
  * @throws {SiteLocked} when another command has the lock; `work` has not begun then
  */
@@ -27,11 +30,11 @@ export async function holdLock<T>(
     const inherited = readInheritedHolder();
     const lock = new SiteLock(inherited ?? holder, { onLost: stopProcess, waitSec });
     await lock.acquire(hosts, warn);
-    process.env[HOLDER_VARIABLE] = JSON.stringify(inherited ?? holder);
+    updateRunContext({ holder: { ...(inherited ?? holder), isGranted: lock.isGranted } });
     try {
         return await work();
     } finally {
-        if (inherited === undefined) Reflect.deleteProperty(process.env, HOLDER_VARIABLE);
+        if (inherited === undefined) updateRunContext({ holder: undefined });
         await lock.release();
     }
 }
@@ -46,3 +49,6 @@ export function holdMachines<T>(
         ? work()
         : holdLock(listLockHosts(plan), holder, work);
 }
+
+/** False for a stack without hosts, or if none of them answered: then other commands may be running. */
+export const isSiteLockGranted = (): boolean => readRunContext().holder?.["isGranted"] === true;

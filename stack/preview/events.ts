@@ -46,7 +46,7 @@ export interface PolicyViolation {
 export interface EngineEvent {
     readonly preludeEvent?: { readonly config: Readonly<Record<string, string>> };
     readonly resourcePreEvent?: { readonly metadata: StepMetadata };
-    readonly resOutputsEvent?: { readonly metadata: StepMetadata };
+    readonly resOutputsEvent?: { readonly metadata: StepMetadata; readonly planning?: boolean };
     readonly resOpFailedEvent?: { readonly metadata: StepMetadata };
     readonly diagnosticEvent?: Diagnostic;
     readonly policyEvent?: PolicyViolation;

@@ -57,6 +57,8 @@ export interface Preview {
     readonly steps: readonly Step[];
     /** Undefined for a preview without a refresh. */
     readonly refreshed: readonly RefreshedResource[] | undefined;
+    /** The options with which `up` reads the site as this preview did. @default - it is a recorded one */
+    readonly refreshOptions?: readonly string[];
     /** Errors that ended the refresh early. */
     readonly refreshErrors?: readonly string[];
     readonly errors: readonly Diagnostic[];
@@ -105,6 +107,15 @@ const mergePaths = (known: readonly string[] = [], added: readonly string[] = []
 /** A replacement consists of several events. The first state before it and the last state after it count. */
 function mergeStep(known: Step | undefined, metadata: StepMetadata): Step {
     const { op, urn, type, old, new: next, keys, detailedDiff } = metadata;
+    // What an interrupted `--replace` has left is the declared resource itself, so the plugin keeps it.
+    if (
+        op === "delete-replaced" &&
+        type.startsWith("mesos:") &&
+        known !== undefined &&
+        known.change !== "replace" &&
+        known.before?.id === old?.id
+    )
+        return known;
     const after = op === "delete-replaced" ? known?.after : (next ?? known?.after);
     return {
         change: known?.change === "replace" ? "replace" : (changes[op] ?? "same"),

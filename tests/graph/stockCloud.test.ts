@@ -1,7 +1,8 @@
 /** A site in a cloud that assigns the addresses, and whose key pairs belong to users. */
 import { UNKNOWN } from "../../common/json";
+import { updateRunContext } from "../../common/runContext";
 import { nameOf } from "../../provider/urn";
-import { findRecordedHosts, RESIZE_VARIABLE } from "../../site/plan/elastic";
+import { findRecordedHosts } from "../../site/plan/elastic";
 import { hasPlaceholder } from "../../site/unknownValues";
 import { Engine } from "./gate/engine";
 import { declareSite, type Outcome, type Shape, Simulation, useSimulatedTime } from "./gate/simulation";
@@ -95,10 +96,10 @@ describe("assigned addresses", () => {
     test("an elastic pool has the ports of all its hosts, and only the machines of its members", async () => {
         const autoscaler = { host: "m1", directory: "/srv/site", program: "/usr/bin/pulumi-mesos" };
         const site = assigned({ pool: { autoscale: { min: 0, max: 3 } }, site: { autoscaler } });
-        process.env[RESIZE_VARIABLE] = JSON.stringify({ add: ["w2"], remove: [] });
+        updateRunContext({ resize: { add: ["w2"], remove: [] } });
         const { errors, steps } = await new Simulation()
             .up(site, { isPreview: true })
-            .finally(() => Reflect.deleteProperty(process.env, RESIZE_VARIABLE));
+            .finally(() => updateRunContext({ resize: undefined }));
         expect(errors).toEqual([]);
         expect(steps.flatMap((step) => /^create (w\d-.*)/.exec(step)?.[1] ?? []).sort()).toEqual([
             "w1-port",

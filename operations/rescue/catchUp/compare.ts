@@ -69,7 +69,7 @@ async function readFormerState(
 ): Promise<FormerState> {
     if (survivor !== undefined) return { resources: [], isComplete: true };
     // The backups that hosts make have no state, and a restore works without one.
-    const opened = await lookUp(askTwice(() => openParts(["pulumi"])));
+    const opened = await lookUp(askTwice(() => openParts(["pulumi"], copyId)));
     if (opened.kind === "unknown")
         progress.log(`warning: what the stack had deployed at the time of the backup is not known: ${opened.reason}`);
     const backup = opened.kind === "known" ? opened.value : undefined;

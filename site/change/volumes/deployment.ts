@@ -7,9 +7,6 @@ import { asNumber, asObject, asString, type JsonObject } from "../../../common/j
 import type { ReservationPlan } from "../../plan/reservations";
 import type { HostSpec } from "../../plan/types";
 
-/** Set for the runs of a restore that target single resources: the other differences from the state are not applied, so not checked. */
-export const REPAIR_VARIABLE = "PULUMI_MESOS_REPAIR";
-
 export interface DeployedService extends Pick<HostSpec, "host" | "service" | "mount"> {
     /** In the state, the content of a file with secrets is not a string. */
     readonly files: Readonly<Record<string, { readonly content: unknown }>>;

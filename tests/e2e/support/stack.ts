@@ -79,10 +79,10 @@ export function declare(change?: (site: Site) => void): Site {
     return site;
 }
 
-/** Starts a Pulumi command the way `npm run -s pulumi --` does. */
+/** Starts a Pulumi command through `pulumi-mesos`. */
 export function startPulumi(args: readonly string[], env: NodeJS.ProcessEnv = {}, timeoutSec?: number): Running {
     tell(`pulumi ${args.join(" ")}`);
-    const all = ["toolchain/pulumi.mjs", ...args, "--stack", "lab", "--color", "never"];
+    const all = ["cli/pulumi-mesos.mjs", ...args, "--stack", "lab", "--color", "never"];
     return new Running(`pulumi ${args[0] ?? ""}`, process.execPath, all, {
         cwd: copyDir(),
         env: { ...process.env, ...env },

@@ -80,7 +80,7 @@ export class Stack {
     /** A Pulumi command the way `npm run -s pulumi --` runs it. */
     public start(args: readonly string[], timeoutSec = 1100): Running {
         tell(`pulumi ${args.join(" ")}`);
-        const all = ["toolchain/pulumi.mjs", ...args, "--stack", this.name, "--color", "never"];
+        const all = ["cli/pulumi-mesos.mjs", ...args, "--stack", this.name, "--color", "never"];
         return new Running(`pulumi ${args[0] ?? ""}`, process.execPath, all, this.surroundings(timeoutSec));
     }
 

@@ -107,23 +107,21 @@ test.each([true, false])("deletions follow this run's confirmation, %s, not the 
 
 describe("destroy", () => {
     function destroy(resources: JsonObject[], confirm?: string): Promise<NodeJS.ProcessEnv> {
-        const [engine, file] = [join(folder, "engine.js"), join(folder, "Pulumi.s.yaml")];
-        writeFileSync(engine, `console.log(JSON.stringify(${JSON.stringify({ deployment: { resources: state } })}))`);
+        const file = join(folder, "Pulumi.s.yaml");
+        const engine = { revealResources: () => Promise.resolve(state) };
         writeFileSync(file, JSON.stringify({ config: { "pulumi-mesos:site": changed({ confirm }) } }));
         return checkDestroy(engine, { stack: "s", folder, file }, sourcesOf({ a1: resources, a2: [] }));
     }
 
     test("is refused when the state cannot be read", async () => {
-        const engine = join(folder, "failing.js");
-        writeFileSync(engine, 'console.error("error: timed out"); process.exitCode = 255');
+        const engine = { revealResources: () => Promise.reject(new Error("timed out")) };
         await expect(checkDestroy(engine, { stack: "s", folder, file: "" })).rejects.toThrow(
             /cannot be read.*timed out/s,
         );
     });
 
-    test("leaves it to the engine to ask for the passphrase", async () => {
-        const engine = join(folder, "asking.js");
-        writeFileSync(engine, 'console.error("error: passphrase must be set with"); process.exitCode = 255');
+    test("leaves it to the engine to report a missing passphrase", async () => {
+        const engine = { revealResources: () => Promise.reject(new Error("passphrase must be set with")) };
         expect(await checkDestroy(engine, { stack: "s", folder, file: "" })).toEqual({});
     });
 

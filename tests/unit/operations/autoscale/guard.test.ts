@@ -1,5 +1,5 @@
-import { areLocksStale } from "../../../../operations/autoscale/engine";
 import { findForbiddenSteps } from "../../../../operations/autoscale/guard";
+import { areLocksStale } from "../../../../stack/engine/killedRuns";
 import type { Change } from "../../../../stack/preview/steps";
 import { elasticSite } from "../../site/elasticSite";
 import { planOf } from "../../site/sites";
@@ -34,5 +34,5 @@ test.each<[holders: string[], isStale: boolean]>([
     const message = holders
         .map((holder) => `  s3://b/l.json: created by ann@${holder} at 2030-01-01T00:00:00Z`)
         .join("\n");
-    expect(areLocksStale(message, "here", (pid) => pid === "2")).toBe(isStale);
+    expect(areLocksStale(message, "here", (pid) => pid === 2)).toBe(isStale);
 });

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { withPending } from "../../../../provider/pending";
-import { EXCERPT_VARIABLE, findExcerpt, LARGE_STATE_BYTES } from "../../../../stack/engine/stateExcerpt";
+import { findExcerpt, LARGE_STATE_BYTES } from "../../../../stack/engine/stateExcerpt";
 import { ExcerptStack } from "../../../../stack/excerptStack";
 
 const folder = mkdtempSync(join(tmpdir(), "pulumi-mesos-excerpt-"));
@@ -39,7 +39,10 @@ test("an excerpt lacks only agents that add nothing, and follows the state", () 
 });
 
 test("a query asks for the excerpt, and keeps the environment that names its backend", async () => {
-    writeFileSync(join(folder, "pulumi.mjs"), `console.log(process.env.${EXCERPT_VARIABLE}, process.env.PATH);`);
+    writeFileSync(
+        join(folder, "pulumi.mjs"),
+        `console.log(JSON.parse(process.env.PULUMI_MESOS_RUN).isExcerpt, process.env.PATH);`,
+    );
     const printed = await new ExcerptStack(folder, "big", folder).runCommand(["stack", "export"]);
     expect(printed).toBe(`true ${process.env["PATH"] ?? ""}\n`);
 });

@@ -1,0 +1,43 @@
+/** What a command tells the engine's program and plugins about a run. It travels in one private variable. */
+import type { JsonObject } from "./json";
+
+export interface RunContext {
+    /**
+     * - `repair`: a restore updates single resources. Other differences from the state are not applied, so not checked.
+     * - `adopt`: existing machines are recorded.
+     * - `autoscale`: nobody watches, so no consent counts.
+     * - `review`: a pipeline's preview, which has the deployment's access and refuses what would fail.
+     * - `recover`: a refresh records the interrupted changes as unfinished.
+     *
+     * @default - an ordinary run
+     */
+    readonly purpose?: "repair" | "adopt" | "autoscale" | "review" | "recover";
+    /** The command that has the site's lock. */
+    readonly holder?: JsonObject;
+    /** Hosts that elastic pools gain and lose. */
+    readonly resize?: { readonly add: readonly string[]; readonly remove: readonly string[] };
+    /** A refresh is to `keep` the state of all that cannot be read, or to `fail` even for hosts that `up` would leave pending. */
+    readonly unreachable?: "keep" | "fail";
+    /** Those of the declaration, for steps that the program has no part in. */
+    readonly consents?: readonly string[];
+    /** URNs of the resources that a killed run was changing. */
+    readonly interrupted?: readonly string[];
+    /** An export may lack most hosts' resources. */
+    readonly isExcerpt?: boolean;
+}
+
+const VARIABLE = "PULUMI_MESOS_RUN";
+
+export const readRunContext = (): RunContext => JSON.parse(process.env[VARIABLE] || "{}") as RunContext;
+
+export const isRunFor = (purpose: RunContext["purpose"]): boolean => readRunContext().purpose === purpose;
+
+export const wasInterrupted = (urn: string): boolean => readRunContext().interrupted?.includes(urn) === true;
+
+/** The variable for a child process: the context of this one, with changes. */
+export const runContextEnv = (changes: RunContext = {}): NodeJS.ProcessEnv => ({
+    [VARIABLE]: JSON.stringify({ ...readRunContext(), ...changes }),
+});
+
+/** For this process, and all that it starts from now on. */
+export const updateRunContext = (changes: RunContext): void => void Object.assign(process.env, runContextEnv(changes));

@@ -1,0 +1,130 @@
+/** What `pulumi-mesos` does before and after Pulumi's own commands, once their stack is known. */
+import { existsSync, readFileSync } from "node:fs";
+import { hasOwnKey } from "../../clients/pulumiProject";
+import { confirms, CONSENT_VARIABLE, consentTo } from "../../common/consent";
+import { UserError } from "../../common/errors";
+import { type ProcessOptions, type ProcessResult, runProcess } from "../../common/process";
+import { runContextEnv } from "../../common/runContext";
+import {
+    DEPLOYING_COMMANDS,
+    type EngineArguments,
+    hasFlag,
+    PREVIEW_COMMANDS,
+    readArguments,
+    STACK_REMOVALS,
+} from "../engine/arguments";
+import type { CommandStack } from "../engine/backends";
+import { type ForegroundResult, type PreparedEngine, runPulumi, type StackRun } from "../engine/run";
+import { endOnAbort } from "../engine/signals";
+import type { StackLocation } from "../location";
+import { askForPassphrase, isInTerminal } from "../passphrase";
+import { PulumiStack } from "../pulumiStack";
+import { checkCheckout, deploy, DeploymentRefused, type DeployRequest } from "./deploy";
+import { checkDestroy } from "./destroyCheck";
+import { isTargeted, runUp, type UpOptions } from "./up";
+
+const UP_COMMANDS = ["up", "update"];
+/** Whether the command ends a key that only Pulumi Cloud has, while a running site or a kept file still needs it. */
+export function endsNeededKey(given: EngineArguments, { backend, file }: CommandStack): boolean {
+    if (given.command !== "stack" || !STACK_REMOVALS.includes(given.words[0] ?? "")) return false;
+    const text = existsSync(file) ? readFileSync(file, "utf8") : "";
+    if (!/^(https?:|$)/.test(backend) || hasOwnKey(text)) return false;
+    return hasFlag(given, "--force", "f") || (hasFlag(given, "--preserve-config") && /\bsecure:/.test(text));
+}
+
+/** A stack whose engine is known already, which saves a start of Node.js for each command. */
+class PreparedStack extends PulumiStack {
+    public constructor(
+        { folder, stack }: StackLocation,
+        private readonly engine: PreparedEngine,
+    ) {
+        super(folder, stack);
+    }
+
+    protected override startEngine(args: readonly string[], options: ProcessOptions): Promise<ProcessResult> {
+        const own = Object.entries(options.env ?? {}).filter(([name, value]) => value !== process.env[name]);
+        const env = { ...process.env, ...this.engine.env, ...runContextEnv(), ...Object.fromEntries(own) };
+        return runProcess(this.engine.pulumi, args, {
+            ...options,
+            env,
+            onStart: (child) => endOnAbort(child, "SIGKILL"),
+        });
+    }
+}
+
+/** The program, the checks and the backup need it too, so the engine's own question would not do. */
+async function requirePassphrase(
+    given: EngineArguments,
+    { stack, engine: { env } }: StackRun,
+): Promise<NodeJS.ProcessEnv> {
+    const isKnown = (env["PULUMI_CONFIG_PASSPHRASE"] ?? env["PULUMI_CONFIG_PASSPHRASE_FILE"]) !== undefined;
+    if (isKnown || !isInTerminal() || hasFlag(given, "--non-interactive") || !existsSync(stack.file)) return {};
+    return /^encryptionsalt:/m.test(readFileSync(stack.file, "utf8"))
+        ? { PULUMI_CONFIG_PASSPHRASE: await askForPassphrase(stack.name) }
+        : {};
+}
+
+const isUnattended = (given: EngineArguments): boolean =>
+    hasFlag(given, "--yes", "y") ||
+    hasFlag(given, "--skip-preview", "f") ||
+    hasFlag(given, "--non-interactive") ||
+    Boolean(process.env["PULUMI_SKIP_CONFIRMATIONS"]);
+
+export type GuardOptions = UpOptions & Pick<DeployRequest, "backUp" | "consents">;
+
+async function runOnStack(
+    args: readonly string[],
+    prepared: StackRun,
+    options: GuardOptions,
+): Promise<ForegroundResult> {
+    const given = readArguments(args);
+    const { command } = given;
+    const { name, fullName = name, folder, file } = prepared.stack;
+    if (hasFlag(given, "--help", "h")) return prepared.run(args);
+    if (endsNeededKey(given, prepared.stack) && !confirms({ cluster: name }, "forget", "key"))
+        throw new DeploymentRefused(
+            `nothing was changed: only Pulumi Cloud has the key of ${name}, and deletes it with the stack. Secrets in the stack file and in exported states could never be read again\n` +
+                `  fix: to replace the state, run adopt or restore state with --discard-state. To remove the stack anyway, set ${CONSENT_VARIABLE}=${consentTo(name, "forget", "key")}`,
+        );
+    if (!DEPLOYING_COMMANDS.includes(command)) return prepared.run(args);
+    const location = { stack: fullName, folder, file };
+    const stack = new PreparedStack(location, prepared.engine);
+    const env = await requirePassphrase(given, prepared);
+    const run: StackRun["run"] = (all, more) =>
+        prepared.run(all, { ...more, env: { ...env, ...runContextEnv(), ...more?.env } });
+    // Of a part of the stack, the plugin checks each step.
+    if (command === "destroy" && !isTargeted(given)) Object.assign(env, await checkDestroy(stack, location));
+    if (PREVIEW_COMMANDS.includes(command)) await checkCheckout(location, stack, "warn");
+    if (PREVIEW_COMMANDS.includes(command) || hasFlag(given, "--preview-only")) return run(args);
+    const request = { ...options, location, stack, verb: command };
+    // Unattended runs only get the warning: a rollback is a deployment from an older commit too.
+    if (UP_COMMANDS.includes(command))
+        return deploy({ ...request, staleCheckout: isUnattended(given) ? "warn" : "ask" }, (isLockLost) =>
+            runUp(args, { ...options, stack, run, isLockLost }),
+        );
+    // A site that is half destroyed must not become the one that a restore brings back.
+    const backUp = command === "destroy" ? () => Promise.resolve() : options.backUp;
+    return deploy({ ...request, backUp, staleCheckout: "ignore" }, async () => {
+        const result = await stack.passStaleLock(() => run(args, { keepsErrors: true }));
+        return { ...result, hasSucceeded: result.code === 0 };
+    });
+}
+
+/** Runs a command of Pulumi with this process's terminal. Those that change the stack are a `deploy()`. */
+export async function runGuarded(args: readonly string[], options: GuardOptions): Promise<ForegroundResult> {
+    let stderr = "";
+    const code = await runPulumi(args, {
+        async runOnStack(all, prepared) {
+            try {
+                const result = await runOnStack(all, prepared, options);
+                stderr = result.stderr;
+                return result.code;
+            } catch (error) {
+                if (!(error instanceof UserError)) throw error;
+                process.stderr.write(`error: ${error.message}\n`);
+                return 1;
+            }
+        },
+    });
+    return { code, stderr };
+}

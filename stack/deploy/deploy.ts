@@ -1,0 +1,141 @@
+/** The one way to change a stack. Whoever starts a deployment gets the same safeguards. */
+import { existsSync, readFileSync } from "node:fs";
+import {
+    adviseConsent,
+    confirms,
+    CONSENT_VARIABLE,
+    describeConsentForm,
+    isNarrowConsent,
+    parseConsents,
+    readVariableConsents,
+} from "../../common/consent";
+import { firstLine, UserError } from "../../common/errors";
+import { asObject, asString } from "../../common/json";
+import { updateRunContext } from "../../common/runContext";
+import { createHolder, readInheritedHolder } from "../../provider/lock/holder";
+import { loadStack } from "../../site/load";
+import { ABORT_SIGNAL } from "../engine/signals";
+import type { StackLocation } from "../location";
+import { holdLock, warn } from "../lock/hold";
+import { findLockHosts } from "../lock/hosts";
+import { askLine, isInTerminal } from "../passphrase";
+import { PulumiStack, type StackState } from "../pulumiStack";
+import { compareCheckout } from "./lastDeployment";
+
+/** A deployment that has ended. */
+export interface Deployed {
+    readonly location: StackLocation;
+    readonly stack: PulumiStack;
+    readonly state: StackState;
+    readonly hasSucceeded: boolean;
+}
+
+export interface DeployRequest {
+    readonly location: StackLocation;
+    /** @default - that of the location */
+    readonly stack?: PulumiStack;
+    /** Names the holder of the site's lock. */
+    readonly verb: string;
+    /** Others wait for it, and it gives way to them at once. @default false */
+    readonly isRoutine?: boolean;
+    /**
+     * If the checkout would undo the last deployment: `ask` asks in a terminal and otherwise warns; `refuse` asks too, but otherwise
+     * needs a consent; `ignore` is for work that deploys nothing from the checkout.
+     */
+    readonly staleCheckout: "ignore" | "warn" | "ask" | "refuse";
+    /** @default - those of the location's site */
+    readonly consents?: readonly string[];
+    readonly backUp: (deployed: Deployed) => Promise<void>;
+}
+
+export interface Outcome {
+    readonly hasSucceeded: boolean;
+    /** The state afterwards. @default - it is read */
+    readonly state?: StackState;
+}
+
+/** Nothing was changed, and the exit status is 1. */
+export class DeploymentRefused extends UserError {}
+
+function readDeclaration({ file, recorded }: StackLocation, field: "cluster" | "confirm"): string {
+    if (recorded !== undefined) return asString(asObject(recorded.config)[field]);
+    // Large stack files take a while to load.
+    const isMentioned = existsSync(file) && readFileSync(file, "utf8").includes(field);
+    return isMentioned ? asString(asObject(loadStack(file).config)[field]) : "";
+}
+
+/** A mistyped consent would otherwise show only when its step is refused, half-way through the run. */
+function checkVariable(): void {
+    const wrong = readVariableConsents().find((text) => text.includes(":") && !isNarrowConsent(text));
+    if (wrong !== undefined)
+        throw new DeploymentRefused(
+            `nothing was changed: ${CONSENT_VARIABLE} has "${wrong}"\n  allowed: ${describeConsentForm("CLUSTER")}`,
+        );
+}
+
+/** Says what was deployed last. @throws {DeploymentRefused} if the run must not go on with this checkout */
+export async function checkCheckout(
+    location: StackLocation,
+    stack: PulumiStack,
+    mode: DeployRequest["staleCheckout"],
+): Promise<void> {
+    const last = mode === "ignore" ? undefined : await stack.findLastDeployment();
+    if (last instanceof Error) warn(`this checkout was not compared with the last deployment: ${firstLine(last)}`);
+    if (last === undefined || last instanceof Error) return;
+    const { isStale, lacksCommit, text } = await compareCheckout(last, location);
+    process.stderr.write(`${text}\n`);
+    if (!isStale || mode === "warn") return;
+    const site = { cluster: readDeclaration(location, "cluster"), confirm: readDeclaration(location, "confirm") };
+    if (mode === "refuse" && confirms(site, "rollback", "checkout")) return;
+    if (isInTerminal()) {
+        if (!/^y(es)?$/i.test((await askLine("Continue with this checkout? [y/N] ")).trim()))
+            throw new DeploymentRefused("nothing was changed");
+    } else if (mode === "refuse" && lacksCommit === true)
+        throw new DeploymentRefused(
+            `nothing was changed: this checkout would undo the last deployment\n  fix: pull it; to roll it back, ${adviseConsent(site.cluster, "rollback", "checkout")}`,
+        );
+}
+
+/** A failure must not block a repair, so it is only reported. */
+async function backUpState({ location, backUp }: DeployRequest, stack: PulumiStack, outcome: Outcome): Promise<void> {
+    try {
+        const state = outcome.state ?? (await stack.exportState());
+        if (state !== undefined) await backUp({ location, stack, state, hasSucceeded: outcome.hasSucceeded });
+    } catch (error) {
+        warn(`the state was not backed up: ${(error as Error).message}\n  the next deployment tries again`);
+    }
+}
+
+/**
+ * Takes the site's lock, compares the checkout, passes the consents on, runs the work, and backs up the state. A run that fails is
+ * backed up too, because hosts may have its new secrets.
+ *
+ * @param work runs the engine. `PulumiStack` removes the state's lock of a killed run, and `runUp` finishes what that run has begun
+ * @throws {SiteLocked} when another command has the lock
+ * @throws {DeploymentRefused} before the work
+ */
+export async function deploy<T extends Outcome>(
+    request: DeployRequest,
+    work: (isLockLost: () => boolean) => Promise<T>,
+): Promise<T> {
+    const { location, verb, isRoutine = false, stack = new PulumiStack(location.folder, location.stack) } = request;
+    // The command tree locks a verb from its start.
+    if (readInheritedHolder() === undefined) {
+        const hosts = await findLockHosts(location, warn);
+        return holdLock(hosts, createHolder(verb, isRoutine), () => deploy(request, work), isRoutine ? 0 : undefined);
+    }
+    checkVariable();
+    await checkCheckout(location, stack, request.staleCheckout);
+    updateRunContext({ consents: request.consents ?? parseConsents(readDeclaration(location, "confirm")) });
+    const lock = { isLost: false };
+    const noteLoss = (): void => void (lock.isLost = true);
+    process.on(ABORT_SIGNAL, noteLoss);
+    let outcome: T | undefined;
+    try {
+        outcome = await work(() => lock.isLost);
+        return outcome;
+    } finally {
+        process.off(ABORT_SIGNAL, noteLoss);
+        if (!lock.isLost) await backUpState(request, stack, outcome ?? { hasSucceeded: false });
+    }
+}

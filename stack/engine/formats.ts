@@ -1,0 +1,39 @@
+/** All that depends on Pulumi's wording, or on how it stores a state. Paths are those of Pulumi's source. */
+import { gunzipSync } from "node:zlib";
+
+const MESSAGES = {
+    unknownStack: /no stack named/,
+    existingStack: /already exists/,
+    unknownKey: /configuration key .* not found/,
+    /** pkg/secrets/passphrase/manager.go */
+    missingPassphrase: /passphrase must be set/,
+    /** pkg/backend/diy/lock.go, and Pulumi Cloud. */
+    lockedState: /the stack is currently locked|Another update is currently in progress/,
+    /** A resource depends on a target and is no longer declared (`GenerateDeletes`). */
+    untargetedDeletion: /will be destroyed but was not specified in --target list/,
+    /** The last error of a run, which names no reason. */
+    updateFailed: /^update failed\s*$/,
+};
+
+export const says = (text: string, message: keyof typeof MESSAGES): boolean => MESSAGES[message].test(text);
+
+export interface StateLock {
+    readonly user: string;
+    readonly host: string;
+    readonly pid: number;
+    readonly since: string;
+}
+
+/** The locks in the message `lockedState`. Pulumi Cloud names none. */
+export const parseStateLocks = (text: string): StateLock[] =>
+    Array.from(
+        text.matchAll(/created by (.*)@(\S+) \(pid (\d+)\)(?: at (\S+))?/g),
+        ([, user = "", host = "", pid, since = ""]) => ({ user, host, pid: Number(pid), since }),
+    );
+
+/** How the files of a `file://` backend end (pkg/backend/diy/state.go), and their readers. Node.js 20 has none for Zstandard. */
+export const STATE_FORMS: readonly { readonly ending: string; readonly unpack?: (data: Buffer) => Buffer }[] = [
+    { ending: ".json", unpack: (data) => data },
+    { ending: ".json.gz", unpack: gunzipSync },
+    { ending: ".json.zst" },
+];
