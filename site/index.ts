@@ -10,7 +10,8 @@ import { addRepositories } from "./deployed/repositories";
 import type { ReadResources, StackState } from "./deployed/state";
 import type { SiteFiles } from "./plan/context";
 import { expandHosts, expandNames } from "./plan/hosts";
-import { rehearseWork } from "./plan/rehearsal";
+import { checkRehearsedState } from "./plan/rehearsal";
+import { rehearseWork } from "./plan/rehearsedWork";
 import { type HostSetupPlan, planSetup } from "./plan/setup";
 import { makePlan } from "./plan/site";
 import { readSiteFiles } from "./plan/siteFiles";
@@ -44,7 +45,7 @@ export function planSite(
     const { site, hosts, issues, warnings } = validateSite(config);
     if (site === undefined) return { issues };
     const read = root === undefined ? undefined : readSiteFiles(site, root);
-    const faults = [...issues, ...(read?.issues ?? [])];
+    const faults = [...issues, ...(read?.issues ?? []), ...checkRehearsedState(site, readResources)];
     if (faults.length > 0) return { issues: faults };
     const kept = keepDeployedDefaults(site, hosts, readResources);
     const allWarnings = [...warnings, ...kept.warnings];

@@ -7,6 +7,7 @@ import { adoptSites, checkAdoption } from "../../operations/rescue/adopt";
 import { checkBackup, createBackup } from "../../operations/rescue/backup";
 import { type DataRequest, selectDataSets } from "../../operations/rescue/data/choose";
 import { listDataSnapshots, saveData } from "../../operations/rescue/data/dataBackups";
+import { listFinalChanges } from "../../operations/rescue/finalChanges";
 import {
     describeFacts,
     findFaults,
@@ -26,9 +27,10 @@ import {
 import { describeProgram, readEncryptedProgram, readProgram } from "../../operations/rescue/programs/store";
 import { describeBareSite, ProgramSites } from "../../operations/rescue/programSites";
 import { Progress } from "../../operations/rescue/progress";
-import { rehearseRestore } from "../../operations/rescue/rehearsal/rehearse";
+import { beginRehearsal } from "../../operations/rescue/rehearsal/begin";
 import { restoreSite } from "../../operations/rescue/restore";
 import { RestoredStack } from "../../operations/rescue/restoredStack";
+import type { RestoreOptions } from "../../operations/rescue/restorePlan";
 import {
     readSite,
     requireBackup,
@@ -37,8 +39,10 @@ import {
     type RescueSite,
 } from "../../operations/rescue/site";
 import { connectMachines, openSiteStore } from "../../operations/rescue/siteStore";
+import { backUpDeployed } from "../../operations/rescue/stateBackup";
 import { keepMembers } from "../../site/plan/elastic";
 import { prepareCloudVariables } from "../../stack/cloudVariables";
+import { checkCheckout, deploy, type Deployed } from "../../stack/deploy/deploy";
 import type { RecordedSite, StackLocation } from "../../stack/location";
 import { recoverMembers } from "../../stack/members";
 import { PulumiStack } from "../../stack/pulumiStack";
@@ -79,10 +83,10 @@ const openDeclaredStore = (call: Call): Promise<BackupStore> =>
         call.options.to ?? call.options.from ?? requireBackup(call.site).to,
     );
 
-async function openParts(call: Call, parts: readonly Part[]): Promise<OpenedBackup> {
+async function openParts(call: Call, parts: readonly Part[], asOf?: string): Promise<OpenedBackup> {
     const { site, options } = call;
     const store = await openDeclaredStore(call);
-    const sources = await findSources(store, site.plan.cluster, options.backup, parts);
+    const sources = await findSources(store, site.plan.cluster, options.backup, parts, asOf);
     if (options.identity === undefined)
         throw new UsageError("the backup is encrypted: give the file with its private key, -i KEYFILE");
     return openBackups(store, sources, resolve(options.identity), requirementsFor(site, options.acceptOld === true));
@@ -196,8 +200,8 @@ function readDataRequest({ site, options: { data, at, replace } }: Call): DataRe
     return request;
 }
 
-async function runRestore(call: Call): Promise<boolean> {
-    const { site, options, progress } = call;
+async function prepareRestore(call: Call): Promise<[RescueContext, RestoreOptions]> {
+    const { site, options } = call;
     const { cluster } = site.plan;
     const data = readDataRequest(call);
     // A backup that is checked before machines are created is used again afterwards: it is transferred once.
@@ -207,16 +211,16 @@ async function runRestore(call: Call): Promise<boolean> {
         identityFile: options.identity && resolve(options.identity),
         backup: options.backup,
     };
-    const openOnce: OpenParts = (parts) => {
-        const key = parts.join();
-        const backup = opened.get(key) ?? openParts(call, parts);
+    const openOnce: OpenParts = (parts, asOf) => {
+        const key = asOf ?? parts.join();
+        const backup = opened.get(key) ?? openParts(call, parts, asOf);
         opened.set(key, backup);
         backup.catch(() => opened.delete(key));
         return backup;
     };
-    const openState = () => [...opened].find(([key]) => key.includes("pulumi"))?.[1] ?? openOnce(["pulumi"]);
+    const openState = () => [...opened].find(([key]) => key.split(",").includes("pulumi"))?.[1] ?? openOnce(["pulumi"]);
     const completed = { ...call, site: await completeFromBackup(call, openState) };
-    const isHealthy = await (site.site.rehearsal === undefined ? restoreSite : rehearseRestore)(
+    return [
         { ...completed, stack: restoreInto(completed, openState) },
         {
             programs: site.site.backup?.programs === true ? programs : undefined,
@@ -227,7 +231,14 @@ async function runRestore(call: Call): Promise<boolean> {
             data,
             readEdited: site.recorded && ((edit) => readEditedSite(call, openState, edit)),
         },
-    );
+    ];
+}
+
+async function runRestore(call: Call): Promise<boolean> {
+    const { site, options, progress } = call;
+    const isHealthy = await restoreSite(...(await prepareRestore(call)));
+    if (site.site.rehearsal !== undefined && !options.check)
+        progress.conclude(`this is a rehearsal; remove it with pulumi-mesos destroy -s ${site.stack}`);
     printLine([...progress.results, progress.formatTimes()].join("\n"));
     return isHealthy;
 }
@@ -332,11 +343,28 @@ async function prepareCall(name: RescueCommand, options: RescueOptions): Promise
     return openCall(commands[name], { ...location, rehearsal: apps && { apps } }, session);
 }
 
+/** @returns false when problems remain */
+async function runCall(name: RescueCommand, call: Call): Promise<boolean> {
+    const { run, changesStack } = commands[name];
+    const { site, stack, options, progress } = call;
+    const work = async () => ({ hasSucceeded: (await run(call)) !== false });
+    if (name === "restore" && site.site.rehearsal !== undefined) await beginRehearsal(...(await prepareRestore(call)));
+    if (name === "restore" && options.check) {
+        if (typeof options.data !== "string") for (const line of await listFinalChanges(call)) progress.log(line);
+        await checkCheckout(site, stack, "refuse");
+    }
+    if (!changesStack || options.check) return (await work()).hasSucceeded;
+    // Until a restore has succeeded, the state may be an old one or half of one, which must not become the newest backup.
+    const backUp = (deployed: Deployed) =>
+        name === "restore" && deployed.hasSucceeded ? backUpDeployed(deployed) : Promise.resolve();
+    const staleCheckout = name === "restore" ? "refuse" : "ignore";
+    return (await deploy({ location: site, verb: name, staleCheckout, backUp }, work)).hasSucceeded;
+}
+
 /** @returns the exit status */
 export async function runRescue(name: RescueCommand, options: RescueOptions): Promise<number> {
-    const command = commands[name];
     try {
-        return (await command.run(await prepareCall(name, options))) === false ? 1 : 0;
+        return (await runCall(name, await prepareCall(name, options))) ? 0 : 1;
     } catch (error) {
         if (isUsageError(error)) throw error;
         // Errors that are not the user's come with their stack trace.

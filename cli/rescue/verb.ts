@@ -36,7 +36,7 @@ const CHANGES: Readonly<Record<RescueCommand, FindChange | false>> = {
     backup: changesStack({ unless: "check", isRoutine: true }),
     list: false,
     inspect: false,
-    // A rehearsal takes the lock itself, once it knows that its hosts are not the original's.
+    // A rehearsal takes the lock later, once it knows that its hosts are not the original's.
     restore: (options, args) =>
         options["rehearse"] === undefined ? changesStack({ unless: "check" })(options, args) : undefined,
     state: changesStack({ unless: "check" }),

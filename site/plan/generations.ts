@@ -4,19 +4,20 @@ import type { SiteConfig } from "../schema";
 import { findSecretTraits } from "../workloads/traits";
 import { listNeeds } from "../workloads/workload";
 import { backupSecrets } from "./backup";
+import { isDataSecret } from "./dataSets";
 import { discoverySecrets } from "./discovery";
 import { mesosGivenSecrets } from "./mesosSecrets";
 import { executorKeySecret, principalSecrets } from "./principals";
+import { REHEARSAL_MARK } from "./rehearsal";
 import { schedulerSecrets } from "./schedulers";
 import type { SecretPlan } from "./types";
-import { isDataSecret } from "./dataSets";
 
 /** Renewing them moves or loses running tasks, so `secrets.generation` does not apply to them. */
 export const isHeldByTasks = (name: string): boolean =>
     name === executorKeySecret || findSecretTraits(name)?.isHeldByTasks === true;
 
 export function siteSecrets(site: SiteConfig): SecretPlan[] {
-    const secrets = [
+    const secrets: SecretPlan[] = [
         // First, so that a flag can also refer to a generated secret.
         ...mesosGivenSecrets(site),
         ...principalSecrets(site),
@@ -24,6 +25,7 @@ export function siteSecrets(site: SiteConfig): SecretPlan[] {
         ...discoverySecrets(site),
         ...listNeeds(site, "secrets"),
         ...backupSecrets(site),
+        ...(site.rehearsal === undefined ? [] : [REHEARSAL_MARK]),
     ];
     const { generation, generations = {} } = site.secrets ?? {};
     // Several services may read the same given secret.

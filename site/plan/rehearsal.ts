@@ -1,11 +1,29 @@
 /** A site as the copy that `restore --rehearse` builds: it must not act in the original's name. */
 import * as z from "zod";
+import { type Issue, makeIssue } from "../../common/issue";
+import { localName } from "../deployed/place";
+import type { ReadResources } from "../deployed/state";
 import type { SiteConfig } from "../schema";
 import { workloads } from "../workloads/workload";
-import type { Work, WorkPlan } from "./work";
 
 /** The value of the stack's configuration that takes the place of `rehearsal` for a program. */
 export const REHEARSAL_KEY = "pulumi-mesos:rehearsal";
+
+/** A secret that nothing uses. It tells the state of a copy from that of a real site. */
+export const REHEARSAL_MARK = { name: "rehearsal", length: 24 };
+
+/** On a real site, `rehearsal` would delete the apps with their volumes. */
+export function checkRehearsedState({ rehearsal }: SiteConfig, readResources: ReadResources): Issue[] {
+    if (rehearsal === undefined) return [];
+    const resources = readResources();
+    const isCopy = resources?.some((one) => one.type.endsWith("Secret") && localName(one) === REHEARSAL_MARK.name);
+    if (isCopy === true || resources?.every(({ type }) => type !== "mesos:index:HostConfig") === true) return [];
+    return [
+        makeIssue("REHEARSAL_REAL", "rehearsal", "this stack was not built as a rehearsal, and would lose its apps", {
+            fix: "remove it; a rehearsal needs a new stack and restore --rehearse",
+        }),
+    ];
+}
 
 /** For a site without faults. */
 export function rehearseSite(site: SiteConfig): SiteConfig {
@@ -24,24 +42,5 @@ export function rehearseSite(site: SiteConfig): SiteConfig {
         workloads: Object.assign({}, ...sections) as SiteConfig["workloads"],
         autoscaler: undefined,
         monitoring: monitoring && { ...monitoring, alertmanagers: [] },
-    };
-}
-
-/** Leaves the work of any other site as it is. */
-export function rehearseWork({ rehearsal }: SiteConfig, work: WorkPlan): WorkPlan {
-    if (rehearsal === undefined) return work;
-    const isNamed = (id: string): boolean => rehearsal.apps.includes(id);
-    const select = ({ items }: Work): Work => ({
-        items: items
-            .filter(({ id }) => isNamed(id))
-            .map((item) => ({ ...item, after: item.after.filter((name) => isNamed(`/${name}`)) })),
-        jobs: [],
-    });
-    return {
-        ...work,
-        ...select(work),
-        workloads: Object.fromEntries(Object.entries(work.workloads).map(([name, own]) => [name, own && select(own)])),
-        groups: work.groups.map((group) => ({ ...group, members: group.members.filter(isNamed) })),
-        maintenance: [],
     };
 }

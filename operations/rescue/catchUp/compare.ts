@@ -6,7 +6,7 @@ import { askTwice, lookUp } from "../../../common/lookup";
 import { formatNames } from "../../../common/wording";
 import { isLossConfirmed } from "../../../provider/resources/resource";
 import { formatIssues, planSiteWork, type WorkPlan } from "../../../site";
-import { rehearseWork } from "../../../site/plan/rehearsal";
+import { rehearseWork } from "../../../site/plan/rehearsedWork";
 import { loadProgramStack } from "../../../stack/program/inspect";
 import { addOwnWork } from "../../../stack/program/ownWork";
 import { readNodes } from "../archive";
@@ -72,7 +72,7 @@ async function readFormerState(
 ): Promise<FormerState> {
     if (survivor !== undefined) return { resources: [], isComplete: true };
     // The backups that hosts make have no state, and a restore works without one.
-    const opened = await lookUp(askTwice(() => openParts(["pulumi"])));
+    const opened = await lookUp(askTwice(() => openParts(["pulumi"], copyId)));
     if (opened.kind === "unknown")
         progress.log(`warning: what the stack had deployed at the time of the backup is not known: ${opened.reason}`);
     const backup = opened.kind === "known" ? opened.value : undefined;

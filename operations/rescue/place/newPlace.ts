@@ -1,9 +1,9 @@
 /** Fits a state, which may be that of a backup, to the declared place. */
 import { shortStackName } from "../../../clients/pulumiProject";
 import { parseExport, type RecordedResource } from "../../../clients/pulumiState";
+import { adviseConsent, confirms } from "../../../common/consent";
 import { UserError } from "../../../common/errors";
 import { formatNames } from "../../../common/wording";
-import { isLossConfirmed } from "../../../provider/resources/resource";
 import { planLocation } from "../../../stack/location";
 import { editResources, stackNameOf, type StateEdit } from "../../../stack/stateEdit";
 import { copyIdentity } from "../rehearsal/copy";
@@ -42,16 +42,16 @@ export const moveToNewPlace =
 export function announceMove({ site, progress }: RescueContext, stateText: string, cloud: CloudSurvey): void {
     const all = parseExport(stateText);
     if (isCopied(site, all)) return;
-    const { cluster, confirm } = site.plan;
+    const { cluster } = site.plan;
     if (isOfOtherStack(site, all))
         throw new UserError(
             `nothing was changed: the backup is of the stack ${stackNameOf(all) ?? ""}, not ${site.stack}\n  fix: restore that stack; to try the backup on spare hosts, add --rehearse`,
         );
     const { projects, hosts } = planMove(site, all, cloud);
     for (const { name, isIntended } of projects) {
-        if (!isIntended && !isLossConfirmed({ cluster, confirmed: confirm === cluster }))
+        if (!isIntended && !confirms(site.plan, "forget", name))
             throw new UserError(
-                `nothing was changed: the project ${name} is declared as before, but the credentials lead to another one\n  fix: check clouds.yaml and the variables OS_*; to give up the old project, run with PULUMI_MESOS_CONFIRM=${cluster}`,
+                `nothing was changed: the project ${name} is declared as before, but the credentials lead to another one\n  fix: check clouds.yaml and the variables OS_*; to give up the old project, ${adviseConsent(cluster, "forget", name)}`,
             );
         progress.log(`project ${name}: the site leaves it; its resources are forgotten, not deleted`);
     }

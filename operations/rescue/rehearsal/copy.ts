@@ -2,9 +2,10 @@
 import { shortStackName } from "../../../clients/pulumiProject";
 import type { RecordedResource } from "../../../clients/pulumiState";
 import { nodesBelow, readTree } from "../../../clients/zookeeper/tree";
+import { omitKeys } from "../../../common/json";
 import { withoutStack } from "../../../provider/urn";
 import { MOVED } from "../../../site/deployed/place";
-import { qualifyName, selectSiteResources } from "../../../site/deployed/record";
+import { qualifyName, selectSiteResources, SITE_RECORD } from "../../../site/deployed/record";
 import { isWork, recordedId } from "../../../site/deployed/state";
 import { removeResources, renameStack } from "../../../stack/stateEdit";
 import { isOwnFramework, listFrameworks } from "../catchUp/frameworks";
@@ -36,7 +37,12 @@ export function copyIdentity(site: RescueSite, all: readonly RecordedResource[])
                 : JSON.stringify(server).includes(MOVED);
         return own.has(resource) && isRedirected && (KEPT.test(type) || isNamedApp(site, resource));
     };
-    const kept = removeResources(all, (resource) => !isKept(resource)).map((one) => ({ ...one, protect: undefined }));
+    const kept = removeResources(all, (resource) => !isKept(resource)).map((one) => ({
+        ...one,
+        protect: undefined,
+        // Verbs would take the original's declaration from there.
+        outputs: omitKeys(one.outputs ?? {}, SITE_RECORD),
+    }));
     return renameStack(markAddresses(kept, addresses), shortStackName(site.stack));
 }
 

@@ -9,14 +9,11 @@ import { UserError } from "../../../common/errors";
 import { groupBy } from "../../../common/groupBy";
 import { asObject, asString } from "../../../common/json";
 import { formatNames } from "../../../common/wording";
-import { createHolder } from "../../../provider/lock/holder";
 import { expandHosts } from "../../../site/plan/hosts";
 import { REHEARSAL_KEY } from "../../../site/plan/rehearsal";
 import { listServices } from "../../../site/plan/services";
 import { hasPlaceholder } from "../../../site/unknownValues";
 import { listItems } from "../../../stack/declaredWork";
-import { holdLock } from "../../../stack/lock/hold";
-import { listLockHosts } from "../../../stack/lock/hosts";
 import { stackNameOf } from "../../../stack/stateEdit";
 import { readWork } from "../catchUp/compare";
 import { resourcesOf } from "../catchUp/evidence";
@@ -25,7 +22,6 @@ import { readFiles, runOnEach } from "../hosts";
 import { listRecordedHosts } from "../place/move";
 import { leaveOldPlace } from "../place/newPlace";
 import { NO_CLOUD, surveyCloud } from "../place/projects";
-import { restoreSite } from "../restore";
 import type { RestoreOptions } from "../restorePlan";
 import { readSite, type RescueContext, type RescueSite } from "../site";
 
@@ -97,17 +93,12 @@ async function requireIdleHosts(site: RescueSite): Promise<void> {
 
 /**
  * @param context with the site as a rehearsal
- * @param isMarked the stack was a rehearsal before this command
  * @throws {UserError} if the copy could touch the original
  */
-async function admitRehearsal(
-    context: RescueContext,
-    options: RestoreOptions,
-    isMarked: boolean,
-    connect: Connect,
-): Promise<void> {
+async function admitRehearsal(context: RescueContext, options: RestoreOptions, connect: Connect): Promise<void> {
     const original = parseExport((await options.openParts(["pulumi"])).pulumi?.state ?? "{}");
     const state = await context.stack.exportState();
+    const isMarked = readSite({ ...context.site, rehearsal: undefined }).site.rehearsal !== undefined;
     const name = shortStackName(context.site.stack);
     if (stackNameOf(original) === name || (state !== undefined && !isMarked))
         refuse(
@@ -135,24 +126,12 @@ function markAsRehearsal({ file, recorded, site: { rehearsal } }: RescueSite): v
     writeFileSync(file, document.toString({ lineWidth: 0 }));
 }
 
-/** @returns as {@link restoreSite} */
-export async function rehearseRestore(
+/** Comes before the site's lock, which connects to hosts. */
+export async function beginRehearsal(
     context: RescueContext,
     options: RestoreOptions,
     connect: Connect = (cloud) => new HttpOpenStack(cloud),
-): Promise<boolean> {
-    const { site, progress } = context;
-    await admitRehearsal(
-        context,
-        options,
-        readSite({ ...site, rehearsal: undefined }).site.rehearsal !== undefined,
-        connect,
-    );
-    const restore = (): Promise<boolean> => restoreSite(context, options, connect);
-    if (options.check) return restore();
-    markAsRehearsal(site);
-    // The restore locks a program's hosts when it knows their addresses.
-    const isHealthy = await holdLock(site.recorded ? [] : listLockHosts(site.plan), createHolder("restore"), restore);
-    progress.conclude(`this is a rehearsal; remove it with pulumi-mesos destroy -s ${site.stack}`);
-    return isHealthy;
+): Promise<void> {
+    await admitRehearsal(context, options, connect);
+    if (!options.check) markAsRehearsal(context.site);
 }
