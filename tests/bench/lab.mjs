@@ -4,7 +4,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { down, ssh, up } from "../../lab/hosts.mjs";
+import { down, remove, ssh, up } from "../../lab/hosts.mjs";
 import { localizeText, readSettings } from "../../lab/settings.mjs";
 import { readStatus } from "../../lab/status.mjs";
 import { projectDir } from "../../toolchain/places.mjs";
@@ -69,8 +69,9 @@ export function seed() {
     }
 }
 
-async function freshHosts() {
-    await down({ disks: true, settings, log: () => undefined });
+export async function freshHosts(kept) {
+    if (kept === undefined) await down({ disks: true, settings, log: () => undefined });
+    else for (let i = 1; i <= HOSTS; i++) if (i !== kept) await remove(`${settings.prefix}${i}`, { settings });
     await up(HOSTS, { settings, log: () => undefined });
     for (let i = 1; i <= HOSTS; i++)
         // A base system that was made within the hour looks to Ansible as if its lists of packages were fresh: it has none.
@@ -82,7 +83,7 @@ async function freshHosts() {
     await sleep(3000);
 }
 
-async function removeLab() {
+export async function removeLab() {
     await down({ disks: true, all: process.env.BENCH_KEEP === undefined, settings, log: () => undefined });
     if (process.env.BENCH_KEEP === undefined) rmSync(settings.dir, { recursive: true, force: true });
 }

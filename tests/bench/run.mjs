@@ -34,6 +34,7 @@ const parts = {
     offers: () => runTyped("offers.ts"),
     check: async () => (await import("./check.mjs")).check(),
     lab: async () => (await import("./lab.mjs")).lab(),
+    rebuild: () => runTyped("rebuild.ts"),
     pool: async () => (await import("./pool.mjs")).pool(),
     workqueue: async () => (await import("./workqueue.mjs")).workqueue(),
     apps: async () => (await import("./apps.mjs")).apps(),

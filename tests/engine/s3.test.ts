@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { openStore } from "../../clients/backups/store";
 import { startServer, stopServer } from "../fakes/httpFake";
+import { hostTest } from "../support/hostTest";
 import { type S3, startS3 } from "../support/s3";
 
 const dir = mkdtempSync(join(tmpdir(), "pulumi-mesos-s3-"));
@@ -118,3 +119,28 @@ test("the test of a store leaves nothing, and finds a wrong bucket or key", asyn
     await expect(openAsAdministrator("s3://nowhere").checkWritable(true)).rejects.toThrow(/bucket does not exist/);
     await expect(openAsAdministrator(TO, "wrong").checkWritable(false)).rejects.toThrow(/signature/i);
 });
+
+hostTest("restic", "age")(
+    "restic shares the bucket: hosts find each other's repositories, and the list of backups skips them",
+    async () => {
+        const [data, passwordFile] = [mkdtempSync(join(dir, "data-")), join(dir, "password")];
+        writeFileSync(join(data, "rows"), "one");
+        writeFileSync(passwordFile, "a-password");
+        const recipients = /age1\w+/.exec(execFileSync("age-keygen", { encoding: "utf8", stdio: "pipe" }));
+        const own = JSON.stringify({ cluster: "alpha", name: "db", passwordFile, recipients, exclude: [] });
+        const script = `import mesos_restic as m
+m.CACHE = "${dir}/cache"
+settings = dict(json.loads(sys.argv[1]), **${own})
+repository = m.Repository(settings, "bm4")
+repository.prepare()
+repository.save("${data}", "bm4", [])
+for host in m.list_names(settings, m.set_location(settings)):
+    repository.restore(m.Repository(settings, host).list_snapshots()[0]["id"], "${dir}/back")`;
+        expect(runOnHost(`exec(${JSON.stringify(script)})`)).toBeNull();
+        expect(readdirSync(join(dir, "back"))).toEqual(["rows"]);
+        const store = openAsAdministrator();
+        await store.publishFolder("alpha-one", files);
+        expect(await store.listFolders()).toEqual(["alpha-one"]);
+    },
+    300_000,
+);

@@ -3,6 +3,7 @@
  */
 module.exports = {
     elastic: "a pool grows and shrinks by itself, which is mostly waiting",
+    elsewhere: "a disaster: the project is disabled, and the site moves to another with its database",
     groups: "the model site's security groups, and a site that changes to other rules while it serves",
     inner: "a network of its own, a bastion, volumes to boot from, and what may happen to each part",
     machines: "a machine is lost; every machine is made anew in turn, which a site does a few times a year",

@@ -101,7 +101,7 @@ test("everything is lost, Pulumi's state as well: one command brings it back fro
     expect(await rescue("restore", "-i", key(), "--check")).toMatch(/lost: os1, os2, os3, vm1, vm2/);
     expect((await holdings()).servers).toEqual([]);
     const said = await rescue("restore", "-i", key());
-    tell(said.slice(said.lastIndexOf("virtual machines  ")));
+    tell(said.slice(said.lastIndexOf("zookeeper: from")));
     // Only the registry of before can tell who they were.
     expect(said).toMatch(/lost agents: marked as gone: hy1, hy2, vm1, vm2/);
     await healthy();

@@ -1,4 +1,4 @@
-/** A real PostgreSQL on a persistent volume, backed up as docs/runbooks/backup.md describes. */
+/** A real PostgreSQL on a persistent volume, backed up as docs/runbooks/data.md describes. */
 
 const BIN = "/usr/lib/postgresql/15/bin";
 

@@ -1,18 +1,25 @@
 /** The engine and its state, for a {@link FakeSite}. Like the real one, it repairs only what a refresh has shown to be broken. */
-import type { RecordedResource } from "../../../clients/pulumiState";
-import { asString, type JsonObject } from "../../../common/json";
+import { parseExport, type RecordedResource } from "../../../clients/pulumiState";
+import { asObject, asString, type JsonObject } from "../../../common/json";
+import { nameOf } from "../../../provider/urn";
 import { listServices } from "../../../site/plan/services";
 import type { HostSpec, SitePlan } from "../../../site/plan/types";
 import { resourcePrefix } from "../../../site/serviceKinds";
+import type { StateEdit } from "../../../stack/stateEdit";
 import type { FakeSite } from "./site";
+
+const SERVICE = "mesos:index:HostConfig";
+const APP = "mesos:index:MarathonApp";
 
 const urnOf = (spec: HostSpec): string =>
     `urn:pulumi:s::p::mesos:index:HostConfig::${resourcePrefix(spec)}-${spec.host}`;
 
 export class FakeStack {
+    /** Connections that a refresh has used, although they are not the declared ones. */
+    public readonly strayRefreshes: string[] = [];
     public resources: readonly RecordedResource[] = [];
     public apps: readonly JsonObject[] = [];
-    private readonly services: readonly HostSpec[];
+    public services: readonly HostSpec[];
     private readonly broken = new Set<string>();
     private agentCount = 0;
 
@@ -27,14 +34,37 @@ export class FakeStack {
         return JSON.stringify({ deployment: { resources: this.resources } });
     }
 
+    private describe(spec: HostSpec): RecordedResource {
+        const { host, connection, service } = spec;
+        const instance = this.resources.find(({ urn }) => nameOf(urn) === `${host}-instance`)?.id;
+        const inputs = {
+            host,
+            connection: { address: connection.address },
+            service: { kind: service.kind, hostname: host },
+        };
+        return {
+            urn: urnOf(spec),
+            type: SERVICE,
+            inputs: instance === undefined ? inputs : { ...inputs, machine: { instance } },
+        };
+    }
+
     private refresh(urns: readonly string[]): void {
+        for (const { urn, inputs } of this.resources.filter((one) => one.type === SERVICE && urns.includes(one.urn))) {
+            const address = asString(asObject(inputs?.["connection"])["address"]);
+            if (address !== this.services.find((spec) => urnOf(spec) === urn)?.connection.address)
+                this.strayRefreshes.push(address);
+        }
         for (const spec of this.services.filter((one) => urns.includes(urnOf(one))))
             if (Object.keys(spec.units).some((unit) => !this.site.host(spec.host).running.has(unit)))
                 this.broken.add(urnOf(spec));
     }
 
     private repair(urns: readonly string[]): number {
-        const repaired = this.services.filter((spec) => urns.includes(urnOf(spec)) && this.broken.delete(urnOf(spec)));
+        const targeted = this.services.filter((spec) => urns.map(nameOf).includes(nameOf(urnOf(spec))));
+        const created = targeted.filter((spec) => !this.resources.some(({ urn }) => urn === urnOf(spec)));
+        const repaired = targeted.filter((spec) => this.broken.delete(urnOf(spec)) || created.includes(spec));
+        this.resources = [...this.resources, ...created.map((spec) => this.describe(spec))];
         for (const { host: name, units, service } of repaired) {
             const host = this.site.host(name);
             if (service.kind === "mesosAgent") host.agentId ||= `S${++this.agentCount}`;
@@ -53,18 +83,15 @@ export class FakeStack {
         const changes = this.repair(services.map(urnOf));
         const findLive = (app: JsonObject) => site.listApps().find(({ id }) => id === app["id"]);
         for (const app of apps) if (findLive(app) === undefined) site.putApp(asString(app["id"]), app);
-        for (const { id } of this.resources)
+        for (const { id } of this.resources.filter(({ type }) => type === APP))
             if (id !== undefined && !apps.some((app) => app["id"] === id)) site.putApp(id, undefined);
         site.settle();
         this.resources = [
-            ...services.map((spec) => ({
-                urn: urnOf(spec),
-                type: "mesos:index:HostConfig",
-                inputs: { host: spec.host, service: { kind: spec.service.kind, hostname: spec.host } },
-            })),
+            ...this.resources.filter(({ type }) => type !== SERVICE && type !== APP),
+            ...services.map((spec) => this.describe(spec)),
             ...apps.map((definition) => ({
                 urn: asString(definition["id"]),
-                type: "mesos:index:MarathonApp",
+                type: APP,
                 id: asString(definition["id"]),
                 inputs: { definition },
                 outputs: { version: asString(findLive(definition)?.["version"]) },
@@ -76,9 +103,8 @@ export class FakeStack {
     /** The methods of `PulumiStack` that a restore calls. */
     public readonly commands = {
         exportState: () => (this.resources.length === 0 ? undefined : { text: this.text, resources: this.resources }),
-        importState: (text: string) => {
-            this.resources = (JSON.parse(text) as { deployment: Pick<FakeStack, "resources"> }).deployment.resources;
-        },
+        importState: (text: string, edit: StateEdit) => void (this.resources = parseExport(edit(text))),
+        rewriteState: (text: string) => void (this.resources = parseExport(text)),
         revealResources: () => this.resources,
         findMissingSecrets: () => [],
         readOutputs: () => ({}),

@@ -30,6 +30,8 @@ export async function openSession(name: string) {
         cloud,
         projectId: project.id,
         urlOf,
+        askKeystone: <T>(method: string, path: string, body?: object) =>
+            ask<T>(method, `${new URL(urlOf("identity")).origin}/v3${path}`, body),
         askNova: <T>(method: string, path: string, body?: object) => ask<T>(method, urlOf("compute") + path, body),
         askNeutron: <T>(method: string, path: string, body?: object) =>
             ask<T>(method, `${urlOf("network")}/v2.0${path}`, body),

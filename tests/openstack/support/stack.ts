@@ -141,6 +141,11 @@ export class Stack {
         await this.succeeds("stack", "init");
     }
 
+    public async setSecret(name: string, input: string): Promise<void> {
+        const args = ["toolchain/pulumi.mjs", "config", "set", "--secret", name, "--stack", this.name];
+        await must(process.execPath, args, { ...this.surroundings(120), input });
+    }
+
     public startUp(...more: string[]): Running {
         return this.start(["up", ...NOW, "--suppress-outputs", ...more]);
     }

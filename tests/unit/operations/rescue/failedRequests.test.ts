@@ -14,11 +14,14 @@ import { Progress } from "../../../../operations/rescue/progress";
 import { restoreSite } from "../../../../operations/rescue/restore";
 import type { RestoreOptions } from "../../../../operations/rescue/restorePlan";
 import { readSite, type RescueSite } from "../../../../operations/rescue/site";
+import { listServices } from "../../../../site/plan/services";
 import type { PulumiStack } from "../../../../stack/pulumiStack";
 import { packData, unpackData } from "../../../fakes/restore/answers";
+import { FakeCloud } from "../../../fakes/restore/cloud";
 import { type Fault, FAULTS, FaultyNetwork } from "../../../fakes/restore/network";
 import { AGENTS, FakeHost, FakeSite, MARATHONS, SERVERS } from "../../../fakes/restore/site";
 import { FakeStack } from "../../../fakes/restore/stack";
+import { openstackSection } from "../../site/sites";
 
 function mockOnly(path: string, name: string): object {
     return { ...jest.requireActual<object>(`../../../../${path}`), [name]: jest.fn() };
@@ -47,18 +50,29 @@ const BACKED_UP = [database("/db"), app("/web"), app("/gone")];
 const DECLARED = [database("/db"), database("/late"), app("/web")];
 
 const folder = mkdtempSync(join(tmpdir(), "pulumi-mesos-failed-requests-"));
-let declared: RescueSite;
+
+/** Where the masters are. */
+const PLACES = {
+    metal: { net: 9, cloud: undefined },
+    otherMetal: { net: 8, cloud: undefined },
+    cloud: { net: 9, cloud: "one" },
+    otherCloud: { net: 8, cloud: "two" },
+};
+type Place = keyof typeof PLACES;
+let sites: Record<Place, RescueSite>;
 
 const factsOf = (part: Part) =>
     ({ part, top: [], agents: [], unreachable: [], gone: [], quotas: [], weights: {} }) as unknown as Facts;
 
-beforeAll(() => {
+function declareSite({ net, cloud }: (typeof PLACES)[Place]): RescueSite {
+    const machine = cloud === undefined ? { kind: "bareMetal" } : { kind: "openstack", flavor: "f" };
     const site = {
+        openstack: cloud && { ...openstackSection(), projects: { p: { cloud } } },
         cluster: "test",
         ssh: { user: "root" },
         distribution: { kind: "apt", package: "mesos" },
         hosts: {
-            "m[1-3]": { kind: "bareMetal", address: "10.0.9.[1-3]", zone: ["a", "b", "c"] },
+            "m[1-3]": { ...machine, address: `10.0.${net}.[1-3]`, zone: ["a", "b", "c"] },
             "a[1-3]": { kind: "bareMetal", address: "10.0.9.[4-6]", zone: "a" },
         },
         zookeeper: { members: { m1: 1, m2: 2, m3: 3 } },
@@ -70,13 +84,18 @@ beforeAll(() => {
     };
     const file = join(folder, "Pulumi.s.yaml");
     writeFileSync(file, JSON.stringify({ config: { "pulumi-mesos:site": site } }));
+    return jest
+        .requireActual<{ readSite: typeof readSite }>("../../../../operations/rescue/site")
+        .readSite({ stack: "s", folder, file });
+}
+
+beforeAll(() => {
     mkdirSync(join(folder, "apps"));
     for (const one of DECLARED) writeFileSync(join(folder, "apps", `${one.id}.json`), JSON.stringify(one));
     // Planned once: that takes longer than a restore.
-    declared = jest
-        .requireActual<{ readSite: typeof readSite }>("../../../../operations/rescue/site")
-        .readSite({ stack: "s", folder, file });
-    jest.mocked(readSite).mockReturnValue(declared);
+    sites = Object.fromEntries(
+        Object.entries(PLACES).map(([name, place]) => [name, declareSite(place)]),
+    ) as typeof sites;
     jest.mocked(readNodes).mockImplementation((archive) => Promise.resolve(unpackData(archive)));
     jest.mocked(readFacts).mockImplementation((_, part) => factsOf(part));
     jest.useFakeTimers({ doNotFake: ["nextTick", "setImmediate", "queueMicrotask", "hrtime", "performance"] });
@@ -90,6 +109,8 @@ afterAll(() => {
 interface Disaster {
     readonly title: string;
     readonly lost: readonly string[];
+    /** Before and after. @default - the same registered hosts */
+    readonly places?: readonly [Place, Place];
     readonly after?: (stack: FakeStack) => unknown;
     readonly options?: Partial<RestoreOptions>;
 }
@@ -103,11 +124,21 @@ const emptyCluster: Disaster = {
 
 const mastersLost: Disaster = { title: "all masters and an agent are lost", lost: [...SERVERS, "a3"] };
 
+const projectEmptied: Disaster = { title: "the project is emptied", lost: SERVERS, places: ["cloud", "cloud"] };
 const DISASTERS: readonly Disaster[] = [
     mastersLost,
     { title: "all masters and the state are lost", lost: SERVERS, after: (stack) => (stack.resources = []) },
     { title: "one master survives", lost: ["m1", "m2"], options: { survivor: "m3" } },
     emptyCluster,
+    projectEmptied,
+    { title: "the masters move to other addresses", lost: SERVERS, places: ["metal", "otherMetal"] },
+    { title: "the masters move from machines to bare metal", lost: SERVERS, places: ["cloud", "otherMetal"] },
+    {
+        title: "the project and the state are lost, and the site moves to another cloud",
+        lost: SERVERS,
+        places: ["cloud", "otherCloud"],
+        after: (stack) => (stack.resources = []),
+    },
 ];
 
 function backUp(site: FakeSite, { text: state }: FakeStack): (parts: readonly Part[]) => OpenedBackup {
@@ -125,7 +156,9 @@ function backUp(site: FakeSite, { text: state }: FakeStack): (parts: readonly Pa
 /** A site that was backed up, has changed since, and was then struck by the disaster. */
 class Trial {
     public readonly site = new FakeSite();
-    public readonly stack = new FakeStack(this.site, declared.plan);
+    public readonly stack: FakeStack;
+    public readonly cloud: FakeCloud;
+    private readonly declared: RescueSite;
     public readonly losses = new Set<string>();
     public openBackup: ReturnType<typeof backUp>;
     public requests: readonly string[] = [];
@@ -133,7 +166,12 @@ class Trial {
     private readonly volumes: FakeSite["instances"];
 
     public constructor(private readonly disaster: Disaster) {
-        const { site, stack } = this;
+        const [before, after] = disaster.places ?? ["metal", "metal"];
+        this.declared = sites[after];
+        this.stack = new FakeStack(this.site, sites[before].plan);
+        this.cloud = new FakeCloud(this.stack, sites[before].plan);
+        const { site, stack, cloud } = this;
+        for (const [, step] of cloud.listSteps()) step();
         stack.apps = BACKED_UP;
         stack.up(["--refresh"]);
         this.openBackup = backUp(site, stack);
@@ -141,6 +179,9 @@ class Trial {
         stack.up([]);
         this.tasks = site.instances.filter(({ isRunning }) => isRunning);
         for (const name of disaster.lost) site.hosts.set(name, new FakeHost());
+        cloud.servers.clear();
+        cloud.plan = this.declared.plan;
+        stack.services = listServices(cloud.plan);
         disaster.after?.(stack);
         this.volumes = site.instances.filter(({ volumeId }) => volumeId !== undefined);
     }
@@ -158,13 +199,20 @@ class Trial {
         const network = new FaultyNetwork(this.site, this.watch, failing);
         network.connect();
         this.requests = network.requests;
-        const stack = network.wrap("pulumi", this.stack.commands) as PulumiStack;
+        const { declared, cloud } = this;
+        jest.mocked(readSite).mockReturnValue(declared);
+        const recreateMachines = async (): Promise<void> => {
+            for (const [title, step] of cloud.listSteps()) await network.send(`cloud: ${title}`, step);
+        };
+        const stack = { ...network.wrap("pulumi", this.stack.commands), recreateMachines } as PulumiStack;
         const openParts = (parts: readonly Part[]) =>
             network.send(`store: ${parts.join()}`, () => this.openBackup(parts));
         const context = { site: declared, stack, progress: new Progress(() => undefined) };
         const results: unknown[] = [];
         const keep = (result: unknown) => results.push(result);
-        restoreSite(context, { replace: false, check: false, openParts, ...options }).then(keep, keep);
+        restoreSite(context, { replace: false, check: false, openParts, ...options }, (ref) =>
+            cloud.connect(network, ref),
+        ).then(keep, keep);
         for (let second = 0; second < 3600 && results.length === 0; second++) {
             await new Promise(setImmediate);
             jest.advanceTimersByTime(1000);
@@ -182,6 +230,8 @@ class Trial {
             .sort()
             .join();
         return [
+            ...this.cloud.listMissing().map((host) => `${host} has no machine`),
+            ...this.stack.strayRefreshes.map((address) => `the old address ${address} was asked`),
             ...(apps === DECLARED.map(({ id }) => id).join() ? [] : [`Marathon has ${apps}`]),
             ...(site.frameworkId === tasks[0]?.frameworkId ? [] : ["Marathon has another id"]),
             ...site.instances
@@ -236,6 +286,25 @@ test("one time-out does not make the host of a Marathon count as down, and leave
     const index = clean.requests.indexOf("a2: held");
     expect(index).toBeGreaterThan(0);
     expect(await findFaults(mastersLost, { index, fault: "time-out" })).toEqual([]);
+});
+
+test("a quota stops the check and the restore alike, before the state changes", async () => {
+    const trial = new Trial(projectEmptied);
+    const state = trial.stack.text;
+    trial.cloud.instanceQuota = 2;
+    for (const check of [true, false])
+        expect(String(await trial.restore(undefined, { check }))).toContain("3 more instances");
+    expect(trial.stack.text).toBe(state);
+    trial.cloud.instanceQuota = 3;
+    expect([await trial.restore(), trial.findDifferences()]).toEqual([true, []]);
+});
+
+test("credentials that lead to another project are no reason to give up the recorded one", async () => {
+    const trial = new Trial(projectEmptied);
+    trial.stack.commands.rewriteState(trial.stack.text.replace('"projectId":"one"', '"projectId":"former"'));
+    for (const check of [true, false])
+        expect(String(await trial.restore(undefined, { check }))).toContain("test:forget:p");
+    expect(trial.cloud.servers.size).toBe(0);
 });
 
 describe("an empty cluster", () => {

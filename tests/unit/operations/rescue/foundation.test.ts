@@ -29,6 +29,7 @@ const context = {
     }),
     stack: {
         exportState: () => Promise.resolve({ text: "{}", resources }),
+        findMissingSecrets: () => Promise.resolve([]),
         findPlugin: () => Promise.resolve("plugin"),
         adoptMachines: () => Promise.resolve({ code: 0, output: "" }),
     } as unknown as PulumiStack,
