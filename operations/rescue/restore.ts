@@ -8,8 +8,8 @@ import { askTwice } from "../../common/lookup";
 import { holdMachines } from "../../stack/lock/hold";
 import type { StackState } from "../../stack/pulumiStack";
 import type { StateEdit } from "../../stack/stateEdit";
-import { compareWithSite, type Comparison } from "./catchUp/compare";
-import { controlHolds, surveyHolds } from "./catchUp/holds";
+import { compareWithSite, type Comparison, type RestoredData } from "./catchUp/compare";
+import { controlHolds, listHolds, surveyHolds } from "./catchUp/holds";
 import type { Connect } from "./cloud/adoptMachines";
 import { type MissingMachines, type RecoveredMachines, recoverMachines } from "./cloud/recoverMachines";
 import { DataRestore } from "./data/dataRestore";
@@ -22,7 +22,7 @@ import { supplyPrograms } from "./programs/supply";
 import type { Progress } from "./progress";
 import { findReachableServices } from "./reachable";
 import { hasCopies, needsHolds, planRestore, type RestoreOptions, type RestorePlan } from "./restorePlan";
-import { parseOwnState, type RescueContext } from "./site";
+import { hasUnknowns, parseOwnState, type RescueContext } from "./site";
 import { type Start, startServices } from "./startServices";
 import { verifySite } from "./verify";
 
@@ -100,7 +100,7 @@ async function restoreHosts(
     const edit = moveToNewPlace(site, cloud);
     const text = edit(formerText);
     logPlan(first, progress);
-    const comparison = needsHolds(first) ? await comparePlan(context, options, first, text) : undefined;
+    const comparison = needsHolds(first) ? await comparePlan(context, options, first, { stateText: text }) : undefined;
     const { programs } = options;
     if (programs !== undefined)
         await progress.runStep("programs", () => supplyPrograms(context, programs, options.check));
@@ -149,14 +149,14 @@ async function comparePlan(
     context: RescueContext,
     options: RestoreOptions,
     plan: RestorePlan,
-    stateText: string,
+    rest: Pick<RestoredData, "stateText" | "lostMachines">,
 ): Promise<Comparison> {
     for (const host of plan.holds.downHosts)
         context.progress.log(`${host} is down: keep it off until the restore has finished`);
     return compareWithSite(context, options, {
         copies: new Map([...plan.parts].flatMap(([part, { copy }]) => (copy === undefined ? [] : [[part, copy]]))),
         copyId: plan.parts.get("zookeeper")?.copyId,
-        stateText,
+        ...rest,
     });
 }
 
@@ -165,13 +165,21 @@ async function checkWithoutMachines(
     options: RestoreOptions,
     missing: MissingMachines,
 ): Promise<void> {
-    if (missing.parts.length > 0) {
+    const { site, progress } = context;
+    const { lostMachines, stateText } = missing;
+    const inspected = [...Object.values(site.members).flat(), ...listHolds(site.plan).map(({ spec }) => spec)];
+    const areServersThere = inspected.every(
+        ({ host, connection }) => !lostMachines.has(host) && !lostMachines.has(connection.jump?.host ?? ""),
+    );
+    if (lostMachines.size > 0 && areServersThere && !hasUnknowns(site)) {
+        const plan = await planRestore(context, options);
+        logPlan(plan, progress);
+        if (needsHolds(plan)) await comparePlan(context, options, plan, { stateText, lostMachines });
+    } else if (missing.parts.length > 0) {
         const { copies } = await options.openParts(missing.parts);
         await compareWithSite(context, options, { ...missing, copies, copyId: copies.get("zookeeper")?.id });
     }
-    context.progress.log(
-        "nothing was changed: --check. A restore first recreates the lost machines, then inspects the hosts",
-    );
+    progress.log("nothing was changed: --check. A restore first recreates the lost machines, then inspects the hosts");
 }
 
 function logPlan({ parts }: RestorePlan, progress: Progress): void {
