@@ -1,6 +1,6 @@
 /** Health probes of services without a quorum or a leader. They use plain TCP, which passes through a bastion. */
 import type { Duplex } from "node:stream";
-import { type DecodedPacket, streamDecode, streamEncode } from "dns-packet";
+import { type DecodedPacket, type Question, streamDecode, streamEncode } from "dns-packet";
 import type { Route } from "./ssh/connection";
 import { probePort } from "./ssh/dial";
 
@@ -26,49 +26,64 @@ const HEALTH_PATHS: Readonly<Record<string, string>> = {
     autoscaler: "/health",
 };
 
-/** A question, and the test of what has arrived so far. */
-interface Probe {
-    readonly request: Buffer;
-    readonly isPassed: (received: Buffer) => boolean;
+interface ProbedPort {
+    readonly address: string;
+    readonly port: number;
+    readonly route: Route;
 }
 
-function createProbe(service: ProbedService, address: string): Probe {
-    if (service.domain !== undefined) {
-        const question = { type: "SOA", name: service.domain } as const;
-        return { request: streamEncode({ type: "query", id: 1, questions: [question] }), isPassed: isDnsAnswer };
-    }
-    const path = service.healthPath ?? HEALTH_PATHS[service.kind] ?? "/";
-    return {
-        request: Buffer.from(`GET ${path} HTTP/1.0\r\nHost: ${address}\r\n\r\n`),
-        isPassed: (received) => /^HTTP\/1\.\d 200 /.test(received.toString("latin1")),
-    };
+type DnsAnswer = DecodedPacket & { readonly rcode?: string };
+
+/**
+ * @param parse returns undefined until enough has arrived
+ * @returns undefined without such an answer
+ */
+function ask<T>(
+    target: ProbedPort,
+    request: Buffer,
+    parse: (received: Buffer) => T | undefined,
+): Promise<T | undefined> {
+    // Leaving a `for await` would make an error with a stack trace for each of thousands of probes.
+    const exchange = (stream: Duplex): Promise<T | undefined> =>
+        new Promise((resolve) => {
+            let received = Buffer.alloc(0);
+            stream.on("data", (data: Buffer) => {
+                received = Buffer.concat([received, data]);
+                const answer = parse(received);
+                if (answer !== undefined) resolve(answer);
+            });
+            stream.on("end", () => resolve(undefined)).on("close", () => resolve(undefined));
+            stream.write(request);
+        });
+    return probePort(target, TIMEOUT_MS, exchange).catch(() => undefined);
 }
 
-function isDnsAnswer(received: Buffer): boolean {
+function parseDnsAnswer(received: Buffer): DnsAnswer | undefined {
     const isComplete = received.length >= 2 && received.length >= 2 + received.readUInt16BE(0);
-    if (!isComplete) return false;
+    if (!isComplete) return undefined;
     try {
-        const answer = streamDecode(received) as DecodedPacket & { readonly rcode?: string };
-        return answer.type === "response" && answer.rcode === "NOERROR";
+        const answer = streamDecode(received) as DnsAnswer;
+        return answer.type === "response" ? answer : undefined;
     } catch {
-        return false;
+        return undefined;
     }
 }
+
+/** @returns undefined without an answer */
+export const askNameServer = (target: ProbedPort, question: Question): Promise<DnsAnswer | undefined> =>
+    ask(target, streamEncode({ type: "query", id: 1, questions: [question] }), parseDnsAnswer);
 
 export const probeClient: ProbeClient = {
-    isHealthy(service, address, route) {
-        const { request, isPassed } = createProbe(service, address);
-        // Leaving a `for await` would make an error with a stack trace for each of thousands of probes.
-        const exchange = (stream: Duplex): Promise<boolean> =>
-            new Promise((resolve) => {
-                let received = Buffer.alloc(0);
-                stream.on("data", (data: Buffer) => {
-                    received = Buffer.concat([received, data]);
-                    if (isPassed(received)) resolve(true);
-                });
-                stream.on("end", () => resolve(false)).on("close", () => resolve(false));
-                stream.write(request);
-            });
-        return probePort({ address, port: service.port, route }, TIMEOUT_MS, exchange).catch(() => false);
+    async isHealthy({ kind, port, domain, healthPath = HEALTH_PATHS[kind] ?? "/" }, address, route) {
+        const target = { address, port, route };
+        if (domain !== undefined)
+            return (await askNameServer(target, { type: "SOA", name: domain }))?.rcode === "NOERROR";
+        const request = Buffer.from(`GET ${healthPath} HTTP/1.0\r\nHost: ${address}\r\n\r\n`);
+        const status = await ask(
+            target,
+            request,
+            (received) => /^HTTP\/1\.\d (\d+) /.exec(received.toString("latin1"))?.[1],
+        );
+        return status === "200";
     },
 };

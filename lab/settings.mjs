@@ -14,7 +14,7 @@ const basePackages = [
 const repositoryPackages = [
   "libzookeeper-java", "openjdk-17-jre-headless", "zookeeper", "haproxy", "prometheus", "prometheus-node-exporter", "chrony", "rsync",
   "libsvn1", "libapr1", "libcurl4", "libsasl2-2", "libsasl2-modules", "zlib1g", "nodejs", "coop-computing-tools", "age", "git", "python3-boto3",
-  "nftables", "python3-venv",
+  "nftables", "keepalived", "python3-venv",
   // For hosts from which a test has removed them.
   "curl", "ca-certificates",
   // Ubuntu Server has these.

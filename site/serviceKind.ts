@@ -31,6 +31,8 @@ export interface ServiceKind {
      * - `timer`: nothing listens.
      */
     readonly servers: "quorum" | "leader" | "agent" | "independent" | "timer";
+    /** Stopping one of its servers can change Marathon's leader, which exits when it loses ZooKeeper or the master. @default false */
+    readonly upholdsMarathon?: true;
     /** First part of the names of its Pulumi resources. They are addresses in people's states: never change one. */
     readonly resource: string;
     /** Seconds from the restart to healthy: an estimate for the report. */

@@ -11,6 +11,7 @@ const kindsBeforeWorkloads: Readonly<Record<string, ServiceKind>> = {
         title: "ZooKeeper",
         isName: true,
         servers: "quorum",
+        upholdsMarathon: true,
         resource: "zookeeper",
         securityGroup: "zookeeper",
         restartSec: 10,
@@ -19,6 +20,7 @@ const kindsBeforeWorkloads: Readonly<Record<string, ServiceKind>> = {
     mesosMaster: {
         title: "master",
         servers: "quorum",
+        upholdsMarathon: true,
         resource: "master",
         securityGroup: "masters",
         restartSec: 15,
@@ -28,6 +30,7 @@ const kindsBeforeWorkloads: Readonly<Record<string, ServiceKind>> = {
         title: "Marathon",
         isName: true,
         servers: "leader",
+        upholdsMarathon: true,
         resource: "marathon",
         securityGroup: "marathon",
         restartSec: 40,

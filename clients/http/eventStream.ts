@@ -19,6 +19,8 @@ export class EventStream {
     private connection: AbortController | undefined;
     private readonly listeners = new Set<() => void>();
     private isConnected = false;
+    /** Attempts since the last stream. */
+    private failures = 0;
 
     public constructor(
         private readonly http: HttpGroup,
@@ -57,7 +59,7 @@ export class EventStream {
             this.isConnected = false;
             if (isAborted()) return;
             this.callListeners();
-            this.http.useNextServer();
+
             await sleep(RECONNECT_MS, undefined, { signal, ref: false }).catch(() => undefined);
         }
     }
@@ -68,12 +70,13 @@ export class EventStream {
         signal.addEventListener("abort", abort);
         const silence = setTimeout(abort, this.silenceMs).unref();
         try {
-            const response = await this.http.openStream(PATH, "text/event-stream", attempt.signal);
+            const response = await this.http.openStream(PATH, "text/event-stream", attempt.signal, this.failures++);
             if (response.statusCode !== 200) {
                 response.destroy();
                 return;
             }
             this.isConnected = true;
+            this.failures = 0;
             this.callListeners();
             const decoder = new TextDecoder();
             for await (const chunk of response) {

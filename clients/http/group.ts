@@ -88,7 +88,9 @@ function parseBody(text: string): unknown {
 }
 
 export class HttpGroup {
+    /** Index of the server that requests try first. */
     private current = 0;
+    private readonly streams = new Set<IncomingMessage>();
     /** Last time that a request waited in vain for a leader, milliseconds since 1970. */
     private givenUpAt = 0;
     private readonly limit = new ConcurrencyLimit(MAX_PARALLEL_REQUESTS);
@@ -108,22 +110,34 @@ export class HttpGroup {
         return this.endpoint.urls.map((url) => new URL(url).host).join(", ");
     }
 
-    /** The path's URL at the current server. */
-    public resolveUrl(path: string): string {
-        return new URL(path, this.endpoint.urls[this.current % this.endpoint.urls.length]).href;
+    /** @param server its index. @default - the current one */
+    public resolveUrl(path: string, server = this.current): string {
+        return new URL(path, this.endpoint.urls[server % this.endpoint.urls.length]).href;
     }
 
-    public useNextServer(): void {
-        this.current++;
+    /** Indexes of all servers, the current one first. */
+    private listServers(): number[] {
+        return this.endpoint.urls.map((_, step, { length }) => (this.current + step) % length);
     }
 
-    /** An endless response of the leader. */
-    public openStream(path: string, accept: string, signal: AbortSignal): Promise<IncomingMessage> {
-        return this.sendToLeader(this.resolveUrl(path), { headers: { Accept: accept }, signal });
+    /** Requests that fail together advance by one server only. */
+    private leaveServer(server: number): void {
+        if (this.current === server) this.current = (server + 1) % this.endpoint.urls.length;
     }
 
     /**
-     * Sends a request, and repeats it while the leader changes.
+     * An endless response of the leader. It is closed when a request fails, because a dead host would never close it.
+     * @param failures of earlier attempts: each leads to another server
+     */
+    public async openStream(path: string, accept: string, signal: AbortSignal, failures = 0): Promise<IncomingMessage> {
+        const url = this.resolveUrl(path, this.current + failures);
+        const stream = await this.sendToLeader(url, { headers: { Accept: accept }, signal });
+        this.streams.add(stream);
+        return stream.once("close", () => this.streams.delete(stream));
+    }
+
+    /**
+     * Sends a request, and repeats it while the leader changes. Every server is tried, however long the others took.
      * @param findEffect looks for the effect of a change whose answer was lost, before and after it is repeated; undefined if there is none
      * @throws {UnreachableError} when no server answers
      */
@@ -141,13 +155,15 @@ export class HttpGroup {
         let pauseMs = retryMs;
         const isRepeatable = method !== "POST" || findEffect !== undefined;
         let mayHaveEffect = false;
+        const tried = new Set<number>();
         for (let attempt = 1; ; attempt++) {
-            const result = await this.attempt(method, path, body, isRepeatable);
+            const result = await this.attempt(method, path, body, isRepeatable, tried);
             // A repeated change is refused, or has nothing to do, if the first one has arrived.
             if ("status" in result) return (mayHaveEffect ? await findEffect?.() : undefined) ?? result;
             mayHaveEffect ||= result.mayHaveArrived;
-            this.useNextServer();
-            const isLate = Date.now() + pauseMs > startedAt + failoverMs || (isGivenUp && attempt >= serverCount);
+            for (const stream of this.streams) stream.destroy();
+            const isRoundOver = tried.size === serverCount;
+            const isLate = attempt >= serverCount && (isGivenUp || Date.now() + pauseMs > startedAt + failoverMs);
             if (isLate) this.givenUpAt = Date.now();
             if (isLate || attempt >= result.maxAttempts) {
                 const fault = result.isUnreached
@@ -157,8 +173,11 @@ export class HttpGroup {
                     `${this.name} at ${this.address} ${fault}: ${result.reason}\n  fix: ${result.fix}`,
                 );
             }
-            await sleep(pauseMs);
-            pauseMs = Math.min(pauseMs * 2, retryMs * 10);
+            if (isRoundOver) tried.clear();
+            if (isRoundOver || mayHaveEffect) {
+                await sleep(pauseMs);
+                pauseMs = Math.min(pauseMs * 2, retryMs * 10);
+            }
             const effect = mayHaveEffect ? await findEffect?.() : undefined;
             if (effect !== undefined) return effect;
         }
@@ -167,26 +186,34 @@ export class HttpGroup {
     /** Asks each server once. @returns the first successful response's body; undefined when there is none */
     public async tryGet(path: string, timeoutMs: number): Promise<unknown> {
         // A preview may not know them.
-        for (const base of this.endpoint.urls.filter((url) => url !== UNKNOWN)) {
-            const response = await this.requestOnce("GET", new URL(path, base).href, undefined, timeoutMs).catch(
-                () => undefined,
-            );
-            if (response !== undefined && response.status >= 200 && response.status < 300) return response.body;
+        for (const server of this.listServers().filter((index) => this.endpoint.urls[index] !== UNKNOWN)) {
+            const url = this.resolveUrl(path, server);
+            const response = await this.requestOnce("GET", url, undefined, timeoutMs).catch(() => undefined);
+            if (response === undefined) this.leaveServer(server);
+            else if (response.status >= 200 && response.status < 300) return response.body;
         }
         return undefined;
     }
 
+    /** @param tried servers to leave out; the one that is asked is added */
     private async attempt(
         method: string,
         path: string,
         body: unknown,
         isRepeatable: boolean,
+        tried: Set<number>,
     ): Promise<HttpResponse | Failure> {
-        const send = (): Promise<HttpResponse> =>
-            this.requestOnce(method, this.resolveUrl(path), body, this.timeouts.answerMs);
+        let server = this.current;
+        const send = (): Promise<HttpResponse> => {
+            // Other requests may have found a better server while this one waited for its turn.
+            server = this.listServers().find((index) => !tried.has(index)) ?? this.current;
+            tried.add(server);
+            return this.requestOnce(method, this.resolveUrl(path, server), body, this.timeouts.answerMs);
+        };
         try {
             const response = await this.limit.run(() => (method === "GET" ? send() : sendChange(send)));
             if (!this.isLeaderless(response, method)) return response;
+            this.leaveServer(server);
             return {
                 reason: `HTTP ${response.status}: there is no leader`,
                 fix: CHECK_SERVER,
@@ -194,6 +221,7 @@ export class HttpGroup {
                 mayHaveArrived: mayHavePassed(response),
             };
         } catch (error) {
+            this.leaveServer(server);
             return this.explainFailure(isRepeatable, error as Error);
         }
     }

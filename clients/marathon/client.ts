@@ -15,7 +15,8 @@ const defaultLockPatience: LockPatience = { lockMs: 120_000, retryMs: 1000 };
 const GATHER_MS = 25;
 /** From this number on, one request for all apps is cheaper than one for each. */
 const MIN_SHARED_READS = 8;
-const ALL_APPS = "/v2/apps?embed=apps.counts&embed=apps.deployments&embed=apps.lastTaskFailure&embed=apps.taskStats";
+const ALL_APPS =
+    "/v2/apps?embed=apps.counts&embed=apps.deployments&embed=apps.lastTaskFailure&embed=apps.taskStats&embed=apps.readiness";
 
 interface PendingRead {
     readonly id: string;
@@ -111,7 +112,7 @@ export class MarathonClient {
     }
 
     private async getApp(id: string): Promise<AppStatus | undefined> {
-        const body = await this.readObject(`/v2/apps${id}`);
+        const body = await this.readObject(`/v2/apps${id}?embed=app.readiness`);
         return body && parseAppStatus(asObject(body["app"]));
     }
 

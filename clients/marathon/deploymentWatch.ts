@@ -2,7 +2,8 @@
 import { objectsIn } from "../../common/json";
 import type { Accepted } from "./changes";
 import type { DefinitionKind, MarathonClient } from "./client";
-import { countOld, explainDelay, explainExits, formatProgress } from "./progress";
+import { CrashLoop } from "./crashLoop";
+import { countOld, explainDelay, explainExits, formatProgress, isNewestServing } from "./progress";
 import type { AppStatus } from "./status";
 
 export interface DeploymentTarget {
@@ -10,6 +11,8 @@ export interface DeploymentTarget {
     readonly id: string;
     readonly accepted: Accepted;
     readonly timeoutSec: number;
+    /** An update is late once its tasks have kept failing for this long, with none healthy. @default - only after `timeoutSec` */
+    readonly crashLoopSec?: number;
     readonly log: (line: string) => void;
     /** Returns the fields in which the live definition differs from the one that was sent. */
     readonly findDifferences: (status: AppStatus) => readonly string[];
@@ -17,7 +20,12 @@ export interface DeploymentTarget {
 
 export type Outcome =
     | { readonly kind: "done"; readonly status: AppStatus }
-    | { readonly kind: "late" | "gone" | "superseded"; readonly reason: string };
+    | {
+          readonly kind: "late" | "gone" | "superseded";
+          readonly reason: string;
+          /** Only old instances hold it up. @default false */
+          readonly isServing?: boolean;
+      };
 
 /** Longest time between two reads when no event arrives. */
 const POLL_MS = 1500;
@@ -130,7 +138,8 @@ export class DeploymentWatch {
     }
 
     private async followTarget(target: DeploymentTarget): Promise<Outcome> {
-        const { kind, id, accepted, timeoutSec } = target;
+        const { kind, id, accepted, timeoutSec, crashLoopSec = Infinity } = target;
+        const crashLoop = new CrashLoop(id, target.log);
         const deadline = Date.now() + timeoutSec * 1000;
         let lastProgress = "";
         let lastReadAt = 0;
@@ -148,6 +157,9 @@ export class DeploymentWatch {
                 const progress = status === undefined ? "" : formatProgress(status);
                 if (progress !== "" && progress !== lastProgress) target.log(progress);
                 lastProgress = progress;
+                if (status !== undefined) crashLoop.observe(status);
+                if (crashLoop.hasLasted(crashLoopSec))
+                    return { kind: "late", reason: explainExits(lastFailure, crashLoopSec) };
                 if (!isDeploying) {
                     const differences = status && target.findDifferences(status);
                     const isExpected = differences?.length === 0;
@@ -164,7 +176,12 @@ export class DeploymentWatch {
                     const reason = probation.hasFailed
                         ? explainExits(lastFailure, timeoutSec)
                         : await explainDelay(this.client, id, detailed && { ...detailed, lastFailure }, timeoutSec);
-                    return { kind: "late", reason };
+                    const isServing =
+                        detailed !== undefined &&
+                        !probation.hasFailed &&
+                        countOld(detailed) > 0 &&
+                        isNewestServing(detailed);
+                    return { kind: "late", reason, isServing };
                 }
             }
             await this.waitForEvent();

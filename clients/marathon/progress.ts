@@ -7,11 +7,22 @@ import type { AppStatus } from "./status";
 export const countOld = ({ newest, running }: AppStatus): number =>
     newest === undefined ? 0 : running - newest.running;
 
+/** Whether the newest version can do without the old instances. */
+export const isNewestServing = ({ instances, healthy, newest, unready = 0 }: AppStatus): boolean =>
+    (newest?.healthy ?? healthy) - unready >= instances;
+
+const describeUnready = ({ unready = 0 }: AppStatus): string[] =>
+    unready === 0 ? [] : [`${unready} ${unready === 1 ? "has" : "have"} not passed the readiness check`];
+
 const describeOld = (old: number): string =>
     old === 1 ? "1 old instance still runs" : `${old} old instances still run`;
 
 /** One line for the log; empty when there is nothing to report. */
 export function formatProgress(status: AppStatus): string {
+    return [formatCounts(status), ...describeUnready(status)].join("; ");
+}
+
+function formatCounts(status: AppStatus): string {
     const { instances, running, newest = status } = status;
     if (instances === 0) return running === 0 ? "" : `${running} still to stop`;
     const old = countOld(status);
@@ -44,7 +55,7 @@ function describeSetBack({ definition }: AppStatus): string[] {
         : [];
 }
 
-function describeFailure(failure: AppStatus["lastFailure"]): string[] {
+export function describeFailure(failure: AppStatus["lastFailure"]): string[] {
     if (failure === undefined) return [];
     const { state, host, message } = failure;
     return [`last failed task: ${state}${host === "" ? "" : ` on ${host}`}: ${message}`];
@@ -69,10 +80,11 @@ export async function explainDelay(
     const { instances, newest, lastFailure } = status;
     const { running, healthy } = newest ?? status;
     const old = countOld(status);
-    const reasons: string[] = [];
+    const reasons = describeUnready(status);
     if (running > healthy) reasons.push(describeUnhealthy(running - healthy, newest?.causes ?? []));
     const queue = await client.getQueueStatus(id).catch(() => undefined);
-    if (queue !== undefined && queue.waiting > 0) {
+    // After a failure, Marathon itself delays the next start.
+    if (queue !== undefined && queue.waiting > 0 && (queue.reasons.length > 0 || lastFailure === undefined)) {
         const causes = queue.reasons.join(", ") || "Mesos has made no offer yet";
         reasons.push(`${queue.waiting} wait for an agent: ${causes}`);
     }

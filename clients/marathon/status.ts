@@ -19,6 +19,8 @@ export interface AppStatus {
     readonly running: number;
     readonly healthy: number;
     readonly unhealthy: number;
+    /** Tasks that fail their readiness check. @default 0 */
+    readonly unready?: number;
     /** Ids of the deployments that are changing it. */
     readonly deployments: readonly string[];
     /** Undefined when the server does not tell versions apart. */
@@ -65,6 +67,13 @@ function countNewest(app: JsonObject, changedAt: string, hasChecks: boolean): Ne
     };
 }
 
+/** Marathon keeps the results of tasks that have ended. */
+function countUnready({ readinessCheckResults, tasks }: JsonObject): number {
+    const isListed = (id: unknown): boolean =>
+        tasks === undefined || objectsIn(tasks).some((task) => task["id"] === id && task["state"] === "TASK_RUNNING");
+    return objectsIn(readinessCheckResults).filter(({ ready, taskId }) => ready === false && isListed(taskId)).length;
+}
+
 /** @param app as `GET /v2/apps` returns it */
 export function parseAppStatus(app: JsonObject): AppStatus {
     const hasChecks = objectsIn(app["healthChecks"]).length > 0;
@@ -83,6 +92,7 @@ export function parseAppStatus(app: JsonObject): AppStatus {
         running,
         healthy: hasChecks ? asNumber(app["tasksHealthy"]) + miscounted : running,
         unhealthy: asNumber(app["tasksUnhealthy"]) - miscounted,
+        unready: countUnready(app),
         deployments: listIds(app["deployments"]),
         newest: parseNewest(app, changedAt, hasChecks),
         restartMark: asString(asObject(failure)["taskId"]),

@@ -54,11 +54,11 @@ export type MarathonItemArgs = Pick<
     "server" | "secret" | "agents" | "mesos" | "cluster" | "confirmed"
 >;
 
-type DeploymentArgs = Pick<MarathonDefinitionArgs, "server" | "timeoutSec" | "onFailure">;
+type DeploymentArgs = Pick<MarathonDefinitionArgs, "server" | "timeoutSec" | "onFailure" | "crashLoopSec">;
 
 function deploymentArgs({ server: plan, secret }: MarathonItemArgs): DeploymentArgs {
-    const { timeoutSec, onFailure, ...server } = plan;
-    return { server: serverArgs(server, secret), timeoutSec, onFailure };
+    const { timeoutSec, onFailure, crashLoopSec, ...server } = plan;
+    return { server: serverArgs(server, secret), timeoutSec, onFailure, crashLoopSec };
 }
 
 /** Tells the check of volumes about an app or pod. */

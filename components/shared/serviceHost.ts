@@ -7,7 +7,7 @@ import { findStateSecret } from "../../site/deployed/leaving";
 import type { DeployedPackages } from "../../site/deployed/packages";
 import { principalSecret } from "../../site/plan/principals";
 import type { HostSpec, SitePlan } from "../../site/plan/types";
-import { resourcePrefix } from "../../site/serviceKinds";
+import { resourcePrefix, serviceKinds } from "../../site/serviceKinds";
 import { connectionThrough, type IHost } from "./host";
 import { hasEngine } from "./ownState";
 import { protectIf } from "./protection";
@@ -23,6 +23,8 @@ export interface SiteContext {
         readonly masters: Pick<SitePlan["masters"], "tls">;
     };
     readonly secrets: SiteSecrets;
+    /** @default - the site has none */
+    readonly marathon?: HostConfigArgs["marathon"];
     /** @default - new hosts get the newest versions */
     readonly packages?: Pick<DeployedPackages, "findSiteVersions">;
     /** By name. Hosts that are missing here are registered ones. */
@@ -82,6 +84,7 @@ export function createHostConfig(
         ...machineArgs(spec, site),
         files: fileArgs(spec, site),
         ...operatorArgs(spec, site),
+        marathon: serviceKinds()[spec.service.kind].upholdsMarathon && site.marathon,
         ...kindArgs,
         testSecret: testTasks && site.secrets.value(principalSecret(testTasks.principal)),
         formerPassword: site.secrets.formerValue(findStateSecret(spec)),

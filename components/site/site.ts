@@ -148,12 +148,13 @@ export class Site<P extends Pool = Pool> {
         );
         const packages = new DeployedPackages(readRecorded(findScope(layout.owner)));
         const hosts = { plan, packages, secrets: this.secrets, lacksAddresses: !missing.isEmpty, ...machines };
-        this.context = { ...hosts, setup: setup && this.createSetup(setup, hosts) };
         this.routes = {
             masters: routeArgs(routeTo(site, plan.masters.members), machines.hosts),
             marathon: routeArgs(routeToScheduler(site, "marathon"), machines.hosts),
             metronome: routeArgs(routeToScheduler(site, "metronome"), machines.hosts),
         };
+        const marathon = this.servers.marathon && endpointArgs(this.servers.marathon, this.readSecret);
+        this.context = { ...hosts, marathon, setup: setup && this.createSetup(setup, hosts) };
         this.zookeeper = this.createZooKeeper();
         this.masters = this.createMasters();
         this.pools = this.createPools();
@@ -198,8 +199,8 @@ export class Site<P extends Pool = Pool> {
     }
 
     private createPools(): ReadonlyMap<string, P> {
-        const { masters, context, servers, options } = this;
-        const marathon = servers.marathon && endpointArgs(servers.marathon, this.readSecret);
+        const { masters, context, options } = this;
+        const { marathon } = context;
         return new Map(
             this.plan.pools.map(({ name, agents }) => [
                 name,

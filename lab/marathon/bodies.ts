@@ -46,7 +46,7 @@ export function taskBody(marathon: Marathon, instance: Instance, servicePorts = 
         ports: [...ports],
         servicePorts: servicePorts ? services.filter((port) => typeof port === "number") : [],
         ...(agent && { slaveId: agent.id }),
-        state: instance.goal === "Stopped" && instance.tasks.length > 0 ? "TASK_KILLING" : (instance.states[id] ?? instance.state),
+        state: instance.goal === "Stopped" && instance.tasks.length > 0 && marathon.facts.features.includes("task_killing") ? "TASK_KILLING" : (instance.states[id] ?? instance.state),
         ...(stagedAt !== undefined && { stagedAt }),
         ...(startedAt !== undefined && { startedAt }),
         ...(instance.tasks.length > 0 && { version }),
@@ -79,6 +79,14 @@ function formatStats(instances: readonly Instance[], now: number): JsonObject | 
     };
 }
 
+/** The results end with their deployment. */
+function readinessOf(marathon: Marathon, spec: Spec): JsonObject[] {
+  if (marathon.deploymentsOf(spec.id).length === 0) return [];
+  return marathon.instancesOf(spec.id).flatMap(({ readiness, version, tasks: [taskId] }) =>
+    readiness === undefined || taskId === undefined || version !== spec.version ? [] : [{ ...readiness, taskId }],
+  );
+}
+
 /** @param embeds of `?embed=`, without their prefix */
 export function appWith(marathon: Marathon, spec: Spec, embeds: ReadonlySet<string>): JsonObject {
     const instances = marathon.instancesOf(spec.id).filter(hasTask);
@@ -96,7 +104,7 @@ export function appWith(marathon: Marathon, spec: Spec, embeds: ReadonlySet<stri
         deployments: marathon.deploymentsOf(spec.id).map(({ id }) => ({ id })),
         ...(embeds.has("tasks") && { tasks: tasksOf(marathon, spec.id) }),
         ...(embeds.has("lastTaskFailure") && failure !== undefined && { lastTaskFailure: { ...failure } }),
-        ...(embeds.has("readiness") && { readinessCheckResults: [] }),
+        ...(embeds.has("readiness") && { readinessCheckResults: readinessOf(marathon, spec) }),
         ...(embeds.has("taskStats") && {
             tasksStats: Object.fromEntries(parts.flatMap(([name, value]) => (value === undefined ? [] : [[name, value]]))),
         }),

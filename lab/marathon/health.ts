@@ -1,12 +1,16 @@
-/** The health checks that Marathon itself runs: HTTP, HTTPS and TCP. */
+/** The health and readiness checks that Marathon itself runs: HTTP, HTTPS and TCP. */
 import { request as httpRequest } from "node:http";
 import { request as httpsRequest } from "node:https";
 import { connect } from "node:net";
-import type { JsonObject } from "../../common/json";
+import { asString, type JsonObject, objectsIn } from "../../common/json";
 import type { Marathon } from "./marathon";
-import { type Health, healthChecksOf, type Instance, isHealthy, isOwnCheck, isRunning } from "./model";
+import { type Health, healthChecksOf, type Instance, isHealthy, isOwnCheck, isRunning, type Spec } from "./model";
+import { portDefinitionsOf } from "./taskInfo";
 
 const secondsOr = (value: unknown, otherwise: number): number => (typeof value === "number" ? value : otherwise);
+
+const isPassing = ({ httpStatusCodesForReady: codes }: JsonObject, status: number): boolean =>
+  Array.isArray(codes) ? codes.includes(status) : status >= 200 && status < 400;
 
 /** Runs a check once. @returns the cause of a failure; undefined after a success */
 export function runProbe(check: JsonObject, host: string, port: number): Promise<string | undefined> {
@@ -28,7 +32,7 @@ export function runProbe(check: JsonObject, host: string, port: number): Promise
             return;
         }
         attempt.on("response", ({ statusCode = 0 }: { statusCode?: number }) =>
-            endProbe(statusCode >= 200 && statusCode < 400 ? undefined : `HTTP status ${statusCode}`),
+            endProbe(isPassing(check, statusCode) ? undefined : `HTTP status ${statusCode}`),
         );
         attempt.end();
     });
@@ -70,7 +74,16 @@ export class HealthChecker {
             if (spec === undefined || instance.goal === "Stopped" || !isRunning(instance)) {
                 continue;
             }
-            healthChecksOf(spec).forEach((check, index) => {
+            const [readiness] = objectsIn(spec.definition["readinessChecks"]);
+      if (readiness !== undefined && instance.readiness?.ready !== true && this.marathon.deploymentsOf(spec.id).length > 0) {
+        const key = `${instance.tasks[0] ?? ""} readiness`;
+        seen.add(key);
+        if ((this.due.get(key) ?? now) <= now) {
+          this.due.set(key, now + secondsOr(readiness["intervalSeconds"], 30) * 1000);
+          void this.checkReadiness(instance, spec, readiness);
+        }
+      }
+      healthChecksOf(spec).forEach((check, index) => {
                 const key = `${instance.tasks[0] ?? ""} ${index}`;
                 seen.add(key);
                 const due = this.due.get(key) ?? now;
@@ -83,7 +96,15 @@ export class HealthChecker {
         [...this.due.keys()].filter((key) => !seen.has(key)).forEach((key) => this.due.delete(key));
     }
 
-    private async runCheck(id: string, task: string, check: JsonObject, index: number): Promise<void> {
+    private async checkReadiness({ id, tasks, ports, agent }: Instance, spec: Spec, check: JsonObject): Promise<void> {
+    const index = portDefinitionsOf(spec.definition).findIndex(({ name }) => name === check["portName"]);
+    const cause = await runProbe(check, agent?.hostname ?? "", ports[index] ?? 0);
+    const instance = this.marathon.instances.get(id);
+    if (instance !== undefined && instance.tasks[0] === tasks[0])
+      this.marathon.setInstance({ ...instance, readiness: { name: asString(check["name"]), ready: cause === undefined } });
+  }
+
+  private async runCheck(id: string, task: string, check: JsonObject, index: number): Promise<void> {
         const { marathon } = this;
         const before = marathon.instances.get(id);
         const port = Number(check["port"] ?? before?.ports[Number(check["portIndex"] ?? 0)] ?? 0);

@@ -60,7 +60,9 @@ export interface Instance {
     readonly startedAt?: string;
     /** One entry for each health check; null before its first result. */
     readonly health: readonly (Health | null)[];
-    /** Ids of its persistent volumes on `agent`. Undefined until it has reserved its resources. */
+    /** The last result of its readiness check, in the deployment that has started it. */
+  readonly readiness?: { readonly name: string; readonly ready: boolean };
+  /** Ids of its persistent volumes on `agent`. Undefined until it has reserved its resources. */
     readonly volumeIds?: readonly string[];
     /** It waits to use its volumes again. If it is stopped before it starts, it keeps them but never runs again. */
     readonly isRequeued?: boolean;
@@ -150,9 +152,10 @@ export function isHealthy({ health }: Instance): boolean | undefined {
     return known.length === 0 ? undefined : known.length === health.length && known.every(({ alive }) => alive);
 }
 
-/** Whether a deployment can continue: the instance runs and passes its health checks. */
+/** Whether a deployment can continue: the instance runs and passes its health and readiness checks. */
 export const isReady = (spec: Spec, instance: Instance): boolean =>
-    isRunning(instance) && (healthChecksOf(spec).length === 0 || isHealthy(instance) === true);
+    isRunning(instance) && (healthChecksOf(spec).length === 0 || isHealthy(instance) === true) &&
+  (objectsIn(spec.definition["readinessChecks"]).length === 0 || instance.readiness?.ready === true);
 
 /** Time stamps that identify versions. Each is later than the one before. */
 export class Versions {

@@ -1,9 +1,11 @@
 /** Answers DNS queries for the names of one domain. */
 import type { Answer, DecodedPacket, Packet } from "dns-packet";
 import { AUTHORITATIVE_ANSWER } from "dns-packet";
+import { REPORT_LABEL } from "../../clients/discoveryReport";
 import type { Names, NameSettings } from "./names";
 
 const NO_ERROR = 0;
+const SERVER_FAILURE = 2;
 const NAME_ERROR = 3;
 const NOT_IMPLEMENTED = 4;
 const REFUSED = 5;
@@ -30,10 +32,15 @@ function findRecords(
 ): Records {
     const name = queryName.toLowerCase().replace(/\.$/, "");
     if (name !== domain && !name.endsWith(`.${domain}`)) return { code: REFUSED, answers: [] };
+    if (name === `${REPORT_LABEL}.${domain}` && type === "TXT" && names.report !== undefined)
+        return { code: NO_ERROR, answers: [{ type, name: queryName, ttl: 0, data: JSON.stringify(names.report) }] };
     const addresses = names.addresses.get(name);
     const services = names.services.get(name);
-    if (addresses === undefined && services === undefined)
+    if (addresses === undefined && services === undefined) {
+        // Resolvers ask the next server after a failure, but believe that a name does not exist.
+        if (names.isUncertain?.(name)) return { code: SERVER_FAILURE, answers: [] };
         return { code: names.parents.has(name) ? NO_ERROR : NAME_ERROR, answers: [] };
+    }
     const addressRecords = (owner: string, list: readonly string[]): Answer[] =>
         list.map((data) => ({ type: "A", name: owner, ttl, data }));
     if (services !== undefined && (type === "SRV" || type === "ANY")) {

@@ -1,39 +1,24 @@
 /** Keeps HAProxy's configuration up to date with Marathon's apps. */
 import { execFile } from "node:child_process";
-import { existsSync, lchownSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { promisify } from "node:util";
-import { dirname } from "node:path";
 import { listGroups } from "../../clients/marathon/balancer/labels";
 import { firstLine } from "../../common/errors";
 import { maskSecrets } from "../../common/masking";
+import { readIfExists, replaceFile, writeDraft } from "./files";
 import { type HaproxyConfig, listBoundPorts, renderHaproxy } from "./haproxy";
 import { reloadHaproxy } from "./haproxyMaster";
-import { adaptToVersion, readHaproxyVersion } from "./haproxyVersion";
+import { adaptToVersion, canAddServers, readHaproxyVersion } from "./haproxyVersion";
 import { readListeningPorts } from "./listeningPorts";
+import { RunningServers, splitConfig } from "./runningServers";
+import { SavedServices } from "./savedServices";
 import type { Service } from "./services";
-import type { BalancerSettings, HaproxyPaths } from "./settings";
+import { type BalancerSettings, type HaproxyPaths, reportSocketOf } from "./settings";
 
 const runProgram = promisify(execFile);
 
 /** A configuration that HAProxy did not load is not tried again for this time: each attempt pauses all connections. */
 const REFUSED_MS = 60_000;
-
-/**
- * Writes `PATH.new`, which only the owner of its folder may read: labels hold hashes of passwords. The first configuration is written
- * by root, and later ones by that owner.
- */
-function writeDraft(path: string, text: string): string {
-    const draft = `${path}.new`;
-    rmSync(draft, { force: true });
-    writeFileSync(draft, text, { mode: 0o600, flag: "wx" });
-    const { uid, gid } = statSync(dirname(path));
-    if (process.getuid?.() === 0) lchownSync(draft, uid, gid);
-    return draft;
-}
-
-const replaceFile = (path: string, text: string): void => renameSync(writeDraft(path, text), path);
-
-const readIfExists = (path: string): string => (existsSync(path) ? readFileSync(path, "utf8") : "");
 
 /** HAProxy prints notices and warnings before its alerts, which may quote the hash of a password. */
 function explainRefusal(stderr: string, config: string): string {
@@ -54,8 +39,9 @@ export class Balancer {
     /** True at first: a running HAProxy may have an older configuration. */
     private needsReload = true;
     private refusal: Refusal | undefined;
-    /** File with the last known apps. */
-    private readonly appsFile: string;
+    public readonly saved: SavedServices;
+    /** Undefined before the first reload, and with a HAProxy that cannot add servers. */
+    private servers: RunningServers | undefined;
     /** File with the configuration before an unfinished reload. */
     private readonly previousFile: string;
     private readonly version: string;
@@ -65,7 +51,7 @@ export class Balancer {
         private readonly paths: HaproxyPaths,
         private readonly log: (line: string) => void,
     ) {
-        this.appsFile = `${paths.file}.apps.json`;
+        this.saved = new SavedServices(`${paths.file}.apps.json`);
         this.previousFile = `${paths.file}.previous`;
         this.version = readHaproxyVersion(paths.program);
     }
@@ -75,7 +61,7 @@ export class Balancer {
      * port in use counts as another program's.
      */
     public writeInitialConfig(): void {
-        const { text, faults } = this.render(this.readLastServices() ?? [], readListeningPorts());
+        const { text, faults } = this.render(this.saved.read() ?? [], readListeningPorts());
         faults.forEach((fault) => this.log(fault));
         replaceFile(this.paths.file, text);
         rmSync(this.previousFile, { force: true });
@@ -83,42 +69,32 @@ export class Balancer {
 
     /** Reloads HAProxy with the last known apps, so that new certificates and settings apply even while Marathon is down. */
     public async resume(): Promise<void> {
-        const services = this.readLastServices();
+        const services = this.saved.read();
         // A HAProxy that does not run reads them when it starts.
         if (services === undefined || !existsSync(this.paths.socket)) return;
-        await this.updateConfig(services).catch((error: unknown) => this.log(firstLine(error)));
+        await this.applyServices(services).catch((error: unknown) => this.log(firstLine(error)));
     }
 
     private render(services: readonly Service[], takenPorts?: ReadonlySet<number>): HaproxyConfig {
-        const { text, faults } = renderHaproxy(services, this.settings, takenPorts);
+        const { text, faults } = renderHaproxy(services, this.settings, takenPorts, reportSocketOf(this.paths));
         return { text: adaptToVersion(text, this.version), faults };
-    }
-
-    private readLastServices(): Service[] | undefined {
-        try {
-            const services = JSON.parse(readFileSync(this.appsFile, "utf8")) as Service[];
-            // JSON has null instead of undefined.
-            return services.map((service) => ({
-                ...service,
-                checks: service.checks.map((check) => check ?? undefined),
-            }));
-        } catch {
-            // Missing at the first start, or damaged by a crash: the apps are read from Marathon soon.
-            return undefined;
-        }
     }
 
     /** @throws {Error} when HAProxy refuses the configuration or does not reload; the next update tries again */
     public async updateConfig(services: readonly Service[]): Promise<void> {
+        await this.applyServices(services);
+        this.saved.save(services.filter((service) => listGroups(service).length > 0));
+    }
+
+    private async applyServices(services: readonly Service[]): Promise<void> {
         const current = readIfExists(this.paths.file);
         const { text, faults } = this.renderConfig(services, current);
         if (faults.join("\n") !== this.reportedFaults) faults.forEach((fault) => this.log(fault));
         this.reportedFaults = faults.join("\n");
         if (this.refusal?.text === text && Date.now() < this.refusal.at + REFUSED_MS) throw this.refusal.error;
         if (text !== current) {
+            if (!this.needsReload && (await this.servers?.update(text))) return replaceFile(this.paths.file, text);
             await this.validateConfig(text);
-            const balanced = services.filter((service) => listGroups(service).length > 0);
-            replaceFile(this.appsFile, JSON.stringify(balanced));
             replaceFile(this.previousFile, current);
             replaceFile(this.paths.file, text);
             this.needsReload = true;
@@ -127,7 +103,8 @@ export class Balancer {
         if (!(await reloadHaproxy(this.paths.socket))) this.restoreConfig(text);
         rmSync(this.previousFile, { force: true });
         this.needsReload = false;
-        const serverCount = text.split("\n").filter((line) => line.startsWith("    server ")).length;
+        this.servers = canAddServers(this.version) ? new RunningServers(this.paths.socket, text) : undefined;
+        const serverCount = splitConfig(text).servers.size;
         this.log(`HAProxy reloaded: ${serverCount} server${serverCount === 1 ? "" : "s"}`);
     }
 

@@ -13,6 +13,8 @@ export interface FollowOptions {
     readonly gatherMs: number;
     /** Addresses of agents by name. @default - the names are resolved */
     readonly agents?: Readonly<Record<string, string>>;
+    /** From before a restart: a new leader of Marathon cannot say which tasks were healthy. @default - none */
+    readonly known?: readonly Service[];
     /** Called after each reading, even if nothing has changed. */
     readonly onServices: (services: readonly Service[]) => void | Promise<void>;
     readonly log: (line: string) => void;
@@ -22,10 +24,18 @@ export interface FollowOptions {
 const WITHOUT_EVENTS_MS = 1000;
 const RETRY_MS = 1000;
 
-const APPS = "/v2/apps?embed=apps.tasks";
+const APPS = "/v2/apps?embed=apps.tasks&embed=apps.readiness&embed=apps.deployments";
 
 /** While Marathon does not answer, the last services stay in use. @returns a function that stops it */
-export function followMarathon({ endpoint, everyMs, gatherMs, agents, onServices, log }: FollowOptions): () => void {
+export function followMarathon({
+    endpoint,
+    everyMs,
+    gatherMs,
+    agents,
+    known = [],
+    onServices,
+    log,
+}: FollowOptions): () => void {
     const http = new HttpGroup("Marathon", endpoint, { answerMs: 10_000, failoverMs: 0, retryMs: 200 });
     const stop = new AbortController();
     const events = new EventStream(http);
@@ -43,7 +53,7 @@ export function followMarathon({ endpoint, everyMs, gatherMs, agents, onServices
         if (hasChanged) await pause(gatherMs);
         hasChanged = false;
     };
-    let services: readonly Service[] = [];
+    let services = known;
     const readApps = async (): Promise<void> => {
         const { status, body } = await http.requestJson("GET", APPS);
         if (status !== 200) throw new Error(`HTTP ${status} for GET ${APPS}`);

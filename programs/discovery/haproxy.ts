@@ -1,5 +1,6 @@
 /** Renders HAProxy's configuration from apps and their labels. The same services always give the same text. */
 import { createHash } from "node:crypto";
+import { REPORT_PATH } from "../../clients/discoveryReport";
 import { type Backend, BackendList, type Server } from "./backends";
 import type { Service } from "./services";
 import type { BalancerSettings, BalancerTls } from "./settings";
@@ -14,6 +15,13 @@ export interface HaproxyConfig {
 export const listBoundPorts = (text: string): Set<number> =>
     new Set([...text.matchAll(/^ {4}bind \S*:(\d+)(?: |$)/gm)].map(([, port]) => Number(port)));
 
+/** Servers that are added at run time do not inherit them. */
+export const SERVER_OPTIONS =
+    "inter 2s fastinter 500ms downinter 1s fall 2 rise 1 observe layer4 error-limit 1 on-error mark-down";
+/** The runtime command after which `/healthy` fails. */
+export const FAIL_HEALTH = "add acl #0 1";
+/** A long connection keeps an old process of HAProxy alive. This limits their number. */
+const MAX_RELOADS = 50;
 const HTTPS_PORT = 443;
 /** Half a year, as in marathon-lb. */
 const HSTS_SEC = 15_768_000;
@@ -118,12 +126,22 @@ function renderBackend(backend: Backend, settings: BalancerSettings): string[] {
         ...(isSticky ? [`    cookie task_${hashText(name)} insert indirect nocache httponly`] : []),
         ...renderCheck(backend),
         ...servers.map(renderServer),
-        ...(spares.length === 0 ? [] : ["    option allbackups"]),
+        "    option allbackups",
         // A spare must be up before Marathon has found it healthy and has ended the task that it replaces.
         ...spares.map((server) => `${renderServer(server)} backup downinter 100ms`),
         ...(mode === "http" ? ["    retry-on conn-failure empty-response"] : []),
     ];
 }
+
+const renderReport = (socket: string): string[] => [
+    `    use_backend report if { path ${REPORT_PATH} }`,
+    "",
+    "backend report",
+    "    retries 0",
+    "    timeout server 2s",
+    ...[503, 504].map((status) => `    errorloc ${status} /not-running`),
+    `    server program unix@${socket} observe none`,
+];
 
 /** Longer paths come first: /shop must not serve /shop/cart. */
 function renderRoutes(backends: readonly Backend[]): string[] {
@@ -138,14 +156,16 @@ function renderRoutes(backends: readonly Backend[]): string[] {
 }
 
 /**
- * Renders the configuration. A task that has just ended refuses connections until the next reload: such a request goes to another task. A
+ * Renders the configuration. A task that has just ended refuses connections until HAProxy learns of it: such a request goes to another task. A
  * request that a task has received, but not answered, is only repeated if that is safe.
  * @param takenPorts ports of other programs on this host: HAProxy would refuse the whole configuration
+ * @param reportSocket where this program serves its report
  */
 export function renderHaproxy(
     services: readonly Service[],
     settings: BalancerSettings,
     takenPorts: ReadonlySet<number> = new Set(),
+    reportSocket?: string,
 ): HaproxyConfig {
     const list = new BackendList(settings, takenPorts);
     services.forEach((service) => list.add(service));
@@ -169,7 +189,7 @@ export function renderHaproxy(
         "    user haproxy",
         "    group haproxy",
         `    maxconn ${maxConnections}`,
-        `    hard-stop-after ${drainSec}s`,
+        drainSec === 0 ? `    mworker-max-reloads ${MAX_RELOADS}` : `    hard-stop-after ${drainSec}s`,
         ...(httpsPort === undefined ? [] : ["    ssl-default-bind-options ssl-min-ver TLSv1.2"]),
         "",
         "defaults",
@@ -184,12 +204,15 @@ export function renderHaproxy(
         "    retries 8",
         "    option redispatch 1",
         "    option dontlognull",
-        "    default-server inter 2s fastinter 500ms downinter 1s fall 2 rise 1 observe layer4 error-limit 1 on-error mark-down init-addr last,libc,none",
+        `    default-server ${SERVER_OPTIONS} init-addr last,libc,none`,
         "",
         "frontend health",
         renderBind(healthPort, settings),
         "    mode http",
         "    monitor-uri /healthy",
+        "    acl stopping int(1) -u 0 -m int 0",
+        "    monitor fail if stopping",
+        ...(reportSocket === undefined ? [] : renderReport(reportSocket)),
         ...renderByName("by-name", httpPort),
         ...(servesHttps ? renderByName("by-name-tls", httpsPort, {}) : []),
         ...backends.flatMap((backend) => renderFrontend(backend, settings)),

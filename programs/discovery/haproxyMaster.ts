@@ -22,6 +22,10 @@ function sendCommand(socket: string, command: string): Promise<string> {
     });
 }
 
+/** Sends a command of the runtime API to the current worker. */
+export const askWorker = async (socket: string, command: string): Promise<string> =>
+    (await sendCommand(socket, `@1 ${command}`)).trim();
+
 interface Reloads {
     /** Since HAProxy was started. */
     readonly count: number;

@@ -7,6 +7,9 @@ export function readHaproxyVersion(program: string): string {
     return status === 0 ? stdout : "";
 }
 
+/** Before 2.6, that was experimental. */
+export const canAddServers = (version: string): boolean => !/version 2\.[0-5]\b/.test(version);
+
 export function adaptToVersion(config: string, version: string): string {
     if (!/version 2\.[0-5]\b/.test(version)) return config;
     // Versions before 2.6 may not know these. Without the option, a reload closes the idle connections of clients.

@@ -1,5 +1,6 @@
 /** DNS names of apps and of the leading master, in the scheme of Mesos-DNS. */
 import { isIPv4 } from "node:net";
+import type { DiscoveryReport } from "../../clients/discoveryReport";
 import { appLabel, shortenLabel } from "../../clients/marathon/dnsLabels";
 import { addressOfPort } from "./endpoints";
 import type { Service } from "./services";
@@ -25,6 +26,10 @@ export interface Names {
     readonly services: ReadonlyMap<string, readonly ServiceTarget[]>;
     /** Names without records of their own, above others: they exist, but are empty. */
     readonly parents: ReadonlySet<string>;
+    /** Whether a name without a record may exist all the same. @default - none may */
+    readonly isUncertain?: (name: string) => boolean;
+    /** @default - the server has none */
+    readonly report?: DiscoveryReport;
 }
 
 const PROTOCOLS = ["tcp", "udp"];

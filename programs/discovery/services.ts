@@ -13,10 +13,10 @@ export interface Service extends LabelledApp {
     readonly app: string;
     /** By index of the port; empty for one without a name. @default - no port has a name */
     readonly portNames?: readonly string[];
-    /** Tasks that can serve requests: running, and healthy if the app has health checks. */
+    /** Tasks that can serve requests: running, and past the app's health and readiness checks. */
     readonly tasks: readonly Task[];
     /**
-     * Tasks that serve only if no other does: those that do not run yet or have no result yet, and doubtful ones. Marathon ends an old task as
+     * Tasks that serve only if no other does: those that do not run or are not ready yet, and doubtful ones. Marathon ends an old task as
      * soon as a new one is healthy, before a load balancer could learn of either. @default - none
      */
     readonly starting?: readonly Task[];
@@ -53,6 +53,21 @@ function listDoubtful({ healthChecks, tasks }: JsonObject): JsonObject[] {
 const keepsFailing = (task: JsonObject): boolean =>
     healthResultsOf(task).some(({ consecutiveFailures }) => asNumber(consecutiveFailures) > MAX_DOUBTFUL_FAILURES);
 
+/** Marathon checks readiness only during a deployment, and only that of the tasks which the deployment has started. */
+function awaitsReadiness(
+    task: JsonObject,
+    app: JsonObject,
+    readyBefore: ReadonlySet<string>,
+    startingBefore: ReadonlySet<string>,
+): boolean {
+    const id = asString(task["id"]);
+    const result = objectsIn(app["readinessCheckResults"]).find(({ taskId }) => taskId === id);
+    if (result !== undefined) return result["ready"] !== true;
+    if (objectsIn(app["readinessChecks"]).length === 0 || objectsIn(app["deployments"]).length === 0) return false;
+    // A rollback forgets the results of the deployment that it replaces.
+    return !readyBefore.has(id) && (task["version"] === app["version"] || startingBefore.has(id));
+}
+
 function readTasks(
     app: JsonObject,
     readyBefore: ReadonlySet<string>,
@@ -68,7 +83,9 @@ function readTasks(
                 return endpoints === undefined ? [] : [{ id: asString(task["id"]), ...endpoints }];
             })
             .sort((a, b) => (a.id < b.id ? -1 : 1));
-    const unchecked = alive.filter((task) => !isChecked(task, checkCount, readyBefore));
+    const isReady = (task: JsonObject): boolean =>
+        isChecked(task, checkCount, readyBefore) && !awaitsReadiness(task, app, readyBefore, startingBefore);
+    const unchecked = alive.filter((task) => !isReady(task));
     const isKnown = ({ id }: JsonObject): boolean => readyBefore.has(asString(id)) || startingBefore.has(asString(id));
     const doubtful = listDoubtful(app).filter(isKnown);
     // Tasks are given up together: a new one that outlasts its grace period may still replace those that serve or have only just failed.
@@ -76,7 +93,7 @@ function readTasks(
     const launching = objectsIn(app["tasks"]).filter(isLaunching);
     const starting = parseTasks([...launching, ...unchecked, ...(isDown ? [] : doubtful)]);
     return {
-        tasks: parseTasks(alive.filter((task) => isChecked(task, checkCount, readyBefore))),
+        tasks: parseTasks(alive.filter(isReady)),
         starting: starting.length === 0 ? undefined : starting,
     };
 }
@@ -90,7 +107,7 @@ function readPortNames(app: JsonObject): string[] | undefined {
 }
 
 /**
- * Parses the answer to `GET /v2/apps?embed=apps.tasks`. The result is sorted by app.
+ * Parses the answer to `GET /v2/apps`, with tasks, deployments and readiness. The result is sorted by app.
  * @param previous result
  * @param agents addresses of agents by name
  * @throws {Error} when the answer has no apps, as without a leader

@@ -41,7 +41,7 @@ export interface BalancerSettings {
     readonly healthPort: number;
     readonly connectTimeoutSec: number;
     readonly idleTimeoutSec: number;
-    /** After a reload, existing connections may continue for this time. */
+    /** After a reload, existing connections may continue for this time; 0 for no limit. */
     readonly drainSec: number;
     readonly maxConnections: number;
 }
@@ -54,9 +54,15 @@ export interface HaproxyPaths {
     readonly program: string;
 }
 
+export const reportSocketOf = ({ file }: HaproxyPaths): string => `${file}.sock`;
+
 export interface LoadBalancerFile extends FollowerSettings {
     readonly balancer: BalancerSettings;
     readonly place: HaproxyPaths;
+    /** Other load balancers serve while this one stops. @default false */
+    readonly hasPeers?: boolean;
+    /** @default - none */
+    readonly sharedAddress?: string;
 }
 
 export interface NamesFile extends FollowerSettings {
@@ -64,6 +70,10 @@ export interface NamesFile extends FollowerSettings {
     readonly listen: { readonly address: string; readonly port: number };
     /** ZooKeeper path at which the masters elect their leader: `zk://host:port,…/mesos`. */
     readonly masters: string;
+    /** File for the last known apps. */
+    readonly savedFile: string;
+    /** Ports of the agents that firewalls leave open. Nothing needs to listen there. */
+    readonly probePorts: readonly number[];
 }
 
 export const readSettings = (file: string): unknown => JSON.parse(readFileSync(file, "utf8"));

@@ -1,4 +1,5 @@
 /** Metrics of Mesos, ZooKeeper and Marathon in the text format of Prometheus. */
+import type { DiscoveryReport } from "../../clients/discoveryReport";
 import { escapeLabel } from "../../common/formats/prometheus";
 
 /** The current value of a metric. */
@@ -64,4 +65,18 @@ export function appSamples(answer: unknown): Sample[] {
             { name: "marathon_app_tasks_serving", value: readCount(serving), labels },
         ];
     });
+}
+
+/** Samples from the report of a load balancer or a name server. */
+export function discoverySamples(report: DiscoveryReport | undefined): Sample[] {
+    if (report === undefined) return [];
+    const { isOutdated, ageSec, responses = [] } = report;
+    return [
+        { name: "discovery_outdated", value: Number(isOutdated) },
+        ...(ageSec === undefined ? [] : [{ name: "discovery_age_seconds", value: ageSec }]),
+        ...responses.flatMap(({ app, total, errors }) => [
+            { name: "balancer_responses_last_minute", value: total, labels: { app } },
+            { name: "balancer_errors_last_minute", value: errors, labels: { app } },
+        ]),
+    ];
 }

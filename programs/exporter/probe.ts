@@ -1,13 +1,14 @@
 /** Reads the metrics of one server. */
 import { readFileSync } from "node:fs";
 import { authorizationHeader, type Credential } from "../../clients/credential";
+import { readDiscoveryReport } from "../../clients/discoveryReport";
 import { sendRequest, readText } from "../../clients/http/request";
 import { requestMesos } from "../../clients/mesos/request";
 import { probeClient } from "../../clients/probe";
 import { schedulerClient } from "../../clients/schedulerHealth";
 import { fetchCertificateValidity } from "../../clients/x509/validity";
 import { readMonitoringData } from "../../clients/zookeeper/client";
-import { appSamples, mesosSamples, type Sample, zookeeperSamples } from "./metrics";
+import { appSamples, discoverySamples, mesosSamples, type Sample, zookeeperSamples } from "./metrics";
 import type { Login, Target } from "./settings";
 
 const TIMEOUT_MS = 5000;
@@ -61,7 +62,8 @@ async function readMetrics(target: Target): Promise<Sample[]> {
         case "metronome":
             return readScheduler(target);
         case "access":
-            if (await probeClient.isHealthy(target.service, target.address, {})) return [];
+            if (await probeClient.isHealthy(target.service, target.address, {}))
+                return discoverySamples(await readDiscoveryReport(target.service, target.address, {}));
             throw new Error("no answer");
     }
 }

@@ -17,7 +17,7 @@ export interface HostConfigInputs extends Omit<HostSpec, "files" | "protect"> {
     readonly login?: Credential;
     /** For an agent: the secret of the principal in `rollout.testTasks`. */
     readonly testSecret?: string;
-    /** For an agent: the site's Marathon, which starts tasks elsewhere before a drain ends them. */
+    /** The site's Marathon. It starts an agent's tasks elsewhere before a drain, and its updates hold up the servers that it needs. */
     readonly marathon?: Endpoint;
     /** For Marathon and Metronome: the owner of their state in ZooKeeper. */
     readonly stateOwner?: Credential;

@@ -9,6 +9,7 @@ import { hasServed } from "../../site/deployed/established";
 import type { TurnFact } from "../facts";
 import type { EmptyQuorumGate } from "../gate/emptyQuorum";
 import { type Gate, isRemovalConfirmed } from "../gate/gate";
+import type { UpdateGate } from "../gate/unfinishedUpdates";
 import {
     type HostConfigInputs,
     isControlOnly,
@@ -24,6 +25,7 @@ import { readObservedInputs } from "../host/observedInputs";
 import { checkDocker, findPreflightFaults } from "../host/preflight";
 import { checkCgroups } from "../host/systemChecks";
 import type { Request } from "../rollout/batch";
+import { isRemedy } from "../rollout/remedy";
 import { describeRestarts, joinPreview, type ObservedService, type Strategy } from "../rollout/strategy";
 import type { Tier } from "../rollout/tier";
 import { describeTurn } from "../rollout/turn";
@@ -45,6 +47,8 @@ import {
 export interface HostConfigDependencies {
     readonly ssh: Ssh;
     readonly gate: Gate;
+    /** @default - Marathon is not asked */
+    readonly updates?: UpdateGate;
     /** The same object for every host of a tier. */
     tier(config: HostConfigInputs): Tier;
     strategy(config: HostConfigInputs): Strategy;
@@ -181,7 +185,8 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
         const { config, before } = request;
         const isUntouched = error instanceof HostUnreachableError && error.step === "preflight";
         const mayWait = before !== undefined || mayBeCreatedLater(config);
-        if (!isUntouched || !mayWait || dependencies.strategy(config).isQuorum) throw error;
+        const needsAll = dependencies.strategy(config).isQuorum && !isRemedy(config, before);
+        if (!isUntouched || !mayWait || needsAll) throw error;
         dependencies.tier(config).unreachable.tolerate(config, error);
         context.log("warning", describePending(config, before, error.reason), { kind: "pending" });
         return error.reason;
@@ -207,8 +212,25 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
         const warnings = [...(await previewDocker(config, before)), ...(await previewFlavour(config, before))];
         warnings.push(...(await checkDockerVersion(dependencies.ssh, config, before)));
         for (const line of warnings) context.log("warning", `${config.host}: ${line}`);
-        const turn = await dependencies.previewOrder(config, before);
-        if (planRestarts(before, config).length > 0) await previewStart(config, before, context);
+        let turn: TurnFact | undefined;
+        try {
+            turn = await dependencies.previewOrder(config, before);
+        } catch (error) {
+            if (!(error instanceof HostUnreachableError)) throw error;
+            context.log("warning", describePending(config, before, error.reason), { kind: "pending" });
+            context.log(
+                "warning",
+                `${config.host}: without this master, the others may have no quorum while they restart; tasks keep running`,
+            );
+            return;
+        }
+        if (planRestarts(before, config).length > 0) {
+            await previewStart(config, before, context);
+            // A server that a refresh has found stopped is only started.
+            const isRunning = Object.values(before.units).every(({ active }) => active);
+            if (isRunning && !isRemedy(config, before))
+                await dependencies.updates?.preview({ ...createRequest(config, context), before });
+        }
         const effect = strategy.previewChange?.(config, before) ?? joinPreview(describeRestarts(config, before));
         const outage = strategy.describeOutage?.(config, before);
         const order = turn === undefined ? "" : `; ${describeTurn(turn)}`;

@@ -56,15 +56,18 @@ interface Inputs {
     readonly agents: MastersInputs | undefined;
     readonly timeoutSec: number;
     readonly onFailure: "keep" | "rollBack";
+    readonly crashLoopSec: number | undefined;
 }
 
-function parseInputs({ server, definition, agents, timeoutSec, onFailure }: Properties): Inputs {
+function parseInputs({ server, definition, agents, timeoutSec, onFailure, crashLoopSec }: Properties): Inputs {
     return {
         server: parseServer(server),
         definition: asObject(definition) as App,
         agents: mastersOf(asObject(agents)),
         timeoutSec: typeof timeoutSec === "number" ? timeoutSec : DEFAULT_TIMEOUT_SEC,
         onFailure: onFailure === "rollBack" ? "rollBack" : "keep",
+        crashLoopSec:
+            onFailure === "rollBack" && typeof crashLoopSec === "number" && crashLoopSec > 0 ? crashLoopSec : undefined,
     };
 }
 
@@ -95,6 +98,9 @@ type Failure = Exclude<Outcome, { kind: "done" }>;
 
 const describeKept = (id: string, { kind, reason }: Failure): string =>
     `${id}: ${reason}${kind === "late" ? "\n  its deployment continues; the next up waits for it, or replaces it if the definition has changed" : ""}`;
+
+const KEPT_RISK =
+    "\n  if Marathon's leader changes meanwhile, it ends old instances that still serve\n  fix: deploy a working version now; `onFailure: rollBack` does that by itself";
 
 function describeRollback(rollback: Outcome): string {
     if (rollback.kind === "done")
@@ -198,6 +204,7 @@ class DefinitionStep {
             kind: this.kind,
             id,
             timeoutSec: this.inputs.timeoutSec,
+            crashLoopSec: this.inputs.crashLoopSec,
             mesos: mastersOf(asObject(this.properties["mesos"])) ?? this.inputs.agents,
             own: readOwnDeployments(this.context.outputs),
             log: this.logFor(id),
@@ -289,9 +296,10 @@ class DefinitionStep {
         const previous = await deployer.findPrevious(definition, live);
         const outcome = await deployer.deploy(definition, live);
         if (outcome.kind === "done") return createState(definition, outcome.status.version);
-        const canRollBack = outcome.kind === "late" && !isDeployed(definition, previous);
+        // Old instances on a lost agent hold a deployment up, and would hold its rollback up too.
+        const canRollBack = outcome.kind === "late" && outcome.isServing !== true && !isDeployed(definition, previous);
         if (!canRollBack || this.inputs.onFailure === "keep")
-            throw this.unfinishedError(describeKept(id, outcome), state, deployer);
+            throw this.unfinishedError(`${describeKept(id, outcome)}${canRollBack ? KEPT_RISK : ""}`, state, deployer);
         const rollback = await this.rollBack(id, previous, deployer);
         throw this.unfinishedError(`${id}: ${outcome.reason}\n  ${describeRollback(rollback)}`, state, deployer);
     }

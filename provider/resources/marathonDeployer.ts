@@ -49,6 +49,8 @@ export interface DeployerOptions {
     readonly kind: DefinitionKind;
     readonly id: string;
     readonly timeoutSec: number;
+    /** See `DeploymentTarget`. */
+    readonly crashLoopSec?: number;
     /** Ids of this stack's deployments that may still run. */
     readonly own: readonly string[];
     readonly log: (line: string) => void;
@@ -111,13 +113,14 @@ export class MarathonDeployer {
 
     /** Waits until the definition runs. @param accepted the change that started it; empty if another one did */
     public async waitUntilDeployed(definition: App, accepted: Accepted = {}): Promise<Outcome> {
-        const { kind, id, timeoutSec, log, normalize, mesos } = this.options;
+        const { kind, id, timeoutSec, crashLoopSec, log, normalize, mesos } = this.options;
         if (accepted.deploymentId !== undefined) this.own.add(accepted.deploymentId);
         const outcome = await this.connection.watch.waitForOutcome({
             kind,
             id,
             accepted,
             timeoutSec,
+            crashLoopSec,
             log,
             findDifferences: (status) => {
                 const live = normalize(status.definition);

@@ -44,4 +44,4 @@ export function parseServer(server: Json | undefined): ServerInputs | undefined 
 }
 
 /** Properties that say how a server is reached and how long to wait, and change nothing on it. */
-export const SERVER_PROPERTIES = ["server", "timeoutSec", "onFailure", "agents"];
+export const SERVER_PROPERTIES = ["server", "timeoutSec", "onFailure", "crashLoopSec", "agents"];

@@ -1,6 +1,7 @@
 /** Requests that the engine sends for one tier at the same time, and the work on their hosts. */
 import type { Ssh } from "../../clients/ssh/ssh";
 import type { HostError } from "../../common/errors";
+import type { UpdateGate } from "../gate/unfinishedUpdates";
 import type { HostChanger, HostJob } from "../host/change";
 import type { HostConfigInputs } from "../host/config";
 import type { Observation } from "../host/inspect";
@@ -26,6 +27,8 @@ export interface PendingRequest extends Request {
 
 export interface Tools {
     readonly ssh: Ssh;
+    /** @default - Marathon is not asked */
+    readonly updates?: UpdateGate;
     readonly changer: HostChanger;
     /** @default - installations are not simulated */
     readonly simulator?: InstallationSimulator;

@@ -5,6 +5,7 @@ import { schedulerClient } from "../../clients/schedulerHealth";
 import { routeOf } from "../../clients/ssh/connection";
 import type { Ssh } from "../../clients/ssh/ssh";
 import { zookeeperClient } from "../../clients/zookeeper/client";
+import { UpdateGate } from "../gate/unfinishedUpdates";
 import { createHostChanger } from "../host/change";
 import { type HostConfigInputs, resolveMastersTls } from "../host/config";
 import { type Connections, getOrCreate } from "../resources/connections";
@@ -40,6 +41,7 @@ export const createLiveClients = (ssh: Ssh, connections: Connections): Clients =
     schedulers: schedulerClient,
     access: probeClient,
     serviceMover: new MarathonServiceMover((marathon) => connections.connectMarathon(marathon)),
+    updates: new UpdateGate((marathon) => connections.connectMarathon(marathon).client),
     agentTester: new AgentTester(ssh, connectMesos),
     mesos: connectMesos,
 });

@@ -5,6 +5,7 @@ import type { TurnFact } from "../facts";
 import { type HostConfigInputs, planRestarts } from "../host/config";
 import { findUnreachable } from "../host/inspect";
 import { isServing, planQuorumWaves, type Role } from "./order";
+import { isRemedy } from "./remedy";
 import type { RollCall } from "./rollCall";
 import type { Strategy } from "./strategy";
 import { unreachableMemberError } from "./unreachable";
@@ -47,10 +48,10 @@ export class OrderPreview {
     ): Promise<boolean> {
         const isSiteReached = [...roles.values()].some(isServing);
         const refusals = await Promise.all(
-            requests.map(async ({ config, reject }) => {
+            requests.map(async ({ config, before, reject }) => {
                 const isSuspect = config.offline === true || (isSiteReached && !isServing(roles.get(config.host)));
                 const error = isSuspect ? await findUnreachable(this.ssh, config) : undefined;
-                if (error !== undefined) reject(unreachableMemberError(error));
+                if (error !== undefined) reject(isRemedy(config, before) ? error : unreachableMemberError(error));
                 return error;
             }),
         );

@@ -13,6 +13,7 @@ import {
     type QuorumState,
     type Role,
 } from "./order";
+import { isRemedy } from "./remedy";
 import { healthError, type PostponedChanges, type PreparedHost, type Strategy, waitFor, waitForHost } from "./strategy";
 import { MEMBER_FIX } from "./unreachable";
 
@@ -152,7 +153,8 @@ export class QuorumStrategy implements Strategy {
         const { host } = config;
         const present = this.service.listMembers(before).map(({ name }) => name);
         const [serving, quorum] = [countServing(roles), this.service.quorumSize(before)];
-        if (serving < quorum || this.describeOutage(config, before) !== undefined) return undefined;
+        if (serving < quorum || isRemedy(config, before) || this.describeOutage(config, before) !== undefined)
+            return undefined;
         const newcomersFirst = this.service.startsNewcomersFirst(config, before, serving);
         const newcomers = this.service.listMembers(config).filter(({ name }) => !present.includes(name));
         const returning = present.filter((name) => repaired.has(name) && !isServing(roles.get(name)));
@@ -184,7 +186,8 @@ export class QuorumStrategy implements Strategy {
         const paths = this.service.pathsToReset?.(host) ?? [];
         const role = state.roles.get(host.host) ?? "absent";
         const hasQuorum = state.serving >= state.quorum && paths.length === 0;
-        const reason = hasQuorum && takesTurn ? explainQuorumLoss({ ...host, role }, state) : undefined;
+        const isGuarded = hasQuorum && takesTurn && !isRemedy(host.config, host.before);
+        const reason = isGuarded ? explainQuorumLoss({ ...host, role }, state) : undefined;
         if (reason !== undefined) throw quorumLossError(host.host, reason);
         await this.service.prepareMember?.(host);
         // After a reset, too, agents need time to find the new registry.

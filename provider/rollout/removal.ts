@@ -91,6 +91,9 @@ export async function removeBatch(batch: readonly PendingRequest[], removal: Rem
     const departures = inspections.filter((departure) => departure !== undefined);
     if (departures.length === 0) return;
     const hosts = departures.map(({ host }) => host);
+    // Not at the end of the whole service.
+    for (const host of hosts)
+        if (!host.isUnreachable && (host.comesBack === true || successors.length > 0)) await tools.updates?.admit(host);
     const confirmed = departures.every(({ request }) => request.confirmed);
     const refusals = (await strategy.prepareRemoval?.(hosts, confirmed, successors)) ?? new Map<string, Error>();
     const leaving = hosts.filter(({ host }) => !refusals.has(host));

@@ -22,6 +22,7 @@ import { refuseCollisions } from "../host/takeOver";
 import { type PendingRequest, runJobs, type Tools } from "./batch";
 import { compareHosts, isServing, moveLeaderLast, type Role } from "./order";
 import { REACH_FIX } from "./reach";
+import { isRemedy } from "./remedy";
 import { watchRestarts } from "./restarts";
 import type { PreparedHost, Strategy } from "./strategy";
 import { unreachableMemberError } from "./unreachable";
@@ -99,14 +100,17 @@ export class Rollout {
                     return { request, seen: await runPreflight(this.tools, request) };
                 } catch (error) {
                     const isMemberAway = this.strategy.isQuorum && error instanceof HostUnreachableError;
+                    const mayWait = isMemberAway && isRemedy(request.config, request.before);
                     request.reject(
-                        isMemberAway && request.before !== undefined ? unreachableMemberError(error) : error,
+                        isMemberAway && !mayWait && request.before !== undefined
+                            ? unreachableMemberError(error)
+                            : error,
                     );
-                    return { request, seen: undefined };
+                    return { request, seen: undefined, hasFailed: !mayWait };
                 }
             }),
         );
-        const failed = inspections.find(({ seen }) => seen === undefined)?.request.config.host;
+        const failed = inspections.find(({ hasFailed }) => hasFailed)?.request.config.host;
         const ready = inspections.flatMap(({ request, seen }) => (seen === undefined ? [] : [{ request, seen }]));
         if (this.strategy.isQuorum && failed !== undefined) {
             ready.forEach(({ request }) => request.reject(stoppedError(request, failed, "preflight")));
@@ -216,6 +220,7 @@ export class Rollout {
     /** @returns undefined when the host is already as planned */
     private async prepareJob(host: PreparedHost): Promise<HostJob | undefined> {
         const { before, config, seen, drift } = host;
+        if (host.restarts && isServing(host.role) && !isRemedy(config, before)) await this.tools.updates?.admit(host);
         const forget = (await this.strategy.prepareChange?.(host)) ?? [];
         const left = findObsolete(before, config);
         if (drift.length === 0 && forget.length === 0 && left === undefined) return undefined;

@@ -92,6 +92,7 @@ export function hostDependencies(clients: Clients, quietMs?: QuietMs): HostConfi
     return {
         ssh: clients.ssh,
         gate,
+        updates: clients.updates,
         tier: (config) => findTier(config).tier,
         strategy: (config) => findTier(config).strategy,
         startGate: (config) => findTier(config).startGate,

@@ -59,7 +59,7 @@ export interface HostConfigArgs extends Omit<HostSpec, "files" | "protect" | "mo
      * @secret
      */
     readonly testSecret?: pulumi.Input<string>;
-    /** For an agent: the Marathon that starts its tasks elsewhere before they are ended here. @default - none */
+    /** The Marathon that starts an agent's tasks elsewhere before they end, and whose unfinished updates a server waits for. @default - none */
     readonly marathon?: ServerInput;
     /** For a scheduler: the owner of its state in ZooKeeper. @default - it has none */
     readonly stateOwner?: CredentialArgs;

@@ -24,6 +24,8 @@ export interface MarathonDefinitionArgs<Definition = Record<string, unknown>> {
     readonly timeoutSec?: number;
     /** What happens to a deployment that is not finished in time. @default "keep" */
     readonly onFailure?: LateDeployment;
+    /** With `rollBack`, how long the tasks of an update may keep failing while none is healthy, seconds. @default - until `timeoutSec` */
+    readonly crashLoopSec?: number;
     /** Name of the cluster, which a confirmation repeats. */
     readonly cluster?: string;
     /** Persistent volumes may be destroyed with their data. @default false */

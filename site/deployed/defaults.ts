@@ -11,6 +11,7 @@ import { agentPaths } from "../plan/paths";
 import type { Distribution, PoolConfig, SiteConfig } from "../schema";
 import { DEFAULT_IMAGE_HEADROOM } from "../schema/pools";
 import { workloads } from "../workloads/workload";
+import { chooseAvailabilityDefaults } from "./availability";
 import { keepMasterDefaults } from "./masters";
 import type { ReadResources } from "./state";
 
@@ -208,6 +209,7 @@ export function keepDeployedDefaults(
     const { warnings } = keeper;
     const masters = keepMasterDefaults(site.masters, readResources, warnings);
     let kept: SiteConfig = { ...site, distribution, masters, pools: Object.fromEntries(pools) };
+    kept = chooseAvailabilityDefaults(kept, readResources, warnings);
     for (const { chooseDefaults } of workloads.list()) kept = chooseDefaults?.(kept, readResources, warnings) ?? kept;
     return { site: kept, warnings };
 }

@@ -1,4 +1,5 @@
 /** Alert rules for Prometheus. */
+import { ERROR_LIMIT } from "../../clients/discoveryReport";
 import { groupBy } from "../../common/groupBy";
 
 /** The services of a site that the rules compare with what Prometheus sees. */
@@ -236,6 +237,23 @@ function accessAlert(job: string): Alert {
     return warning(accessAlerts[job] ?? "ServiceDown", "check", `probe_success{job="${job}"} == 0`, summary);
 }
 
+function discoveryAlerts(jobs: readonly string[]): Alert[] {
+    const outdated = critical(
+        "DiscoveryOutdated",
+        "frontend",
+        "discovery_outdated == 1",
+        `the {{ $labels.job }} on ${host} no longer follows Marathon, and uses old data`,
+    );
+    const failing = critical(
+        "AppAnswersErrors",
+        "frontend",
+        `100 * (sum by (app) (balancer_errors_last_minute) >= ${ERROR_LIMIT.count}) / sum by (app) (balancer_responses_last_minute) >= ${ERROR_LIMIT.percent}`,
+        `{{ $labels.app }}: ${formatValue("%.0f")} % of its requests get a server error`,
+    );
+    if (jobs.includes("load-balancer")) return [outdated, failing];
+    return jobs.includes("name-server") ? [outdated] : [];
+}
+
 function backupAlerts(hours: number): Alert[] {
     const metric = "mesos_backup_last_success_timestamp_seconds";
     return [
@@ -295,7 +313,7 @@ export function alertRules(services: MonitoredServices, thresholds: Thresholds):
         mesos: mesosAlerts(services, thresholds),
         agents: [agentAlert(services), ...(services.autoscaler === true ? [autoscalerAlert] : [])],
         ...Object.fromEntries(schedulers.map((kind) => [kind, schedulerAlerts(kind)])),
-        access: access.map(accessAlert),
+        access: [...access.map(accessAlert), ...discoveryAlerts(access)],
         ...Object.fromEntries([...ofWorkloads].map(([name, entries]) => [name, entries.map(({ alert }) => alert)])),
         backup: backups ? backupAlerts(thresholds.backupAgeHours) : [],
         certificates: certificates ? [certificateAlert(thresholds.certificateDays)] : [],

@@ -1,4 +1,5 @@
 /** Plans load balancers and name servers: programs that follow the apps of Marathon. */
+import { parseRange } from "../../common/ranges";
 import type { BalancerTls, HaproxyPaths, LoadBalancerFile, NamesFile } from "../../programs/discovery/settings";
 import { renderTemplate } from "../render/templates";
 import type { SiteConfig } from "../schema";
@@ -12,13 +13,15 @@ import { planMesosDns } from "./mesosDns";
 import { HAPROXY_DIR } from "./paths";
 import { schedulerServer } from "./schedulers";
 import { secretMark, valueMark } from "./secrets";
+import { planSharedAddress } from "./sharedAddress";
 import { nodeCommand } from "./systems";
 import type { HostSpec, ManagedFile, SchedulerPlan, SecretPlan, ServerPlan } from "./types";
 import { zookeeperUrl } from "./zookeeper";
 
 const oldHaproxy = { el8: "its HAProxy 1.8 cannot be reloaded through its master process; use a newer system" };
-/** Events within this time cause one reload, milliseconds. */
+/** Events within this time are handled together, milliseconds. */
 const GATHER_MS = 100;
+const NAMES_DIR = "/var/lib/pulumi-mesos-names";
 
 type Verb = "balance" | "names";
 
@@ -131,7 +134,7 @@ export function planLoadBalancers(context: PlanContext, schedulers: readonly Sch
     const { site, hosts } = context;
     const config = site.loadBalancer;
     if (config === undefined) return [];
-    const { group, httpPort, healthPort, connectTimeoutSec, idleTimeoutSec, drainSec, maxConnections } = config;
+    const { group, httpPort, healthPort, connectTimeoutSec, idleTimeoutSec, drainSec = 0, maxConnections } = config;
     const members = resolveMembers(config.hosts, hosts);
     const tls = planBalancerTls(site);
     const commonFiles = followerFiles(
@@ -155,28 +158,46 @@ export function planLoadBalancers(context: PlanContext, schedulers: readonly Sch
                     tls: tls && tlsSettings(tls),
                 },
                 place: haproxy,
+                hasPeers: members.length > 1,
+                sharedAddress: config.sharedAddress,
             },
         },
         schedulerServer("marathon", site, { schedulers }),
     );
     const { program, settings, unit } = followerPaths("balance");
     const haproxyUnit = "/etc/systemd/system/haproxy.service";
+    const shared = planSharedAddress(config, `${nodeCommand} ${program}`);
+    const drain = renderTemplate("haproxy-drain.conf", {
+        command: `${nodeCommand} ${program} balance ${settings}`,
+        isShared: config.sharedAddress !== undefined,
+    });
     return resolveHosts(config.hosts, hosts).map((host) => {
         const files = { ...commonFiles, ...(tls && certificateFiles(tls, host.name)) };
         return makeHostSpec(host, {
             rollout: { tier: "loadBalancer", healthTimeoutSec: config.healthTimeoutSec },
             preflight: { unsupported: oldHaproxy },
-            packages: [{ name: "haproxy" }, { name: "nodejs" }],
+            packages: [{ name: "haproxy" }, { name: "nodejs" }, ...shared.packages],
             users: [{ name: "haproxy" }],
-            directories: { ...directories, [HAPROXY_DIR]: managedDirectory("haproxy") },
+            directories: {
+                ...directories,
+                [HAPROXY_DIR]: managedDirectory("haproxy"),
+                [`${haproxyUnit}.d`]: managedDirectory(),
+            },
             files: {
                 ...files,
+                ...shared.files,
+                // It takes effect without a restart.
+                [`${haproxyUnit}.d/drain.conf`]: managedFile(drain),
                 [haproxyUnit]: managedFile(
                     renderTemplate("haproxy.service", { ...haproxy, nodeCommand, program, settings }),
                 ),
             },
             // All other changes are reloaded, which loses no connection.
-            units: { [unit]: enabledUnit(Object.keys(files)), "haproxy.service": enabledUnit([haproxyUnit]) },
+            units: {
+                [unit]: enabledUnit(Object.keys(files)),
+                "haproxy.service": enabledUnit([haproxyUnit]),
+                ...shared.units,
+            },
             service: { kind: "loadBalancer", port: healthPort, members },
         });
     });
@@ -190,6 +211,9 @@ export function planNameServers(context: PlanContext, schedulers: readonly Sched
     const { domain, port, ttlSec, pollSec, healthTimeoutSec } = config;
     const members = resolveMembers(config.hosts, hosts);
     const user = "pulumi-mesos";
+    const lastTaskPorts = Object.values(site.pools).flatMap(({ resources }) =>
+        resources.ports.slice(-1).map((range) => parseRange(range)[1]),
+    );
     return resolveHosts(config.hosts, hosts).map((host) => {
         const files = followerFiles(
             {
@@ -206,6 +230,8 @@ export function planNameServers(context: PlanContext, schedulers: readonly Sched
                     listen: { address: host.address, port },
                     // Anybody may read the leader's node.
                     masters: zookeeperUrl(servers, site.masters.zkPath),
+                    savedFile: `${NAMES_DIR}/apps.json`,
+                    probePorts: [...new Set(lastTaskPorts)],
                 },
             },
             schedulerServer("marathon", site, { schedulers }),
@@ -214,7 +240,7 @@ export function planNameServers(context: PlanContext, schedulers: readonly Sched
             rollout: { tier: "discovery", healthTimeoutSec },
             packages: [{ name: "nodejs" }],
             users: [{ name: user }],
-            directories,
+            directories: { ...directories, [NAMES_DIR]: managedDirectory(user, "0700") },
             files,
             units: { [followerPaths("names").unit]: enabledUnit(Object.keys(files)) },
             service: { kind: "nameServer", port, domain, members },

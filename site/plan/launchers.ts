@@ -29,11 +29,13 @@ export const addressLauncher = (name: string, variables: readonly string[]): Rec
  * @param name of the service, and of its folder in /etc
  * @param user runs the service
  * @param secrets their names
+ * @param hidesDefinitions of apps, pods and jobs, whose secrets the host does not know
  */
 export function maskingLauncher(
     name: string,
     user: string,
     secrets: readonly string[],
+    hidesDefinitions = false,
 ): Pick<HostSpec, "files" | "directories"> {
     const list = `/etc/${name}/${listName}`;
     const lines = secrets.map(
@@ -42,7 +44,10 @@ export function maskingLauncher(
     return {
         directories: { [launcherDir]: managedDirectory() },
         files: {
-            [launcherPath(name)]: managedFile(renderTemplate("masked-launch", { name, list }), "0755"),
+            [launcherPath(name)]: managedFile(
+                renderTemplate("masked-launch", { name, list, hidesDefinitions }),
+                "0755",
+            ),
             [list]: managedFile(lines.join(""), "0600", user),
         },
     };

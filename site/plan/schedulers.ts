@@ -74,7 +74,7 @@ export function schedulerUser(site: SiteConfig, config: Pick<SchedulerConfig, "u
     return config.user ?? site.frameworks[config.principal]?.users[0] ?? "root";
 }
 
-const schedulerPaths = (kind: Kind) => ({
+export const schedulerPaths = (kind: Kind) => ({
     dir: `/etc/${kind}`,
     env: `/etc/${kind}/${kind}.env`,
     secrets: `/etc/${kind}/${kind}-secrets.env`,
@@ -242,12 +242,17 @@ function planScheduler(context: PlanContext, kind: Kind, config: SchedulerConfig
     const { site, hosts } = context;
     const members = resolveMembers(config.members ?? [], hosts);
     const paths = schedulerPaths(kind);
-    const launcher = maskingLauncher(kind, config.systemUser, [
-        principalSecret(config.principal),
-        zookeeperSecret(kind),
-        ...(config.tls ? [keystoreSecret(kind)] : []),
-        ...(hasLogin(kind, site) ? [httpSecret(kind)] : []),
-    ]);
+    const launcher = maskingLauncher(
+        kind,
+        config.systemUser,
+        [
+            principalSecret(config.principal),
+            zookeeperSecret(kind),
+            ...(config.tls ? [keystoreSecret(kind)] : []),
+            ...(hasLogin(kind, site) ? [httpSecret(kind)] : []),
+        ],
+        config.logDefinitions !== true,
+    );
     const program = schedulerProgram(kind, config);
     const unitFiles = ({ address }: Host): Record<string, ManagedFile> => {
         const needsAddress = isDnsName(address) && config.mesosDriver !== "http";

@@ -72,6 +72,7 @@ export interface WorkPlan extends Work {
         readonly enforcedGroups?: readonly string[];
         readonly timeoutSec: number;
         readonly onFailure: "keep" | "rollBack";
+        readonly crashLoopSec?: number;
     };
     readonly metronome?: ServerPlan;
     readonly groups: readonly GroupPlan[];
@@ -172,7 +173,8 @@ function marathonServer(site: SiteConfig, plan: SitePlan, groups: Groups): WorkP
         defaultNetworkName,
         enforcedGroups: enforced.length === 0 ? undefined : enforced,
         timeoutSec: marathon.timeoutSec,
-        onFailure: marathon.onFailure,
+        onFailure: marathon.onFailure ?? "rollBack",
+        crashLoopSec: marathon.crashLoopSec,
     };
 }
 

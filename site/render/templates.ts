@@ -8,7 +8,10 @@ import cleanerUnit from "../../ansible-templates/templates/cleaner.service.j2";
 import firewallRules from "../../ansible-templates/templates/firewall.nft.j2";
 import firewallUnit from "../../ansible-templates/templates/firewall.service.j2";
 import environmentFile from "../../ansible-templates/templates/flags.env.j2";
+import haproxyDrain from "../../ansible-templates/templates/haproxy-drain.conf.j2";
 import haproxyUnit from "../../ansible-templates/templates/haproxy.service.j2";
+import keepalivedConfig from "../../ansible-templates/templates/keepalived.conf.j2";
+import keepalivedUnit from "../../ansible-templates/templates/keepalived.service.j2";
 import log4j from "../../ansible-templates/templates/log4j.properties.j2";
 import logback from "../../ansible-templates/templates/logback.xml.j2";
 import keystore from "../../ansible-templates/templates/make-keystore.j2";
@@ -47,7 +50,10 @@ const templates = {
     "firewall.nft": firewallRules,
     "firewall.service": firewallUnit,
     "flags.env": environmentFile,
+    "haproxy-drain.conf": haproxyDrain,
     "haproxy.service": haproxyUnit,
+    "keepalived.conf": keepalivedConfig,
+    "keepalived.service": keepalivedUnit,
     "log4j.properties": log4j,
     "logback.xml": logback,
     "make-keystore": keystore,

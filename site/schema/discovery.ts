@@ -18,6 +18,20 @@ const pollingMeaning = "Interval at which Marathon is polled, in addition to its
 export const loadBalancerSchema = z
     .strictObject({
         hosts: hostList("Hosts that run HAProxy. Each of them serves all apps"),
+        sharedAddress: z
+            .ipv4({ error: "must be an IPv4 address such as 10.1.2.50" })
+            .optional()
+            .describe(
+                "A free address in the subnet of these hosts. keepalived gives it to one of them, and moves it when that one stops. Default: none.",
+            ),
+        routerId: z
+            .int()
+            .min(1)
+            .max(255)
+            .optional()
+            .describe(
+                "VRRP's id for `sharedAddress`, which must be unique in the subnet. Default: the last number of the address.",
+            ),
         group: nonEmptyText(
             "Serve the apps whose label `HAPROXY_GROUP` has this value; `*` stands for every group.",
         ).default("external"),
@@ -32,7 +46,13 @@ export const loadBalancerSchema = z
         healthPort: tcpPort("of the load balancer's own health check, `GET /healthy`", 8405),
         connectTimeoutSec: durationSec("Time limit for a task to accept a connection", 5),
         idleTimeoutSec: durationSec("Time after which an idle connection is closed", 60),
-        drainSec: durationSec("Time for which open connections may continue after a configuration change", 600),
+        drainSec: z
+            .int()
+            .min(0)
+            .optional()
+            .describe(
+                "Time for which open connections may continue after a reload of HAProxy, in seconds; 0 for no limit. Default: 0; a site that was deployed with 600 keeps that.",
+            ),
         maxConnections: integerField(
             "Maximum number of simultaneous connections. Each uses two file descriptors.",
             8000,
@@ -41,7 +61,7 @@ export const loadBalancerSchema = z
         pollSec: durationSec(pollingMeaning, 10),
         ...rolloutFields(120),
     })
-    .describe("HAProxy for Marathon's apps. It follows the apps' labels and reloads without losing a connection.");
+    .describe("HAProxy for Marathon's apps. It follows the apps' labels and tasks.");
 
 const mesosDnsSchema = z.strictObject({
     package: hostPackage("mesos-dns"),

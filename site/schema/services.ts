@@ -85,6 +85,12 @@ const schedulerFields = (
         .array(z.string().regex(/^-\S+$/, { error: "must be one option without blanks, such as -XX:+UseG1GC" }))
         .default([])
         .describe("Further options of the Java process. `heapMiB` sets `-Xmx`."),
+    logDefinitions: z
+        .boolean()
+        .optional()
+        .describe(
+            `Let ${title} write whole definitions to the journal, with their secrets. Default: false; a site that was deployed that way keeps true.`,
+        ),
     port: tcpPort(`of ${title}`, defaults.port),
     tls: tlsSchema.optional(),
     libprocessPort: tcpPort("to which the leading master and the agents connect back", defaults.libprocessPort),
@@ -126,15 +132,28 @@ export const marathonSchema = z
             .array(z.string().min(1))
             .optional()
             .describe("Marathon's `--enable_features`. Default: the server's own value."),
+        taskKilling: z
+            .boolean()
+            .optional()
+            .describe(
+                "Add `task_killing` to the features, so that tasks get no new requests while they stop. Only with `members`. Default: true; a site that was deployed without it keeps false.",
+            ),
         defaultNetworkName: nonEmptyText(
             "Marathon's `--default_network_name`. Default: the server's own value.",
         ).optional(),
         timeoutSec: durationSec("Time limit for a deployment", 600),
         onFailure: z
             .enum(["keep", "rollBack"])
-            .default("keep")
+            .optional()
             .describe(
-                "What to do with a deployment that exceeds `timeoutSec`: let it continue, or return to the previous version.",
+                "What to do with a deployment that exceeds `timeoutSec`: let it continue, or return to the previous version. Default: `rollBack`; a site that was deployed with `keep` keeps that.",
+            ),
+        crashLoopSec: z
+            .int()
+            .min(0)
+            .optional()
+            .describe(
+                "With `rollBack`, an update is given up early when its tasks have kept failing for this many seconds and none is healthy; 0 waits for `timeoutSec`. Default: 60; a site that was deployed without this limit keeps 0.",
             ),
         groups: z
             .record(groupPath, groupSchema)

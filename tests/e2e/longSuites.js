@@ -8,6 +8,7 @@ module.exports = {
     agentFaults: "agents that register but run no task, or fill their disks",
     agentFields: "restarts an agent beside its tasks, once for each field",
     analysis: "installs JupyterLab, Dask and coffea on every agent",
+    availability: "every host is lost twice under clients, and then a zone; `life` loses one",
     badDays: "sixty random changes and faults",
     brokenUp: "a disaster: the engine is killed in the middle of a change",
     builds: "builds real software",

@@ -9,6 +9,7 @@ import { checkQuotaFit } from "./quotas";
 import { checkReach } from "./reach";
 import { checkRequiredPorts } from "./requiredPorts";
 import { checkRights } from "./rights";
+import { checkSpread } from "./spread";
 import { type DeclaredWork, DefinitionReport } from "./work";
 
 export function checkDefinitions(
@@ -25,4 +26,5 @@ export function checkDefinitions(
     checkGpuAgents(work, report);
     checkReach(work, report);
     checkRequiredPorts(work, report);
+    checkSpread(work, report);
 }

@@ -1,0 +1,42 @@
+/** Drains HAProxy whenever systemd stops it, for a reboot too. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { FAIL_HEALTH } from "./haproxy";
+import { askWorker } from "./haproxyMaster";
+import type { LoadBalancerFile } from "./settings";
+import { hasAddress, holdNewConnections } from "./sharedAddress";
+
+/** Time for whatever watches `/healthy` to send its clients elsewhere. */
+const NOTICE_MS = 10_000;
+/** Time for open requests. It is short while new clients have no other balancer to go to. */
+const FINISH_MS = { short: 5000, long: 30_000 };
+const POLL_MS = 100;
+
+/** @returns whether the process exists */
+function sendSignal(pid: number, signal: NodeJS.Signals | 0): boolean {
+    try {
+        return process.kill(pid, signal);
+    } catch {
+        return false;
+    }
+}
+
+/** @param pid of HAProxy's master process; systemd ends it afterwards */
+export async function drainBalancer(
+    { place, hasPeers = false, sharedAddress }: Pick<LoadBalancerFile, "place" | "hasPeers" | "sharedAddress">,
+    pid: number,
+): Promise<void> {
+    if (hasPeers) {
+        await askWorker(place.socket, FAIL_HEALTH);
+        await sleep(NOTICE_MS);
+    }
+    // Connections cannot follow the address, so they must end before it moves.
+    const isOwner = sharedAddress !== undefined && hasAddress(sharedAddress);
+    if (isOwner) {
+        holdNewConnections(sharedAddress);
+        // For handshakes that have begun.
+        await sleep(2 * POLL_MS);
+    }
+    const deadline = Date.now() + FINISH_MS[hasPeers && !isOwner ? "long" : "short"];
+    sendSignal(pid, "SIGUSR1");
+    while (Date.now() < deadline && sendSignal(pid, 0)) await sleep(POLL_MS);
+}
