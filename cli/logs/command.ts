@@ -3,6 +3,7 @@ import { firstLine, UsageError } from "../../common/errors";
 import { connectServers, findHost, type OpenSite, openSite } from "../../operations/observe/connect";
 import { findUnits, readJournal } from "../../operations/observe/logs/journal";
 import { describeEnd, describeTask, TaskLogs } from "../../operations/observe/logs/taskLogs";
+import { readWorkSecrets } from "../../operations/observe/logs/workSecrets";
 import { belongsTo, type Selection, selectTasks } from "../../operations/observe/tasks/selectTasks";
 import { type SiteTask, TaskReader } from "../../operations/observe/tasks/siteTasks";
 import { listServices } from "../../site/plan/services";
@@ -41,7 +42,12 @@ async function showJournal(
     const target = await findHost(site, name);
     const { host } = target;
     const specs = listServices(site.plan).filter((spec) => spec.host === host);
-    await readJournal(target, { ...request, units: findUnits(host, specs, service) }, (entry) =>
+    const units = findUnits(host, specs, service);
+    const secrets = await readWorkSecrets(site).catch((error: unknown) => {
+        tell(`warning: the secrets of apps and jobs are not masked: ${firstLine(error)}`);
+        return [];
+    });
+    await readJournal(target, { ...request, units, secrets }, (entry) =>
         print(request.json ? JSON.stringify({ host, ...entry }) : `${entry.at} ${entry.unit}: ${entry.line}`),
     );
     return 0;

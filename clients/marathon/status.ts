@@ -19,6 +19,8 @@ export interface AppStatus {
     readonly running: number;
     readonly healthy: number;
     readonly unhealthy: number;
+    /** The agent of each running instance, where the answer lists them. @default - unknown */
+    readonly hosts?: readonly string[];
     /** Tasks that fail their readiness check. @default 0 */
     readonly unready?: number;
     /** Ids of the deployments that are changing it. */
@@ -93,6 +95,9 @@ export function parseAppStatus(app: JsonObject): AppStatus {
         healthy: hasChecks ? asNumber(app["tasksHealthy"]) + miscounted : running,
         unhealthy: asNumber(app["tasksUnhealthy"]) - miscounted,
         unready: countUnready(app),
+        hosts: objectsIn(app["tasks"])
+            .filter((task) => task["state"] === "TASK_RUNNING")
+            .map((task) => asString(task["host"])),
         deployments: listIds(app["deployments"]),
         newest: parseNewest(app, changedAt, hasChecks),
         restartMark: asString(asObject(failure)["taskId"]),
@@ -129,6 +134,7 @@ export function parsePodStatus(
         healthy,
         unhealthy,
         deployments,
+        hosts: instances.map(({ agentHostname }) => asString(agentHostname)),
         newest: { running: healthy + unhealthy, healthy, causes: [] },
         restartMark: newest
             .flatMap(({ containers }) => objectsIn(containers).map(({ containerId }) => asString(containerId)))

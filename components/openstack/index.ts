@@ -76,6 +76,13 @@ export class SiteCloud {
     ) {
         const { confirmed, pools, recorded, options, given } = settings;
         if (draft.serverGroups.length > 0) warnOfRecordedLists();
+        const unshared = draft.instances.find(
+            ({ host, sharedAddress }) => sharedAddress !== undefined && given?.ports.has(host),
+        );
+        if (unshared !== undefined)
+            throw new pulumi.RunError(
+                `${unshared.host}: its port is created before the site is planned, so it cannot get loadBalancer.sharedAddress\n  fix: give the host an \`address\`, or remove sharedAddress`,
+            );
         this.machines = readMachines(recorded, draft);
         this.publicKeys = readPublicKeys(draft);
         const agents = pools.flatMap((pool) => pool.agents);

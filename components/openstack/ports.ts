@@ -40,6 +40,7 @@ export function createPort(
     // Without an id, Neutron uses the subnet that contains the address.
     const subnetId = subnet ?? network.subnet ?? "";
     const securityGroupIds = listSecurityGroupIds(owner);
+    const shared = name === owner.plan.host ? owner.plan.sharedAddress : undefined;
     return new openstack.networking.Port(
         scopedName(project, `${name}-port`),
         {
@@ -51,6 +52,7 @@ export function createPort(
                     ? pulumi.all([network.id, network.subnet]).apply(([id]) => id)
                     : network.id,
             fixedIps: (address ?? subnet) === undefined ? undefined : [{ ipAddress: address, subnetId }],
+            allowedAddressPairs: shared === undefined ? undefined : [{ ipAddress: shared }],
             // Security groups of an instance do not apply to existing ports. If both settings are missing, Neutron adds the
             // project's default group.
             ...(securityGroupIds.length > 0 ? { securityGroupIds } : { noSecurityGroups: true }),

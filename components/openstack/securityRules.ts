@@ -57,8 +57,7 @@ export function createSecurityRules(plan: OpenStackPlan, project: Project): void
                 direction: "ingress",
                 ethertype: "IPv4",
                 protocol: rule.protocol,
-                portRangeMin: rule.ports[0],
-                portRangeMax: rule.ports[1],
+                ...(rule.protocol !== "vrrp" && { portRangeMin: rule.ports[0], portRangeMax: rule.ports[1] }),
                 ...remoteArgs(rule),
             };
             new CloudResource(RULE, name, args, {

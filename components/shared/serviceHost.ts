@@ -1,7 +1,7 @@
 /** The resource of a service on a host, from its plan. */
 import * as pulumi from "@pulumi/pulumi";
 import { packInputs } from "../../provider/packedInputs";
-import { type ConnectionArgs, HostConfig, type HostConfigArgs } from "../../provider/sdk";
+import { type ConnectionArgs, HostConfig, type HostConfigArgs, type ServerArgs } from "../../provider/sdk";
 import { isEstablished } from "../../site/deployed/established";
 import { findStateSecret } from "../../site/deployed/leaving";
 import type { DeployedPackages } from "../../site/deployed/packages";
@@ -24,7 +24,7 @@ export interface SiteContext {
     };
     readonly secrets: SiteSecrets;
     /** @default - the site has none */
-    readonly marathon?: HostConfigArgs["marathon"];
+    readonly marathon?: ServerArgs;
     /** @default - new hosts get the newest versions */
     readonly packages?: Pick<DeployedPackages, "findSiteVersions">;
     /** By name. Hosts that are missing here are registered ones. */

@@ -7,6 +7,7 @@ import type { HostConfigDependencies } from "../../provider/resources/hostConfig
 import { isServing, type Role } from "../../provider/rollout/order";
 import { watchRestarts } from "../../provider/rollout/restarts";
 import { type PreparedHost, waitFor } from "../../provider/rollout/strategy";
+import { ADDRESS_UNIT } from "../../site/plan/sharedAddress";
 import { titleInSentence } from "../../site/serviceKinds";
 import type { DeployedHost } from "./hosts";
 import { HostSteps, type Phase, type RebootSettings } from "./hostSteps";
@@ -17,6 +18,15 @@ export type Outcome = "rebooted" | "no reboot needed";
 const BOOT_POLL_MS = 2000;
 
 const isUp = (role: Role | undefined): boolean => isServing(role) || role === "serving";
+
+function warnOfGap({ config: { service, units }, warn }: PreparedHost): void {
+    if (service.kind !== "loadBalancer" && service.kind !== "nameServer") return;
+    if (service.members.length === 1) warn("warning: it is the only one, so its clients fail until the host is back");
+    else if (service.kind === "loadBalancer" && !(ADDRESS_UNIT in units))
+        warn(
+            "warning: without loadBalancer.sharedAddress, its clients fail unless whatever sends them here watches /healthy",
+        );
+}
 
 export class Rebooter {
     /**
@@ -52,7 +62,10 @@ export class Rebooter {
         const log = (line: string): void => this.log(host, `${titleInSentence(service.kind)}: ${line}`);
         const seen = await inspectHost(this.dependencies.ssh, config, "preflight");
         const change = { drift: ["the host reboots"], restarts: true, isNew: false, role: "serving" as const };
-        return { host, config, before: config, seen, ...change, info: log, warn: log };
+        // States of earlier versions name Marathon only with the agents.
+        const marathon =
+            config.marathon ?? this.site.flatMap(({ services }) => services).find((other) => other.marathon)?.marathon;
+        return { host, config: { ...config, marathon }, before: config, seen, ...change, info: log, warn: log };
     }
 
     /** @throws {HostError} when the site cannot do without one of the host's servers now */
@@ -70,6 +83,7 @@ export class Rebooter {
                     `${titleInSentence(config.service.kind)} serves only here: it is down on ${others.join(", ")}`,
                     "bring it back there, then run again",
                 );
+            if (isUp(roles.get(host))) await this.dependencies.updates?.admit(prepared);
             await this.dependencies.strategy(config).prepareChange?.(prepared);
         }
     }
@@ -99,6 +113,7 @@ export class Rebooter {
         const steps = this.stepsOf(host);
         const agents = services.filter(({ config }) => config.service.kind === "mesosAgent");
         await this.checkServers(services);
+        for (const service of services) warnOfGap(service);
         if (phase === undefined) await steps.begin();
         for (const agent of agents) await this.dependencies.strategy(agent.config).drainAgent?.(agent);
         if (command !== undefined && (phase === undefined || phase === "begun")) {

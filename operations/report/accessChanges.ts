@@ -25,10 +25,11 @@ interface Rule {
 
 /** The ids of groups are unknown before they exist, but the rule's name contains the names: `one-prod-masters-5050-from-prod-agents`. */
 function parseRule(name: string, { inputs = {} }: ResourceState): Rule {
-    const { protocol, portRangeMin: low, portRangeMax: high } = inputs;
+    const { protocol, portRangeMin: low = 0, portRangeMax: high = 0 } = inputs;
     const ports = low === high ? String(low) : `${String(low)}-${String(high)}`;
     const isTcp = protocol === "tcp";
     const [group = name, source = "anywhere"] = name.split(`-${isTcp ? "" : `${String(protocol)}-`}${ports}-from-`);
+    if (protocol === "vrrp") return { group, service: "VRRP", source };
     return { group, service: isTcp ? ports : `${ports}/${String(protocol)}`, source };
 }
 

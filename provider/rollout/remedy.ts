@@ -12,11 +12,13 @@ const LIMITS = /^MESOS_(RECOVERY_AGENT_REMOVAL_LIMIT|REGISTRY_FETCH_TIMEOUT)=.*\
 export function isRemedy(config: HostConfigInputs, before: HostConfigInputs | undefined): boolean {
     if (before === undefined || config.service.kind !== "mesosMaster") return false;
     const [old, next] = [before, config].map(({ files }) => files[masterPaths.env]?.content);
-    if (old === next || old?.replace(LIMITS, "") !== next?.replace(LIMITS, "")) return false;
+    // A member that has missed a change is also due when that was taken back.
+    const isDue = old !== next || before.isBehind === true;
+    if (!isDue || old?.replace(LIMITS, "") !== next?.replace(LIMITS, "")) return false;
     const select = ({ files, service, units }: HostConfigInputs): Properties =>
         ({ files, service, units }) as unknown as Properties;
     return (
-        planRestarts(before, config).every(({ because }) => because.length === 1) &&
+        planRestarts(before, config).every(({ because }) => because.join() === masterPaths.env) &&
         findDifferences(select(before), select(config)).every(
             ({ path }) => isControlOnly(path) || path[1] === masterPaths.env,
         )

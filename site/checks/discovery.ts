@@ -1,8 +1,10 @@
 /** `loadBalancer` and `discovery`. */
 import { isIP } from "node:net";
 import { formatPath } from "../fieldPath";
+import { isWithin } from "../plan/addresses";
 import { SITE_CERTIFICATE } from "../plan/balancerTls";
 import { mesosDnsSettings } from "../plan/mesosDns";
+import { resolveFailureDomain } from "../plan/openstack";
 import type { SiteConfig } from "../schema";
 import { checkNamedCertificate } from "./certificates";
 import type { CheckInput, Report } from "./report";
@@ -79,6 +81,51 @@ function checkBalancerCertificates({ loadBalancer }: SiteConfig, report: Report)
     }
 }
 
+function checkSharedAddress({ site, hosts, uses }: CheckInput, report: Report): void {
+    const { sharedAddress: value, routerId } = site.loadBalancer ?? {};
+    const path = "loadBalancer.sharedAddress";
+    if (value === undefined) {
+        if (routerId !== undefined)
+            report.addError("SHARED_ADDRESS", "loadBalancer.routerId", "has no effect without `sharedAddress`", {
+                value: routerId,
+                fix: "set that too, or remove this",
+            });
+        return;
+    }
+    const allowed = "a free address in the subnet of the load balancers";
+    const owner = [...hosts.values()].find(({ address }) => address === value);
+    if (owner !== undefined)
+        report.addError("SHARED_ADDRESS", path, `is the address of ${owner.name}`, {
+            value,
+            allowed,
+            fix: "choose another one",
+        });
+    const { openstack } = site;
+    if (openstack === undefined) return;
+    const machines = uses
+        .flatMap(({ role, host }) => (role === "loadBalancer" ? (hosts.get(host) ?? []) : []))
+        .filter(({ vm }) => vm !== undefined);
+    for (const name of new Set(machines.flatMap(({ zone }) => resolveFailureDomain(openstack, zone)?.network ?? []))) {
+        const { cidr, id, name: existing = id } = openstack.networks[name] ?? {};
+        if (cidr !== undefined && !isWithin(`${value}/32`, [cidr]))
+            report.addError("SHARED_ADDRESS", path, `is not in the network ${name} (${cidr})`, {
+                value,
+                allowed,
+                fix: "choose an address there, and keep all load balancers in that network",
+            });
+        else if (existing !== undefined)
+            report.addWarning(
+                "SHARED_ADDRESS",
+                path,
+                `most clouds refuse a shared address unless the project owns the network ${existing}`,
+                {
+                    value,
+                    fix: "on somebody else's network, remove it, and let the cloud's own load balancer or a DNS alias watch /healthy",
+                },
+            );
+    }
+}
+
 /** Checks `loadBalancer` and `discovery`. */
 export function checkDiscovery(input: CheckInput, report: Report): void {
     const { site } = input;
@@ -90,6 +137,7 @@ export function checkDiscovery(input: CheckInput, report: Report): void {
                 fix: "declare `marathon`, with `members` or `existing`",
             });
     checkBalancerCertificates(site, report);
+    checkSharedAddress(input, report);
     checkMesosDns(site, report);
     checkMesosDnsAddresses(input, report);
 }

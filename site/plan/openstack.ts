@@ -58,6 +58,7 @@ function planInstance(
         project: resolveName(vm.project, config.projects),
         address: host.address,
         isAssigned: vm.address === undefined || undefined,
+        sharedAddress: services.tiers.includes("balancers") ? site.loadBalancer?.sharedAddress : undefined,
         failureDomain,
         flavor,
         image: resolveName(vm.image, config.images),

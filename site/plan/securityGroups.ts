@@ -113,7 +113,11 @@ export class ProjectGroups {
             .filter(({ role, section }) => role !== "mesosAgent" || pools.has(section[1] ?? ""))
             .filter(({ role }) => serviceKinds()[role === "task" ? "mesosAgent" : role].securityGroup === tier)
             .flatMap((placement) => placement.ports);
-        return openPorts(ports, remotesOf);
+        const sharesAddress = tier === "balancers" && site.loadBalancer?.sharedAddress !== undefined;
+        return [
+            ...openPorts(ports, remotesOf),
+            ...makeRules("vrrp", 0, sharesAddress ? this.plainRemotes({ tier }) : []),
+        ];
     }
 
     private readonly remotesOf = (audience: keyof Audiences): readonly Remote[] => {

@@ -6,6 +6,7 @@ import type { HostSpec } from "./types";
 
 /** A unit of its own, so that the host's own keepalived can run beside it. */
 const name = "pulumi-mesos-address";
+export const ADDRESS_UNIT = `${name}.service`;
 const config = "/etc/pulumi-mesos/keepalived.conf";
 
 /** @param command starts the load balancer's program */
@@ -33,6 +34,6 @@ export function planSharedAddress(
             { name: "nftables", isTool: true },
         ],
         files,
-        units: { [`${name}.service`]: enabledUnit(Object.keys(files)) },
+        units: { [ADDRESS_UNIT]: enabledUnit(Object.keys(files)) },
     };
 }

@@ -35,6 +35,8 @@ export interface DataVolumePlan {
 
 /** A virtual machine. Networks, images, key pairs and groups have their names in the stack file. */
 export interface InstancePlan {
+    /** Its first port may also use this address. @default - only its own */
+    readonly sharedAddress?: string;
     readonly host: string;
     readonly project: string;
     readonly address: string;
@@ -93,7 +95,8 @@ export interface ImagePlan {
 }
 
 export interface SecurityRulePlan {
-    readonly protocol: "tcp" | "udp";
+    /** VRRP has no ports. */
+    readonly protocol: "tcp" | "udp" | "vrrp";
     readonly ports: readonly [number, number];
     readonly remote: { readonly cidr: string } | { readonly group: string };
 }

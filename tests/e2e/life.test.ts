@@ -35,7 +35,7 @@ import {
 } from "./support/stack";
 import { eventually } from "./support/steps";
 import { tryVerb } from "./support/verbs";
-import { underLoad, web } from "./support/versions";
+import { targets, underLoad, web } from "./support/versions";
 import { balanced, balancersServe } from "./support/web";
 import {
     appNow,
@@ -184,6 +184,25 @@ test("an update of an app fails no request", async () => {
     expect(outcome.failed).toEqual({});
     expect(Object.keys(outcome.answers).sort()).toEqual(["v1", "v2"]);
     expect(await appNow("e2e/web")).toMatchObject({ tasksHealthy: 4, tasksRunning: 4, deployments: [] });
+});
+
+test("without the first Marathon's host, status knows the app, and a new version is served without a failed request", async () => {
+    const [lost] = QUORUM;
+    write("apps", "web", web("v4"));
+    try {
+        const { outcome } = await underLoad(async () => {
+            await lab("power-cut", lost);
+            await up();
+        }, targets.slice(1));
+        expect([outcome.failed, Object.keys(outcome.answers).sort()]).toEqual([{}, ["v2", "v4"]]);
+        const { stdout } = await tryVerb("status");
+        expect(stdout).toMatch(/\/e2e\/web +ok +4 of 4/);
+        expect(stdout).toContain(`nothing on ${lost} answers`);
+    } finally {
+        await powerOn(lost);
+        await healthy();
+        await balancersServe();
+    }
 });
 
 test("changed: followers first, the leader last, never two at once; agents in place, no task ends, no request fails", async () => {

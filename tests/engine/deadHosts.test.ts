@@ -161,6 +161,16 @@ describe("a master that is down", () => {
         stack.declare((site = before));
     });
 
+    test("does not hold up another removal limit, without which the others may keep exiting", () => {
+        for (const percent of [20, 100]) {
+            change("masters", { recoveryAgentRemovalLimitPercent: percent });
+            expect(report("--look", "no")).toMatchObject({ status: 0, errors: [] });
+            expect(stack.up()).toEqual(succeeded);
+            expect(stack.done()).toEqual(["converge masters bm1", "converge masters bm2"]);
+            expect(stack.readFile("bm2", "/etc/mesos/master.env")).toContain(`REMOVAL_LIMIT=${percent}%`);
+        }
+    });
+
     test("is replaced in one run, after a question, and is locked out", () => {
         const oldUrl = stack.readFile("bm3", "/etc/mesos/zk");
         change("hosts", { bm8: { kind: "bareMetal", address: "10.213.0.18", zone: "zone-c" } });

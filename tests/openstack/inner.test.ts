@@ -88,6 +88,33 @@ test("network, router, address from outside, bastion, boot volume, XFS and a sec
     expect(await serverIds()).toEqual(ids);
 });
 
+test("the balancers' shared address passes Neutron's port security, and moves when its owner stops", async () => {
+    const sharedAddress = "10.55.0.250";
+    const hosts = ["head1", "work1"] as const;
+    // The balancers run without an answer from Marathon.
+    inner.declare((site) =>
+        Object.assign(site, {
+            marathon: { existing: { urls: [`http://${LEFT.head1}:8080`] } },
+            loadBalancer: { hosts, sharedAddress },
+        }),
+    );
+    await inner.up();
+    const findOwner = (former?: string) =>
+        eventually("one balancer has the address", async () => {
+            const lists = await Promise.all(hosts.map((host) => on(host, "ip -o -4 address")));
+            const owners = hosts.filter((_, index) => lists[index]?.includes(sharedAddress));
+            return owners.length === 1 && owners[0] !== former ? owners[0] : undefined;
+        });
+    const first = await findOwner();
+    await inner.changesNothing();
+    await on(first, "systemctl stop haproxy");
+    await findOwner(first);
+    expect(await on(first, `curl -sS -m 10 http://${sharedAddress}:8405/healthy`)).toContain("200 OK");
+    inner.declare();
+    await inner.up();
+    for (const host of hosts) expect(await on(host, "ip -o -4 address")).not.toContain(sharedAddress);
+});
+
 test("no credential is in the state or in what was shown", async () => {
     const secret = /application_credential_secret: (\S+)/.exec(readFileSync(cloudsFile(), "utf8"))?.[1] ?? "";
     expect(secret.length).toBeGreaterThan(20);

@@ -129,8 +129,8 @@ export function explainWorkload(workload: Workload, mesos: MesosState | undefine
             : [
                   {
                       code: "unknown",
-                      text: "Marathon reports no reason.",
-                      fix: "ask again in a minute: it may be about to start",
+                      text: "Marathon has not queued the missing instances. It counts them again every `scale_apps_interval`, five minutes unless that is set.",
+                      fix: "ask again later; `marathon.settings.scale_apps_interval: 15000` keeps this wait short",
                   },
               ];
     const isWell = isComplete && all.length === 0;

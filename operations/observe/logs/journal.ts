@@ -4,7 +4,7 @@ import { commandArguments, endSshCommands, explainResult, startSsh } from "../..
 import { UsageError } from "../../../common/errors";
 import { quoteForShell } from "../../../common/formats/shell";
 import { asObject, asString } from "../../../common/json";
-import { maskPasswords } from "../../../common/masking";
+import { maskPasswords, maskSecrets } from "../../../common/masking";
 import type { HostSpec } from "../../../site/plan/types";
 import { resourcePrefix, serviceKinds } from "../../../site/serviceKinds";
 import type { SiteHost } from "../connect";
@@ -22,6 +22,8 @@ export interface JournalQuery {
     /** Infinity for all. */
     readonly lines: number;
     readonly follow: boolean;
+    /** They are masked. @default - only what looks like a password is */
+    readonly secrets?: readonly string[];
     readonly signal: AbortSignal;
 }
 
@@ -75,7 +77,7 @@ export function parseEntry(text: string): JournalEntry | undefined {
 /** @throws {HostError} when the host cannot be reached, or the connection breaks */
 export async function readJournal(
     { host, connection }: SiteHost,
-    { units, lines, follow, signal }: JournalQuery,
+    { units, lines, follow, secrets = [], signal }: JournalQuery,
     onEntry: (entry: JournalEntry) => void,
 ): Promise<void> {
     const step = "reading the journal";
@@ -96,7 +98,7 @@ export async function readJournal(
     child.on("error", (error) => (startError = error));
     createInterface({ input: child.stdout }).on("line", (line) => {
         const entry = parseEntry(line);
-        if (entry !== undefined) onEntry(entry);
+        if (entry !== undefined) onEntry({ ...entry, line: maskSecrets(entry.line, secrets) });
     });
     const code = await new Promise<number | null>((resolve) => child.on("close", resolve));
     signal.removeEventListener("abort", endSshCommands);

@@ -1,4 +1,5 @@
 /** The state of a site as data: what `pulumi-mesos status --json` prints, and what table and page show. */
+import type { DiscoveryReport } from "../../../clients/discoveryReport";
 import type { CertificateValidity } from "../../../clients/x509/validity";
 import { serviceKinds } from "../../../site/serviceKinds";
 import type { ServicePage } from "../../../site/workloads/workload";
@@ -33,6 +34,10 @@ export interface ServiceStatus {
     readonly pool?: string;
     readonly version?: string;
     readonly load?: Load;
+    /** Of a load balancer or a name server. */
+    readonly report?: DiscoveryReport;
+    /** A new leader waits for this agent. @default false */
+    readonly isAwaited?: true;
     /** The reason for the state, when something is wrong. */
     readonly trouble?: string;
     /**

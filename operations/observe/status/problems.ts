@@ -1,4 +1,5 @@
 /** The problems of a site: one sentence for each, worst first. */
+import { ERROR_LIMIT, sumResponses } from "../../../clients/discoveryReport";
 import { groupBy } from "../../../common/groupBy";
 import { formatCount, formatNames } from "../../../common/wording";
 import { warnDays } from "../../../site/checks/certificates";
@@ -90,9 +91,14 @@ function failuresOn({ name: host, offline, services }: HostStatus): Failure[] {
         .filter(({ state }) => state === "down" || state === "inactive")
         .sort((a, b) => rankOf(a) - rankOf(b));
     const [first] = down;
+    const reason = down.find(({ isAwaited }) => isAwaited)?.trouble;
     if (first !== undefined && down.length > 1 && down.length === services.length)
         return [
-            { host, rank: rankOf(first), text: `nothing on HOSTS answers: ${down.map(({ what }) => what).join(", ")}` },
+            {
+                host,
+                rank: rankOf(first),
+                text: `nothing on HOSTS answers: ${down.map(({ what }) => what).join(", ")}${reason === undefined ? "" : `; ${reason}`}`,
+            },
         ];
     return down.map((service) => ({
         host,
@@ -111,6 +117,24 @@ function hostProblems({ zones }: Pick<SiteStatus, "zones">): string[] {
                 group.length > 3 ? `${group.length} hosts (${names})` : names,
             );
         });
+}
+
+/** Old data, and errors that no health check sees. */
+function discoveryProblems(status: Pick<SiteStatus, "zones">): string[] {
+    const services = servicesOnHosts(status);
+    const outdated = services.filter(({ service }) => service.report?.isOutdated);
+    const failing = sumResponses(services.flatMap(({ service }) => service.report?.responses ?? [])).filter(
+        ({ errors, total }) => errors >= ERROR_LIMIT.count && 100 * errors >= ERROR_LIMIT.percent * total,
+    );
+    return [
+        ...outdated.map(
+            ({ host, service }) => `${service.what} on ${host.name} serves old data${formatReason(service.trouble)}`,
+        ),
+        ...failing.map(
+            ({ app, errors, total }) =>
+                `app ${app}: ${errors} of ${total} requests in the last minute got a server error (HTTP 5xx)`,
+        ),
+    ];
 }
 
 function pendingProblems({ zones, pending = [] }: Pick<SiteStatus, "zones" | "pending">): string[] {
@@ -160,6 +184,7 @@ export function problemsOf(status: Omit<SiteStatus, "problems">): string[] {
         ...reachProblems(status),
         ...serverProblems(status),
         ...hostProblems(status),
+        ...discoveryProblems(status),
         ...pendingProblems(status),
         ...(status.autoscaler?.troubles ?? []).map((trouble) => `autoscaler: ${trouble}`),
         ...workProblems(status.work ?? []),

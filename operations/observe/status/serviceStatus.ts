@@ -1,5 +1,6 @@
 /** The state of single services, from their endpoints. Every request has a time limit, because a dead host does not answer at all. */
 import type { Credential } from "../../../clients/credential";
+import { type DiscoveryReport, readDiscoveryReport } from "../../../clients/discoveryReport";
 import { roundAmount } from "../../../clients/mesos/amounts";
 import { type MesosResponse, requestMesos } from "../../../clients/mesos/request";
 import { probeClient } from "../../../clients/probe";
@@ -8,12 +9,14 @@ import { testReach } from "../../../clients/ssh/reach";
 import type { MesosTls } from "../../../clients/tls";
 import { zookeeperClient } from "../../../clients/zookeeper/client";
 import { groupBy } from "../../../common/groupBy";
-import { asNumber } from "../../../common/json";
+import { asNumber, asObject, objectsIn } from "../../../common/json";
 import type { HostSpec } from "../../../site/plan/types";
 import { serviceKinds, servicePort, toProbed } from "../../../site/serviceKinds";
 import { hasPlaceholder } from "../../../site/unknownValues";
+import { formatDuration } from "../amounts";
 import { SAMPLE_SIZE, sweepHosts } from "../sweep";
 import type { Load, ServiceStatus } from "./model";
+import { readRecovery, type Recovery } from "./recovery";
 
 const timeoutMs = 3000;
 
@@ -31,6 +34,8 @@ interface RegisteredAgent {
 
 export interface LeadingMaster {
     readonly agents: readonly RegisteredAgent[];
+    /** @default - it waits for no agent */
+    readonly recovery?: Recovery;
     /** From `/metrics/snapshot`. */
     readonly metrics: Readonly<Record<string, number>>;
 }
@@ -56,7 +61,10 @@ export function agentStatus({ host, service }: HostSpec, leader: LeadingMaster |
     if (leader === undefined) return { ...agent, state: "unknown", trouble: "no leading master answers" };
     const matches = findRegistered(leader, hostname).filter((one) => one.pid.endsWith(`:${port}`));
     const registered = matches.find(({ active }) => active) ?? matches[0];
-    if (registered === undefined) return { ...agent, state: "down", trouble: "not registered" };
+    if (registered === undefined)
+        return leader.recovery?.hostnames.has(hostname)
+            ? { ...agent, state: "down", isAwaited: true, trouble: leader.recovery.text }
+            : { ...agent, state: "down", trouble: "not registered" };
     const details = { ...agent, version: registered.version, load: loadOf(registered) };
     if (registered.deactivated === true || registered.drain_info !== undefined)
         return {
@@ -114,12 +122,19 @@ export async function readMaster(
         const metrics = JSON.parse(snapshot.body) as Record<string, number>;
         if (metrics["master/elected"] !== 1) return { status: { what, version, state: "follower" } };
         const answer = await ask("/slaves");
-        const agents = answer.status === 200 ? (JSON.parse(answer.body) as { slaves: RegisteredAgent[] }).slaves : [];
-        return { status: { what, version, state: "leader" }, leader: { agents, metrics } };
+        const lists = asObject(answer.status === 200 ? JSON.parse(answer.body) : {});
+        const agents = objectsIn(lists["slaves"]) as unknown as RegisteredAgent[];
+        const recovery = await readRecovery(lists, async () => JSON.parse((await ask("/flags")).body) as unknown);
+        return { status: { what, version, state: "leader" }, leader: { agents, metrics, recovery } };
     } catch (error) {
         return { status: await explainSilence(spec, (error as Error).message) };
     }
 }
+
+const describeAge = ({ ageSec }: DiscoveryReport): string =>
+    ageSec === undefined
+        ? "it gets no apps from Marathon"
+        : `its list of Marathon's apps is ${formatDuration(ageSec)} old`;
 
 /** The state of a service that reports it itself: any but masters and agents. */
 export async function readService(spec: HostSpec, explain = explainSilence): Promise<ServiceStatus> {
@@ -149,9 +164,15 @@ export async function readService(spec: HostSpec, explain = explainSilence): Pro
         service.kind === "firewall"
     )
         throw new Error(`the ${what} on ${host} does not report its state`);
-    return (await probeClient.isHealthy(toProbed(service), address, connection))
-        ? { what, state: "serving" }
-        : explain(spec, "does not answer");
+    const [isHealthy, report] = await Promise.all([
+        probeClient.isHealthy(toProbed(service), address, connection),
+        readDiscoveryReport(toProbed(service), address, connection),
+    ]);
+    const trouble = report?.isOutdated ? describeAge(report) : undefined;
+    if (isHealthy) return { what, state: "serving", report, trouble };
+    return report === undefined
+        ? explain(spec, "does not answer")
+        : { what, state: "down", trouble: trouble ?? "it is stopping" };
 }
 
 /** Like {@link readService}, for all services of one kind. Every host may have one. */

@@ -9,7 +9,14 @@ import { formatMoment } from "../amounts";
 import type { SiteServers } from "../servers";
 import type { WorkItem } from "./item";
 
-export function describeInstances({ instances, healthy, deployments, definition, version }: AppStatus): WorkState {
+export function describeInstances({
+    instances,
+    healthy,
+    deployments,
+    definition,
+    version,
+    hosts = [],
+}: AppStatus): WorkState {
     const isDeploying = deployments.length > 0;
     const text = `${healthy} of ${formatCount(instances, "instance")} healthy${isDeploying ? ", in a deployment" : ""}`;
     const progress = { used: Math.min(healthy, instances), total: instances };
@@ -18,7 +25,10 @@ export function describeInstances({ instances, healthy, deployments, definition,
     if (isDeploying && failure["version"] === version)
         return { state: "failing", text: `${text} whose tasks fail`, progress };
     if (healthy < instances) return { state: "failing", text, progress };
-    return { state: isDeploying ? "busy" : "ok", text, progress };
+    if (isDeploying) return { state: "busy", text, progress };
+    const [first = ""] = hosts;
+    const isTogether = hosts.length > 1 && first !== "" && hosts.every((host) => host === first);
+    return { state: "ok", text: isTogether ? `${text}, but all on ${first}` : text, progress };
 }
 
 /** @param job with `activeRuns` and `historySummary` */

@@ -2,6 +2,9 @@
  * Updates of apps that never become healthy: what replaces them, and what serves meanwhile. The stand-in follows TaskReplaceActor of
  * Marathon 1.11, which ends the excess of instances at once, the healthy ones first if Marathon itself runs their checks.
  */
+import { MarathonClient } from "../../../clients/marathon/client";
+import { UpdateGate } from "../../../provider/gate/unfinishedUpdates";
+import type { HostConfigInputs } from "../../../provider/host/config";
 import { Connections } from "../../../provider/resources/connections";
 import { marathonDefinitionType } from "../../../provider/resources/marathonDefinition";
 import { type CheckResult, type Context, InitError, type State } from "../../../provider/resources/resource";
@@ -140,6 +143,25 @@ describe("an app with an unfinished deployment", () => {
         const created = await app.create(before, false, contextOf());
         stuck = await check(bad);
         [, state] = await updateInVain(before, stuck, created.outputs);
+    });
+
+    test("holds up the servers that Marathon needs, until it is corrected", async () => {
+        let now = 0;
+        const clock = { now: () => now, sleep: () => Promise.resolve(void (now += 60_000)) };
+        const gate = new UpdateGate((endpoint) => new MarathonClient(endpoint), clock);
+        const admit = (kind: string) =>
+            gate.admit({
+                config: { host: "m1", service: { kind }, marathon: { urls: [url] } } as unknown as HostConfigInputs,
+                warn: () => undefined,
+            });
+        for (const kind of ["zookeeper", "mesosMaster", "marathon"])
+            await expect(admit(kind)).rejects.toThrow(/unfinished updates:\s+\/shop\/web: 0 of 1 new/);
+        await admit("metronome");
+        fake.leaderless = true;
+        await admit("marathon");
+        fake.leaderless = false;
+        await app.update(ID, stuck, await check(good), false, contextOf(state.outputs));
+        await admit("marathon");
     });
 
     test("is deleted", async () => {

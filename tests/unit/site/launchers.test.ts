@@ -57,6 +57,24 @@ test("any password is masked, on both streams and in an unfinished line", () => 
     }
 });
 
+test.each([
+    "AppDefinition(/web,Some(",
+    "Restart(App(/web, cmd=",
+    "PodDefinition(/p,",
+    "JobSpec(a,",
+    "task {\n  command {\n    value: ",
+])("a definition is cut from its message, with all its lines: %s", (start) => {
+    install("hunter2");
+    const next = "[2026-01-01 10:00:01,000] WARN  failed\n\tat a.b\n";
+    const { stdout } = launch(
+        "printf",
+        "%s",
+        `[2026-01-01 10:00:00,000] INFO  got ${start}PRIVATE)\n[PRIVATE]\nPRIVATE (logger)\n${next}`,
+    );
+    expect(stdout).toContain(`(definition hidden)\n${next}`);
+    expect(stdout).not.toContain("PRIVATE");
+});
+
 test("the program keeps the process id, its exit status, and its last lines when the whole unit is stopped", async () => {
     install("hunter2");
     const program = `process.on("SIGTERM", () => { console.log("bye hunter2"); process.exit(7); });

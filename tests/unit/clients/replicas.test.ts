@@ -1,0 +1,105 @@
+/** Every HTTP client of a replicated server, with one working member in each place and the others gone in each way. */
+import { createServer } from "node:http";
+import { EventStream } from "../../../clients/http/eventStream";
+import { HttpGroup } from "../../../clients/http/group";
+import { MarathonClient } from "../../../clients/marathon/client";
+import { HttpMesosClient } from "../../../clients/mesos/client";
+import { MetronomeClient } from "../../../clients/metronome/client";
+import { followMarathon } from "../../../programs/discovery/followMarathon";
+import { probeTarget } from "../../../programs/exporter/probe";
+import { startServer, stopServer } from "../../fakes/httpFake";
+import { FAULTS, startBrokenServer } from "../../support/brokenServer";
+import { until } from "../../support/until";
+
+const server = createServer(({ url = "" }, response) => {
+    if (url.startsWith("/v2/events")) response.flushHeaders();
+    else response.end(JSON.stringify({ apps: [], get_agents: {} }));
+});
+/** As in `status`, the time for a failover is over before the first attempt fails. */
+const timeouts = { answerMs: 3000, failoverMs: 0, retryMs: 10 };
+const address = "127.0.0.1";
+const endpointOf = (ports: number[]) => ({ urls: ports.map((port) => `http://${address}:${port}`) });
+const layouts = [
+    [1, 0],
+    [0, 1],
+    [1, 0, 0],
+    [0, 1, 0],
+    [0, 0, 1],
+];
+let working: number;
+
+beforeAll(async () => {
+    working = Number(new URL(await startServer(server)).port);
+});
+afterAll(() => stopServer(server));
+
+/** With as many requests as servers, a shared counter would return to the dead one. */
+async function askTogether<T>(connect: () => T, ask: (client: T) => Promise<unknown>): Promise<void> {
+    const rounds = [1, 2, 3, 6].flatMap((count) => Array<T>(count).fill(connect()).map(ask));
+    expect(await Promise.all(rounds)).toEqual(Array(12).fill([]));
+}
+
+const clients: Record<string, (ports: number[]) => Promise<unknown>> = {
+    Marathon: (ports) =>
+        askTogether(
+            () => new MarathonClient(endpointOf(ports), timeouts),
+            (client) => client.listDeployments(),
+        ),
+    Metronome: (ports) =>
+        askTogether(
+            () => new MetronomeClient(endpointOf(ports), timeouts),
+            (client) => client.listJobs(),
+        ),
+    masters: (ports) =>
+        askTogether(
+            () =>
+                new HttpMesosClient(
+                    ports.map((port) => ({ name: `m${port}`, address, port })),
+                    undefined,
+                    timeouts,
+                ),
+            (client) => client.listAgents(),
+        ),
+    async events(ports) {
+        const events = new EventStream(new HttpGroup("Marathon", endpointOf(ports)), 3000);
+        await until(() => events.isOpen).finally(events.addListener(() => undefined));
+    },
+    async discovery(ports) {
+        const onServices = jest.fn();
+        const stop = followMarathon({
+            endpoint: endpointOf(ports),
+            everyMs: 1000,
+            gatherMs: 0,
+            onServices,
+            log: () => undefined,
+        });
+        await until(() => onServices.mock.calls.length > 1, 50_000).finally(stop);
+    },
+    async exporter(ports) {
+        const kinds = ["mesos", "marathon", "metronome"] as const;
+        const probes = kinds.flatMap((kind) =>
+            ports.map(async (port) => {
+                const [success] = await probeTarget({ kind, host: "a", address, port }, () => undefined);
+                expect(success).toEqual({ name: "probe_success", value: Number(port === working) });
+            }),
+        );
+        await Promise.all(probes);
+    },
+};
+
+test.concurrent.each(FAULTS)(
+    "all clients find the working server when the others are %s",
+    async (fault) => {
+        const broken = await startBrokenServer(fault);
+        const failures = Object.entries(clients).flatMap(([name, run]) =>
+            layouts.map((layout) =>
+                run(layout.map((works) => (works ? working : broken.port))).then(
+                    () => [],
+                    (error: unknown) => [`${name} ${layout.join()}: ${String(error)}`],
+                ),
+            ),
+        );
+        expect((await Promise.all(failures).finally(() => broken.stop())).flat()).toEqual([]);
+    },
+    90_000,
+);
