@@ -81,7 +81,7 @@ export class SiteCloud {
         );
         if (unshared !== undefined)
             throw new pulumi.RunError(
-                `${unshared.host}: its port is created before the site is planned, so it cannot get loadBalancer.sharedAddress\n  fix: give the host an \`address\`, or remove sharedAddress`,
+                `${unshared.host}: its port is created before the site is planned, so it cannot get loadBalancer.sharedAddress\n  fix: use a new host with an \`address\` for the load balancer, or remove sharedAddress`,
             );
         this.machines = readMachines(recorded, draft);
         this.publicKeys = readPublicKeys(draft);

@@ -127,6 +127,7 @@ export class FakeCluster implements TaskRunner {
             volumeIds: instance.volumeIds ?? (isResident(spec) ? [`${spec.id}#data#${instance.id}`] : undefined),
             stagedAt: now,
             startedAt: now,
+            readiness: "readinessChecks" in spec.definition ? { name: "readinessCheck", ready: true } : undefined,
             health: healthChecksOf(spec).map(() => ((neverHealthy ?? exits) === undefined ? passed : null)),
         });
         return true;

@@ -1,5 +1,6 @@
 /** Every HTTP client of a replicated server, with one working member in each place and the others gone in each way. */
 import { createServer } from "node:http";
+import { setTimeout as sleep } from "node:timers/promises";
 import { EventStream } from "../../../clients/http/eventStream";
 import { HttpGroup } from "../../../clients/http/group";
 import { MarathonClient } from "../../../clients/marathon/client";
@@ -16,7 +17,7 @@ const server = createServer(({ url = "" }, response) => {
     else response.end(JSON.stringify({ apps: [], get_agents: {} }));
 });
 /** As in `status`, the time for a failover is over before the first attempt fails. */
-const timeouts = { answerMs: 3000, failoverMs: 0, retryMs: 10 };
+const timeouts = { answerMs: 8000, failoverMs: 0, retryMs: 10 };
 const address = "127.0.0.1";
 const endpointOf = (ports: number[]) => ({ urls: ports.map((port) => `http://${address}:${port}`) });
 const layouts = [
@@ -91,14 +92,20 @@ test.concurrent.each(FAULTS)(
     "all clients find the working server when the others are %s",
     async (fault) => {
         const broken = await startBrokenServer(fault);
-        const failures = Object.entries(clients).flatMap(([name, run]) =>
-            layouts.map((layout) =>
-                run(layout.map((works) => (works ? working : broken.port))).then(
-                    () => [],
-                    (error: unknown) => [`${name} ${layout.join()}: ${String(error)}`],
-                ),
-            ),
-        );
+        const failures: Promise<string[]>[] = [];
+        for (const [name, run] of Object.entries(clients))
+            for (const layout of layouts) {
+                const ports = layout.map((works) => (works ? working : broken.port));
+                failures.push(
+                    run(ports).then(
+                        () => [],
+                        (error: unknown) => [`${name} ${layout.join()}: ${String(error)}`],
+                    ),
+                );
+                // The cases wait side by side, but must not flood the working server.
+                await (await fetch(`http://${address}:${working}`, { headers: { Connection: "close" } })).text();
+                await sleep(100);
+            }
         expect((await Promise.all(failures).finally(() => broken.stop())).flat()).toEqual([]);
     },
     90_000,

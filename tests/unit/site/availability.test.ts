@@ -71,7 +71,7 @@ test("Marathon is not restarted for the interval at which it counts instances", 
 test.each([
     [{}, ['add [hostname, GROUP_BY, "2"] to constraints']],
     [{ constraints: [["hostname", "GROUP_BY", "2"]] }, []],
-    [{ constraints: [["hostname", "UNIQUE"]] }, []],
+    [{ constraints: [["hostname", "UNIQUE"]], instances: 2 }, []],
     [{ instances: 1 }, []],
 ])("the instances of an app with %j", (fields, fixes) => {
     const { site, plan } = deploy({});

@@ -217,7 +217,7 @@ describeWithHaproxy("a load balancer that faces the network", () => {
         lines = [];
         await balancer.updateConfig(parseServices({ apps }));
         expect(lines).toEqual(["HAProxy reloaded: 0 servers"]);
-        expect(readFileSync(paths.file, "utf8").match(/^backend /gm)).toHaveLength(apps.length);
+        expect(readFileSync(paths.file, "utf8").match(/^backend \S+_0$/gm)).toHaveLength(apps.length);
     });
 
     test("only the allowed networks are admitted, however many there are, by HTTP and by TCP", async () => {
