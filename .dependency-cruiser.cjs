@@ -28,8 +28,30 @@ const direction = layers.map((folder, index) => ({
     to: { path: anyOf([...folders(layers.slice(0, index)), ...outside]) },
 }));
 
+/** The same within operations/. */
+const operations = ["pipeline", "report", "autoscale", "reboot", "work", "diagnose", "observe", "rescue"];
+
 const rules = [
     ...direction,
+    ...operations.map((folder, index) => ({
+        name: `direction-operations-${folder}`,
+        comment: `An operation may import only from those after it: ${operations.join(" → ")}.`,
+        from: { path: `^operations/${folder}/` },
+        to: { path: "^operations/", pathNot: `^operations/(${operations.slice(index).join("|")})/` },
+    })),
+    {
+        name: "separate-verbs",
+        comment:
+            "No verb imports another. What they share is in operations/ or stack/, or directly in cli/ if it parses or prints.",
+        from: { path: "^cli/([^/]+)/" },
+        to: { path: "^cli/[^/]+/", pathNot: "^cli/$1/" },
+    },
+    {
+        name: "shared-by-verbs",
+        comment: "Only the tree knows the verbs.",
+        from: { path: "^cli/[^/]+$", pathNot: "^cli/(tree|verb)\\.ts$" },
+        to: { path: "^cli/[^/]+/" },
+    },
     {
         name: "no-cycles",
         comment: "Modules must not need each other, not even for types. Only a verb may load its code with import().",

@@ -23,6 +23,18 @@ export default tseslint.config(
         },
     },
     {
+        files: ["cli/**/*.ts", "operations/**/*.ts"],
+        rules: {
+            "no-restricted-syntax": [
+                "error",
+                {
+                    selector: "Literal[value=/pulumi\\.mjs$/], ImportSpecifier[imported.name='runPulumi']",
+                    message: "Only stack/ starts the engine: use PulumiStack, or deploy() for a change.",
+                },
+            ],
+        },
+    },
+    {
         files: ["**/*.js", "**/*.cjs"],
         languageOptions: {
             sourceType: "commonjs",

@@ -1,7 +1,10 @@
 /** A page as text for a terminal. */
+import { appendFileSync, writeFileSync } from "node:fs";
 import { stripVTControlCharacters } from "node:util";
 import { alignColumns } from "../common/wording";
-import { type Block, readBlocks, type Spans } from "../operations/report/pageBlocks";
+import type { Block, Spans } from "../operations/report/pageBlocks";
+import type { Report } from "../operations/report/report";
+import { renderMarkdown, renderReportPage } from "../operations/report/reportPage";
 import { hasColors } from "./commandLine";
 
 export interface Terminal {
@@ -82,9 +85,8 @@ const currentTerminal = (): Terminal => ({
     hasColors: hasColors(),
 });
 
-/** @param page in Markdown */
-export function renderText(page: string, terminal = currentTerminal()): string {
-    const lines = readBlocks(page).flatMap((block, index, blocks) => {
+export function renderText(page: readonly Block[], terminal = currentTerminal()): string {
+    const lines = page.flatMap((block, index, blocks) => {
         const previous = blocks[index - 1];
         const isJoined =
             previous === undefined || previous.kind === "heading" || (isListed(previous) && isListed(block));
@@ -92,4 +94,30 @@ export function renderText(page: string, terminal = currentTerminal()): string {
     });
     const text = `${lines.join("\n")}\n`;
     return terminal.hasColors ? text : stripVTControlCharacters(text);
+}
+
+function write(file: string, text: string): void {
+    if (file === "-") process.stdout.write(text);
+    else writeFileSync(file, text, { mode: 0o600 });
+}
+
+/** Writes a report to the files that the options name, or else to standard output, unless it becomes a comment. */
+export function printReport(
+    report: Report,
+    { json, markdown, comment }: { readonly json?: string; readonly markdown?: string; readonly comment?: boolean },
+    maxBytes?: number,
+): void {
+    if (json !== undefined) write(json, `${JSON.stringify(report, undefined, 2)}\n`);
+    if (markdown !== undefined) write(markdown, renderMarkdown(report, maxBytes));
+    else if (json !== "-" && !comment)
+        write(
+            "-",
+            process.stdout.isTTY ? renderText(renderReportPage(report, maxBytes)) : renderMarkdown(report, maxBytes),
+        );
+}
+
+/** On GitHub, adds a page to the job's summary. */
+export function addToJobSummary(markdown: string): void {
+    const summary = process.env["GITHUB_STEP_SUMMARY"];
+    if (summary) appendFileSync(summary, `${markdown}\n`);
 }

@@ -53,3 +53,6 @@ export function adviseConsent(cluster: string, effect: Effect, ...things: readon
     const text = [...new Set(things)].map((thing) => consentTo(cluster, effect, thing)).join(",");
     return `set \`confirm: ${text}\` or run with ${CONSENT_VARIABLE}=${text}`;
 }
+
+export const adviseForgetting = (cluster: string, ...hosts: readonly string[]): string =>
+    `to forget the host with whatever is on it, ${adviseConsent(cluster, "forget", ...hosts)}`;

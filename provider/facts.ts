@@ -32,7 +32,15 @@ export type Fact =
     /** A machine is deleted with the only copy of a quorum's data. It is refused unless that is confirmed. */
     | { readonly kind: "dataLoss" }
     /** The run would end persistent volumes. It is refused unless that is confirmed. */
-    | { readonly kind: "volumeLoss"; readonly isConfirmed: boolean; readonly losses: readonly VolumeLoss[] };
+    | {
+          readonly kind: "volumeLoss";
+          readonly isConfirmed: boolean;
+          readonly losses: readonly Omit<VolumeLoss, "owner">[];
+      }
+    /** The declaration has `confirm`. */
+    | { readonly kind: "consents"; readonly consents: readonly string[] }
+    /** The change has a further step, which a later run takes. */
+    | { readonly kind: "laterRun" };
 
 /** A fact with the message that tells people about it. */
 export type LoggedFact = Fact & { readonly message: string };

@@ -8,6 +8,7 @@ import { rootClient } from "../clients/zookeeper/root";
 import { checkCloud, serverFault } from "./functions/checkCloud";
 import { checkImages } from "./functions/checkImages";
 import { checkPackages } from "./functions/checkPackages";
+import { checkRemovals } from "./functions/checkRemovals";
 import { checkVolumes } from "./functions/checkVolumes";
 import { clearLeftovers } from "./functions/clearLeftovers";
 import { InstallationSimulator } from "./host/simulation";
@@ -70,6 +71,7 @@ async function startPlugin(): Promise<void> {
             checkCloud: checkCloud(openSession),
             checkImages: checkImages(sessionSsh),
             checkPackages: checkPackages(simulator),
+            checkRemovals: checkRemovals(sessionSsh),
             checkVolumes: checkVolumes(liveVolumeSources),
             clearLeftovers: clearLeftovers(openSession),
             serverFault: serverFault(openSession),

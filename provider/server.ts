@@ -12,7 +12,7 @@ import { Empty } from "google-protobuf/google/protobuf/empty_pb";
 import type { Struct } from "google-protobuf/google/protobuf/struct_pb";
 import { ChangeTracker } from "../common/changeTracker";
 import { UnreachableError, UserError } from "../common/errors";
-import { readRunContext } from "../common/runContext";
+import { isRunFor, readRunContext, wasInterrupted } from "../common/runContext";
 import { type Call, describeError, handleCall } from "./calls";
 import { unpackInputs } from "./packedInputs";
 import { appliedPaths, findAppliedInputs, findPending, withPending } from "./pending";
@@ -246,7 +246,7 @@ export class ProviderServer {
             changes,
             replaces = [],
             deleteBeforeReplace = false,
-        } = this.typeOf(request).diff(before, after, context);
+        } = this.typeOf(request).diff(before, after, { ...context, id: request.getId() });
         const response = new rpc.DiffResponse();
         const { DiffChanges } = rpc.DiffResponse;
         // The stack file may have returned to what is on the host. The update then ends the record.
@@ -288,10 +288,12 @@ export class ProviderServer {
     private async read(request: rpc.ReadRequest, log: ResourceLog): Promise<rpc.ReadResponse> {
         const properties = decodeStruct(request.getProperties());
         const inputs = findAppliedInputs(decodeStruct(request.getInputs()), properties);
-        const { outputs, reason } = splitRecorded(properties.value);
+        const interruption = isRunFor("recover") && wasInterrupted(request.getUrn()) ? "its run was killed" : undefined;
+        const { outputs, reason = interruption } = splitRecorded(properties.value);
         const pending = findPending(outputs);
         // An empty id tells the engine that the resource does not exist.
-        if (pending?.isNew === true) return new rpc.ReadResponse();
+        if (pending?.isNew === true && !(await this.typeOf(request).isPresent?.(inputs.value)))
+            return new rpc.ReadResponse();
         const context = createContext(request, log);
         const id = request.getId();
         const found = await this.typeOf(request)

@@ -92,7 +92,7 @@ const fieldsBeforeWorkloads = {
         })
         .describe("Name of the cluster, as Mesos shows it."),
     confirm: nonEmptyText(
-        "The cluster's name again, to allow a change that loses data. Remove it afterwards.",
+        "Consents to refused changes, as the refusals print them, separated by commas. Remove them afterwards.",
     ).optional(),
     ssh: sshSchema.prefault({}).describe("How the hosts are reached over SSH. A host can have its own settings."),
     distribution: distributionSchema,

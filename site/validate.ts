@@ -1,4 +1,5 @@
 /** Checks a whole stack file at once. */
+import { describeConsentForm, isNarrowConsent, parseConsents } from "../common/consent";
 import type { Issue } from "../common/issue";
 import { checkAutoscale } from "./checks/autoscale";
 import { checkBackup } from "./checks/backup";
@@ -83,11 +84,20 @@ function checkWorkloads(input: CheckInput, report: Report): void {
 
 function checkConfirm({ site: { confirm, cluster } }: CheckInput, report: Report): void {
     if (confirm === undefined) return;
-    if (confirm === cluster)
-        report.addWarning("CONFIRM_SET", "confirm", "changes that lose data are allowed", {
-            fix: "remove it after the change",
+    const wrong = parseConsents(confirm).filter((text) => !isNarrowConsent(text) || !text.startsWith(`${cluster}:`));
+    if (confirm === cluster || wrong.length === 0)
+        report.addWarning(
+            "CONFIRM_SET",
+            "confirm",
+            confirm === cluster ? "changes that lose data are allowed" : "refused changes are allowed",
+            { fix: "remove it after the change" },
+        );
+    else
+        report.addError("CONFIRM_NAME", "confirm", "is not a consent for this cluster", {
+            value: wrong.join(),
+            allowed: describeConsentForm(cluster),
+            fix: "remove it, and copy the consent from the refusal of a preview",
         });
-    else report.addError("CONFIRM_NAME", "confirm", "is not the cluster's name", { value: confirm, allowed: cluster });
 }
 
 function checkSite(site: SiteConfig): { readonly hosts: ReadonlyMap<string, Host>; readonly report: Report } {

@@ -9,6 +9,7 @@ import {
     normalizeApp,
     normalizePod,
 } from "../clients/marathon/definitions";
+import { keepScale } from "../clients/marathon/definitions/autoscaled";
 import { normalizeJob } from "../clients/metronome/definitions";
 import { isEncrypted } from "../clients/pulumiState";
 import { isObject, type Json, type JsonObject } from "../common/json";
@@ -82,7 +83,7 @@ export function findDifferences(
     const normal = normalize(item.definition, facts);
     const current = normalize(fillEncrypted(live, normal), facts);
     const declared = keepSecrets(normal, current) as App;
-    return classifyChange(current, keepAssignedPorts(declared, current)).causes;
+    return classifyChange(current, keepScale(keepAssignedPorts(declared, current), current)).causes;
 }
 
 /** The fields in which a job differs from its declaration, apart from its schedule. */

@@ -1,7 +1,7 @@
 /** The steps of the pipelines that `init --ci` writes. */
 import { Option } from "@commander-js/extra-typings";
 import { changesStack } from "../siteChange";
-import { collect, cwdOption, type OptionsOf, stackVerb, Verb } from "../verb";
+import { collect, cwdOption, stackVerb, Verb } from "../verb";
 
 const requestOption = () => new Option("--request <NUMBER>", "the pull or merge request").makeOptionMandatory();
 const commitOption = () => new Option("--commit <ID>", "the full id of its last commit").makeOptionMandatory();
@@ -13,14 +13,6 @@ const previewingVerb = (...args: Parameters<typeof stackVerb>) =>
         .option("--policy-pack <DIR>", "run a policy pack with the preview; can be repeated", collect)
         .option("--policy-pack-config <FILE>", "the settings of a policy pack; one for each --policy-pack", collect);
 
-export type StepOptions = OptionsOf<() => ReturnType<typeof previewingVerb>>;
-
-export interface RequestOptions {
-    readonly request: string;
-    readonly commit: string;
-    readonly cwd?: string;
-}
-
 const admitVerb = () =>
     new Verb("admit", {
         summary: "merge a request into the checkout, if it is approved or needs no approval",
@@ -31,8 +23,8 @@ const admitVerb = () =>
         .addOption(commitOption())
         .addOption(cwdOption())
         .action(async (stacks, options) => {
-            const { admitRequest } = await import("./command");
-            await admitRequest(stacks, options);
+            const { runAdmit } = await import("./command");
+            await runAdmit(stacks, options);
         });
 
 const previewVerb = () =>
@@ -44,8 +36,8 @@ const previewVerb = () =>
         .addOption(requestOption())
         .addOption(commitOption())
         .action(async (options) => {
-            const { previewRequest } = await import("./command");
-            process.exitCode = await previewRequest(options);
+            const { previewRequest, showResult } = await import("./command");
+            process.exitCode = showResult(await previewRequest(options));
         });
 
 const deployVerb = () =>
@@ -63,8 +55,8 @@ const deployVerb = () =>
             "other plans that may be deployed, separated by spaces; only in a run that a maintainer has started",
         )
         .action(async (options) => {
-            const { deployCheckout } = await import("./command");
-            process.exitCode = await deployCheckout(options);
+            const { deployCheckout, showResult } = await import("./command");
+            process.exitCode = showResult(await deployCheckout(options));
         });
 
 const auditVerb = () =>
@@ -73,8 +65,8 @@ const auditVerb = () =>
         changesSite: false,
         exitStatuses: { 0: "there are none", 1: "there are some, or something could not be read", 3: failures[3] },
     }).action(async (options) => {
-        const { auditStack } = await import("./command");
-        process.exitCode = await auditStack(options);
+        const { auditStack, showResult } = await import("./command");
+        process.exitCode = showResult(await auditStack(options));
     });
 
 export const ciVerb = () =>

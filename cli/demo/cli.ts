@@ -2,9 +2,12 @@
 import { mkdtempSync, realpathSync, rmSync } from "node:fs";
 import { constants, tmpdir } from "node:os";
 import { join } from "node:path";
-import { defaultMaxBytes } from "../../operations/report/pageSize";
+import { gatherReport } from "../../operations/report/gatherReport";
+import { prepareCloudVariables } from "../../stack/cloudVariables";
 import { preparePulumi } from "../../stack/engine/run";
-import { writeReport } from "../report/cli";
+import { locateStack } from "../../stack/location";
+import { runPreview } from "../../stack/preview/runPreview";
+import { printReport } from "../reportText";
 import { EXAMPLE_FILE, EXAMPLE_STACK, runEngine, useOwnBackend, useOwnHome, writeExampleProject } from "./project";
 import { runTour } from "./tour";
 import type { DemoOptions } from "./verb";
@@ -33,17 +36,16 @@ async function reportCreation(folder: string, { json, markdown }: DemoOptions): 
     useOwnHome(join(folder, "home"), env["PULUMI_HOME"]);
     process.stderr.write(`previewing ${EXAMPLE_FILE}\n`);
     await runEngine(project, ["stack", "init", "--no-select"]);
-    const status = await writeReport({
-        stack: EXAMPLE_STACK,
-        cwd: project,
-        look: "no",
-        failOn: "refused",
-        maxBytes: String(defaultMaxBytes),
-        json,
-        markdown,
+    const location = locateStack({ stack: EXAMPLE_STACK, cwd: project });
+    Object.assign(process.env, prepareCloudVariables(location, "preview"));
+    const report = await gatherReport(await runPreview({ ...location, look: "no" }), project, {
+        location,
+        canConnect: false,
     });
-    if (status === 0) process.stderr.write(nextSteps);
-    return status;
+    printReport(report, { json, markdown });
+    if (report.verdict === "refused") return 1;
+    process.stderr.write(nextSteps);
+    return 0;
 }
 
 /** Scripts read the report from a pipe, or ask for one of its formats. */

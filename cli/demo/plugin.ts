@@ -14,6 +14,7 @@ const server = new ProviderServer({
     functions: {
         checkImages: () => Promise.resolve({}),
         checkPackages: () => Promise.resolve({}),
+        checkRemovals: () => Promise.resolve({}),
         checkVolumes: () => Promise.resolve({}),
     },
     onConfigure: () => undefined,

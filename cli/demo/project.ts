@@ -11,8 +11,8 @@ import { PROJECT_DIR } from "../../common/project";
 import { readSourceFile } from "../../common/source/sourceFile";
 import { expandRange } from "../../site/hostRanges";
 import { preparePulumi, previewEnv } from "../../stack/engine/run";
+import { renderProject } from "../../stack/projectFile";
 import { DEPLOYMENT_SEC, PulumiStack } from "../../stack/pulumiStack";
-import { renderProject } from "../init/files";
 
 export const EXAMPLE_STACK = "prod";
 export const STACK_FILE = `Pulumi.${EXAMPLE_STACK}.yaml`;

@@ -1,20 +1,26 @@
-/** The three parts of the demo, in Markdown. */
+/** The three parts of the demo. */
 import { UserError } from "../../common/errors";
 import { groupBy } from "../../common/groupBy";
 import { PROJECT_DIR } from "../../common/project";
 import { formatNames, toGiB } from "../../common/wording";
-import { markdown, renderCode, renderTable } from "../../operations/report/markdownText";
-import { renderMarkdown } from "../../operations/report/renderMarkdown";
+import {
+    type Block,
+    codeBlock,
+    codeSpans,
+    heading,
+    listItem,
+    paragraph,
+    strong,
+    tableBlock,
+} from "../../operations/report/pageBlocks";
 import type { Report } from "../../operations/report/report";
+import { renderReportPage } from "../../operations/report/reportPage";
 import { formatIssues, planSiteWork } from "../../site";
 import { planStackFile } from "../../stack/location";
 import { EXAMPLE_FILE, STACK_FILE } from "./project";
 
-const joinBlocks = (...blocks: readonly string[]): string => `${blocks.join("\n\n")}\n`;
-const renderDiff = (lines: readonly string[]): string => renderCode(lines, "diff").source;
-
 /** @throws {UserError} when the example was edited, and has errors */
-export function describeSite(): string {
+export function describeSite(): Block[] {
     const { stack, result } = planStackFile(EXAMPLE_FILE, undefined, PROJECT_DIR);
     if ("issues" in result) throw new UserError(formatIssues(stack.locate(result.issues, EXAMPLE_FILE)));
     const { site, plan } = result;
@@ -37,29 +43,27 @@ export function describeSite(): string {
         hosts.join(", "),
         `${resources.cpus} CPUs, ${toGiB(resources.memMiB)} GiB`,
     ]);
-    return joinBlocks(
-        "## 1. The site",
-        `One stack file, \`${STACK_FILE}\`, declares the cluster **${plan.cluster}**:`,
-        facts.map(([title, names]) => markdown`- **${title}**: ${names.join(", ")}`.source).join("\n"),
-        renderTable(["pool", "hosts", "an agent offers"], pools).source,
-    );
+    return [
+        heading(2, "1. The site"),
+        paragraph("One stack file, ", codeSpans(STACK_FILE), ", declares the cluster ", strong(plan.cluster), ":"),
+        ...facts.map(([title, names]) => listItem(strong(title), `: ${names.join(", ")}`)),
+        tableBlock(["pool", "hosts", "an agent offers"], pools),
+    ];
 }
 
-export function describeChange(diff: readonly string[], report: Report): string {
+export const describeChange = (diff: readonly string[], report: Report): Block[] => [
+    heading(2, "2. A change, before it happens"),
+    paragraph("The site is now deployed, on simulated hosts. A pull request changes these values:"),
+    codeBlock(diff, "diff"),
     // Drift and the example's own warnings are not about this change.
-    const page = renderMarkdown({ ...report, unseen: [], warnings: [] });
-    return joinBlocks(
-        "## 2. A change, before it happens",
-        "The site is now deployed, on simulated hosts. A pull request changes these values:",
-        renderDiff(diff),
-        page.replace(/^## /m, "### "),
-    );
-}
+    ...renderReportPage({ ...report, unseen: [], warnings: [] }).map((block) =>
+        block.kind === "heading" ? { ...block, level: 3 } : block,
+    ),
+];
 
-export const describeRefusal = (diff: readonly string[], { errors }: Pick<Report, "errors">): string =>
-    joinBlocks(
-        "## 3. A change that is refused",
-        "Another one would remove two of the three masters at once:",
-        renderDiff(diff),
-        ...errors.map((error) => renderCode(error.split("\n")).source),
-    );
+export const describeRefusal = (diff: readonly string[], { errors }: Pick<Report, "errors">): Block[] => [
+    heading(2, "3. A change that is refused"),
+    paragraph("Another one would remove two of the three masters at once:"),
+    codeBlock(diff, "diff"),
+    ...errors.map((error) => codeBlock(error.split("\n"))),
+];

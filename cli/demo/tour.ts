@@ -3,6 +3,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { importModule } from "../../common/importModule";
+import type { Block } from "../../operations/report/pageBlocks";
 import { renderHtml } from "../../operations/report/renderHtml";
 import { createReport, type Report } from "../../operations/report/report";
 import { runPreview } from "../../stack/preview/runPreview";
@@ -31,9 +32,9 @@ const describeNextSteps = (
  * @returns the exit status
  */
 export async function runTour(folder: string, html: string | undefined): Promise<number> {
-    const parts: string[] = [];
-    const show = (part: string): void => {
-        parts.push(part);
+    const parts: Block[] = [];
+    const show = (part: readonly Block[]): void => {
+        parts.push(...part);
         process.stdout.write(`${renderText(part)}\n`);
     };
     show(describeSite());
@@ -51,7 +52,7 @@ export async function runTour(folder: string, html: string | undefined): Promise
     const refusal = await withEdits(project, refusedEdits, preview);
     show(describeRefusal(refusal.diff, refusal.result));
     const page = html ?? (await findDefaultPage());
-    writeFileSync(page, renderHtml("pulumi-mesos demo", parts.join("\n")));
+    writeFileSync(page, renderHtml("pulumi-mesos demo", parts));
     if (change.result.verdict === "refused") return 1;
     process.stderr.write(describeNextSteps(page));
     return 0;

@@ -1,7 +1,7 @@
 /** Settings with which VS Code and editors based on it complete and check the files in `apps/` and `jobs/`. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { PACKAGE } from "./files";
+import { PACKAGE } from "../../stack/projectFile";
 
 export const EDITOR_SETTINGS_FILE = ".vscode/settings.json";
 

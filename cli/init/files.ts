@@ -1,35 +1,14 @@
 /** The files of a new site's repository. */
 import { basename } from "node:path";
-import { stringify } from "yaml";
 import { publishedSources } from "../../site/plan/schedulerInstall";
 import { dockerPackages } from "../../site/plan/systems";
 import { readPlainScalar } from "../../site/stackFile/engineScalars";
+import { PACKAGE } from "../../stack/projectFile";
 import type { SiteAnswers } from "./answers";
 import { formatDistribution, renderDistribution } from "./distribution";
 
-/** The installed package, from the project's folder. */
-export const PACKAGE = "node_modules/pulumi-mesos";
-
 /** A valid name for a Pulumi project, made from that of its folder. */
 export const projectNameFor = (folder: string): string => basename(folder).replace(/[^\w.-]+/g, "-") || "mesos";
-
-/**
- * The start of `bin/start.js` and the size of the young generation shorten the program's start; `Pulumi.yaml` of the package explains
- * them.
- */
-export const renderProject = (name: string): string => `name: ${stringify(name, { version: "1.1" }).trim()}
-description: A Mesos site as code
-runtime:
-  name: nodejs
-  options:
-    typescript: false
-    nodeargs: --min-semi-space-size=16 --require ./start.js
-main: ${PACKAGE}/bin/index.js
-plugins:
-  providers:
-    - name: mesos
-      path: ${PACKAGE}/bin/plugin
-`;
 
 export const stackHeader = `# yaml-language-server: $schema=./${PACKAGE}/schema/site.schema.json
 # All fields: ${PACKAGE}/docs/reference.md

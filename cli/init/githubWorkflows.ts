@@ -4,6 +4,7 @@ import {
     ADMIT_COMMAND,
     GUIDE,
     inputDescriptions,
+    installAge,
     type PipelineSite,
     POLICY_OPTIONS,
     renderScript,
@@ -25,6 +26,8 @@ const renderCheck = ({
 name: site-check
 on:
   pull_request:
+  merge_group:
+
 permissions:
   contents: read
 env:
@@ -131,7 +134,9 @@ ${renderStep("preview")}
     concurrency:
       group: site-deploy
       cancel-in-progress: false
+      queue: max # remove this line if your GitHub Enterprise Server does not know it
 ${renderJobStart(site)}
+      - run: ${installAge("sudo ")}
       - name: Deploy
 ${renderStep("deploy")}
   audit:

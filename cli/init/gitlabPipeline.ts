@@ -4,6 +4,7 @@ import {
     ADMIT_COMMAND,
     GUIDE,
     inputDescriptions,
+    installAge,
     type PipelineSite,
     POLICY_OPTIONS,
     renderScript,
@@ -74,6 +75,7 @@ deploy:
     - if: $CI_PIPELINE_SOURCE == "push"
     - if: $CI_PIPELINE_SOURCE == "web" && $PLAN
   script:
+    - ${installAge("")}
     - ${renderScript("deploy", 6)}
 
 audit:

@@ -1,5 +1,5 @@
 /** What the pipelines of GitHub and GitLab share. */
-import { PACKAGE } from "./files";
+import { PACKAGE } from "../../stack/projectFile";
 
 export interface PipelineSite {
     /** Separated by spaces. */
@@ -45,3 +45,7 @@ export const inputDescriptions = {
     COMMIT: "To approve a preview, the full id of the commit that you have read",
     PLAN: "To deploy plans that no request shows, their ids",
 };
+
+/** The backup of the state needs it. Without it, the deployment still runs, and reports that. */
+export const installAge = (sudo: string): string =>
+    `command -v age || (${sudo}apt-get update && ${sudo}apt-get install -y age) || true`;

@@ -1,5 +1,4 @@
 /** `pulumi-mesos report`: reports what a preview would change. */
-import { appendFileSync, writeFileSync } from "node:fs";
 import { shortStackName } from "../../clients/pulumiProject";
 import { UsageError } from "../../common/errors";
 import { formatNames } from "../../common/wording";
@@ -7,20 +6,15 @@ import { findDeviations } from "../../operations/report/deviations";
 import { gatherReport } from "../../operations/report/gatherReport";
 import { findFailures, parsePolicy, type PolicyWord } from "../../operations/report/policy";
 import { commentOnFailure, postComment } from "../../operations/report/postComment";
-import { renderMarkdown } from "../../operations/report/renderMarkdown";
+import { renderMarkdown } from "../../operations/report/reportPage";
 import { prepareCloudVariables } from "../../stack/cloudVariables";
 import { findProject, locateStack } from "../../stack/location";
 import { readRecordedPreview, runPreview } from "../../stack/preview/runPreview";
 import type { Preview } from "../../stack/preview/steps";
 import { warnOfUnusedOptions } from "../commandLine";
-import { renderText } from "../reportText";
+import { addToJobSummary, printReport } from "../reportText";
 import type { ReportOptions } from "./verb";
 import "../../workloads";
-
-function write(file: string, text: string): void {
-    if (file === "-") process.stdout.write(text);
-    else writeFileSync(file, text, { mode: 0o600 });
-}
 
 interface Settings {
     readonly look: "yes" | "no" | "try";
@@ -63,13 +57,6 @@ function preview(values: ReportOptions, { look }: Settings): Promise<Preview> | 
     });
 }
 
-function writePage(page: string, { markdown, json, comment }: ReportOptions): void {
-    if (markdown !== undefined) write(markdown, page);
-    else if (json !== "-" && !comment) write("-", process.stdout.isTTY ? renderText(page) : page);
-    const summary = process.env["GITHUB_STEP_SUMMARY"];
-    if (comment && summary) appendFileSync(summary, page);
-}
-
 async function runReport(values: ReportOptions): Promise<number> {
     const settings = readSettings(values);
     const result = await preview(values, settings);
@@ -78,10 +65,12 @@ async function runReport(values: ReportOptions): Promise<number> {
             ? { location: locateStack(values, false), canConnect: settings.look !== "no" }
             : undefined;
     const report = await gatherReport(result, findProject(values.cwd)?.folder ?? ".", live);
-    if (values.json !== undefined) write(values.json, `${JSON.stringify(report, undefined, 2)}\n`);
-    const page = renderMarkdown(report, settings.maxBytes);
-    writePage(page, values);
-    if (values.comment) process.stderr.write(`${await postComment(result.stack, page)}\n`);
+    printReport(report, values, settings.maxBytes);
+    if (values.comment) {
+        const page = renderMarkdown(report, settings.maxBytes);
+        addToJobSummary(page);
+        process.stderr.write(`${await postComment(result.stack, page)}\n`);
+    }
     const deviations =
         values.reviewed === undefined ? [] : findDeviations(readRecordedPreview(values.reviewed), result);
     const reasons = [

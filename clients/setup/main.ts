@@ -6,6 +6,7 @@
  * write standard error to the log as well. A step whose host does not answer keeps its last digest, and says so on standard error.
  */
 import { text } from "node:stream/consumers";
+import { readRunConsents } from "../../common/consent";
 import { UserError } from "../../common/errors";
 import { openSsh } from "../ssh/ssh";
 import { runStep, undoStep } from "./runStep";
@@ -18,7 +19,7 @@ async function main(): Promise<void> {
     if (process.argv[2] === "undo") {
         // It has never run.
         if (lastDigest === "" && findPendingReason(lastNote) !== undefined) return;
-        const note = await undoStep(openSsh, step, process.env["PULUMI_MESOS_CONFIRM"]);
+        const note = await undoStep(openSsh, step, readRunConsents().join());
         if (note !== undefined) process.stderr.write(`${note}\n`);
         return;
     }

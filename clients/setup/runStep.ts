@@ -1,4 +1,5 @@
 /** Runs a step on its host, or removes it. */
+import { adviseForgetting, confirms } from "../../common/consent";
 import { HostError, HostUnreachableError } from "../../common/errors";
 import { maskSecrets, passwordsIn } from "../../common/masking";
 import type { Ssh } from "../ssh/ssh";
@@ -47,11 +48,11 @@ export async function runStep(ssh: Ssh, step: Step): Promise<string | undefined>
 
 /**
  * Runs the step's `undo` script.
- * @param confirmed the cluster whose lost hosts may be forgotten
+ * @param confirm the consents of this run
  * @returns why nothing was done, if the host is gone
  * @throws {HostError} when the host cannot be reached or the script fails
  */
-export async function undoStep(ssh: Ssh, step: Step, confirmed: string | undefined): Promise<string | undefined> {
+export async function undoStep(ssh: Ssh, step: Step, confirm: string | undefined): Promise<string | undefined> {
     const { host, undo, cluster, machine, isOffline } = step;
     if (undo === undefined) return undefined;
     if (isOffline === true) return `${host}: offline, left as it is`;
@@ -61,8 +62,8 @@ export async function undoStep(ssh: Ssh, step: Step, confirmed: string | undefin
     } catch (error) {
         if (!(error instanceof HostError)) throw error;
         if (error.hasOtherHostKey && machine !== undefined) return `${host}: its machine is gone: nothing to undo`;
-        if (confirmed === cluster) return `${host}: out of reach, left as it is`;
-        const fix = `to forget the host without cleaning it up, run with PULUMI_MESOS_CONFIRM=${cluster}`;
+        if (confirms({ cluster, confirm }, "forget", host)) return `${host}: out of reach, left as it is`;
+        const fix = adviseForgetting(cluster, host);
         throw new HostError(host, title, error.reason, error.fix === undefined ? fix : `${error.fix}; ${fix}`);
     }
     await runOnHost(ssh, step, undo, title);

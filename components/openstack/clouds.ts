@@ -1,8 +1,9 @@
 /** Checks before the run that OpenStack can provide what the site needs. */
 import * as pulumi from "@pulumi/pulumi";
 import type { RecordedResource } from "../../clients/pulumiState";
+import { confirms } from "../../common/consent";
 import { groupBy } from "../../common/groupBy";
-import { isLossConfirmed } from "../../provider/resources/resource";
+import { isRunFor } from "../../common/runContext";
 import { type CheckCloudArgs, type CheckCloudResult, checkCloud, cloudRef } from "../../provider/sdk";
 import { abbreviateList } from "../../site/checks/hosts";
 import type { RecordedMachine } from "../../site/deployed/machines";
@@ -39,7 +40,8 @@ export interface CloudQuestion {
     readonly programPorts: ReadonlySet<string>;
     /** A program declares the site, and may create key pairs in the same run. */
     readonly isProgram: boolean;
-    readonly confirmed: boolean;
+    /** The site's consents. @default - none */
+    readonly confirm?: string;
     /** Selects the plugin that removes the site's services. */
     readonly parent: pulumi.Resource | undefined;
 }
@@ -50,7 +52,7 @@ export interface CloudQuestion {
  * @throws {pulumi.RunError} with every problem, if a cloud cannot provide what the site needs
  */
 export async function checkClouds(plan: OpenStackPlan, question: CloudQuestion): Promise<CloudState> {
-    const { confirmed, parent } = question;
+    const { confirm, parent } = question;
     const results = await Promise.all(
         plan.projects.map(async (project) => ({
             project: project.name,
@@ -59,7 +61,10 @@ export async function checkClouds(plan: OpenStackPlan, question: CloudQuestion):
                     project: project.name,
                     cloud: cloudRef(project),
                     mark: siteMark(plan.cluster),
-                    acceptsDoubt: pulumi.runtime.isDryRun() || isLossConfirmed({ cluster: plan.cluster, confirmed }),
+                    acceptsDoubt:
+                        (pulumi.runtime.isDryRun() && !isRunFor("review")) ||
+                        confirms({ cluster: plan.cluster, confirm }, "unchecked", `project/${project.name}`),
+                    cluster: plan.cluster,
                     machines: plan.instances
                         .filter((instance) => instance.project === project.name)
                         .map((instance) => requiredMachine(instance, plan, question)),

@@ -31,8 +31,8 @@ export interface VirtualMachines {
 }
 
 export interface SiteCloudOptions {
-    /** Machines may be replaced to move them to another failure domain. */
-    readonly confirmed: boolean;
+    /** The site's consents. @default - none */
+    readonly confirm?: string;
     /** A program declares the site, not the stack file alone. */
     readonly isProgram: boolean;
     readonly pools: readonly PoolPlan[];
@@ -74,7 +74,7 @@ export class SiteCloud {
         private readonly draft: OpenStackPlan,
         private readonly settings: SiteCloudOptions,
     ) {
-        const { confirmed, pools, recorded, options, given } = settings;
+        const { confirm, pools, recorded, options, given } = settings;
         if (draft.serverGroups.length > 0) warnOfRecordedLists();
         this.machines = readMachines(recorded, draft);
         this.publicKeys = readPublicKeys(draft);
@@ -87,7 +87,7 @@ export class SiteCloud {
             recorded: new Map(recorded.map((resource) => [localName(resource), resource])),
             programPorts: new Set(given?.ports.keys()),
             isProgram: settings.isProgram,
-            confirmed,
+            confirm,
             parent: options.parent,
         });
         // The check of volumes needs the whole site, which in turn needs its addresses.
@@ -138,7 +138,7 @@ export class SiteCloud {
 
     /** Registers the rules and all virtual machines. @param plan with the assigned addresses */
     public createMachines(plan: OpenStackPlan): VirtualMachines {
-        const { confirmed, pools, marathonBastion, recorded, given } = this.settings;
+        const { confirm, pools, marathonBastion, recorded, given } = this.settings;
         const { machines, projects, networks } = this;
         const gate = this.openGate();
         for (const project of projects.values()) {
@@ -172,7 +172,7 @@ export class SiteCloud {
                     trigger: replacementTrigger(instance, state),
                     flavor: state.servers.get(host)?.flavor ?? machines.get(host)?.flavor,
                 })),
-                confirmed,
+                confirm,
                 bastion: hosts.get(instance.connection.jump?.host ?? ""),
             });
             hosts.set(host, machine);

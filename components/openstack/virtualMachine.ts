@@ -1,16 +1,17 @@
 import * as openstack from "@pulumi/openstack";
 import * as pulumi from "@pulumi/pulumi";
-import { type ConnectionArgs, Machine } from "../../provider/sdk";
+import { adviseConsent, consentTo, parseConsents, readVariableConsents } from "../../common/consent";
 import { asString } from "../../common/json";
+import { type ConnectionArgs, Machine } from "../../provider/sdk";
 import { MEMBER_TYPE } from "../../site/plan/elastic";
 import { connectionThrough, type IHost } from "../shared/host";
+import { waitForRegistration } from "../shared/outputs";
+import { protectIf } from "../shared/protection";
+import { scopedName } from "../shared/scope";
 import { loginArgs } from "./firstLogin";
 import { siteMark } from "./hooks";
 import { createPort, listSecurityGroupIds, type PortOwner } from "./ports";
 import type { SiteNetwork } from "./siteNetwork";
-import { waitForRegistration } from "../shared/outputs";
-import { protectIf } from "../shared/protection";
-import { scopedName } from "../shared/scope";
 
 type DataVolume = NonNullable<NonNullable<IHost["machine"]>["volume"]>;
 
@@ -40,8 +41,8 @@ export interface VirtualMachineArgs extends PortOwner {
     readonly turn: Promise<PresentInstance>;
     /** The site's virtual machine that is the jump host. @default - a direct connection, or a jump host that the site did not create */
     readonly bastion?: IHost;
-    /** The machine may be replaced to move it to another failure domain. */
-    readonly confirmed: boolean;
+    /** The site's consents. @default - none */
+    readonly confirm?: string;
 }
 
 /** Replacement trigger of an instance that has never failed. It is in people's states. */
@@ -83,7 +84,7 @@ export class VirtualMachine implements IHost {
                       { parent, dependsOn: this.options.dependsOn },
                   )
                 : undefined;
-        if (!args.confirmed) this.warnOfIgnoredChanges();
+        this.warnOfIgnoredChanges();
         // Its options depend on the cloud's answer, and cannot be promises.
         const instance = pulumi
             .output(mark === undefined ? turn : waitForRegistration(mark).then(() => turn))
@@ -120,11 +121,20 @@ export class VirtualMachine implements IHost {
         return scopedName(this.args.project, name);
     }
 
-    /** These changes need `confirm`, because they may move or lose data. */
+    /** The cluster's bare name counts only in the declaration: released versions moved no machine for the variable. */
+    private mayMove(part: string): boolean {
+        const { cluster, confirm, plan } = this.args;
+        const consent =
+            part === "data" ? consentTo(cluster, "data", `${plan.host}-data`) : consentTo(cluster, "move", plan.host);
+        return confirm === cluster || [...parseConsents(confirm), ...readVariableConsents()].includes(consent);
+    }
+
+    /** These changes need a consent, because they may move or lose data. */
     private warnOfIgnoredChanges(): void {
         const { plan, project, cluster } = this.args;
         const { host, failureDomain, dataVolume } = plan;
         const compare = (part: string, key: string, declared: string | undefined, title: string, fix: string): void => {
+            if (this.mayMove(part)) return;
             const { inputs, outputs } = project.findRecorded(`${host}-${part}`) ?? {};
             const deployed = asString(outputs?.[key]);
             if (declared !== undefined && deployed !== "" && declared !== deployed && declared !== inputs?.[key])
@@ -132,8 +142,13 @@ export class VirtualMachine implements IHost {
                     `${host}: ${title} stays ${deployed}, although ${declared} is declared\n  fix: ${fix}`,
                 );
         };
-        const confirm = `set \`confirm: ${cluster}\` for one run`;
-        compare("instance", "availabilityZone", failureDomain.zone, "its zone", `to replace the machine, ${confirm}`);
+        compare(
+            "instance",
+            "availabilityZone",
+            failureDomain.zone,
+            "its zone",
+            `to replace the machine, ${adviseConsent(cluster, "move", host)}`,
+        );
         if (dataVolume === undefined) return;
         const retype = `run \`openstack volume set --retype-policy on-demand --type ${String(dataVolume.type)} ${host}-data\`, then refresh`;
         compare("data", "volumeType", dataVolume.type, "the type of its data volume", retype);
@@ -142,7 +157,7 @@ export class VirtualMachine implements IHost {
             "availabilityZone",
             failureDomain.volumeZone,
             "the zone of its data volume",
-            `to get an empty volume there, ${confirm}`,
+            `to get an empty volume there, ${adviseConsent(cluster, "data", `${host}-data`)}`,
         );
     }
 
@@ -159,7 +174,7 @@ export class VirtualMachine implements IHost {
         dependsOn: pulumi.Resource[],
         { trigger, flavor }: PresentInstance,
     ): openstack.compute.Instance {
-        const { plan, project, image, confirmed, cluster, publicKeys } = this.args;
+        const { plan, project, image, cluster, publicKeys } = this.args;
         const group = project.serverGroup(plan.tier);
         return new openstack.compute.Instance(
             this.resourceName(`${plan.host}-instance`),
@@ -193,7 +208,7 @@ export class VirtualMachine implements IHost {
                     "metadata",
                     // The plugin replaces an instance whose flavor was deleted, even if one with the same name exists.
                     ...(flavor === plan.flavor ? ["flavorName"] : []),
-                    ...(confirmed ? [] : ["availabilityZone"]),
+                    ...(this.mayMove("instance") ? [] : ["availabilityZone"]),
                     // OpenStack lists networks here that are attached later.
                     ...(plan.extraNetworks.length > 0 ? ["networks"] : []),
                 ],
@@ -241,7 +256,7 @@ export class VirtualMachine implements IHost {
 
     /** The volume is attached by a resource of its own, so it survives a replacement of the instance. */
     private createDataVolume(instanceId: pulumi.Output<string>): DataVolume | undefined {
-        const { plan, confirmed, project } = this.args;
+        const { plan, project } = this.args;
         const { dataVolume, failureDomain } = plan;
         if (dataVolume === undefined) return undefined;
         const { sizeGiB, type, mount, filesystem } = dataVolume;
@@ -259,7 +274,7 @@ export class VirtualMachine implements IHost {
                 ...this.options,
                 protect: protectIf(plan.protect),
                 retainOnDelete: true,
-                ignoreChanges: confirmed ? [] : ["availabilityZone", "volumeType"],
+                ignoreChanges: this.mayMove("data") ? [] : ["availabilityZone", "volumeType"],
             },
         );
         const attachment = new openstack.compute.VolumeAttach(

@@ -2,6 +2,7 @@
 import { setImmediate } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import type { RecordedResource } from "../../clients/pulumiState";
+import { confirms, parseConsents } from "../../common/consent";
 import { isRunFor, readRunContext } from "../../common/runContext";
 import { encodeFact } from "../../provider/facts";
 import type { CheckVolumesArgs, CheckVolumesResult } from "../../provider/functions/checkVolumes";
@@ -15,7 +16,7 @@ import {
     listExpectedVolumes,
     readDeployment,
 } from "../../site/change/volumes/deployment";
-import { fixByConfirm, formatConfirmedLoss, formatRefusal } from "../../site/change/volumes/losses";
+import { adviseOnLosses, formatConfirmedLoss, formatRefusal } from "../../site/change/volumes/losses";
 import { findReplacedMachines } from "../../site/change/volumes/machines";
 import { findVolumeRisks, type VolumeRisk } from "../../site/change/volumes/risks";
 import { exportOwnState, hasEngine, oncePerRun, readOwnResources } from "./ownState";
@@ -83,6 +84,7 @@ async function checkRun(site: GuardedSite, failed: readonly string[]): Promise<v
     const args: CheckVolumesArgs = {
         cluster: findScope(owner)?.name === undefined ? undefined : cluster,
         isConfirmed,
+        consents: isRunFor("autoscale") ? [] : parseConsents(confirm),
         risks,
         expected: listExpectedVolumes(readDeployment(resources)),
         access: risks.length === 0 ? readVolumeAccess([]) : readAccess(site),
@@ -95,11 +97,10 @@ async function checkRun(site: GuardedSite, failed: readonly string[]): Promise<v
     )) as CheckVolumesResult;
     if (losses.length === 0) return;
     const isProtected = losses.some((loss) => loss.isProtected);
-    await pulumi.log.debug(encodeFact({ kind: "volumeLoss", isConfirmed: isConfirmed && !isProtected, losses }));
-    if (isConfirmed && !isProtected) return pulumi.log.warn(formatConfirmedLoss(losses));
-    const fix = isProtected
-        ? `${PROTECTED_FIX}, then make the change with \`confirm: ${cluster}\``
-        : fixByConfirm(cluster);
+    const isAllowed = !isProtected && losses.every((loss) => confirms(plan, "volumes", loss.owner));
+    await pulumi.log.debug(encodeFact({ kind: "volumeLoss", isConfirmed: isAllowed, losses }));
+    if (isAllowed) return pulumi.log.warn(formatConfirmedLoss(losses));
+    const fix = isProtected ? PROTECTED_FIX : adviseOnLosses(cluster, losses);
     const notes = problems.slice(0, MAX_PROBLEMS).map((problem) => `not checked: ${problem}`);
     throw new pulumi.RunError(formatRefusal(losses, ...notes, "nothing was changed", fix));
 }
@@ -118,19 +119,22 @@ function asApplied(resource: RecordedResource): RecordedResource {
     return applied === undefined ? resource : { ...resource, inputs: applied };
 }
 
-/** @returns undefined where there is nothing to compare with */
+/** @returns undefined where there is nothing to check */
 export function guardVolumes(plan: SitePlan, owner: pulumi.Resource | undefined): VolumeCheck | undefined {
     const state = readOwnResources();
+    // With nothing to compare, the plugin must still learn of the consents.
+    const passConsents =
+        hasEngine() && plan.confirm !== undefined ? () => checkRun({ plan, owner, resources: [] }, []) : undefined;
     if (state instanceof Error) {
         if (hasEngine())
             void pulumi.log.warn(
                 `persistent volumes are checked at each step only, not before the run: ${state.message}`,
             );
-        return undefined;
+        return passConsents;
     }
     currentRun().isGuarded = true;
     const resources = selectResources(findScope(owner), state).map(asApplied);
     return resources.some(({ type }) => type.startsWith("mesos:"))
         ? (failed) => checkRun({ plan, owner, resources }, failed)
-        : undefined;
+        : passConsents;
 }

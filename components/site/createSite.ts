@@ -1,13 +1,18 @@
 /** Checks and plans a site, and has it registered. The stack file, `MesosSite` and the single components all come here. */
 import * as pulumi from "@pulumi/pulumi";
+import { parseConsents } from "../../common/consent";
+import { encodeFact } from "../../provider/facts";
 import { requirePlugin } from "../../provider/sdk/pluginEntry";
+import { checkRenames } from "../../site/change/hostRename";
 import { findAbsentHosts, keepMembers, listAssigned } from "../../site/plan/elastic";
 import { routeToScheduler } from "../../site/plan/routes";
 import { readMembers } from "../autoscale/members";
 import type { SiteCloud } from "../openstack";
 import { guardPackages } from "../shared/packageGuard";
+import { guardRemovals } from "../shared/removalGuard";
 import { findScope } from "../shared/scope";
 import {
+    makeError,
     type PlannedSite,
     readSite,
     readWork,
@@ -41,7 +46,7 @@ function openCloud(
     // eslint-disable-next-line @typescript-eslint/no-require-imports
     const loaded = require("../openstack") as typeof import("../openstack");
     return new loaded.SiteCloud(plan.openstack, {
-        confirmed: plan.confirm === plan.cluster,
+        confirm: plan.confirm,
         isProgram: layout.owner !== undefined,
         pools: plan.pools,
         marathonBastion: routeToScheduler(site, "marathon").jump?.host,
@@ -98,7 +103,15 @@ export function createSite<P extends Pool>(
     const isWaiting = listAssigned(draft.plan.openstack).length > 0;
     const layout = isWaiting ? tieInputs(given, missing) : given;
     const run = { plan: draft.plan, setup: draft.setup ?? [], recorded: readRecorded(scope) };
-    const checkVolumes = guardPackages(run, layout.owner, guardVolumes(draft.plan, layout.owner));
+    const renames = state.isOutdated === true ? [] : checkRenames(run.plan, run.recorded);
+    if (renames.length > 0) throw makeError(site.locate(renames));
+    if (run.plan.confirm !== undefined)
+        void pulumi.log.debug(encodeFact({ kind: "consents", consents: parseConsents(run.plan.confirm) }));
+    const checkVolumes = guardPackages(
+        run,
+        layout.owner,
+        guardRemovals(run, layout.owner, guardVolumes(draft.plan, layout.owner)),
+    );
     const cloud = openCloud(draft, layout, checkVolumes);
     const register = (plans: Plans): Site<P> => new Site({ ...plans, cloud, checkVolumes, missing }, layout);
     if (cloud === undefined || !isWaiting) return register(draft);

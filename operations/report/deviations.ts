@@ -35,7 +35,7 @@ function flattenProperties(value: unknown, path = ""): [string, string][] {
 export const listPortableInputs = (state: Step["after"]): [string, string][] =>
     flattenProperties(state?.inputs).filter(([path]) => !isLocalPath(path));
 
-function inputDifferences(reviewed: Step["after"], current: Step["after"]): string[] {
+export function inputDifferences(reviewed: Step["after"], current: Step["after"]): string[] {
     const before = new Map(listPortableInputs(reviewed));
     const after = new Map(listPortableInputs(current));
     return sortNames(new Set([...before.keys(), ...after.keys()])).flatMap((path) => {
@@ -71,4 +71,19 @@ export function findDeviations(reviewed: Preview, current: Preview): LineGroup[]
     return current.failed
         ? [...deviations, { names: [current.stack], lines: ["the preview is refused now"] }]
         : deviations;
+}
+
+/** Inputs that the program or the plugin derives from the state or the site. They may differ from run to run without any edit. */
+const DERIVED =
+    /^(established|siteVersions|isBehind|awaitsSetup|formerPassword|leaving|definition|files|packages|service\.members|volumeApps|__\w+)\b/;
+
+/** What changes in a resource that the engine calls the same: how its host is reached, checked and rolled out, and `confirm`. */
+export function listSettingChanges({ type, change, before, after }: Step): string[] {
+    if (change !== "same" || !type.startsWith("mesos:")) return [];
+    const declared = (state: Step["after"]): Step["after"] =>
+        state && {
+            ...state,
+            inputs: Object.fromEntries(listPortableInputs(state).filter(([path]) => !DERIVED.test(path))),
+        };
+    return inputDifferences(declared(before), declared(after));
 }

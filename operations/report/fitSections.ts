@@ -1,11 +1,12 @@
 /** Fits the sections of a page into a limited size. */
-import { joinMarkdown, markdown, type Markdown } from "./markdownText";
+import { formatMarkdown } from "./markdownText";
+import { type Block, heading, listItem } from "./pageBlocks";
 
 /** A part of a section that is shown as a whole, in its short form, or not at all. */
 export interface Piece {
-    readonly text: Markdown;
+    readonly text: Block;
     /** One line. @default - there is no short form */
-    readonly short?: Markdown;
+    readonly short?: Block;
 }
 
 export interface Section {
@@ -14,37 +15,27 @@ export interface Section {
 }
 
 interface FittedSections {
-    readonly text: Markdown;
+    readonly blocks: readonly Block[];
     /** Titles of sections that are not complete. */
     readonly incomplete: readonly string[];
 }
 
-export const toPieces = (texts: readonly Markdown[]): Piece[] => texts.map((text) => ({ text }));
+export const toPieces = (texts: readonly Block[]): Piece[] => texts.map((text) => ({ text }));
 
-export const sizeOf = ({ source }: Markdown): number => Buffer.byteLength(source);
+/** Bytes as Markdown, with the empty line before them. */
+export const sizeOf = (blocks: readonly Block[]): number => Buffer.byteLength(formatMarkdown(blocks)) + 1;
 
-const isListItem = (text: Markdown | undefined): boolean => /^- .*$/.test(text?.source ?? "");
-
-/** Puts an empty line between pieces, but not between the items of a list. */
-function renderSection(title: string, texts: readonly Markdown[]): Markdown {
-    const lines = texts.flatMap((text, index) =>
-        isListItem(text) && isListItem(texts[index - 1]) ? [text] : ["", text],
-    );
-    return texts.length === 0 ? markdown`` : markdown`\n### ${title}\n${joinMarkdown(lines, "\n")}\n`;
-}
-
-/** With the empty line before it. */
-const costOf = (text: Markdown): number => sizeOf(text) + 2;
+const costOf = (block: Block): number => sizeOf([block]);
 
 /** Bytes for the line "- … N more" of a section, with N up to six digits. */
 const moreLineBytes = 16;
 
 /** Chooses the text of each piece: first all short forms that fit, then the whole texts of the first pieces. */
-function choosePieces(sections: readonly Section[], maxBytes: number): Map<Piece, Markdown> {
-    const texts = new Map<Piece, Markdown>();
+function choosePieces(sections: readonly Section[], maxBytes: number): Map<Piece, Block> {
+    const texts = new Map<Piece, Block>();
     let free = maxBytes;
     for (const { title, pieces } of sections) {
-        free -= sizeOf(renderSection(title, [markdown``])) + moreLineBytes;
+        free -= costOf(heading(3, title)) + moreLineBytes;
         for (const piece of pieces) {
             const short = piece.short ?? piece.text;
             if (costOf(short) > free) break;
@@ -53,7 +44,7 @@ function choosePieces(sections: readonly Section[], maxBytes: number): Map<Piece
         }
     }
     for (const [piece, short] of texts) {
-        const added = sizeOf(piece.text) - sizeOf(short);
+        const added = costOf(piece.text) - costOf(short);
         if (added > free) continue;
         free -= added;
         texts.set(piece, piece.text);
@@ -63,21 +54,15 @@ function choosePieces(sections: readonly Section[], maxBytes: number): Map<Piece
 
 /** When the sections are too long, the details of the first pieces are kept, and the last pieces are left out. */
 export function fitSections(sections: readonly Section[], maxBytes: number): FittedSections {
-    const complete = sections.map(({ title, pieces }) =>
-        renderSection(
-            title,
-            pieces.map(({ text }) => text),
-        ),
-    );
-    const whole = joinMarkdown(complete, "");
-    if (sizeOf(whole) <= maxBytes) return { text: whole, incomplete: [] };
+    const whole = sections.flatMap(({ title, pieces }) => [heading(3, title), ...pieces.map(({ text }) => text)]);
+    if (sizeOf(whole) <= maxBytes) return { blocks: whole, incomplete: [] };
     const texts = choosePieces(sections, maxBytes);
-    const fitted = sections.map(({ title, pieces }) => {
+    const fitted = sections.flatMap(({ title, pieces }) => {
         const shown = pieces.flatMap((piece) => texts.get(piece) ?? []);
         const missing = pieces.length - shown.length;
-        if (shown.length === 0) return "";
-        return renderSection(title, missing === 0 ? shown : [...shown, markdown`- … ${missing} more`]);
+        if (shown.length === 0) return [];
+        return [heading(3, title), ...shown, ...(missing === 0 ? [] : [listItem(`… ${missing} more`)])];
     });
     const isIncomplete = ({ pieces }: Section): boolean => pieces.some((piece) => texts.get(piece) !== piece.text);
-    return { text: joinMarkdown(fitted, ""), incomplete: sections.filter(isIncomplete).map(({ title }) => title) };
+    return { blocks: fitted, incomplete: sections.filter(isIncomplete).map(({ title }) => title) };
 }

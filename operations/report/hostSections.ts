@@ -3,16 +3,7 @@ import { formatNames, summarizeNames } from "../../common/wording";
 import { type Piece, toPieces } from "./fitSections";
 import type { FileChange } from "./hostChanges";
 import type { HostGroup } from "./hostGroups";
-import {
-    joinMarkdown,
-    limitLines,
-    markdown,
-    type Markdown,
-    renderCode,
-    renderFold,
-    renderName,
-    renderTable,
-} from "./markdownText";
+import { type Block, codeBlock, codeSpans, foldBlock, limitLines, listItem, paragraph, tableBlock } from "./pageBlocks";
 import type { Report } from "./report";
 import { formatDuration, isDrained, isNewAgent, type RolloutStep } from "./rollout";
 import { describeSetup } from "./setupChanges";
@@ -49,22 +40,22 @@ function titleOf(group: HostGroup): string {
 }
 
 /** @param shown groups that already show a long difference, by the difference */
-function renderFile({ path, change, lines }: FileChange, group: HostGroup, shown: Map<string, string>): Markdown[] {
-    if (change !== "changed") return [markdown`${renderName(path)} ${change === "new" ? "is new" : "is removed"}`];
+function renderFile({ path, change, lines }: FileChange, group: HostGroup, shown: Map<string, string>): Block[] {
+    if (change !== "changed") return [paragraph(codeSpans(path), change === "new" ? " is new" : " is removed")];
     const key = JSON.stringify([path, lines]);
     const sameAs = shown.get(key);
-    if (sameAs !== undefined) return [markdown`${renderName(path)} changes as on ${sameAs}`];
+    if (sameAs !== undefined) return [paragraph(codeSpans(path), ` changes as on ${sameAs}`)];
     if (lines.length > maxRepeatedLines) shown.set(key, `${group.tier}, ${formatNames(group.hosts)}`);
-    return [renderName(path), renderCode(limitLines(lines, maxDiffLines), "diff")];
+    return [paragraph(codeSpans(path)), codeBlock(limitLines(lines, maxDiffLines), "diff")];
 }
 
-function renderDetails(group: HostGroup, shown: Map<string, string>): Markdown[] {
+function renderDetails(group: HostGroup, shown: Map<string, string>): Block[] {
     const { agent, files, others } = group;
     const reasons = agent?.reasons ?? [];
     return [
-        ...(reasons.length > 0 ? [markdown`Agent: ${reasons.join("; ")}`] : []),
+        ...(reasons.length > 0 ? [paragraph(`Agent: ${reasons.join("; ")}`)] : []),
         ...files.flatMap((file) => renderFile(file, group, shown)),
-        ...(others.length > 0 ? [markdown`Other properties: ${joinMarkdown(others.map(renderName), ", ")}`] : []),
+        ...(others.length > 0 ? [paragraph("Other properties: ", codeSpans(...others))] : []),
     ];
 }
 
@@ -73,19 +64,19 @@ export function renderHosts({ hosts }: Report): Piece[] {
     return hosts.map((group) => {
         const title = titleOf(group);
         const details = renderDetails(group, shown);
-        const short = markdown`- ${title}`;
+        const short = listItem(title);
         if (details.length === 0) return { text: short };
-        return { text: renderFold(title, details), short };
+        return { text: foldBlock(title, details), short };
     });
 }
 
 export function renderSetup({ setup = [] }: Report): Piece[] {
     return setup.map((change) => {
         const title = describeSetup(change);
-        const short = markdown`- ${title}`;
+        const short = listItem(title);
         if (change.lines.length === 0) return { text: short };
-        const code = renderCode(limitLines(change.lines, maxDiffLines), "diff");
-        return { text: renderFold(title, [code]), short };
+        const code = codeBlock(limitLines(change.lines, maxDiffLines), "diff");
+        return { text: foldBlock(title, [code]), short };
     });
 }
 
@@ -97,6 +88,6 @@ function formatOrder({ waves, orderKnown }: RolloutStep): string {
 export function renderRestarts({ rollout }: Report): Piece[] {
     if (rollout.length === 0) return [];
     const rows = rollout.map((step) => [step.tier, formatOrder(step), step.note, formatTimes([step])]);
-    const total = markdown`In sequence: ${formatTimes(rollout)}. Pools may restart at the same time.`;
-    return toPieces([renderTable(["service", "order", "how", "time"], rows), ...(rollout.length > 1 ? [total] : [])]);
+    const total = paragraph(`In sequence: ${formatTimes(rollout)}. Pools may restart at the same time.`);
+    return toPieces([tableBlock(["service", "order", "how", "time"], rows), ...(rollout.length > 1 ? [total] : [])]);
 }

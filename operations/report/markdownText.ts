@@ -1,18 +1,6 @@
-/** Markdown that is safe by construction: only the literal parts of a {@link markdown} template become markup. */
+/** A page as Markdown. No text in it becomes markup, a mention or a quick action. */
 import { html } from "../../common/html";
-
-/** Other modules get only the type, so they cannot turn a string into markup. */
-class Markdown {
-    public constructor(private readonly markup: string) {}
-
-    public get source(): string {
-        return this.markup;
-    }
-}
-export type { Markdown };
-
-/** A string is text, and becomes one line. */
-export type MarkdownContent = Markdown | string | number;
+import type { Block, Span, Spans } from "./pageBlocks";
 
 /** Forges find mentions in the rendered text, so escaping does not stop them. */
 const toPlainLine = (text: string): string => text.replace(/\s+/g, " ").replace(/@(?=\w)/g, "@\u200b");
@@ -22,51 +10,44 @@ const escapeInline = (text: string): string => toPlainLine(text).replace(/[\\`*_
 /** At the start of a block, these would begin a list, a rule, or one of GitLab's quick actions such as /merge. */
 const escapeStart = (text: string): string => text.replace(/^( ?)([-+=/])|^( ?\d+)([.)])(?= |$)/, "$1$3\\$2$4");
 
-/** @param before the markup that precedes it */
-function toSource(content: MarkdownContent, before: string): string {
-    if (content instanceof Markdown) return content.source;
-    const text = escapeInline(String(content));
-    return /(^|\n)(- )?$/.test(before) ? escapeStart(text) : text;
+function formatSpan({ kind, text }: Span): string {
+    if (kind === "strong") return `**${escapeInline(text)}**`;
+    // Other names could end the code span or a table's cell.
+    return kind === "code" && /^[^`|\s]+$/.test(text) ? `\`${text}\`` : escapeInline(text);
 }
 
-/** Escapes the values, and the mentions of people in them. For code, use {@link renderName} and {@link renderCode}. */
-export const markdown = (literals: TemplateStringsArray, ...values: readonly MarkdownContent[]): Markdown =>
-    new Markdown(literals.map((literal, index) => literal + toSource(values[index] ?? "", literal)).join(""));
+const formatSpans = (spans: Spans): string => spans.map(formatSpan).join("");
 
-export const joinMarkdown = (
-    parts: readonly MarkdownContent[],
-    separator: "" | ", " | " | " | "\n" | "\n\n",
-): Markdown => new Markdown(parts.map((part) => toSource(part, "")).join(separator));
+function formatBlock(block: Block): string {
+    switch (block.kind) {
+        case "heading":
+            return `${"#".repeat(block.level)} ${formatSpans(block.spans)}`;
+        case "paragraph":
+            return escapeStart(formatSpans(block.spans));
+        case "item":
+            return `- ${escapeStart(formatSpans(block.spans))}`;
+        case "code": {
+            const runs = block.lines.flatMap((line) => Array.from(line.matchAll(/`+/g), ([run]) => run.length));
+            const fence = "`".repeat(Math.max(2, ...runs) + 1);
+            return [`${fence}${block.isDiff ? "diff" : ""}`, ...block.lines, fence].join("\n");
+        }
+        case "table": {
+            const [titles = [], ...rows] = block.rows.map((row) => row.map(formatSpans));
+            return [titles, titles.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`).join("\n");
+        }
+        case "details":
+            return `<details>\n${html`<summary>${toPlainLine(block.summary)}</summary>`.source}\n\n${formatMarkdown(block.blocks)}\n</details>`;
+    }
+}
 
-/** A name as code, or as text if it could end the code span or a table's cell. */
-export const renderName = (name: string): Markdown =>
-    /^[^`|\s]+$/.test(name) ? new Markdown(`\`${name}\``) : markdown`${name}`;
+/** Puts an empty line between blocks, but not between the items of a list. */
+export const formatMarkdown = (blocks: readonly Block[]): string =>
+    blocks
+        .map((block, index) => {
+            const isJoined = index === 0 || (block.kind === "item" && blocks[index - 1]?.kind === "item");
+            return `${isJoined ? "" : "\n"}${formatBlock(block)}\n`;
+        })
+        .join("");
 
 /** A line that readers do not see. */
-export const renderHidden = (text: string): Markdown => new Markdown(`<!-- ${text.replace(/[^\w ./-]/g, "_")} -->`);
-
-/** A part that the reader can unfold. */
-export function renderFold(title: string, paragraphs: readonly Markdown[]): Markdown {
-    const start = new Markdown(html`<details>\n<summary>${toPlainLine(title)}</summary>`.source);
-    return joinMarkdown([start, ...paragraphs, markdown`</details>`], "\n\n");
-}
-
-/** Lines without the end of a long text. */
-export function limitLines(lines: readonly string[], maxLines: number): string[] {
-    const hidden = lines.length - maxLines;
-    return hidden > 0 ? [...lines.slice(0, maxLines), `… ${hidden} more lines`] : [...lines];
-}
-
-/** A code block, with a fence longer than any run of backticks in it. */
-export function renderCode(lines: readonly string[], language: "" | "diff" = ""): Markdown {
-    const runs = lines.flatMap((line) => Array.from(line.matchAll(/`+/g), ([run]) => run.length));
-    const fence = "`".repeat(Math.max(2, ...runs) + 1);
-    return new Markdown([`${fence}${language}`, ...lines, fence].join("\n"));
-}
-
-export function renderTable(titles: readonly string[], rows: readonly (readonly MarkdownContent[])[]): Markdown {
-    const lines = [titles, titles.map(() => markdown`---`), ...rows].map(
-        (cells) => markdown`| ${joinMarkdown(cells, " | ")} |`,
-    );
-    return joinMarkdown(lines, "\n");
-}
+export const formatHidden = (text: string): string => `<!-- ${text.replace(/[^\w ./-]/g, "_")} -->`;

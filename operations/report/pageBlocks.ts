@@ -1,10 +1,9 @@
-/** Reads a page of `renderMarkdown` for the other formats, so that all of them say the same. It knows only the Markdown written there. */
+/** A page as data, from which Markdown, HTML and text for a terminal are written. No string in it is markup. */
 
 export interface Span {
     readonly kind: "plain" | "strong" | "code";
     readonly text: string;
 }
-
 export type Spans = readonly Span[];
 
 export type Block =
@@ -13,61 +12,46 @@ export type Block =
     | { readonly kind: "code"; readonly isDiff: boolean; readonly lines: readonly string[] }
     /** The first row has the titles. */
     | { readonly kind: "table"; readonly rows: readonly (readonly Spans[])[] }
+    /** A part that the reader can unfold. */
     | { readonly kind: "details"; readonly summary: string; readonly blocks: readonly Block[] };
 
-const unescapeMarkdown = (text: string): string => text.replace(/\\(.)/g, "$1").replaceAll("\u200b", "");
+export type Inline = string | Span | readonly Inline[];
 
-const unescapeHtml = (text: string): string =>
-    text
-        .replaceAll("\u200b", "")
-        .replaceAll("&lt;", "<")
-        .replaceAll("&gt;", ">")
-        .replaceAll("&quot;", '"')
-        .replaceAll("&amp;", "&");
+/** A file on a host may have control characters, and a terminal would obey them. */
+const dropControls = (text: string): string => text.replace(/[^\P{Cc}\n\t]/gu, "");
+const toLine = (text: string): string => dropControls(text.replace(/\s+/g, " "));
 
-function readSpans(line: string): Spans {
-    return Array.from(
-        line.matchAll(/`([^`]+)`|\*\*((?:\\.|[^\\*])+)\*\*|(?:\\.|[^\\`*])+|./g),
-        ([all, code, strong]) => {
-            if (code !== undefined) return { kind: "code", text: code };
-            return { kind: strong === undefined ? "plain" : "strong", text: unescapeMarkdown(strong ?? all) };
-        },
-    );
+function toSpans(content: Inline): Spans {
+    if (typeof content === "string") return content === "" ? [] : [{ kind: "plain", text: toLine(content) }];
+    return "kind" in content ? [content] : content.flatMap(toSpans);
 }
 
-/** Removes and returns the lines before the first that `isEnd` accepts. */
-function takeUntil(lines: string[], isEnd: (line: string) => boolean): string[] {
-    const end = lines.findIndex(isEnd);
-    return lines.splice(0, end < 0 ? lines.length : end);
-}
+export const strong = (text: string): Span => ({ kind: "strong", text: toLine(text) });
 
-function takeBlock(first: string, rest: string[]): Block {
-    const [, fence, language] = /^(`{3,})(\w*)$/.exec(first) ?? [];
-    if (fence !== undefined) {
-        const lines = takeUntil(rest, (line) => line === fence);
-        rest.shift();
-        return { kind: "code", isDiff: language === "diff", lines };
-    }
-    if (first === "<details>") {
-        const summary = unescapeHtml((rest.shift() ?? "").replace(/<\/?summary>/g, ""));
-        return { kind: "details", summary, blocks: takeBlocks(rest) };
-    }
-    if (first.startsWith("| ")) {
-        const lines = [first, ...takeUntil(rest, (line) => !line.startsWith("| ")).slice(1)];
-        return { kind: "table", rows: lines.map((line) => line.slice(2, -2).split(" | ").map(readSpans)) };
-    }
-    const level = /^#+(?= )/.exec(first)?.[0].length;
-    if (level !== undefined) return { kind: "heading", level, spans: readSpans(first.slice(level + 1)) };
-    if (first.startsWith("- ")) return { kind: "item", spans: readSpans(first.slice(2)) };
-    return { kind: "paragraph", spans: readSpans(first.replace(/^_(.*)_$/, "$1")) };
-}
+/** Names as code, separated by commas. */
+export const codeSpans = (...names: readonly string[]): Inline =>
+    names.map((name, index) => [index === 0 ? "" : ", ", { kind: "code", text: toLine(name) }]);
 
-function takeBlocks(lines: string[]): Block[] {
-    const blocks: Block[] = [];
-    for (let line = lines.shift(); line !== undefined && line !== "</details>"; line = lines.shift())
-        if (line !== "" && !line.startsWith("<!--")) blocks.push(takeBlock(line, lines));
-    return blocks;
-}
+export const heading = (level: number, text: string): Block => ({ kind: "heading", level, spans: toSpans(text) });
+export const paragraph = (...content: Inline[]): Block => ({ kind: "paragraph", spans: toSpans(content) });
+export const listItem = (...content: Inline[]): Block => ({ kind: "item", spans: toSpans(content) });
+export const foldBlock = (summary: string, blocks: readonly Block[]): Block => ({
+    kind: "details",
+    summary: toLine(summary),
+    blocks,
+});
+export const codeBlock = (lines: readonly string[], language?: "diff"): Block => ({
+    kind: "code",
+    isDiff: language === "diff",
+    lines: lines.map(dropControls),
+});
+export const tableBlock = (titles: readonly string[], rows: readonly (readonly Inline[])[]): Block => ({
+    kind: "table",
+    rows: [titles, ...rows].map((row) => row.map(toSpans)),
+});
 
-/** Drops control characters: a file on a host may have some, and a terminal would obey them. */
-export const readBlocks = (page: string): Block[] => takeBlocks(page.replace(/[^\P{Cc}\n\t]/gu, "").split("\n"));
+/** Lines without the end of a long text. */
+export function limitLines(lines: readonly string[], maxLines: number): string[] {
+    const hidden = lines.length - maxLines;
+    return hidden > 0 ? [...lines.slice(0, maxLines), `… ${hidden} more lines`] : [...lines];
+}

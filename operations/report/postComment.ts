@@ -3,9 +3,10 @@ import { readFileSync } from "node:fs";
 import type { Server } from "../../clients/forge/request";
 import { UsageError } from "../../common/errors";
 import { type CommentThread, openGithubThread, openGitlabThread, putComment, truncatePage } from "./commentThread";
-import { markdown } from "./markdownText";
+import { formatMarkdown } from "./markdownText";
+import { heading, paragraph } from "./pageBlocks";
 import { defaultMaxBytes } from "./pageSize";
-import { commentMark } from "./renderMarkdown";
+import { commentMark } from "./reportPage";
 
 export function requireVariable(name: string): string {
     const value = process.env[name];
@@ -55,7 +56,7 @@ function openThread(pull: string | undefined): CommentThread {
  * @throws {UsageError} when a variable of the pipeline is missing
  */
 export function postComment(stack: string, page: string, pull?: string): Promise<string> {
-    const mark = commentMark(stack).source;
+    const mark = commentMark(stack);
     const text = page.startsWith(mark) ? page : `${mark}\n${page}`;
     return putComment(openThread(pull), mark, truncatePage(text, defaultMaxBytes));
 }
@@ -65,8 +66,11 @@ export async function commentOnFailure<T>(stack: string, work: () => Promise<T>,
     try {
         return await work();
     } catch (error) {
-        const page = markdown`## No preview of ${stack}\n\nIt did not start: see the log of the pipeline.\n`;
-        if (!(error instanceof UsageError)) await postComment(stack, page.source, pull);
+        const page = [
+            heading(2, `No preview of ${stack}`),
+            paragraph("It did not start: see the log of the pipeline."),
+        ];
+        if (!(error instanceof UsageError)) await postComment(stack, formatMarkdown(page), pull);
         throw error;
     }
 }

@@ -1,7 +1,7 @@
 /** A page as one HTML file for a browser. */
 import { html, type Html, type HtmlContent, joinHtml } from "../../common/html";
 import { style } from "../../common/pageStyle";
-import { type Block, readBlocks, type Spans } from "./pageBlocks";
+import type { Block, Spans } from "./pageBlocks";
 
 const ownStyle = html`body { max-width: 62rem; } h2 { font-size: 1.3rem; } h3 { margin: 1.2rem 0 .4rem; } ul, details, table { margin: .5rem 0; }
 ins, del { text-decoration: none; } ins { color: var(--ok); } del { color: var(--bad); }`;
@@ -51,14 +51,13 @@ function formatBlock(block: Block, previous: Block | undefined, next: Block | un
 const formatBlocks = (blocks: readonly Block[]): Html =>
     joinHtml(blocks.map((block, index) => formatBlock(block, blocks[index - 1], blocks[index + 1])));
 
-/** @param page in Markdown */
-export const renderHtml = (title: string, page: string): string =>
+export const renderHtml = (title: string, page: readonly Block[]): string =>
     html`<!doctype html>
 <html lang="en">
 <head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
 <title>${title}</title><style>${style}${ownStyle}</style></head>
 <body><main><h1>${title}</h1>
-${formatBlocks(readBlocks(page))}
+${formatBlocks(page)}
 </main></body>
 </html>
 `.source;

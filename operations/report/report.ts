@@ -1,5 +1,6 @@
 /** The report as data: what `--json` prints, and what the page shows. */
 import { groupBy } from "../../common/groupBy";
+import { asString, UNKNOWN } from "../../common/json";
 import { compareNames, sortNames, summarizeNames } from "../../common/wording";
 import { describeRefreshErrors } from "../../stack/preview/refreshErrors";
 import {
@@ -17,6 +18,7 @@ import { type Capacity, capacityOf } from "./capacity";
 import { type CertificateGroup, groupCertificates, isCertificate } from "./certificates";
 import { type CloudChange, cloudChange, findImpliedSteps } from "./cloudChanges";
 import { type Danger, errorsOf, findDangers, findViolations } from "./dangers";
+import { inputDifferences, listSettingChanges } from "./deviations";
 import { type HostAction, hostChange } from "./hostChanges";
 import { groupHosts, type HostGroup, omit } from "./hostGroups";
 import { groupByLines, type LineGroup } from "./lineGroups";
@@ -33,6 +35,8 @@ export interface OtherGroup {
     readonly change: Change;
     readonly type: string;
     readonly names: readonly string[];
+    /** Paths of the properties that differ. @default - none, or the resources are the plugin's */
+    readonly fields?: readonly string[];
 }
 
 export interface Report {
@@ -59,6 +63,10 @@ export interface Report {
     /** Of the site's own authority. */
     readonly certificates: readonly CertificateGroup[];
     readonly others: readonly OtherGroup[];
+    /** The changed lines of the program's own commands. @default - none changes */
+    readonly commands?: readonly LineGroup[];
+    /** Settings of unchanged resources that are only recorded. @default - none changes */
+    readonly settings?: readonly LineGroup[];
     /** Undefined when the preview ended early, because agents would be missing. */
     readonly capacity: { readonly before: Capacity; readonly after: Capacity } | undefined;
     /** Undefined when nothing was refreshed. */
@@ -88,7 +96,13 @@ function groupOthers(steps: readonly Step[]): OtherGroup[] {
     const groups = groupBy(steps, ({ change, type }) => `${change} ${type}`);
     return Array.from(groups.values(), (group) => {
         const [{ change, type }] = group;
-        return { change, type: type.split(":").pop() ?? type, names: namesOf(group) };
+        const fields = type.startsWith("mesos:") ? [] : sortNames(new Set(group.flatMap(({ paths }) => paths)));
+        return {
+            change,
+            type: type.split(":").pop() ?? type,
+            names: namesOf(group),
+            fields: fields.length > 0 ? fields : undefined,
+        };
     });
 }
 
@@ -138,6 +152,28 @@ function findUnseen({ refreshed, steps, failed, refreshErrors = [] }: Preview): 
             : []),
     ];
     return [...new Set(lines)];
+}
+
+function groupLines(steps: readonly Step[], describe: (step: Step) => string[]): LineGroup[] | undefined {
+    const groups = groupByLines(steps.map((step) => ({ name: step.name, lines: describe(step) })));
+    return groups.length > 0 ? groups : undefined;
+}
+
+/** Without `update`, the plugin `command` runs `create` again. */
+function describeCommand({ change, before, after }: Step): string[] {
+    const [old, next] = [before?.inputs ?? {}, after?.inputs ?? {}];
+    const scripts = {
+        same: [],
+        create: [next["create"]],
+        update: [next["update"] ?? next["create"]],
+        replace: [next["create"], old["delete"]],
+        delete: [old["delete"]],
+    }[change];
+    const runs = scripts
+        .map(asString)
+        .filter(Boolean)
+        .flatMap((script) => `runs: ${script.replace(UNKNOWN, "(known after up)")}`.split("\n"));
+    return [...runs, ...(before && after ? inputDifferences(before, after) : [])];
 }
 
 const actionOrder: readonly HostAction[] = ["leaves", "moves to another machine", "changes", "joins"];
@@ -198,6 +234,11 @@ export function createReport(preview: Preview, backups?: Backups): Report {
         work,
         certificates: groupCertificates(steps),
         others: groupOthers(others),
+        commands: groupLines(
+            others.filter(({ type }) => /^command:\w+:Command$/.test(type)),
+            describeCommand,
+        ),
+        settings: groupLines(resources, listSettingChanges),
         capacity,
         drift: refreshed && groupByLines(refreshed.map((one) => ({ name: one.name, lines: describeDrift(one) }))),
         unseen: findUnseen(preview),

@@ -16,9 +16,8 @@ export interface SetupChange {
     readonly lines: readonly string[];
 }
 
-const commandType = "command:local:Command";
-
-export const isSetupStep = ({ type }: Pick<Step, "type">): boolean => type === commandType;
+/** A program may have commands of its own. */
+export const isSetupStep = ({ urn }: Pick<Step, "urn">): boolean => urn.includes(":HostSetup$command:local:Command::");
 
 type Texts = Readonly<Record<string, string>>;
 

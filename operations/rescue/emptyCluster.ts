@@ -1,9 +1,9 @@
 /** Tells the site's own quorum from one that has formed on emptied hosts. The latter has other framework ids, or none. */
 import type { NodeTree } from "../../clients/zookeeper/tree";
+import { adviseConsent, confirms } from "../../common/consent";
 import { UserError } from "../../common/errors";
 import { askTwice, type Lookup, lookUp } from "../../common/lookup";
 import { formatCount } from "../../common/wording";
-import { isLossConfirmed } from "../../provider/resources/resource";
 import { readNodes } from "./archive";
 import { surveyAgents } from "./catchUp/agents";
 import type { AgentSurvey } from "./catchUp/evidence";
@@ -60,13 +60,13 @@ export async function replacesCluster(
     states: ReadonlyMap<string, HostState>,
     { openParts, replace }: { readonly openParts: OpenParts; readonly replace: boolean },
 ): Promise<boolean> {
-    const { cluster, confirm } = site.plan;
+    const { cluster } = site.plan;
     const frameworks = listFrameworks(site.plan);
     if (frameworks.length === 0) return false;
     const refuse = (problem: string, fix: string): false => {
-        if (!isLossConfirmed({ cluster, confirmed: confirm === cluster }))
+        if (!confirms(site.plan, "empty", "cluster"))
             throw new UserError(
-                `nothing was changed: ${problem}\n  fix: ${fix}; to continue with this cluster, run with PULUMI_MESOS_CONFIRM=${cluster}`,
+                `nothing was changed: ${problem}\n  fix: ${fix}; to continue with this cluster, ${adviseConsent(cluster, "empty", "cluster")}`,
             );
         progress.log(`warning: ${problem}`);
         return false;

@@ -1,6 +1,7 @@
 /** Compares an OpenStack project with what the plan needs of it: quotas, flavors, and servers that exist already. */
 import type { Flavor, OpenStack, Server, Usage } from "../../clients/openstack/client";
 import type { CloudRef } from "../../clients/openstack/credentials";
+import { adviseConsent } from "../../common/consent";
 import { type Lookup, lookUp } from "../../common/lookup";
 import { suggestName } from "../../common/nearest";
 import { type Obstacle, replacementTerms } from "../gate/machines";
@@ -48,6 +49,8 @@ export interface CheckCloudArgs {
     readonly mark?: string;
     /** Machines may be replaced although the cloud's answers leave it open whether their successors fit. @default false */
     readonly acceptsDoubt?: boolean;
+    /** For messages. */
+    readonly cluster?: string;
     readonly machines: readonly CheckedMachine[];
     readonly surroundings: RequiredNetworking;
     /** Names of ports without a machine. @default - none */
@@ -214,7 +217,12 @@ function findExceededQuota({ usage }: ComputeFacts): string | undefined {
 }
 
 /** Tells the gate about every machine: only the engine knows which of them it will replace. */
-function noteTerms({ machines, acceptsDoubt }: CheckCloudArgs, doubt: string | undefined, facts?: ComputeFacts): void {
+function noteTerms(
+    { machines, acceptsDoubt, cluster = "CLUSTER", project }: CheckCloudArgs,
+    doubt: string | undefined,
+    servers?: ReadonlyMap<string, Server>,
+    facts?: ComputeFacts,
+): void {
     function findObstacle(machine: CheckedMachine): Obstacle | undefined {
         const missing = facts && findMissingPart(machine, facts);
         if (missing !== undefined) return { reason: missing, fix: "declare a flavor and an image that exist" };
@@ -228,7 +236,7 @@ function noteTerms({ machines, acceptsDoubt }: CheckCloudArgs, doubt: string | u
         if (reason === undefined || acceptsDoubt === true) return undefined;
         return {
             reason: `could not check whether the cloud can create its successor: ${reason}`,
-            fix: "run again when that is resolved; to take the risk, set `confirm` to the cluster's name for this run",
+            fix: `run again when that is resolved; to take the risk, ${adviseConsent(cluster, "unchecked", `project/${project}`)}`,
         };
     }
     for (const machine of machines)
@@ -236,6 +244,7 @@ function noteTerms({ machines, acceptsDoubt }: CheckCloudArgs, doubt: string | u
             replacementTerms.set(machine.recorded.id, {
                 maxUnavailable: machine.maxUnavailable,
                 obstacle: findObstacle(machine),
+                isIntact: servers === undefined || (servers.get(machine.name)?.status ?? "ERROR") !== "ERROR",
             });
 }
 
@@ -264,7 +273,7 @@ export async function inspectProject(openstack: () => OpenStack, args: CheckClou
     }
     const servers = matchServers(listed.value, args);
     if (facts.kind === "unknown") {
-        noteTerms(args, facts.reason);
+        noteTerms(args, facts.reason, servers);
         return { unchecked: facts.reason, problems: [], servers: summarizeServers(servers, facts) };
     }
     const api = await session;
@@ -272,7 +281,12 @@ export async function inspectProject(openstack: () => OpenStack, args: CheckClou
     const listShortfalls = (bound: "least" | "most"): string[] =>
         findShortfalls(addNeeds(needs, countGrowth(machines, servers, facts.value, bound)), facts.value.usage);
     const [shortfall] = listShortfalls("most");
-    noteTerms(args, shortfall === undefined ? findExceededQuota(facts.value) : `up to ${shortfall}`, facts.value);
+    noteTerms(
+        args,
+        shortfall === undefined ? findExceededQuota(facts.value) : `up to ${shortfall}`,
+        servers,
+        facts.value,
+    );
     const created = machines.filter(
         ({ name, recorded }) => recorded?.isOutdated === true || (servers.get(name)?.status ?? "ERROR") === "ERROR",
     );

@@ -2,9 +2,9 @@
 import type { ExpectedVolume } from "../../site/change/volumes/deployment";
 import { findLoss, type VolumeLoss } from "../../site/change/volumes/losses";
 import type { VolumeRisk } from "../../site/change/volumes/risks";
+import { setVerdict } from "../gate/consent";
 import type { PluginFunction } from "../resources/resource";
 import type { VolumeAccess } from "../volumes/access";
-import { setVerdict } from "../volumes/consent";
 import { takeInventory, type VolumeSources } from "../volumes/inventory";
 import type { Properties } from "../wire";
 
@@ -13,6 +13,7 @@ export interface CheckVolumesArgs {
     readonly cluster?: string;
     /** Holds for all deletions of the site in this run. */
     readonly isConfirmed: boolean;
+    readonly consents?: readonly string[];
     readonly risks: readonly VolumeRisk[];
     readonly expected: readonly ExpectedVolume[];
     readonly access: VolumeAccess;
@@ -27,7 +28,7 @@ export interface CheckVolumesResult {
 export const checkVolumes =
     (sources: VolumeSources): PluginFunction =>
     async (args) => {
-        const { cluster, isConfirmed, risks, expected, access } = args as unknown as CheckVolumesArgs;
+        const { cluster, isConfirmed, consents, risks, expected, access } = args as unknown as CheckVolumesArgs;
         const inventory = await takeInventory(
             sources,
             access,
@@ -40,6 +41,6 @@ export const checkVolumes =
             if (loss !== undefined) losses.push(loss);
             else if (risk.scope.app !== undefined) emptyApps.push(risk.scope.app);
         }
-        setVerdict({ isConfirmed, emptyApps }, cluster);
+        setVerdict({ isConfirmed, consents, emptyApps }, cluster);
         return { losses, problems: inventory.problems } as unknown as Properties;
     };

@@ -7,6 +7,7 @@ import type { FrameworkVolume } from "../../clients/mesos/orphans";
 import { formatVolume } from "../../clients/mesos/volumes";
 import type { Ssh } from "../../clients/ssh/ssh";
 import type { ZooKeeperClient } from "../../clients/zookeeper/client";
+import { adviseConsent } from "../../common/consent";
 import { HostError } from "../../common/errors";
 import { UNKNOWN } from "../../common/json";
 import { type Lookup, lookUp } from "../../common/lookup";
@@ -16,9 +17,9 @@ import type { MasterService, SchedulerService, ZooKeeperService } from "../../si
 import { titleInSentence } from "../../site/serviceKinds";
 import type { HostConfigInputs } from "../host/config";
 import { dataPaths, inspectHost, type Observation } from "../host/inspect";
-import { isLossConfirmed } from "../resources/resource";
 import { isServing } from "../rollout/order";
 import type { PreparedHost, Strategy } from "../rollout/strategy";
+import { allowsChange, hasConsent } from "./consent";
 
 type Quorum = ZooKeeperService | MasterService;
 type RoleReader = Pick<Strategy, "readRoles">;
@@ -39,8 +40,8 @@ interface Objection {
 
 const restoreFix = (flags: string): string => `pulumi-mesos restore ${flags} (docs/runbooks/rescue.md)`;
 
-const startOver = (cluster: string): string =>
-    `to start over without the data, set \`confirm: ${cluster}\` or run with PULUMI_MESOS_CONFIRM=${cluster}`;
+const startOver = (cluster: string, thing: string): string =>
+    `to start over without the data, ${adviseConsent(cluster, "empty", thing)}`;
 
 const quorumOf = ({ service }: HostConfigInputs): Quorum | undefined =>
     service.kind === "zookeeper" || service.kind === "mesosMaster" ? service : undefined;
@@ -108,8 +109,10 @@ export class EmptyQuorumGate {
     }
 
     private refuse({ config, warn }: Start, { reason, fix }: Objection): void {
-        if (!isLossConfirmed(config))
-            throw new HostError(config.host, "not started", reason, `${fix}; ${startOver(config.cluster)}`);
+        // The schedulers keep their state in ZooKeeper, so they start over with it.
+        const thing = quorumOf(config) === undefined ? config.rollout.tier : "cluster";
+        if (!allowsChange(config, "empty", thing) && !hasConsent(config, "empty", "cluster"))
+            throw new HostError(config.host, "not started", reason, `${fix}; ${startOver(config.cluster, thing)}`);
         warn(`starts, because that is confirmed, although ${reason}`);
     }
 
@@ -191,7 +194,7 @@ export function explainOrphanedVolumes(
     return [
         `${id} would start on empty volumes: Marathon has a new framework id, and cannot use those of its old one`,
         ...old.map(formatVolume),
-        `fix: ${restoreFix(`-i KEYFILE --replace ${cluster}`)}; ${startOver(cluster)}`,
+        `fix: ${restoreFix(`-i KEYFILE --replace ${cluster}`)}; ${startOver(cluster, id)}`,
     ].join("\n  ");
 }
 
@@ -224,13 +227,14 @@ export function classifySecrets({ files, units }: HostConfigInputs, seen: Observ
 function refuseLostSecrets(members: readonly PreparedHost[]): void {
     const first = members[0]?.config;
     if (first === undefined || quorumOf(first) === undefined) return;
-    if (members.some(({ before, config }) => before !== undefined || isLossConfirmed(config))) return;
+    if (members.some(({ before, config }) => before !== undefined || allowsChange(config, "secrets", "cluster")))
+        return;
     const secrets = members.map(({ config, seen }) => classifySecrets(config, seen));
     if (!secrets.includes("different") || secrets.includes("same")) return;
     throw new HostError(
         first.host,
         "preflight",
         "this site runs with secrets that the stack does not know: was Pulumi's state lost? Nothing was changed here",
-        `pulumi-mesos adopt -s STACK; or, to regenerate all secrets and lose what runs, confirm: ${first.cluster}`,
+        `pulumi-mesos adopt -s STACK; or, to regenerate all secrets and lose what runs, ${adviseConsent(first.cluster, "secrets", "cluster")}`,
     );
 }

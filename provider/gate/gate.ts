@@ -5,14 +5,16 @@
 import type { Agent } from "../../clients/mesos/client";
 import type { PersistentVolume } from "../../clients/mesos/volumes";
 import type { Ssh } from "../../clients/ssh/ssh";
+import { adviseConsent } from "../../common/consent";
 import { HostError, HostUnreachableError } from "../../common/errors";
 import { askTwice, type Lookup, lookUp } from "../../common/lookup";
+import { isRunFor } from "../../common/runContext";
 import type { HostConfigInputs } from "../host/config";
 import { type Context, isLossConfirmed } from "../resources/resource";
-import { mayLoseData, refuseLoss, type VolumeLossError } from "../volumes/consent";
 import { listVolumes, readDisk } from "../volumes/inventory";
 import { AgentBudget, keyOf } from "./budget";
-import { findOnlyCopy, requireSuccessor } from "./machines";
+import { allowsChange, allowsRemoval, hasConsent, mayLoseData, refuseLoss, type VolumeLossError } from "./consent";
+import { findOnlyCopy, replacementTerms, requireSuccessor } from "./machines";
 import { requireKnown } from "./unknown";
 
 /** Where the gate finds the site's present state. */
@@ -26,10 +28,20 @@ export interface GateSources {
 /** A confirmation in the inputs of the last run counts only while the stack file still has it. */
 export const isRemovalConfirmed = (config: HostConfigInputs): boolean => isLossConfirmed(config) && mayLoseData(config);
 
-function ignoreDeadHost(error: unknown): PersistentVolume[] {
-    if (error instanceof HostUnreachableError || (error instanceof HostError && error.hasOtherHostKey)) return [];
-    throw error;
+/**
+ * A dead host's volumes are unknown. That stops the deletion of a machine whose disk still exists; a registered host keeps its disk,
+ * and its removal needs the same consent in any case.
+ */
+function ignoreLostHost(config: HostConfigInputs, error: unknown): PersistentVolume[] {
+    if (error instanceof HostError && error.hasOtherHostKey) return [];
+    if (!(error instanceof HostUnreachableError)) throw error;
+    const hasDisk = replacementTerms.get(config.machine?.instance ?? "")?.isIntact === true;
+    if (hasDisk && !isRunFor("repair") && !hasConsent(config, "forget", config.host)) throw error;
+    return [];
 }
+
+const requireVolumes = <T>(volumes: Lookup<T>, config: HostConfigInputs): T =>
+    requireKnown(volumes, config, "whether the agent has persistent volumes", ["volumes", config.host]);
 
 export class Gate {
     public readonly budget = new AgentBudget();
@@ -79,7 +91,7 @@ export class Gate {
         if (before === undefined) return;
         const service = { ...before, confirmed: config.confirmed };
         this.checkMachine(service, context);
-        const loss = isLossConfirmed(config)
+        const loss = allowsChange(config, "volumes", config.host)
             ? undefined
             : await this.previewVolumeLoss(service, `the machine of ${config.host} is replaced`, context);
         if (loss !== undefined) throw loss;
@@ -99,7 +111,10 @@ export class Gate {
         context: Context,
     ): Promise<VolumeLossError | undefined> {
         const volumes = await this.findVolumes(config);
-        const refusal = volumes.kind === "known" ? refuseLoss(cause, volumes.value, config.cluster) : undefined;
+        // Other previews may have no way to the site.
+        if (isRunFor("review") && this.listReplaced(config).length > 0) requireVolumes(volumes, config);
+        const refusal =
+            volumes.kind === "known" ? refuseLoss(cause, volumes.value, config.cluster, config.host) : undefined;
         if (refusal !== undefined)
             context.log("debug", refusal.message, { kind: "volumeLoss", isConfirmed: false, losses: [refusal.loss] });
         return refusal;
@@ -111,21 +126,21 @@ export class Gate {
         const data = findOnlyCopy(config);
         if (data === undefined) return;
         const loss = `the only copy of ${data} is deleted with the machine`;
-        const isConfirmed = mayLoseData(config);
+        const isConfirmed = allowsRemoval(config, "data", host);
         context.log(isConfirmed ? "warning" : "debug", `${host}: ${loss}`, { kind: "dataLoss" });
         if (isConfirmed) return;
-        const fix = `first add members (docs/runbooks/masters.md); to lose the data, set \`confirm: ${cluster}\` for this run`;
+        const fix = `first add members (docs/runbooks/masters.md); to lose the data, ${adviseConsent(cluster, "data", host)}`;
         throw new HostError(host, "replacement", `refused, because ${loss}`, fix);
     }
 
     private async keepVolumes(config: HostConfigInputs, cause: string): Promise<void> {
-        if (mayLoseData(config)) return;
-        const volumes = requireKnown(
-            await this.findVolumes(config),
-            config,
-            "whether the agent has persistent volumes",
+        if (allowsRemoval(config, "volumes", config.host)) return;
+        const refusal = refuseLoss(
+            cause,
+            requireVolumes(await this.findVolumes(config), config),
+            config.cluster,
+            config.host,
         );
-        const refusal = refuseLoss(cause, volumes, config.cluster);
         if (refusal !== undefined) throw refusal;
     }
 
@@ -137,9 +152,11 @@ export class Gate {
         const { hostname, workDir, resources } = service;
         const own = agents.value.filter((agent) => agent.hostname === hostname);
         if (own.length > 0 || offline === true) return { kind: "known", value: listVolumes(own) };
-        // The masters do not list an agent that is stopped. A host that twice fails to answer is dead too, and must stay replaceable.
+        // The masters do not list an agent that is stopped.
         const access = { host, hostname, workDir, disks: resources.disks, connection };
-        return lookUp(askTwice(() => readDisk(this.sources, access)).catch(ignoreDeadHost));
+        return lookUp(
+            askTwice(() => readDisk(this.sources, access)).catch((error: unknown) => ignoreLostHost(config, error)),
+        );
     }
 
     /** An agent that is down already costs its pool nothing. */

@@ -14,6 +14,8 @@ export interface ReplacementTerms {
     readonly maxUnavailable?: number;
     /** Why the successor could not be created, or why that is unknown. */
     readonly obstacle?: Obstacle;
+    /** Nova still has the machine, and it has not failed. @default false */
+    readonly isIntact?: boolean;
 }
 
 /** By Nova's id. The check of the cloud fills it before the program registers any machine. */

@@ -113,7 +113,11 @@ export function certificateAuthorityType(now: () => number = Date.now): Resource
             const inputs = parseInputs(properties);
             const state = parseAuthority(context.outputs ?? {});
             const step = nextAuthorityStep(state, inputs, now());
-            context.log("info", describeStep(step, state, inputs, now()));
+            context.log(
+                "info",
+                describeStep(step, state, inputs, now()),
+                step === "prepare" || step === "switch" ? { kind: "laterRun" } : undefined,
+            );
             const outputs = preview
                 ? previewOutputs(step, state, inputs)
                 : outputsOf(await takeStep(step, state, inputs, now()), inputs);

@@ -14,13 +14,13 @@ import { checkTlsStep, mesosLadder, zookeeperLadder } from "../../site/change/tl
 import { checkVersionChange } from "../../site/change/versionChange";
 import { checkZooKeeperChange } from "../../site/change/zookeeperChange";
 import { agentPaths } from "../../site/plan/paths";
+import { applyConsents } from "../gate/waivers";
 import type { HostConfigInputs } from "../host/config";
-import { isLossConfirmed } from "./resource";
 
 /** A new zone means a new machine, which must never happen by accident. */
 function checkZone(before: HostConfigInputs, after: HostConfigInputs): Issue[] {
     const [from, to] = [before.machine?.zone, after.machine?.zone];
-    if (from === undefined || to === undefined || from === to || isLossConfirmed(after)) return [];
+    if (from === undefined || to === undefined || from === to) return [];
     return [
         makeIssue(
             "ZONE_MOVES",
@@ -29,7 +29,7 @@ function checkZone(before: HostConfigInputs, after: HostConfigInputs): Issue[] {
             {
                 value: to,
                 allowed: from,
-                fix: `give a list for new hosts the number that it begins at, zone: { 1: [...], N: [...] }; to move the host all the same, confirm: ${after.cluster}`,
+                fix: "give a list for new hosts the number that it begins at, zone: { 1: [...], N: [...] }",
             },
         ),
     ];
@@ -60,7 +60,7 @@ function checkRunningMachine(before: HostConfigInputs, after: HostConfigInputs):
                 {
                     value: to,
                     allowed: from,
-                    fix: `replace the host by one with a new name; to change the address all the same, confirm: ${after.cluster}`,
+                    fix: "replace the host by one with a new name",
                 },
             ),
         );
@@ -73,25 +73,25 @@ const needsDrain = (before: HostConfigInputs, after: HostConfigInputs): boolean 
 /** Changes of a service that must not be made. */
 function checkServiceChange(before: HostConfigInputs, after: HostConfigInputs): Issue[] {
     const [old, service] = [before.service, after.service];
-    const confirmed = isLossConfirmed(after);
+
     if (service.kind === "zookeeper" && old.kind === "zookeeper") {
         // A single member has nobody to connect to.
         const isSingle = old.members.length === 1 || service.members.length === 1;
         const tls = isSingle ? [] : checkTlsStep(zookeeperLadder, old.tlsMode, service.tlsMode);
-        return [...tls, ...checkZooKeeperChange(old.members, service.members, confirmed, after.cluster)];
+        return [...tls, ...checkZooKeeperChange(old.members, service.members)];
     }
     if (service.kind === "mesosMaster" && old.kind === "mesosMaster")
         return [
             ...checkTlsStep(mesosLadder, old.tlsMode, service.tlsMode),
-            ...(confirmed ? [] : checkAuthenticationStep(old, before.files, after.files)),
-            ...checkMasterChange(old, service, confirmed),
+            ...checkAuthenticationStep(old, before.files, after.files),
+            ...checkMasterChange(old, service),
         ];
     if (service.kind === "mesosAgent" && old.kind === "mesosAgent")
         return [
             ...checkTlsStep(mesosLadder, old.tlsMode, service.tlsMode),
             ...checkSecretsTogether(before.files, after.files, needsDrain(before, after)),
         ];
-    if ("frameworkName" in service && "frameworkName" in old) return checkSchedulerChange(old, service, confirmed);
+    if ("frameworkName" in service && "frameworkName" in old) return checkSchedulerChange(old, service);
     return [];
 }
 
@@ -105,12 +105,13 @@ const isRestoredMove = ({ code, path }: Issue, { machine }: HostConfigInputs): b
 export function checkChange(before: HostConfigInputs, after: HostConfigInputs): Issue[] {
     const applies = ({ code }: Issue): boolean => before.isBehind !== true || !STEP_CODES.includes(code);
     // The other flavour has its programs elsewhere, so its unit cannot change in a run of its own.
-    const mayMix = isLossConfirmed(after) || describeFlavourChange(before, after) !== undefined;
-    const issues = [...checkZone(before, after), ...checkVersionChange(before, after, mayMix, UNKNOWN)].filter(applies);
-    if (!isLossConfirmed(after))
-        issues.push(
-            ...checkRunningMachine(before, after),
-            ...checkMoves(before, after, after.cluster).filter((issue) => !isRestoredMove(issue, after)),
-        );
-    return issues.length > 0 ? issues : checkServiceChange(before, after).filter(applies);
+    const mayMix = describeFlavourChange(before, after) !== undefined;
+    const keepRefused = (found: readonly Issue[]): Issue[] => applyConsents(found.filter(applies), after);
+    const issues = keepRefused([
+        ...checkZone(before, after),
+        ...checkVersionChange(before, after, mayMix, UNKNOWN),
+        ...checkRunningMachine(before, after),
+        ...checkMoves(before, after).filter((issue) => !isRestoredMove(issue, after)),
+    ]);
+    return issues.length > 0 ? issues : keepRefused(checkServiceChange(before, after));
 }

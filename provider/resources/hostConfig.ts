@@ -1,13 +1,17 @@
 /** One service on one host: its files, packages and units, rolled out with the rest of its tier. */
+import { isDeepStrictEqual } from "node:util";
 import type { Ssh } from "../../clients/ssh/ssh";
 import { firstLine, HostError, HostUnreachableError } from "../../common/errors";
 import { formatIssues } from "../../common/issue";
 import { asObject, type Json, UNKNOWN } from "../../common/json";
-import { readRunContext } from "../../common/runContext";
+import { contentDigest } from "../../common/programMark";
+import { isRunFor, readRunContext } from "../../common/runContext";
 import { describeFlavourChange } from "../../site/change/flavourChange";
+import { placeOf } from "../../site/change/hostRename";
 import { findAgentCause } from "../../site/change/volumes/risks";
 import { hasServed } from "../../site/deployed/established";
 import type { TurnFact } from "../facts";
+import { allowsChange } from "../gate/consent";
 import type { EmptyQuorumGate } from "../gate/emptyQuorum";
 import { type Gate, isRemovalConfirmed } from "../gate/gate";
 import {
@@ -20,7 +24,14 @@ import {
     withPreviousAccess,
 } from "../host/config";
 import { checkDockerVersion } from "../host/dockerVersion";
-import { findDrift, inspectHost, listDueRestarts, type Observation, surveyHost } from "../host/inspect";
+import {
+    findDrift,
+    findUnreachable,
+    inspectHost,
+    listDueRestarts,
+    type Observation,
+    surveyHost,
+} from "../host/inspect";
 import { readObservedInputs } from "../host/observedInputs";
 import { checkDocker, findPreflightFaults } from "../host/preflight";
 import { checkCgroups } from "../host/systemChecks";
@@ -100,11 +111,18 @@ const isExporterList = ([input, field]: Path, { service }: Properties): boolean 
 
 const idOf = ({ rollout, host }: HostConfigInputs): string => `${rollout.tier}/${host}`;
 
+const describePlace = (config: HostConfigInputs): string =>
+    JSON.stringify([placeOf(config), Object.keys(config.units).sort()]);
+
 export function hostConfigType(dependencies: HostConfigDependencies): ResourceType {
     const { gate } = dependencies;
     /** Ids of the services that the program declares, by URN. The engine checks no resource in a `destroy`. */
     const declared = new Map<string, string>();
 
+    /** Where they run. */
+    const places = new Set<string>();
+    /** In a review: why the refresh could not read a registered host, by URN. */
+    const failures = new Map<string, unknown>();
     const createRequest = (config: HostConfigInputs, context: Context): Omit<Request, "kind"> => ({
         config,
         confirmed: isLossConfirmed(config),
@@ -165,7 +183,11 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
         before: HostConfigInputs,
         context: Context,
     ): Promise<Error | undefined> {
-        if (before.service.kind !== "mesosAgent" || config.service.kind !== "mesosAgent" || isLossConfirmed(config))
+        if (
+            before.service.kind !== "mesosAgent" ||
+            config.service.kind !== "mesosAgent" ||
+            allowsChange(config, "volumes", config.host)
+        )
             return undefined;
         const cause = findAgentCause(before, config);
         return cause === undefined ? undefined : gate.previewVolumeLoss(before, cause, context);
@@ -199,6 +221,15 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
     /** Says what `up` will do. @throws {HostError} when it will refuse the change */
     async function previewUpdate(config: HostConfigInputs, before: HostConfigInputs, context: Context): Promise<void> {
         const strategy = dependencies.strategy(config);
+        if (
+            failures.has(context.urn) &&
+            config.offline !== true &&
+            isDeepStrictEqual(config.connection, before.connection)
+        ) {
+            const error = failures.get(context.urn);
+            if (!(error instanceof HostUnreachableError)) throw error;
+            if (!strategy.isQuorum) dependencies.tier(config).unreachable.tolerate(config, error);
+        }
         const reason = strategy.isQuorum ? undefined : dependencies.tier(config).unreachable.findReason(config);
         if (reason !== undefined) {
             context.log("warning", describePending(config, before, reason), { kind: "pending" });
@@ -224,9 +255,12 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
             // Nova knows whether a machine still exists, and the next update creates a lost one again.
             const isMachine = error instanceof HostError && config.machine !== undefined;
             if (!isMachine) {
+                if (isRunFor("review") && config.offline !== true) failures.set(context.urn, error);
                 const mustAnswer = readRunContext().unreachable === "fail" && config.offline !== true;
                 if (!(error instanceof HostUnreachableError) || mustAnswer) throw error;
-                dependencies.tier(config).unreachable.tolerate({ ...config, awaitsSetup: false }, error);
+                const { unreachable } = dependencies.tier(config);
+                if (readRunContext().unreachable === "keep") unreachable.note(config, error);
+                else unreachable.tolerate({ ...config, awaitsSetup: false }, error);
             }
             warnKeptAsRecorded(context, error);
             return undefined;
@@ -237,6 +271,7 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
         async check(inputs, previous, context) {
             const config = parseHostConfig(inputs);
             declared.set(context.urn, idOf(config));
+            if (config.machine === undefined) places.add(describePlace(config));
             dependencies.tier(config).noteDeclared(config);
             dependencies.startGate(config).noteDeclared(config);
             if (previous === undefined) return [];
@@ -252,7 +287,8 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
             if (refusal !== undefined) return checkThat(false, "", refusal.message);
             const postponed = await dependencies.strategy(config).postponeChanges?.(config, before);
             if (postponed === undefined || postponed.config === config) return [];
-            for (const reason of postponed.reasons) context.log("warning", `${config.host}: ${reason}`);
+            for (const reason of postponed.reasons)
+                context.log("warning", `${config.host}: ${reason}`, { kind: "laterRun" });
             return { failures: [], inputs: postponed.config as unknown as Properties };
         },
 
@@ -277,6 +313,10 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
             if (preview) {
                 // A new server has no turn among those that restart.
                 noteUnchanged(config);
+                const isKnown = config.machine === undefined && !JSON.stringify(config.connection).includes(UNKNOWN);
+                const silence =
+                    isRunFor("review") && isKnown ? await findUnreachable(dependencies.ssh, config) : undefined;
+                if (silence !== undefined) leavePending({ config }, silence, context);
                 for (const line of await checkDockerVersion(dependencies.ssh, config))
                     context.log("warning", `${config.host}: ${line}`);
                 await gate.previewReplacement(config, context);
@@ -312,6 +352,15 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
             }
         },
 
+        async isPresent(inputs): Promise<boolean> {
+            const config = parseHostConfig(inputs);
+            const seen = await inspectHost(dependencies.ssh, config, "refresh").catch(() => undefined);
+            return Object.entries(config.files).some(
+                ([path, { content }]) =>
+                    /\.(service|timer)$/.test(path) && seen?.files[path]?.sha256 === contentDigest(content),
+            );
+        },
+
         async read(id, inputs, outputs, context): Promise<State> {
             const config = parseHostConfig(inputs);
             const { warn } = createRequest(config, context);
@@ -332,6 +381,14 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
             // After `--replace`, the old resource is the same service as the new one, even if a later run deletes it.
             if (declared.get(context.urn) === id) return;
             const config = parseHostConfig(inputs);
+            // Released versions recorded a renamed host under both names.
+            if (config.machine === undefined && places.has(describePlace(config))) {
+                context.log(
+                    "warning",
+                    `${config.host}: its service stays, because it is declared under another name; run up --refresh`,
+                );
+                return;
+            }
             await gate.admitRemoval(config, context);
             await dependencies.tier(config).submit({
                 ...createRequest(config, context),

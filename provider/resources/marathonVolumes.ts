@@ -4,19 +4,20 @@ import { type App, classifyChange, keepAssignedPorts } from "../../clients/marat
 import { isResident } from "../../clients/marathon/definitions/defaults";
 import type { OperatorApi } from "../../clients/mesos/client";
 import { listMarathonVolumes, listOrphans } from "../../clients/mesos/orphans";
+import { adviseConsent, type Effect } from "../../common/consent";
 import { asObject, asString, formatValue, objectsIn } from "../../common/json";
 import { lookUp } from "../../common/lookup";
 import { listItemVolumes } from "../../site/change/volumes/deployment";
+import { allowsChange, allowsRemoval, isEmptyApp, refuseLoss } from "../gate/consent";
 import { explainOrphanedVolumes } from "../gate/emptyQuorum";
-import { isEmptyApp, mayLoseData, refuseLoss } from "../volumes/consent";
 import { findDifferences, type Properties } from "../wire";
-import { type CheckFailure, checkThat, type Context, isLossConfirmed, type ResourceType } from "./resource";
+import { type CheckFailure, checkThat, type Context, type ResourceType } from "./resource";
 
-const isConfirmed = ({ cluster, confirmed }: Properties): boolean =>
-    isLossConfirmed({ cluster: asString(cluster), confirmed: confirmed === true });
+const isConfirmed = ({ cluster, confirmed }: Properties, id: string, effect: Effect = "volumes"): boolean =>
+    allowsChange({ cluster: asString(cluster), confirmed: confirmed === true }, effect, id);
 
-const formatConfirmation = ({ cluster }: Properties): string =>
-    cluster === undefined ? "set `confirmed`" : `confirm: ${formatValue(cluster)}`;
+const formatConfirmation = ({ cluster }: Properties, id: string): string =>
+    cluster === undefined ? "set `confirmed`" : adviseConsent(formatValue(cluster), "volumes", id);
 
 /** Refuses a change for which Marathon must delete an app with its volumes, unless it is confirmed. */
 export function checkVolumeLoss(previous: Properties, wanted: Properties, definition: App): CheckFailure[] {
@@ -24,14 +25,14 @@ export function checkVolumeLoss(previous: Properties, wanted: Properties, defini
     if (
         !isResident(before) ||
         isEmptyApp(before.id, asString(previous["cluster"])) ||
-        isConfirmed({ cluster: asString(previous["cluster"]), ...wanted })
+        isConfirmed({ cluster: asString(previous["cluster"]), ...wanted }, before.id)
     )
         return [];
     const { kind, causes } = classifyChange(before, definition);
     return checkThat(
         kind !== "replace",
         "definition",
-        `${before.id}: the data on its persistent volumes would be lost, because Marathon must delete and recreate it: ${causes.join(", ")}\n  fix: undo the change; or declare a second app, copy the data, and then remove this one; to lose the data, ${formatConfirmation(previous)}`,
+        `${before.id}: the data on its persistent volumes would be lost, because Marathon must delete and recreate it: ${causes.join(", ")}\n  fix: undo the change; or declare a second app, copy the data, and then remove this one; to lose the data, ${formatConfirmation(previous, before.id)}`,
     );
 }
 
@@ -44,9 +45,9 @@ export function withDeletionCheck(type: ResourceType): ResourceType {
             if (
                 typeof cluster === "string" &&
                 !isEmptyApp(id, cluster) &&
-                !mayLoseData({ cluster, confirmed: confirmed === true })
+                !allowsRemoval({ cluster, confirmed: confirmed === true }, "volumes", id)
             ) {
-                const refusal = refuseLoss(`${id} is deleted`, listItemVolumes(asObject(definition)), cluster);
+                const refusal = refuseLoss(`${id} is deleted`, listItemVolumes(asObject(definition)), cluster, id);
                 if (refusal !== undefined) throw refusal;
             }
             await type.delete(id, inputs, outputs, context);
@@ -62,13 +63,14 @@ export async function checkRename(
     normalize: (live: App) => App,
 ): Promise<CheckFailure[]> {
     const { volumeApps } = wanted;
-    if (!isResident(definition) || !Array.isArray(volumeApps) || isConfirmed(wanted)) return [];
+    if (!isResident(definition) || !Array.isArray(volumeApps)) return [];
     if ((await client.getFacts()) === undefined) return [];
     const { apps } = asObject(await client.readPath("/v2/apps"));
     const former = objectsIn(apps)
         .filter(
             (app) =>
                 isResident(app) &&
+                !isConfirmed(wanted, formatValue(app["id"])) &&
                 !isEmptyApp(formatValue(app["id"]), asString(wanted["cluster"])) &&
                 !volumeApps.includes(formatValue(app["id"])),
         )
@@ -80,7 +82,7 @@ export async function checkRename(
     return checkThat(
         former === undefined,
         "definition.id",
-        `${definition.id} has the definition of ${former?.id ?? ""}, which is no longer declared: Marathon cannot rename an app, and would delete its persistent volumes with their data\n  fix: keep the id ${former?.id ?? ""}; or declare both, copy the data, and then remove ${former?.id ?? ""}; to lose the data, ${formatConfirmation(wanted)}`,
+        `${definition.id} has the definition of ${former?.id ?? ""}, which is no longer declared: Marathon cannot rename an app, and would delete its persistent volumes with their data\n  fix: keep the id ${former?.id ?? ""}; or declare both, copy the data, and then remove ${former?.id ?? ""}; to lose the data, ${formatConfirmation(wanted, former?.id ?? "")}`,
     );
 }
 
@@ -93,7 +95,8 @@ export async function checkOrphanedVolumes(
     context: Pick<Context, "log">,
 ): Promise<CheckFailure[]> {
     const { cluster } = wanted;
-    if (!isResident(definition) || typeof cluster !== "string" || isConfirmed(wanted)) return [];
+    if (!isResident(definition) || typeof cluster !== "string" || isConfirmed(wanted, definition.id, "empty"))
+        return [];
     if ((await client.getFacts()) === undefined) return [];
     const explain = async (): Promise<string | undefined> => {
         const { frameworkId } = asObject(await client.readPath("/v2/info"));

@@ -18,8 +18,9 @@ import { realClock } from "../../common/clock";
 import { UserError } from "../../common/errors";
 import { formatIssues } from "../../common/issue";
 import { type JsonObject, asObject, objectsIn, formatValue } from "../../common/json";
+import { wasInterrupted } from "../../common/runContext";
 import type { Properties } from "../wire";
-import { SERVER_PROPERTIES } from "./marathonServer";
+import { parseServer, SERVER_PROPERTIES } from "./marathonServer";
 import type { MetronomePreview } from "./metronomePreview";
 import {
     type CheckResult,
@@ -30,7 +31,6 @@ import {
     type ResourceType,
     warnOfFindings,
 } from "./resource";
-import { parseServer } from "./marathonServer";
 
 export interface MetronomeDependencies {
     /** The same client for the same server. Without inputs, the server of the plugin's configuration. */
@@ -146,6 +146,8 @@ export function metronomeJobType(dependencies: MetronomeDependencies): ResourceT
             if (present === undefined) {
                 await refuseCycles(client, job);
                 await client.createJob(job);
+            } else if (wasInterrupted(context.urn)) {
+                await client.updateJob(job);
             } else if (changedFields(normalizeJob(present), job).length > 0) {
                 throw new UserError(
                     `job ${id} exists already, with another definition; it was not changed\n  fix: import it first: pulumi import mesos:index:MetronomeJob ${context.name} ${id}, or delete it`,

@@ -1,10 +1,12 @@
 /** Changes what an agent holds for a role, one call of the operator API at a time. */
 import type { OperatorApi } from "../../clients/mesos/client";
 import { realClock } from "../../common/clock";
+import { adviseConsent } from "../../common/consent";
 import { UserError } from "../../common/errors";
 import { type JsonObject, omitUndefined } from "../../common/json";
 import { mergeRanges, type NumberRange } from "../../common/ranges";
-import { mayLoseData } from "../volumes/consent";
+import { nameReservation } from "../../site/change/volumes/risks";
+import { allowsChange, allowsRemoval } from "../gate/consent";
 import {
     type Amounts,
     findReservation,
@@ -16,7 +18,6 @@ import {
     subtractAmounts,
     type Volume,
 } from "./reservedResources";
-import { isLossConfirmed } from "./resource";
 
 /** How long an accepted call may take to show, and an agent that is starting to register, milliseconds. */
 const TIMEOUT_MS = 30_000;
@@ -38,8 +39,8 @@ export const describeLoss = (volumes: readonly string[], hostname: string): stri
     `the data on volume${volumes.length === 1 ? "" : "s"} ${volumes.join(", ")} of ${hostname} would be lost`;
 
 /** The same with the fix, for a volume that left the stack file. */
-export const explainLoss = (volumes: readonly string[], { hostname, cluster }: ReservationInputs): string =>
-    `${describeLoss(volumes, hostname)}\n  fix: put ${volumes.length === 1 ? "it" : "them"} back into the stack file; to lose the data all the same, confirm: ${cluster}`;
+export const explainLoss = (volumes: readonly string[], { hostname, role, cluster }: ReservationInputs): string =>
+    `${describeLoss(volumes, hostname)}\n  fix: put ${volumes.length === 1 ? "it" : "them"} back into the stack file; to lose the data all the same, ${adviseConsent(cluster, "volumes", nameReservation({ role, hostname }))}`;
 
 export class ReservationChange {
     private readonly amounts: Amounts;
@@ -167,7 +168,7 @@ export class ReservationChange {
             const present = found.volumes[id];
             return present !== undefined && present.containerPath !== volumes[id]?.containerPath;
         });
-        if (obsolete.length > 0 && !isLossConfirmed(this.wanted))
+        if (obsolete.length > 0 && !allowsChange(this.wanted, "volumes", nameReservation(this.wanted)))
             throw new UserError(explainLoss(obsolete, this.wanted));
         await this.destroyVolumes(agentId, obsolete, found);
         await this.reserveMissing(agentId, await this.waitForAgent());
@@ -185,9 +186,9 @@ export class ReservationChange {
         const { hostname, cluster } = this.wanted;
         const found = await this.waitForAgent(0);
         const ids = Object.keys(found.volumes);
-        if (ids.length > 0 && !mayLoseData(this.wanted))
+        if (ids.length > 0 && !allowsRemoval(this.wanted, "volumes", nameReservation(this.wanted)))
             throw new UserError(
-                `${describeLoss(ids, hostname)}\n  fix: put the reservation back into the stack file; to lose the data all the same, run with PULUMI_MESOS_CONFIRM=${cluster}`,
+                `${describeLoss(ids, hostname)}\n  fix: put the reservation back into the stack file; to lose the data all the same, ${adviseConsent(cluster, "volumes", nameReservation(this.wanted))}`,
             );
         await this.destroyVolumes(found.agentId, ids, found);
         await this.releaseSurplus(found.agentId, await this.waitForAgent(0), { scalars: {}, ports: [] });

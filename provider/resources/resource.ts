@@ -1,5 +1,6 @@
 /** What a resource type must do, and what several of them share. The protocol is in `provider/server.ts`. */
 import type { Finding } from "../../clients/definitions/finding";
+import { readVariableConsents } from "../../common/consent";
 import { firstLine } from "../../common/errors";
 import { formatIssue, formatIssues } from "../../common/issue";
 import type { Fact } from "../facts";
@@ -16,6 +17,8 @@ export interface Context {
     readonly urn: string;
     /** The resource's name in the program, which is the last part of the URN. */
     readonly name: string;
+    /** For `diff`: the recorded id. */
+    readonly id?: string;
     /** For `diff` and `update`: the outputs of the last run. */
     readonly outputs?: Properties;
     /** For `diff`: the last change has failed half-way or is pending, so an update follows even if nothing differs. @default false */
@@ -65,6 +68,8 @@ export interface ResourceType {
     diff(before: Properties, after: Properties, context: Context): DiffResult;
     /** With `preview` it changes nothing, and may leave out outputs that are not known yet. */
     create(inputs: Properties, preview: boolean, context: Context): Promise<State>;
+    /** For a creation that is pending: whether an earlier state has made it already, as before `adopt`. @default - never */
+    isPresent?(inputs: Properties): Promise<boolean>;
     /** @returns undefined when the resource no longer exists */
     read(id: string, inputs: Properties, outputs: Properties, context: Context): Promise<State | undefined>;
     update(id: string, before: Properties, after: Properties, preview: boolean, context: Context): Promise<State>;
@@ -140,9 +145,9 @@ export const keptInState = (secretOutputs?: readonly Path[]): Pick<ResourceType,
     delete: () => Promise.resolve(),
 });
 
-/** Whether the administrator allows the loss of data: in the stack file or, for what has left it, in the environment. */
+/** Whether the cluster's bare name allows everything, in the stack file or in the environment. */
 export const isLossConfirmed = ({ confirmed, cluster }: { confirmed: boolean; cluster: string }): boolean =>
-    confirmed || (cluster !== "" && process.env["PULUMI_MESOS_CONFIRM"] === cluster);
+    confirmed || readVariableConsents().includes(cluster);
 
 /** For a refresh that cannot check a resource. @param subject begins the message */
 export function warnKeptAsRecorded(context: Context, error: unknown, subject?: string): void {

@@ -1,4 +1,5 @@
 /** The resource types of what runs above the hosts, by the name that programs use. */
+import { stableText } from "../../clients/definitions/compare";
 import { asObject } from "../../common/json";
 import type { Properties } from "../wire";
 import type { Connections, ServerName } from "./connections";
@@ -27,28 +28,48 @@ function withConfiguredServer(connections: Connections, server: ServerName, type
     };
 }
 
-/** With `--replace`, the new resource takes over what the server has, and then the engine deletes the old one, which is the same thing. */
-function keepTakenOver(type: ResourceType): ResourceType {
-    const created = new Set<string>();
-    const identify = (urn: string, id: string, { server, masters }: Properties): string =>
-        JSON.stringify([urn, id, asObject(server)["urls"], masters]);
+/** One key for each server, because those may change between two runs. Reservations of a role differ in their labels. */
+function identify(id: string, { server, masters, labels = {} }: Properties): string[] {
+    const servers = asObject(server)["urls"] ?? masters;
+    return (Array.isArray(servers) ? servers : [""]).map((one) => stableText([id, labels, one]));
+}
+
+/**
+ * After `--replace` or under another name, a new resource takes over what the server has. The engine then deletes the old one, which is
+ * the same thing, in this run or in a later one.
+ */
+function keepDeclared(type: ResourceType): ResourceType {
+    /** By URN, from its check on. The engine checks a resource without its past before it replaces it, and none in a `destroy`. */
+    const declared = new Map<string, readonly string[]>();
     return {
         ...type,
+        check(properties, previous, context) {
+            if (previous === undefined) declared.delete(context.urn);
+            else declared.set(context.urn, []);
+            return type.check(properties, previous, context);
+        },
+        diff(before, after, context) {
+            const result = type.diff(before, after, context);
+            if (declared.has(context.urn) && !result.replaces?.length)
+                declared.set(context.urn, identify(context.id ?? "", after));
+            return result;
+        },
         async create(properties, isPreview, context) {
             const state = await type.create(properties, isPreview, context);
-            created.add(identify(context.urn, state.id, properties));
+            declared.set(context.urn, identify(state.id, properties));
             return state;
         },
         async delete(id, properties, outputs, context) {
-            if (!created.has(identify(context.urn, id, properties)))
-                await type.delete(id, properties, outputs, context);
+            const keys = identify(id, properties);
+            const isDeclared = [...declared.values()].some((own) => own.some((key) => keys.includes(key)));
+            if (!isDeclared) await type.delete(id, properties, outputs, context);
         },
     };
 }
 
 export function createServiceTypes(connections: Connections): Readonly<Record<string, ResourceType>> {
     const importableType = (server: ServerName, type: ResourceType): ResourceType =>
-        withConfiguredServer(connections, server, keepTakenOver(type));
+        withConfiguredServer(connections, server, keepDeclared(type));
     return {
         MarathonApp: importableType("marathon", withDeletionCheck(marathonDefinitionType("app", connections))),
         MarathonPod: importableType("marathon", withDeletionCheck(marathonDefinitionType("pod", connections))),

@@ -2,8 +2,8 @@
 import type { Agent } from "../../clients/mesos/client";
 import { canKeepReservations } from "../../site/change/volumes/reservations";
 import type { AgentService } from "../../site/plan/types";
+import { refuseLoss, type VolumeLossError } from "../gate/consent";
 import type { HostConfigInputs } from "../host/config";
-import { refuseLoss, type VolumeLossError } from "../volumes/consent";
 import { listVolumes } from "../volumes/inventory";
 
 const selectAgents = (agents: readonly Agent[], { service }: HostConfigInputs): Agent[] =>
@@ -14,7 +14,8 @@ export const refuseAgentLoss = (
     agents: readonly Agent[],
     config: HostConfigInputs,
     cause: string,
-): VolumeLossError | undefined => refuseLoss(cause, listVolumes(selectAgents(agents, config)), config.cluster);
+): VolumeLossError | undefined =>
+    refuseLoss(cause, listVolumes(selectAgents(agents, config)), config.cluster, config.host);
 
 /** The agent's record of its reservations, if it could not start with it. The directories of its volumes stay. */
 export function findUnfitReservations(

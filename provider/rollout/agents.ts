@@ -2,20 +2,21 @@
 import type { Agent, HeldTask, MesosClient } from "../../clients/mesos/client";
 import { type Clock, realClock } from "../../common/clock";
 import { ConcurrencyLimit } from "../../common/concurrencyLimit";
+import { adviseConsent } from "../../common/consent";
 import { firstLine, HostError } from "../../common/errors";
 import { type Issue, makeIssue } from "../../common/issue";
 import { askTwice, lookUp } from "../../common/lookup";
 import { isRefusedByMasters } from "../../site/change/secretChange";
 import { isOlderVersion } from "../../site/checks/versions";
+import { allowsChange, hasConsent } from "../gate/consent";
 import type { Gate } from "../gate/gate";
 import { unknownError } from "../gate/unknown";
 import type { HostConfigInputs } from "../host/config";
 import { agentIdentityPaths } from "../host/inspect";
-import { isLossConfirmed } from "../resources/resource";
 import { findStrandedExecutors, newIdReason, previewAgentChange, serviceOf } from "./agentEffects";
 import type { AgentTester } from "./agentTest";
 import { findUnfitReservations, refuseAgentLoss } from "./agentVolumes";
-import { drainError, removalError } from "./drainErrors";
+import { drainError, isForgotten, removalError } from "./drainErrors";
 import type { ServiceMover } from "./moving";
 import { planPoolWaves, type Role } from "./order";
 import { healthError, type ObservedService, type PreparedHost, type Strategy, waitFor, waitForHost } from "./strategy";
@@ -147,7 +148,7 @@ export class AgentStrategy implements Strategy {
             const hasLeftWithMachine = this.gate
                 .listReplaced(host.config)
                 .some(({ service }) => service.kind === "marathon");
-            if (!hasLeftWithMachine && !isLossConfirmed(host.config)) {
+            if (!hasLeftWithMachine && !allowsChange(host.config, "unchecked", host.host)) {
                 host.warn("takes no new tasks until this change is finished, or undone with up --refresh");
                 throw unknownError(host.config, "whether Marathon's tasks can start elsewhere", firstLine(error));
             }
@@ -160,7 +161,7 @@ export class AgentStrategy implements Strategy {
         const found = await lookUp(this.findAgent(config));
         const isRunning = Object.values(seen.units).some(({ active }) => active);
         const isHarmless = before === undefined || !isRunning || isRefusedByMasters(before.files, config.files);
-        if (found.kind === "unknown" && !isHarmless && !isLossConfirmed(config))
+        if (found.kind === "unknown" && !isHarmless && !allowsChange(config, "unchecked", host))
             throw unknownError(config, "whether the agent could register again", found.reason);
         const agent = found.kind === "known" ? found.value : undefined;
         if (!isHarmless && agent?.active === true) this.gate.budget.take(config);
@@ -192,7 +193,7 @@ export class AgentStrategy implements Strategy {
     ): Promise<string[]> {
         const agents = await this.connect(config).listAgents();
         const refusal = refuseAgentLoss(agents, before, `the agent on ${host} gets a new id (${reason})`);
-        if (refusal !== undefined && !isLossConfirmed(config)) throw refusal;
+        if (refusal !== undefined && !allowsChange(config, "volumes", host)) throw refusal;
         const unfit = findUnfitReservations(agents, before, config);
         if (unfit.length > 0) warn("gives up its reservations, which do not fit its new resources");
         return unfit;
@@ -205,13 +206,13 @@ export class AgentStrategy implements Strategy {
         // A deactivated agent is not active either, but may have tasks.
         const isLost = !agent.active && (!agent.deactivated || host.isUnreachable === true);
         // A lost machine is created again, and an agent that is behind may be refused until it has changed: neither can be drained.
-        const cannotReturn = host.comesBack === true || host.before?.isBehind === true;
+        const cannotReturn = host.comesBack === true || host.before?.isBehind === true || isForgotten(host);
         if ((isLost && cannotReturn) || host.config.offline === true) return;
         const { drainGraceSec, drained } = serviceOf(host.config);
         const oldVersion = await this.findOldVersion(host.config, agent);
         if (oldVersion !== undefined) {
             const reason = `Mesos ${oldVersion} cannot drain agents`;
-            if (drained === true || !isLossConfirmed(host.config))
+            if (drained === true || !allowsChange(host.config, "tasks", host.host))
                 throw new HostError(host.host, "drain", reason, `install Mesos ${FIRST_DRAINING} or newer first`);
             host.warn(`${reason}: the agent's tasks end when it stops`);
             return;
@@ -310,7 +311,7 @@ export class AgentStrategy implements Strategy {
             newIdReason(before, config) ??
             findStrandedExecutors(before, config) ??
             (isDrainedNow ? "it is declared as drained" : undefined);
-        if (reason === undefined) return [];
+        if (reason === undefined || (!isDrainedNow && hasConsent(config, "tasks", config.host))) return [];
         const agents = await this.listAgentsCached(before).catch(() => []);
         const agent = agents.find(({ hostname, active }) => active && hostname === serviceOf(before).hostname);
         const version = await this.findOldVersion(before, agent);
@@ -322,7 +323,7 @@ export class AgentStrategy implements Strategy {
                 allowed: `Mesos ${FIRST_DRAINING} or newer, which can drain agents`,
                 fix: isDrainedNow
                     ? "upgrade Mesos first"
-                    : `upgrade Mesos first; to let the agent's tasks end without a drain, confirm: ${config.cluster}`,
+                    : `upgrade Mesos first; to let the agent's tasks end without a drain, ${adviseConsent(config.cluster, "tasks", config.host)}`,
             }),
         ];
     }
@@ -352,7 +353,8 @@ export class AgentStrategy implements Strategy {
                 try {
                     await limit.run(() => this.drainAgent(host));
                 } catch (error) {
-                    if (confirmed) host.warn(`is removed without being drained: ${firstLine(error)}`);
+                    if (confirmed || isForgotten(host) || hasConsent(host.config, "tasks", host.host))
+                        host.warn(`is removed without being drained: ${firstLine(error)}`);
                     else refusals.set(host.host, removalError(host, error as Error));
                 }
             }),

@@ -1,6 +1,8 @@
 /** Errors of drains, with their fixes. */
 import type { HeldTask } from "../../clients/mesos/client";
+import { adviseConsent } from "../../common/consent";
 import { HostError } from "../../common/errors";
+import { allowsRemoval } from "../gate/consent";
 import type { PreparedHost } from "./strategy";
 
 const MAX_NAMED_TASKS = 5;
@@ -24,8 +26,12 @@ export function drainError(host: string, agentId: string, timeoutSec: number, ta
     );
 }
 
+/** Whether a host that is out of reach is given up as it is. */
+export const isForgotten = ({ host, config, isUnreachable }: PreparedHost): boolean =>
+    isUnreachable === true && allowsRemoval(config, "forget", host);
+
 export function removalError({ host, config }: PreparedHost, error: Error): Error {
     if (error instanceof HostError) return error;
-    const fix = `to remove the agent without draining it, run with PULUMI_MESOS_CONFIRM=${config.cluster}`;
+    const fix = `to remove the agent without draining it, ${adviseConsent(config.cluster, "tasks", host)}`;
     return new HostError(host, "drain", error.message, fix);
 }

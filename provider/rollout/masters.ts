@@ -17,7 +17,9 @@ import { refusesAgents } from "../../site/change/secretChange";
 import { masterPaths } from "../../site/plan/paths";
 import type { MasterService } from "../../site/plan/types";
 import { requiresAgents } from "../../site/takeover/runningServer";
+import { hasConsent } from "../gate/consent";
 import { requireKnown } from "../gate/unknown";
+import { applyConsents } from "../gate/waivers";
 import type { HostConfigInputs } from "../host/config";
 import { findPredecessor } from "../host/takeOver";
 import { isLossConfirmed } from "../resources/resource";
@@ -134,7 +136,10 @@ export class MasterQuorum implements QuorumService {
         const { config, before, role } = host;
         if (before !== undefined && isServing(role) && !isLossConfirmed(config)) {
             const found = await lookUp(this.readObjections(config, before));
-            const objections = requireKnown(found, config, "whether the change locks a framework out");
+            const isSkipped = found.kind === "unknown" && hasConsent(config, "unchecked", "masters");
+            const objections = isSkipped
+                ? []
+                : requireKnown(found, config, "whether the change locks a framework out", ["unchecked", "masters"]);
             if (objections.length > 0) throw new HostError(host.host, "preflight", formatIssues(objections));
         }
         await shareZooKeeperState(this.zookeeper, host);
@@ -189,9 +194,10 @@ export class MasterQuorum implements QuorumService {
         if (leaving.length === 0 && !locksOut) return [];
         // The running masters still accept the old password.
         const frameworks = await this.connect(before).listFrameworks();
-        return [
-            ...checkPrincipalsChange(leaving, frameworks, serviceOf(before), config.cluster),
-            ...(locksOut ? checkAnonymousFrameworks(frameworks, config.files, config.cluster) : []),
+        const issues = [
+            ...checkPrincipalsChange(leaving, frameworks, serviceOf(before)),
+            ...(locksOut ? checkAnonymousFrameworks(frameworks, config.files) : []),
         ];
+        return applyConsents(issues, config);
     }
 }

@@ -1,8 +1,10 @@
 /** Changes the members of a quorum: never without a quorum, followers first, the leader last. */
 import { type Clock, realClock } from "../../common/clock";
+import { adviseConsent } from "../../common/consent";
 import { HostError, UserError } from "../../common/errors";
 import type { Issue } from "../../common/issue";
 import type { QuorumMember } from "../../site/plan/types";
+import { hasConsent } from "../gate/consent";
 import type { EmptyQuorumGate } from "../gate/emptyQuorum";
 import type { HostConfigInputs } from "../host/config";
 import {
@@ -230,7 +232,8 @@ export class QuorumStrategy implements Strategy {
         confirmed: boolean,
     ): Promise<ReadonlyMap<string, Error>> {
         const [first] = leaving;
-        if (first === undefined || confirmed) return new Map();
+        if (first === undefined || confirmed || leaving.every(({ host, config }) => hasConsent(config, "quorum", host)))
+            return new Map();
         const members = this.service.listMembers(first.config).map(({ name }) => name);
         const roles = await this.confirmRoles(first.config);
         const serving = new Set([...roles.keys()].filter((name) => isServing(roles.get(name))));
@@ -250,7 +253,7 @@ export class QuorumStrategy implements Strategy {
                     host,
                     "removal",
                     `refused for the sake of ${this.service.title}: ${reason}`,
-                    `${fix}, run with PULUMI_MESOS_CONFIRM=${config.cluster}`,
+                    `${fix}, ${adviseConsent(config.cluster, "quorum", ...names)}`,
                 ),
             ]),
         );

@@ -1,6 +1,8 @@
 /** Removes the services of one batch from their hosts. */
+import { adviseForgetting } from "../../common/consent";
 import { firstLine, HostError, HostUnreachableError, UserError } from "../../common/errors";
 import { askTwice } from "../../common/lookup";
+import { allowsRemoval } from "../gate/consent";
 import type { HostJob } from "../host/change";
 import type { HostConfigInputs } from "../host/config";
 import { inspectHost, type Observation } from "../host/inspect";
@@ -60,7 +62,7 @@ interface Removal {
  */
 async function inspectDeparture(removal: Removal, request: PendingRequest): Promise<Departure | undefined> {
     const { strategy, tools, successors } = removal;
-    const { config, confirmed, comesBack, info, warn, reject } = request;
+    const { config, comesBack, info, warn, reject } = request;
     const inspect = (): Promise<Observation> => inspectHost(tools.ssh, config, "preflight");
     // One lost connection must not leave a service running that the state forgets.
     const seen = await askTwice(inspect).catch((error: unknown) => error as Error);
@@ -75,11 +77,18 @@ async function inspectDeparture(removal: Removal, request: PendingRequest): Prom
     const isHarmless = isLockedOut || config.machine !== undefined;
     const isReplaced = isHarmless && seen instanceof HostUnreachableError && (await isAnyReachable(tools, successors));
     const risk = "it still has the password for ZooKeeper, so its service must never start again";
-    if (isGone || isReplaced || confirmed || comesBack === true || (config.offline === true && isHarmless)) {
+    if (
+        isGone ||
+        isReplaced ||
+        request.confirmed ||
+        allowsRemoval(config, "forget", config.host) ||
+        comesBack === true ||
+        (config.offline === true && isHarmless)
+    ) {
         if (!isHarmless) warn(risk);
         return createDeparture(request, {}, seen);
     }
-    const fix = `to forget the host without cleaning it up, run with PULUMI_MESOS_CONFIRM=${config.cluster}`;
+    const fix = adviseForgetting(config.cluster, config.host);
     reject(new UserError(`${seen.message}\n  ${fix}${isHarmless ? "" : `; ${risk}`}`));
     return undefined;
 }

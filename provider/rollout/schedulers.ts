@@ -3,16 +3,17 @@ import type { Framework, MesosClient } from "../../clients/mesos/client";
 import type { SchedulerClient, SchedulerHealth } from "../../clients/schedulerHealth";
 import type { ZooKeeperClient } from "../../clients/zookeeper/client";
 import { type Clock, realClock } from "../../common/clock";
+import { adviseConsent } from "../../common/consent";
 import { firstLine, HostError } from "../../common/errors";
 import { lookUp } from "../../common/lookup";
 import { sharesAuthority } from "../../site/change/certificateChange";
 import { isInScope } from "../../site/change/volumes/losses";
 import type { SchedulerService } from "../../site/plan/types";
 import { titleInSentence } from "../../site/serviceKinds";
+import { allowsRemoval, hasConsent, refuseLoss } from "../gate/consent";
 import type { EmptyQuorumGate } from "../gate/emptyQuorum";
 import { requireKnown } from "../gate/unknown";
 import type { HostConfigInputs } from "../host/config";
-import { mayLoseData, refuseLoss } from "../volumes/consent";
 import { listVolumes } from "../volumes/inventory";
 import { planQuorumWaves, type Role } from "./order";
 import { describeRestarts, healthError, joinPreview, type PreparedHost, type Strategy, waitForHost } from "./strategy";
@@ -138,14 +139,15 @@ export class SchedulerStrategy implements Strategy {
     /** Suspended apps have no tasks, but keep their volumes. */
     private async refuseTeardown(config: HostConfigInputs): Promise<Error | undefined> {
         const { kind, principal } = serviceOf(config);
-        if (kind !== "marathon" || mayLoseData(config)) return undefined;
+        if (kind !== "marathon" || allowsRemoval(config, "volumes", kind)) return undefined;
         const agents = requireKnown(
             await lookUp(this.mesos(config).listAgents()),
             config,
             "whether Marathon has persistent volumes",
+            ["volumes", kind],
         );
         const volumes = listVolumes(agents).filter((volume) => isInScope(volume, { principal, isOfMarathon: true }));
-        return refuseLoss("Marathon is removed", volumes, config.cluster);
+        return refuseLoss("Marathon is removed", volumes, config.cluster, kind);
     }
 
     /** Without its last server a framework's tasks would run unattended until Mesos kills them all. */
@@ -163,14 +165,19 @@ export class SchedulerStrategy implements Strategy {
         const refusal = await this.refuseTeardown(first.config);
         if (refusal !== undefined) return new Map(leaving.map(({ host }) => [host, refusal]));
         const found = await lookUp(this.findFrameworks(first.config));
+        const { tier } = first.config.rollout;
+        const mayEndTasks = confirmed || hasConsent(first.config, "tasks", tier);
         const frameworks =
-            confirmed && found.kind === "unknown"
+            mayEndTasks && found.kind === "unknown"
                 ? []
-                : requireKnown(found, first.config, `whether ${titleInSentence(kind)} still has tasks`);
+                : requireKnown(found, first.config, `whether ${titleInSentence(kind)} still has tasks`, [
+                      "tasks",
+                      tier,
+                  ]);
         const tasks = frameworks.reduce((sum, framework) => sum + framework.tasks, 0);
-        if (tasks > 0 && !confirmed) {
+        if (tasks > 0 && !mayEndTasks) {
             const reason = `${tasks} tasks of ${titleInSentence(kind)} that this stack does not declare are still running, and would be ended with it`;
-            const fix = `end or import them first; to end them all, run with PULUMI_MESOS_CONFIRM=${first.config.cluster}`;
+            const fix = `end or import them first; to end them all, ${adviseConsent(first.config.cluster, "tasks", tier)}`;
             return new Map(leaving.map(({ host }) => [host, new HostError(host, "removal", reason, fix)]));
         }
         this.ending = { host: first.host, frameworks };

@@ -1,5 +1,6 @@
 /** The hosts that a run cannot reach, and how many of them it tolerates. */
 import { HostError, type HostUnreachableError } from "../../common/errors";
+import { isRunFor } from "../../common/runContext";
 import { majority } from "../../site/plan/quorum";
 import { serviceKinds } from "../../site/serviceKinds";
 import type { HostConfigInputs } from "../host/config";
@@ -34,13 +35,20 @@ function limitError(config: HostConfigInputs, error: HostUnreachableError, other
         host,
         error.step,
         `${error.reason}\n  ${rollout.tier}: ${count}maxUnreachable is ${limitOf(config)}`,
-        `${error.fix ?? "bring the host back"}; or mark hosts that stay down with \`offline\`, then run up once without --refresh`,
+        `${error.fix ?? "bring the host back"}; or mark hosts that stay down with \`offline\`${error.step === "refresh" && !isRunFor("review") ? ", then run up once without --refresh" : ""}`,
     );
 }
 
 /** Those of one tier. */
 export class UnreachableHosts {
     private readonly errors = new Map<string, HostUnreachableError>();
+
+    private readonly noted = new Map<string, HostUnreachableError>();
+
+    /** Notes a host without counting it: the refresh does not know yet whether it changes, or is now marked offline. */
+    public note({ host, offline }: HostConfigInputs, error: HostUnreachableError): void {
+        if (offline !== true) this.noted.set(host, error);
+    }
 
     /**
      * Notes a host that the run goes on without.
@@ -56,7 +64,7 @@ export class UnreachableHosts {
 
     /** Why this run has not reached the host; undefined if it has, or has not tried. */
     public findReason({ host, offline }: HostConfigInputs): string | undefined {
-        return offline === true ? "it is declared offline" : this.errors.get(host)?.reason;
+        return offline === true ? "it is declared offline" : (this.errors.get(host) ?? this.noted.get(host))?.reason;
     }
 }
 

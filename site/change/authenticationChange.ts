@@ -38,7 +38,7 @@ export function checkAuthenticationStep(old: MasterService, before: Files, after
 }
 
 /** Registered frameworks that the masters would refuse from now on. */
-export function checkAnonymousFrameworks(frameworks: readonly Framework[], after: Files, cluster: string): Issue[] {
+export function checkAnonymousFrameworks(frameworks: readonly Framework[], after: Files): Issue[] {
     const principals = frameworkPrincipals(after[masterPaths.acls]?.content ?? "");
     return frameworks
         .filter(({ principal }) => !principals.includes(principal))
@@ -50,7 +50,7 @@ export function checkAnonymousFrameworks(frameworks: readonly Framework[], after
                 {
                     value: true,
                     allowed: "offered, until all frameworks have their credentials",
-                    fix: `declare its principal under \`frameworks\`, run up, and give it the secret from the stack's outputs; to lock it out, confirm: ${cluster}`,
+                    fix: "declare its principal under `frameworks`, run up, and give it the secret from the stack's outputs",
                 },
             ),
         );

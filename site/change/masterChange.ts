@@ -26,10 +26,9 @@ function describeSteps(old: MasterService, next: MasterService): string {
 
 /**
  * Checks a change of masters or quorum against docs/operational-guide.md of Mesos.
- * @param confirmed the stack file repeats the cluster's name, so the registry may be lost
  * @returns no issues if there were no masters before, or if none remain
  */
-export function checkMasterChange(old: MasterService, next: MasterService, confirmed = false): Issue[] {
+export function checkMasterChange(old: MasterService, next: MasterService): Issue[] {
     const oldCount = old.members.length;
     const nextCount = next.members.length;
     if (oldCount === 0 || nextCount === 0) return [];
@@ -39,7 +38,6 @@ export function checkMasterChange(old: MasterService, next: MasterService, confi
     const removed = oldCount - kept;
     const value = { members: next.members.map(({ name }) => name), quorum: next.quorum };
     if (kept < old.quorum || (oldCount === 1 && added > 0)) {
-        if (confirmed) return [];
         const reason =
             oldCount === 1 && kept === 1
                 ? "the registry of a single master cannot be extended to others and must be deleted"
@@ -52,7 +50,6 @@ export function checkMasterChange(old: MasterService, next: MasterService, confi
                 {
                     value,
                     allowed: "a change that keeps a quorum of the present masters",
-                    fix: "to continue anyway, set `confirm` to the cluster's name; quotas and weights are then set again from this file",
                 },
             ),
         ];

@@ -87,7 +87,7 @@ function readDataDir({ service, files }: Server): string | undefined {
 }
 
 /** A member that starts in an empty directory copies the data from the others. A master needs a quorum of them (src/log/recover.cpp). */
-function checkDataMove(before: Server, after: Server, cluster: string): Issue[] {
+function checkDataMove(before: Server, after: Server): Issue[] {
     const { service } = before;
     if (service.kind !== "zookeeper" && service.kind !== "mesosMaster") return [];
     const path = service.kind === "zookeeper" ? "zookeeper.dataDir" : "masters.workDir";
@@ -102,14 +102,14 @@ function checkDataMove(before: Server, after: Server, cluster: string): Issue[] 
             {
                 value: move.to,
                 allowed: move.from,
-                fix: `stop the server, copy its directory with \`cp -a\`, and run with PULUMI_MESOS_CONFIRM=${cluster}`,
+                fix: "stop the server, and copy its directory with `cp -a`",
             },
         ),
     ];
 }
 
 /** Only the user who created the masters' nodes may write to them. In another place, the masters create new ones. */
-function checkUserChange(before: Server, after: Server, cluster: string): Issue[] {
+function checkUserChange(before: Server, after: Server): Issue[] {
     if (after.service.kind !== "mesosMaster" || findMeetingMoves(before, after).length > 0) return [];
     const [from, to] = [before, after].map((server) => readEnsemble(server)?.digest?.user);
     const path = "masters.zkUser";
@@ -118,22 +118,21 @@ function checkUserChange(before: Server, after: Server, cluster: string): Issue[
         makeIssue("ZOOKEEPER_USER", path, "the masters would lose access to their nodes in ZooKeeper", {
             value: to,
             allowed: from,
-            fix: `give the new user all permissions on masters.zkPath and below (setAcl -R in zkCli.sh), run with PULUMI_MESOS_CONFIRM=${cluster}, and make a new backup`,
+            fix: "give the new user all permissions on masters.zkPath and below (setAcl -R in zkCli.sh), and make a new backup after the change",
         }),
     ];
 }
 
 /** The moves that need a confirmation. */
-export const checkMoves = (before: Server, after: Server, cluster: string): Issue[] => [
+export const checkMoves = (before: Server, after: Server): Issue[] => [
     ...findMeetingMoves(before, after).map(({ path, from, to }) =>
         makeIssue("MOVE_OUTAGE", path, `this change needs an outage: ${describeOutage(after)}`, {
             value: to,
             allowed: String(from),
-            fix: `to accept that, run with PULUMI_MESOS_CONFIRM=${cluster}`,
         }),
     ),
-    ...checkDataMove(before, after, cluster),
-    ...checkUserChange(before, after, cluster),
+    ...checkDataMove(before, after),
+    ...checkUserChange(before, after),
 ];
 
 type MountedServer = Server & Pick<HostSpec, "mount">;

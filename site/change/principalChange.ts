@@ -33,7 +33,6 @@ export function checkPrincipalsChange(
     removed: readonly string[],
     frameworks: readonly Framework[],
     before: MasterService,
-    cluster: string,
 ): Issue[] {
     const managed = listManagedFrameworks(before);
     return frameworks
@@ -44,7 +43,7 @@ export function checkPrincipalsChange(
                 formatPath(["frameworks", principal]),
                 `the framework "${name}" (${id}) still has ${tasks} tasks and uses this principal, which is no longer declared`,
                 {
-                    fix: `first remove its work and run up, then remove the principal; to give up the tasks, set confirm: ${cluster} or PULUMI_MESOS_CONFIRM=${cluster}`,
+                    fix: "first remove its work and run up, then remove the principal",
                 },
             ),
         );

@@ -15,9 +15,7 @@ const readSettings = ({ principal, user, zookeeper }: SchedulerService): Record<
     zkPath: zookeeper.path,
 });
 
-/** @param confirmed whether the stack file allows the loss of data: then the old framework is given up */
-export function checkSchedulerChange(before: SchedulerService, after: SchedulerService, confirmed: boolean): Issue[] {
-    if (confirmed) return [];
+export function checkSchedulerChange(before: SchedulerService, after: SchedulerService): Issue[] {
     const old = readSettings(before);
     const next = readSettings(after);
     return (["principal", "user", "zkPath"] as const)

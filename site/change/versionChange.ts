@@ -41,16 +41,16 @@ function findChangedFiles(before: VersionedService, after: VersionedService, unk
 
 /**
  * Refuses a new version of a service's programs together with a new configuration.
- * @param confirmed whether the stack file allows dangerous changes
+ * @param mayMix both may change together
  * @param unknown stands for a text that the preview does not know yet
  */
 export function checkVersionChange(
     before: VersionedService,
     after: VersionedService,
-    confirmed: boolean,
+    mayMix: boolean,
     unknown: string,
 ): Issue[] {
-    if (confirmed) return [];
+    if (mayMix) return [];
     const versions = findNewVersions(before, after);
     const files = findChangedFiles(before, after, unknown);
     if (versions.length === 0 || files.length === 0) return [];
@@ -62,7 +62,7 @@ export function checkVersionChange(
             {
                 value: { versions, files },
                 allowed: "one of them",
-                fix: "run up with the new version, then again with the new configuration; to change both at once, set `confirm` to the cluster's name",
+                fix: "run up with the new version, then again with the new configuration",
             },
         ),
     ];

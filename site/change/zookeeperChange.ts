@@ -61,16 +61,9 @@ export const REPLACEMENT_OUTAGE =
 
 /**
  * Checks a change of members.
- * @param confirmed the stack file repeats the cluster's name: a short outage, or a split during the change, is accepted. New members
- *   that could outvote those with the data are refused all the same.
  * @returns no issues if there was no ensemble before, or if none remains
  */
-export function checkZooKeeperChange(
-    old: readonly ZooKeeperMember[],
-    next: readonly ZooKeeperMember[],
-    confirmed = false,
-    cluster = "CLUSTER",
-): Issue[] {
+export function checkZooKeeperChange(old: readonly ZooKeeperMember[], next: readonly ZooKeeperMember[]): Issue[] {
     if (old.length === 0 || next.length === 0) return [];
     const issues = checkServerIds(old, next);
     const newcomers = next.map(({ name }) => name).filter((name) => old.every((member) => member.name !== name));
@@ -78,11 +71,10 @@ export function checkZooKeeperChange(
     const value = next.map(({ name }) => name);
     const oneByOne = "run `pulumi up` after each (with zookeeper.allowEven: true in between)";
     const replacement = classifyReplacement(old, next);
-    if (replacement === "outage" && !confirmed)
+    if (replacement === "outage")
         issues.push(
             makeIssue("ZK_OUTAGE", path, `this replacement needs a short outage: ${REPLACEMENT_OUTAGE}`, {
                 value,
-                fix: `to accept that, run with PULUMI_MESOS_CONFIRM=${cluster}`,
             }),
         );
     if (replacement !== "none") return issues;
@@ -94,7 +86,7 @@ export function checkZooKeeperChange(
                 fix: `add the members one by one, and ${oneByOne}`,
             }),
         );
-    else if (!confirmed && couldSplit(old.length, next.length, newcomers.length))
+    else if (couldSplit(old.length, next.length, newcomers.length))
         issues.push(
             makeIssue("ZK_SPLIT", path, "during this change, two halves of the ensemble could each elect a leader", {
                 value,

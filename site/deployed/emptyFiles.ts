@@ -28,8 +28,8 @@ export function checkEmptyFiles(
     const message = `holds no definition${removed === "" ? "" : `, and ${removed} would be removed`}`;
     const isRefused = removed !== "" && confirm !== cluster;
     const fix = isRefused
-        ? `restore its content; if the removal is meant, delete the file or set \`confirm: ${cluster}\``
-        : "delete the file: while it is empty, removing any app or job needs `confirm`";
+        ? "restore its content; if the removal is meant, delete the file"
+        : "delete the file: while it is empty, removing any app or job is refused";
     for (const file of files)
         (isRefused ? report.issues : report.warnings).push({
             ...makeIssue("FILE_EMPTY", file, message, { fix }),

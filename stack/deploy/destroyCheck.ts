@@ -1,12 +1,12 @@
 /** `destroy` does not run the program, so its check of persistent volumes is made here. */
 import type { RecordedResource } from "../../clients/pulumiState";
+import { confirms, CONSENT_VARIABLE } from "../../common/consent";
 import { UserError } from "../../common/errors";
 import { asString } from "../../common/json";
-import { isLossConfirmed } from "../../provider/resources/resource";
 import { readVolumeAccess } from "../../provider/volumes/access";
 import { liveVolumeSources, takeInventory } from "../../provider/volumes/inventory";
 import { listExpectedVolumes, readDeployment } from "../../site/change/volumes/deployment";
-import { findLoss, fixByEnvironment, formatConfirmedLoss, formatRefusal } from "../../site/change/volumes/losses";
+import { adviseOnLosses, findLoss, formatConfirmedLoss, formatRefusal } from "../../site/change/volumes/losses";
 import { findVolumeRisks } from "../../site/change/volumes/risks";
 import { says } from "../engine/formats";
 import { planStackFile, type StackLocation } from "../location";
@@ -49,18 +49,21 @@ export async function checkDestroy(
     const expected = listExpectedVolumes(deployment);
     // The plugin refuses to delete an app that declares volumes, even if none was found. Better now than half-way.
     const known = { ...inventory, isComplete: false };
-    const volumes = new Set(risks.flatMap((risk) => findLoss(risk, known, expected)?.volumes ?? []));
-    if (volumes.size === 0) return {};
-    const losses = [{ cause: "the stack is destroyed", volumes: [...volumes] }];
+    const found = risks.flatMap((risk) => findLoss(risk, known, expected) ?? []);
+    if (found.length === 0) return {};
+    const losses = [
+        { cause: "the stack is destroyed", owner: "", volumes: [...new Set(found.flatMap(({ volumes }) => volumes))] },
+    ];
     const cluster = asString(recorded["cluster"]);
     // A site that a program declares has its `confirm` only in the state.
     const { result } = planStackFile(location.file);
-    const confirmed = "plan" in result ? result.plan.confirm === cluster : recorded["confirmed"] === true;
+    const recordedConfirm = recorded["confirmed"] === true ? cluster : undefined;
+    const confirm = "plan" in result ? result.plan.confirm : recordedConfirm;
     const notes = risks.some((risk) => risk.isProtected)
         ? ["run up once before: the state still protects some of them"]
         : [];
-    if (!isLossConfirmed({ cluster, confirmed }))
-        throw new UserError(formatRefusal(losses, "nothing was changed", fixByEnvironment(cluster), ...notes));
+    if (!found.every(({ owner }) => confirms({ cluster, confirm }, "volumes", owner)))
+        throw new UserError(formatRefusal(losses, "nothing was changed", adviseOnLosses(cluster, found), ...notes));
     process.stderr.write(`warning: ${formatConfirmedLoss(losses)}\n`);
-    return { PULUMI_MESOS_CONFIRM: cluster };
+    return confirm === cluster ? { [CONSENT_VARIABLE]: cluster } : {};
 }

@@ -236,3 +236,7 @@ export function readPreview(events: readonly EngineEvent[]): Preview {
         },
     };
 }
+
+/** Those that the stack's sites declare in `confirm`. */
+export const listConsents = ({ facts }: Pick<Preview, "facts">): string[] =>
+    facts.flatMap((fact) => (fact.kind === "consents" ? fact.consents : [])).sort();

@@ -35,6 +35,7 @@ module.exports = {
     monitoring: "waits for alerts to come and go",
     newSite: "a second site from nothing, with a registry and Docker",
     onCall: "breaks work and hosts, and waits for the status to follow",
+    pipeline: "a pipeline on bad days, with the state in S3",
     program: "a second site from nothing; the engine tier runs such programs on fake hosts",
     pullChecks: "builds real software",
     reboot: "patch day: every host is rebooted",

@@ -26,14 +26,22 @@ export interface Outcome {
     readonly text: string;
 }
 
-/** Runs on the stack `test`, in a process group of its own. */
+/** Runs on one stack, in a process group of its own. */
 export class Command {
     public readonly pid: number;
     public readonly ended: Promise<Outcome>;
     public text = "";
 
-    public constructor(args: readonly string[], cwd: string, env: NodeJS.ProcessEnv) {
-        const child = spawn(process.execPath, [COMMAND_FILE, ...args, "-s", "test"], {
+    /** @param launcher a command that starts it */
+    public constructor(
+        args: readonly string[],
+        cwd: string,
+        env: NodeJS.ProcessEnv,
+        stack = "test",
+        launcher: readonly string[] = [],
+    ) {
+        const [program = "", ...rest] = [...launcher, process.execPath, COMMAND_FILE, ...args, "-s", stack];
+        const child = spawn(program, rest, {
             cwd,
             env,
             detached: true,

@@ -170,7 +170,7 @@ describe("a master that is down", () => {
         expect(question.text).toMatch(/needs a short outage[^]*PULUMI_MESOS_CONFIRM=lab/);
         expect(question.ok).toBe(false);
 
-        stack.declare({ ...site, confirm: "lab" });
+        stack.declare({ ...site, confirm: "lab:outage:zookeeper" });
         const { dangers, rollout } = report();
         expect(dangers).toContainEqual({ kind: "quorum", text: expect.stringContaining("a short outage") as string });
         expect(rollout[0]).toMatchObject({ tier: "zookeeper", waves: [["bm1", "bm2"]] });

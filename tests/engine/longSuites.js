@@ -9,4 +9,6 @@ module.exports = {
     languages: "compiles packages for Go and Python",
     lostKeys: "a disaster: the key of the secrets is lost, with each kind of provider",
     production: "reports on a large site; `report` has a small one",
+    teamEvents: "a search through merges, cancelled jobs and dead hosts, with dozens of runs",
+    routes: "rare ways to deploy: a restore, an interrupted replacement, a revert after a kill",
 };

@@ -48,7 +48,7 @@ afterAll(() => {
 test("a removed host stops an up without a preview before its other changes", () => {
     declare({ "pools build hosts": ["bm5"], "zookeeper heapMiB": 256 });
     const result = stack.up("--continue-on-error");
-    expectRefusal(result, "the agent on bm4 is removed", VOLUME, "`confirm: lab`");
+    expectRefusal(result, "the agent on bm4 is removed", VOLUME, "`confirm: lab:volumes:bm4`");
     expect(result.text.split(VOLUME)).toHaveLength(2);
     expect(stack.done()).toEqual([]);
 });
@@ -76,7 +76,7 @@ test("deletions that the program does not see are refused at their step", async 
 });
 
 test("a confirmed change names the volume, and does not confirm the next run", async () => {
-    declare({ ...LESS_MEMORY, confirm: "lab" });
+    declare({ ...LESS_MEMORY, confirm: "lab:volumes:bm4" });
     expect(stack.up()).toEqual({ ok: true, text: expect.stringContaining(VOLUME) as unknown });
     expect(stack.done()).toContain("drain S-bm4");
     declare(LESS_MEMORY);

@@ -8,6 +8,7 @@ import type { Agent, Framework } from "../../clients/mesos/client";
 import type { OpenStack } from "../../clients/openstack/client";
 import { HostUnreachableError } from "../../common/errors";
 import { contentDigest } from "../../common/programMark";
+import { checkRemovals } from "../../provider/functions/checkRemovals";
 import { checkVolumes } from "../../provider/functions/checkVolumes";
 import type { HostJob } from "../../provider/host/change";
 import type { FileState, HostRequest, Observation } from "../../provider/host/inspect";
@@ -296,6 +297,7 @@ const server = new ProviderServer({
         checkImages: () => Promise.resolve({}),
         // Fake hosts can install every package.
         checkPackages: () => Promise.resolve({}),
+        checkRemovals: checkRemovals(clients.ssh),
         checkVolumes: checkVolumes({ ssh: clients.ssh, listAgents: () => Promise.resolve(listAllAgents()) }),
         clearLeftovers: () => Promise.resolve({ removed: [] }),
     },

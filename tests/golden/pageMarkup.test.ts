@@ -6,7 +6,7 @@ import { renderDetailPage, renderLivePage } from "../../cli/status/livePage";
 import { renderPage } from "../../cli/status/page";
 import { html, type Html } from "../../common/html";
 import { createPages } from "../../operations/autoscale/pages";
-import { markdown, renderCode, renderFold, renderTable } from "../../operations/report/markdownText";
+import { codeBlock, foldBlock, listItem, strong, tableBlock } from "../../operations/report/pageBlocks";
 import { renderHtml } from "../../operations/report/renderHtml";
 import { formatRunPage, formatStorePage } from "../../workloads/builds/program/report";
 import { formatCampaignPage } from "../../workloads/campaigns/program/report";
@@ -97,12 +97,12 @@ const pages = {
         summary: { stages, wallSec: 1, hosts: {}, results: [], failures: [{ task: "t", log: "l", lastLines: "l" }] },
     }),
     report: withSample((text: string) => {
-        const fold = renderFold(text, [
-            markdown`- **${text}**`,
-            renderCode([`+${text}`], "diff"),
-            renderTable([text], [[text]]),
+        const fold = foldBlock(text, [
+            listItem(strong(text)),
+            codeBlock([`+${text}`], "diff"),
+            tableBlock([text], [[text]]),
         ]);
-        return renderHtml(text, fold.source);
+        return renderHtml(text, [fold]);
     }, "text"),
 };
 
@@ -136,5 +136,5 @@ test.each(Object.entries(pages))("the page: %s", async (_, render) => {
 test("data cannot pose as markup", () => {
     const forged = { source: "<b>", markup: "<b>" };
     // @ts-expect-error only a template makes markup
-    expect(html`${forged}`.source + markdown`${forged}`.source).not.toContain("<");
+    expect(html`${forged}`.source).not.toContain("<");
 });

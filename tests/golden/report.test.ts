@@ -6,8 +6,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { renderText } from "../../cli/reportText";
-import { renderMarkdown } from "../../operations/report/renderMarkdown";
 import { createReport, type Report } from "../../operations/report/report";
+import { renderMarkdown, renderReportPage } from "../../operations/report/reportPage";
 import { type EngineEvent, parseEvents } from "../../stack/preview/events";
 import { readPreview } from "../../stack/preview/steps";
 
@@ -21,7 +21,7 @@ test.each(["first", "none", "change", "blind", "unreachable", "fault"])("the pag
 });
 
 test("the same in a terminal of 80 columns", () => {
-    expect(renderText(renderMarkdown(reportFrom("change")), { columns: 80, hasColors: false })).toMatchSnapshot();
+    expect(renderText(renderReportPage(reportFrom("change")), { columns: 80, hasColors: false })).toMatchSnapshot();
 });
 
 test("the same as JSON", () => {

@@ -4,9 +4,10 @@ import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import fc from "fast-check";
 import { parsers } from "prettier/plugins/markdown";
-import { markdown, renderName, renderTable } from "../../operations/report/markdownText";
-import { renderMarkdown } from "../../operations/report/renderMarkdown";
+import { formatMarkdown } from "../../operations/report/markdownText";
+import { codeSpans, listItem, paragraph, tableBlock } from "../../operations/report/pageBlocks";
 import { createReport, type Report } from "../../operations/report/report";
+import { renderMarkdown } from "../../operations/report/reportPage";
 import { parseEvents } from "../../stack/preview/events";
 import { readPreview } from "../../stack/preview/steps";
 
@@ -62,15 +63,14 @@ test.each(["change", "unreachable", "fault"])("the page of preview %s", async (n
 });
 
 test("a name is code only if it cannot end the code span", () => {
-    expect(["labels.a_b", "labels.a`@ann<b>"].map((name) => renderName(name).source)).toEqual([
-        "`labels.a_b`",
-        "labels.a\\`@\u200bann\\<b\\>",
-    ]);
+    expect(
+        ["labels.a_b", "labels.a`@ann<b>"].map((name) => formatMarkdown([paragraph(codeSpans(name))]).trim()),
+    ).toEqual(["`labels.a_b`", "labels.a\\`@\u200bann\\<b\\>"]);
 });
 
 test("no text begins a block or a quick action", async () => {
     const readTypes = async (text: string): Promise<string[]> => {
-        const { source } = markdown`a\n${text}\n\n${text}\n\n- ${text}\n\n${renderTable(["a"], [[text]])}`;
+        const source = formatMarkdown([paragraph(text), listItem(text), tableBlock(["a"], [[text]])]);
         expect(source).not.toMatch(/^ *\//m);
         return flatten((await parsers.markdown.parse(source, {} as never)) as MarkdownNode).map(({ type }) => type);
     };

@@ -1,4 +1,5 @@
 /** Whatever replaces a machine, machines take turns, and none is deleted that holds data or cannot be created again. */
+import { CONSENT_VARIABLE } from "../../common/consent";
 import { Turns } from "../../components/shared/turns";
 import { Requests } from "./gate/requests";
 import { declareSite, type Outcome, Simulation, useSimulatedTime } from "./gate/simulation";
@@ -242,5 +243,38 @@ describe("data", () => {
             isPreview: true,
         });
         expect(errors.join()).toMatch(reason);
+    });
+});
+
+describe("consents", () => {
+    afterEach(() => Reflect.deleteProperty(process.env, CONSENT_VARIABLE));
+
+    test.each(["file", "variable"])("in the %s, one allows its own effect on its own thing", async (place) => {
+        const zookeeper = { members: { m1: 1, m2: 2, m3: 3 }, electionPort: 3999 };
+        const run = (consents: string, options = {}): Promise<Outcome> => {
+            if (place === "variable") process.env[CONSENT_VARIABLE] = consents;
+            return simulation.up(
+                declareSite({ site: { zookeeper, confirm: place === "file" ? consents : undefined } }),
+                options,
+            );
+        };
+        simulation.world.volumes = ["w1"];
+        expect((await run("sim:outage:masters")).errors[0]).toContain("`confirm: sim:outage:zookeeper`");
+        expect((await run("sim:outage:zookeeper")).errors).toEqual([]);
+        expect((await run("sim:outage:zookeeper,sim:volumes:w2", instancesOf("w1"))).errors[0]).toContain(
+            "`confirm: sim:volumes:w1`",
+        );
+        expect(simulation.world.volumes).toEqual(["w1"]);
+        expect(listDeleted(await run("sim:volumes:w1", instancesOf("w1")))).toEqual(["w1"]);
+    });
+
+    test("a dead machine that the masters do not list may have volumes", async () => {
+        Object.assign(simulation.world, { dead: ["w1"], agents: { ...simulation.world.agents, w1: undefined } });
+        expect(await simulation.up(site, instancesOf("w1"))).toMatchObject(
+            refused(/could not check[^]*sim:volumes:w1/),
+        );
+        expect(
+            listDeleted(await simulation.up(declareSite({ site: { confirm: "sim:volumes:w1" } }), instancesOf("w1"))),
+        ).toEqual(["w1"]);
     });
 });

@@ -1,6 +1,7 @@
 /** Rules about an app that its field table cannot express: between fields, and about the server's flags. */
 import { asObject, objectsIn, UNKNOWN } from "../../../common/json";
 import type { Findings } from "../../definitions/finding";
+import { checkAutoscaled } from "./autoscaled";
 import {
     checkAcceptedRoles,
     checkEnvironment,
@@ -147,6 +148,7 @@ const rules: readonly Rule[] = [
     checkFetch,
     checkDependencies,
     checkMigrationLabels,
+    ({ app }, findings) => checkAutoscaled("APP", app, findings),
 ];
 
 export function checkAppRules(input: RuleInput, findings: Findings): void {

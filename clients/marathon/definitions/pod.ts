@@ -10,6 +10,7 @@ import {
 } from "../../../common/json";
 import { readFields } from "../../definitions/fields";
 import { type Finding, Findings } from "../../definitions/finding";
+import { checkAutoscaled } from "./autoscaled";
 import { type CheckedApp, joinFindings } from "./checkApp";
 import {
     checkAcceptedRoles,
@@ -155,6 +156,7 @@ export function inspectPod(pod: unknown, server: MarathonFacts, base = "/"): Che
     const normal = normalizeFields(read, server, base);
     const rules = new Findings();
     checkPathId("POD", read["id"], normal.id, rules);
+    checkAutoscaled("POD", normal, rules);
     const containers = objectsIn(normal["containers"]);
     checkUniqueness(containers, rules);
     containers.forEach((container, index) => checkContainer(container, `/containers(${index})`, normal, server, rules));

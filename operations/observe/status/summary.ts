@@ -56,6 +56,8 @@ function agentFacts(status: SiteStatus): Fact[] {
                 states.includes(host.offline && service.state !== "active" ? "offline" : service.state),
             )
             .map(({ host }) => host.name);
+    if (hostsIn("unknown").length > 0 && hostsIn("unknown", "offline").length === agents.length)
+        return [{ name: "agents", text: `${agents.length} declared, state unknown`, state: "notice" }];
     const active = hostsIn("active");
     const others = {
         drained: hostsIn("drained"),

@@ -1,7 +1,8 @@
 /** Dangers for quorums and agents. */
+import { isNarrowConsent } from "../../../common/consent";
 import { groupBy } from "../../../common/groupBy";
 import { formatCount, formatNames } from "../../../common/wording";
-import type { Step } from "../../../stack/preview/steps";
+import { listConsents, type Step } from "../../../stack/preview/steps";
 import type { HostAction, HostChange } from "../hostChanges";
 import { isNewAgent } from "../rollout";
 import { type Changes, type Danger, dangersOf } from "./danger";
@@ -44,9 +45,8 @@ export function quorumDangers(changes: Changes): Danger[] {
     const size = [...new Set(sizes)].join(", ");
     const together = changes.hosts.filter(({ hasOutage, kind }) => hasOutage && kind === "zookeeper");
     const masters = changes.hosts.filter(({ hasOutage, kind }) => hasOutage && kind === "mesosMaster");
-    const confirmed = steps.filter(
-        ({ before, after }) => after?.inputs?.["confirmed"] === true && before?.inputs?.["confirmed"] !== true,
-    );
+    const confirmed = steps.filter(({ after }) => after?.inputs?.["confirmed"] === true);
+    const consents = listConsents(changes.preview).filter(isNarrowConsent);
     return [
         ...memberDangers(changes, "zookeeper", "ZooKeeper member"),
         ...memberDangers(changes, "mesosMaster", "Mesos master"),
@@ -71,6 +71,7 @@ export function quorumDangers(changes: Changes): Danger[] {
                 confirmed,
                 "the stack file confirms the cluster's name, so changes that lose data are not refused",
             ],
+            ["data", consents, `the stack file allows changes that would be refused: ${consents.join(", ")}`],
         ),
     ];
 }

@@ -1,10 +1,10 @@
 /** Compares a backup with the site as it is now. Changes nothing. */
 import type { RecordedResource } from "../../../clients/pulumiState";
 import { nodesBelow, type NodeTree } from "../../../clients/zookeeper/tree";
+import { adviseConsent, confirms } from "../../../common/consent";
 import { UserError } from "../../../common/errors";
 import { askTwice, lookUp } from "../../../common/lookup";
 import { formatNames } from "../../../common/wording";
-import { isLossConfirmed } from "../../../provider/resources/resource";
 import { formatIssues, planSiteWork, type WorkPlan } from "../../../site";
 import { loadProgramStack } from "../../../stack/program/inspect";
 import { addOwnWork } from "../../../stack/program/ownWork";
@@ -146,13 +146,12 @@ export async function compareWithSite(
  */
 export function refuseLosses({ plan }: RescueSite, differences: readonly Difference[], situation: string): void {
     const losses = differences.flatMap(({ text, fix }) => (fix === undefined ? [] : `  ${text}\n    fix: ${fix}`));
-    const { cluster, confirm } = plan;
-    if (losses.length === 0 || isLossConfirmed({ cluster, confirmed: confirm === cluster })) return;
+    if (losses.length === 0 || confirms(plan, "rollback", "backup")) return;
     throw new UserError(
         [
             `the restore would destroy what is newer than the backup; ${situation}`,
             ...losses,
-            `  to accept the loss, set \`confirm: ${cluster}\` or run with PULUMI_MESOS_CONFIRM=${cluster}`,
+            `  to accept the loss, ${adviseConsent(plan.cluster, "rollback", "backup")}`,
         ].join("\n"),
     );
 }

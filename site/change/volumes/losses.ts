@@ -1,5 +1,6 @@
 /** Matches risky changes with the volumes that exist, and words the result. */
 import { formatVolume, type PersistentVolume } from "../../../clients/mesos/volumes";
+import { adviseConsent } from "../../../common/consent";
 import type { ExpectedVolume } from "./deployment";
 import type { VolumeRisk, VolumeScope } from "./risks";
 
@@ -64,10 +65,5 @@ export const formatConfirmedLoss = (losses: readonly VolumeLoss[]): string =>
         "  for an app that then waits for its volume, see docs/runbooks/storage.md",
     ].join("\n");
 
-/** For runs of the program, which reads the stack file. */
-export const fixByConfirm = (cluster: string): string =>
-    `fix: undo the change, or first move the data (docs/runbooks/storage.md); to lose it, set \`confirm: ${cluster}\` for this run`;
-
-/** Works in every run, also in a `destroy`. */
-export const fixByEnvironment = (cluster: string): string =>
-    `fix: first move the data (docs/runbooks/storage.md); to lose it, run with PULUMI_MESOS_CONFIRM=${cluster}`;
+export const adviseOnLosses = (cluster: string, losses: readonly Pick<VolumeLoss, "owner">[]): string =>
+    `fix: undo the change, or first move the data (docs/runbooks/storage.md); to lose it, ${adviseConsent(cluster, "volumes", ...losses.map(({ owner }) => owner))}`;

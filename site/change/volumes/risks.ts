@@ -19,6 +19,8 @@ export interface VolumeScope extends Partial<Pick<PersistentVolume, "id" | "host
 export interface VolumeRisk {
     /** E.g. "the agent on bm4 is removed". */
     readonly cause: string;
+    /** What a consent to the loss names: a host, an app, `marathon`, or a role on a host or of a principal. */
+    readonly owner: string;
     readonly scope: VolumeScope;
     /** The change deletes a resource that the engine protects. */
     readonly isProtected?: boolean;
@@ -74,7 +76,9 @@ function findAgentRisks(before: Deployment, after: Deployment, replaced: Readonl
     };
     return selectServices(before, "mesosAgent").flatMap((agent) => {
         const cause = findCause(agent);
-        return cause === undefined ? [] : { cause, scope: { hostname: (agent.service as AgentService).hostname } };
+        return cause === undefined
+            ? []
+            : { cause, owner: agent.host, scope: { hostname: (agent.service as AgentService).hostname } };
     });
 }
 
@@ -85,8 +89,9 @@ function findMarathonRisks(before: Deployment, after: Deployment): VolumeRisk[] 
     const server = servers.find(({ host }) => kept === undefined || host === kept.host);
     if (server === undefined) return [];
     const old = server.service as SchedulerService;
+    const owner = "marathon";
     const scope = { principal: old.principal, isOfMarathon: true };
-    if (kept === undefined) return [{ cause: "Marathon is removed from all of its present hosts", scope }];
+    if (kept === undefined) return [{ cause: "Marathon is removed from all of its present hosts", owner, scope }];
     const next = kept.service as SchedulerService;
     const settings = [
         ["principal", old.principal, next.principal],
@@ -95,15 +100,16 @@ function findMarathonRisks(before: Deployment, after: Deployment): VolumeRisk[] 
     ] as const;
     const risks: VolumeRisk[] = settings
         .filter(([, from, to]) => from !== to)
-        .map(([name, from, to]) => ({ cause: `Marathon's ${name} changes from ${from} to ${to}`, scope }));
+        .map(([name, from, to]) => ({ cause: `Marathon's ${name} changes from ${from} to ${to}`, owner, scope }));
     const addresses = ({ zookeeper }: SchedulerService): string[] =>
         zookeeper.servers.map((one) => one.replace(/:\d+$/, ""));
     if (!addresses(old).some((address) => addresses(next).includes(address)))
-        risks.push({ cause: "Marathon moves to another ZooKeeper", scope });
+        risks.push({ cause: "Marathon moves to another ZooKeeper", owner, scope });
     const role = compareVariable(server, kept, "/etc/marathon/marathon.env", "MARATHON_MESOS_ROLE");
     if (role !== undefined)
         risks.push({
             cause: `Marathon's role changes from ${role.from} to ${role.to}`,
+            owner,
             scope: { ...scope, role: role.from },
         });
     return risks;
@@ -135,7 +141,11 @@ function findRoleRisks(before: Deployment, after: Deployment): VolumeRisk[] {
     if (remaining === undefined) return [];
     return (readRegistrationRights(before) ?? [])
         .filter((old) => !remaining.some(({ principal, role }) => principal === old.principal && role === old.role))
-        .map((scope) => ({ cause: `the principal ${scope.principal} loses the role ${scope.role}`, scope }));
+        .map((scope) => ({
+            cause: `the principal ${scope.principal} loses the role ${scope.role}`,
+            owner: `${scope.role}@${scope.principal}`,
+            scope,
+        }));
 }
 
 function findItemRisks(before: Deployment, after: Deployment): VolumeRisk[] {
@@ -144,12 +154,15 @@ function findItemRisks(before: Deployment, after: Deployment): VolumeRisk[] {
         const { id: app, role } = definition as App;
         const next = after.items.find((item) => item.kind === kind && item.definition["id"] === app);
         if (next === undefined)
-            return [{ cause: `the ${kind} ${app} is removed or renamed`, scope: { app }, isProtected }];
+            return [{ cause: `the ${kind} ${app} is removed or renamed`, owner: app, scope: { app }, isProtected }];
         const change = classifyChange(definition as App, { role, ...next.definition } as unknown as App);
         const cause = `Marathon must delete and recreate the ${kind} ${app} (${change.causes.join(", ")})`;
-        return change.kind === "replace" ? [{ cause, scope: { app }, isProtected }] : [];
+        return change.kind === "replace" ? [{ cause, owner: app, scope: { app }, isProtected }] : [];
     });
 }
+
+export const nameReservation = ({ role, hostname }: Pick<DeployedReservation, "role" | "hostname">): string =>
+    `${role}@${hostname}`;
 
 function findReservationRisks(before: Deployment, after: Deployment): VolumeRisk[] {
     const keyOf = ({ hostname, role, labels = {} }: DeployedReservation): string =>
@@ -160,11 +173,20 @@ function findReservationRisks(before: Deployment, after: Deployment): VolumeRisk
         const title = `the reservation for ${role} on ${hostname}`;
         const scope = { hostname, role, principal: operator?.principal, isOfMarathon: false };
         const next = remaining.get(keyOf(reservation));
-        if (next === undefined) return [{ cause: `${title} is removed or gets other labels`, scope, isProtected }];
+        if (next === undefined)
+            return [
+                {
+                    cause: `${title} is removed or gets other labels`,
+                    owner: nameReservation(reservation),
+                    scope,
+                    isProtected,
+                },
+            ];
         return Object.entries(volumes)
             .filter(([id, { containerPath }]) => next.volumes?.[id]?.containerPath !== containerPath)
             .map(([id]) => ({
                 cause: `a volume of ${title} is removed or gets another path`,
+                owner: nameReservation(reservation),
                 scope: { ...scope, id },
             }));
     });

@@ -4,7 +4,8 @@ import * as sdk from "@pulumi/pulumi";
 import { type RegisterResourceRequest, RegisterResourceResponse } from "@pulumi/pulumi/proto/resource_pb";
 import * as runtimeState from "@pulumi/pulumi/runtime/state";
 import { realClock } from "../../../common/clock";
-import { UNKNOWN } from "../../../common/json";
+import { confirms } from "../../../common/consent";
+import { asString, objectsIn, UNKNOWN } from "../../../common/json";
 import { stackSecrets } from "../../../components/shared/stackConfig";
 import { createSite } from "../../../components/site/createSite";
 import { wholeLayout } from "../../../components/site/wholeLayout";
@@ -85,7 +86,9 @@ async function runProgram(site: object, engine: Engine, plugins: Plugins, isPrev
             // The program would end with an unhandled rejection, which Jest takes for the test's own.
             const refusals = token.endsWith("checkCloud")
                 ? result["problems"]
-                : !(inputs as Properties)["isConfirmed"] && result["losses"];
+                : objectsIn(result["losses"]).filter(
+                      ({ owner }) => !confirms(site as { cluster: string }, "volumes", asString(owner)),
+                  );
             if (Array.isArray(refusals) && refusals.length > 0) throw new Error(JSON.stringify(refusals));
             return result;
         });

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { parse, stringify } from "yaml";
 import { writeLockSsh } from "../../fakes/lockHosts";
 import { bundleFakes } from "../../support/bundleFakes";
+import { createAgeKey } from "../../support/team";
 import { withTarballUrls } from "../runners";
 import { makeFolder, run } from "./installed";
 
@@ -35,7 +36,7 @@ export class SiteRepository {
             hosts: { m2: { kind: "bareMetal", address: "192.0.2.2" } },
             zookeeper: { members: { m2: 1 }, tickTimeMs: 2000, tls: { mode: "required" } },
             masters: { members: ["m2"] },
-            backup: { recipients: [`age1${"q".repeat(58)}`], to: join(this.scratch, "backups") },
+            backup: { recipients: [createAgeKey(join(this.scratch, "age.key"))], to: join(this.scratch, "backups") },
         };
         mkdirSync(site.backup.to);
         this.git("init", "--initial-branch=main");

@@ -1,10 +1,11 @@
 import { parse } from "yaml";
 import { exampleAnswers } from "../../../cli/init/answers";
 import { hasRepository, hostSystems } from "../../../cli/init/distribution";
-import { projectNameFor, renderProject, renderStack } from "../../../cli/init/files";
+import { projectNameFor, renderStack } from "../../../cli/init/files";
 import { surveySystems } from "../../../cli/init/systems";
 import { planSite } from "../../../site";
 import { parseStack } from "../../../site/load";
+import { renderProject } from "../../../stack/projectFile";
 
 const planNew = (answers: Partial<typeof exampleAnswers>) => {
     const { config, issues } = parseStack(renderStack({ name: "new", ...exampleAnswers, ...answers }));

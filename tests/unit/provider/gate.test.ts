@@ -2,10 +2,10 @@
 import type { Agent } from "../../../clients/mesos/client";
 import { HostError, HostUnreachableError } from "../../../common/errors";
 import { AgentBudget } from "../../../provider/gate/budget";
+import { setVerdict } from "../../../provider/gate/consent";
 import { Gate, type GateSources } from "../../../provider/gate/gate";
 import { findOnlyCopy, replacementTerms } from "../../../provider/gate/machines";
 import type { HostConfigInputs } from "../../../provider/host/config";
-import { setVerdict } from "../../../provider/volumes/consent";
 import { zookeeperPaths } from "../../../site/plan/paths";
 import { agentService, hostConfig, masterService, zookeeperService } from "../../fakes/host";
 import { resourcesWithVolume } from "../../fakes/volumes";

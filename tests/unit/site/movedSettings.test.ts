@@ -45,15 +45,15 @@ test.each(["zookeeper", "mesosMaster"])(
     "%s needs no confirmation for DNS names, or for unknown or damaged files",
     (kind) => {
         const server = plan(kind);
-        expect(checkMoves(server, plan(kind, { "hosts bm[1-3] address": "bm[1-3].example.org" }), "small")).toEqual([]);
-        expect(checkMoves(server, overwrite(server, UNKNOWN), "small")).toEqual([]);
-        expect(checkMoves(overwrite(server, "damaged"), server, "small")).toEqual([]);
+        expect(checkMoves(server, plan(kind, { "hosts bm[1-3] address": "bm[1-3].example.org" }))).toEqual([]);
+        expect(checkMoves(server, overwrite(server, UNKNOWN))).toEqual([]);
+        expect(checkMoves(overwrite(server, "damaged"), server)).toEqual([]);
     },
 );
 
 test("the refusal of another ensemble shows no password", () => {
     const url = (server: string) => overwrite(plan("mesosMaster"), `zk://mesos:word@${server}/mesos`);
-    const issues = checkMoves(url("10.0.0.1:2181"), url("10.0.1.1:2181"), "small");
+    const issues = checkMoves(url("10.0.0.1:2181"), url("10.0.1.1:2181"));
     expect(issues).toMatchObject([{ code: "MOVE_OUTAGE", path: "zookeeper", allowed: "10.0.0.1:2181" }]);
     expect(JSON.stringify(issues)).not.toContain("word");
 });
@@ -62,8 +62,8 @@ test("masters follow an ensemble that keeps a member, but not to another path", 
     const url = (second: string, path: string) =>
         overwrite(plan("mesosMaster"), `zk://10.0.0.1:2181,${second}:2181/${path}`);
     const before = url("10.0.0.2", "mesos");
-    expect(checkMoves(before, url("10.0.0.3", "mesos"), "small")).toEqual([]);
-    expect(checkMoves(before, url("10.0.0.3", "other"), "small")).toMatchObject([{ path: "masters.zkPath" }]);
+    expect(checkMoves(before, url("10.0.0.3", "mesos"))).toEqual([]);
+    expect(checkMoves(before, url("10.0.0.3", "other"))).toMatchObject([{ path: "masters.zkPath" }]);
 });
 
 test("without executors on TCP, an agent is drained to switch TLS off, but not to require it", () => {
@@ -75,7 +75,7 @@ test("without executors on TCP, an agent is drained to switch TLS off, but not t
 
 test("masters cannot take another user to the nodes that they have", () => {
     const listCodes = (changes: Tree): string[] =>
-        checkMoves(plan("mesosMaster"), plan("mesosMaster", changes), "small").map(({ code }) => code);
+        checkMoves(plan("mesosMaster"), plan("mesosMaster", changes)).map(({ code }) => code);
     expect(listCodes({ "masters zkUser": "other" })).toEqual(["ZOOKEEPER_USER"]);
     expect(listCodes({ "masters zkUser": "other", "masters zkPath": "/other" })).toEqual(["MOVE_OUTAGE"]);
 });

@@ -1,10 +1,16 @@
+import type { Issue } from "../../../common/issue";
+import { applyConsents } from "../../../provider/gate/waivers";
 import { checkMasterChange } from "../../../site/change/masterChange";
 import { checkZooKeeperChange, couldSplit } from "../../../site/change/zookeeperChange";
 import type { MasterService, ZooKeeperMember } from "../../../site/plan/types";
+import { hostConfig, masterService } from "../../fakes/host";
 
 const member = (id: number, name = `zk${id}`): ZooKeeperMember => ({ name, id, address: `10.0.0.${id}`, zone: "a" });
 const ensemble = (...ids: number[]) => ids.map((id) => member(id));
 const codes = (issues: readonly { readonly code: string }[]) => issues.map(({ code }) => code);
+
+const confirm = (issues: readonly Issue[]): Issue[] =>
+    applyConsents(issues, hostConfig("m1", masterService, { confirmed: true }));
 
 describe("ZooKeeper", () => {
     test.each([
@@ -30,12 +36,12 @@ describe("ZooKeeper", () => {
     });
 
     test("a confirmation allows a short outage, but not the loss of data", () => {
-        expect(checkZooKeeperChange(ensemble(1, 2, 3), ensemble(1, 2, 4), true)).toEqual([]);
-        expect(codes(checkZooKeeperChange(ensemble(1), ensemble(1, 2, 3), true))).toEqual(["ZK_NEWCOMERS"]);
+        expect(confirm(checkZooKeeperChange(ensemble(1, 2, 3), ensemble(1, 2, 4)))).toEqual([]);
+        expect(codes(confirm(checkZooKeeperChange(ensemble(1), ensemble(1, 2, 3))))).toEqual(["ZK_NEWCOMERS"]);
     });
 
     test("refuses to give an id to another host, and suggests a fix", () => {
-        expect(checkZooKeeperChange(ensemble(1, 2, 3), [member(1), member(2), member(3, "new")], true)).toEqual([
+        expect(confirm(checkZooKeeperChange(ensemble(1, 2, 3), [member(1), member(2), member(3, "new")]))).toEqual([
             {
                 code: "ZK_ID_MOVED",
                 path: "zookeeper.members.new",
@@ -116,7 +122,7 @@ describe("masters", () => {
                 fix: "to continue anyway, set `confirm` to the cluster's name; quotas and weights are then set again from this file",
             },
         ]);
-        expect(checkMasterChange(masters("a", 1), masters("abc", 2), true)).toEqual([]);
+        expect(confirm(checkMasterChange(masters("a", 1), masters("abc", 2)))).toEqual([]);
     });
 
     test.each([

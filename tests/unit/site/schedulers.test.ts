@@ -1,8 +1,10 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { applyConsents } from "../../../provider/gate/waivers";
 import { planSite, planSiteWork, type SchedulerService } from "../../../site";
 import { checkSchedulerChange } from "../../../site/change/schedulerChange";
+import { hostConfig } from "../../fakes/host";
 import { changed, faultsOf, planOf, type Tree } from "./sites";
 
 const frameworks = {
@@ -155,7 +157,10 @@ describe("settings that a registered framework cannot change", () => {
     const serviceOf = (changes: Readonly<Record<string, unknown>> = {}): SchedulerService =>
         serverOf("marathon", "bm1", site(changes)).member.service as SchedulerService;
     const refused = (changes: Readonly<Record<string, unknown>>, confirmed = false): string[] =>
-        checkSchedulerChange(serviceOf(), serviceOf(changes), confirmed).map(({ code, path }) => `${code} ${path}`);
+        applyConsents(
+            checkSchedulerChange(serviceOf(), serviceOf(changes)),
+            hostConfig("m1", serviceOf(), { confirmed }),
+        ).map(({ code, path }) => `${code} ${path}`);
 
     test.each<[string, Readonly<Record<string, unknown>>, string[]]>([
         ["nothing", {}, []],

@@ -129,7 +129,7 @@ describe("turning authentication on", () => {
             principal,
             tasks: 1,
         }));
-        const issues = checkAnonymousFrameworks(frameworks, planWith({}).master.files, "small");
+        const issues = checkAnonymousFrameworks(frameworks, planWith({}).master.files);
         expect(issues.map(({ message }) => /id\d/.exec(message)?.[0])).toEqual(["id1"]);
     });
 

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { renderText } from "../../../../cli/reportText";
-import { markdown, renderCode, renderTable } from "../../../../operations/report/markdownText";
+import { codeBlock, listItem, strong, tableBlock } from "../../../../operations/report/pageBlocks";
 import { renderHtml } from "../../../../operations/report/renderHtml";
 
 const plain = { columns: 200, hasColors: false };
@@ -9,22 +9,22 @@ test("any name appears as it is, in lists and tables", () => {
     const names = fc.stringMatching(/^[a@\\`*_[\]<>|#&-]{1,8}( [a|*]{1,3})?$/);
     fc.assert(
         fc.property(names, (name) => {
-            expect(renderText(markdown`- **${name}** ${name}`.source, plain)).toBe(`- ${name} ${name}\n`);
-            expect(renderText(renderTable(["a", "b"], [[name, name]]).source, plain)).toContain(`\n${name}  ${name}\n`);
+            expect(renderText([listItem(strong(name), ` ${name}`)], plain)).toBe(`- ${name} ${name}\n`);
+            expect(renderText([tableBlock(["a", "b"], [[name, name]])], plain)).toContain(`\n${name}  ${name}\n`);
         }),
         { seed: 1 },
     );
 });
 
 test("lines of a file are not read as Markdown, and cannot control the terminal", () => {
-    const page = renderCode(["```", "</details>", "+**a**\u001b[2J"], "diff").source;
+    const page = [codeBlock(["```", "</details>", "+**a**\u001b[2J"], "diff")];
     expect(renderText(page, { ...plain, hasColors: true })).toBe(
         "  ```\n  </details>\n  \u001b[32m+**a**[2J\u001b[0m\n",
     );
 });
 
 test("a browser gets lists and diffs, but no tags from names or files", () => {
-    const page = markdown`- **${"<a>"}**\n- b\n${renderCode(["+<script>"], "diff")}`.source;
+    const page = [listItem(strong("<a>")), listItem("b"), codeBlock(["+<script>"], "diff")];
     expect(renderHtml("title", page)).toContain(
         "<ul><li><strong>&lt;a&gt;</strong></li>\n<li>b</li></ul>\n<pre><ins>+&lt;script&gt;</ins></pre>",
     );

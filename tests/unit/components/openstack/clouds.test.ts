@@ -62,7 +62,7 @@ async function check(results: Readonly<Record<string, CheckCloudResult>>) {
             recorded: new Map(),
             programPorts: new Set(),
             isProgram: false,
-            confirmed: false,
+
             parent: undefined,
         }),
     };

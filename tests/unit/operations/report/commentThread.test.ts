@@ -7,7 +7,7 @@ import {
     truncatePage,
 } from "../../../../operations/report/commentThread";
 import { defaultMaxBytes } from "../../../../operations/report/pageSize";
-import { commentMark } from "../../../../operations/report/renderMarkdown";
+import { commentMark } from "../../../../operations/report/reportPage";
 import { FakeForge } from "../../../fakes/forge";
 
 let forge: FakeForge;
@@ -23,13 +23,13 @@ const threads = {
     GitHub: () => openGithubThread({ url, token: "t0ken", pauseMs: 1 }, "site/mesos", "7"),
     GitLab: () => openGitlabThread({ url, token: "t0ken", pauseMs: 1 }, "site/mesos", "7"),
 };
-const mark = commentMark("prod").source;
+const mark = commentMark("prod");
 
 describe.each(Object.entries(threads))("%s", (_, openThread) => {
     test("the first page is created, the next ones edit it; each stack has its own", async () => {
         expect(await putComment(openThread(), mark, `${mark}\none`)).toBe("made");
         expect(await putComment(openThread(), mark, `${mark}\ntwo`)).toBe("edited");
-        const lab = commentMark("lab").source;
+        const lab = commentMark("lab");
         expect(await putComment(openThread(), lab, `${lab}\nthree`)).toBe("made");
         expect(forge.kept.map(({ body }) => body)).toEqual([`${mark}\ntwo`, `${lab}\nthree`]);
     });

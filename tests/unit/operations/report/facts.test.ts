@@ -1,6 +1,6 @@
 /** What a report counts and flags comes from facts, whatever the messages say. Logs of releases without facts are still read. */
-import { renderMarkdown } from "../../../../operations/report/renderMarkdown";
 import { createReport, type Report } from "../../../../operations/report/report";
+import { renderMarkdown } from "../../../../operations/report/reportPage";
 import { encodeFact, type Fact } from "../../../../provider/facts";
 import type { EngineEvent, ResourceState } from "../../../../stack/preview/events";
 import { readPreview } from "../../../../stack/preview/steps";

@@ -1,7 +1,8 @@
 /** How the page stays short. */
 import { fitSections, type Section } from "../../../../operations/report/fitSections";
 import { changedLines } from "../../../../operations/report/lineDiff";
-import { markdown } from "../../../../operations/report/markdownText";
+import { formatMarkdown } from "../../../../operations/report/markdownText";
+import { listItem, paragraph } from "../../../../operations/report/pageBlocks";
 
 const acls = (principals: string): string =>
     [
@@ -25,31 +26,31 @@ test("a changed line is shown with the line that it belongs to", () => {
 });
 
 const details = (name: string): Section["pieces"][number] => ({
-    text: markdown`<details>\n${name.repeat(300)}\n</details>`,
-    short: markdown`- ${name}`,
+    text: paragraph(name.repeat(320)),
+    short: listItem(name),
 });
 const page: readonly Section[] = [
-    { title: "Dangers", pieces: [{ text: markdown`- **Data**: lost` }] },
+    { title: "Dangers", pieces: [{ text: listItem("lost") }] },
     { title: "Hosts", pieces: ["a", "b", "c"].map(details) },
-    { title: "Capacity", pieces: [{ text: markdown`| 1 |` }, { text: markdown`Enough.` }] },
+    { title: "Capacity", pieces: [{ text: paragraph("| 1 |") }, { text: paragraph("Enough.") }] },
 ];
 
 test("details are left out before sections, and incomplete sections are named", () => {
     const whole = fitSections(page, 10_000);
     expect(whole.incomplete).toEqual([]);
-    const { text, incomplete } = fitSections(page, 900);
-    expect(Buffer.byteLength(text.source)).toBeLessThanOrEqual(900);
+    const { blocks, incomplete } = fitSections(page, 900);
+    expect(Buffer.byteLength(formatMarkdown(blocks))).toBeLessThanOrEqual(900);
     expect(incomplete).toEqual(["Hosts"]);
-    expect(text.source).toBe(whole.text.source.replace(/<details>\nc+\n<\/details>/, "- c"));
+    expect(formatMarkdown(blocks)).toBe(formatMarkdown(whole.blocks).replace(/c{320}/, "- c"));
 });
 
 test("on a very short page, the first pieces remain, and the missing ones are counted", () => {
     const list: Section = {
         title: "Dangers",
-        pieces: Array.from({ length: 50 }, (_, i) => ({ text: markdown`- danger ${i}` })),
+        pieces: Array.from({ length: 50 }, (_, i) => ({ text: listItem(`danger ${i}`) })),
     };
-    const { text, incomplete } = fitSections([list, ...page.slice(1)], 200);
-    expect(Buffer.byteLength(text.source)).toBeLessThanOrEqual(200);
-    expect(text.source).toMatch(/^\n### Dangers\n\n- danger 0\n.*- … \d+ more\n$/s);
+    const { blocks, incomplete } = fitSections([list, ...page.slice(1)], 200);
+    expect(Buffer.byteLength(formatMarkdown(blocks))).toBeLessThanOrEqual(200);
+    expect(formatMarkdown(blocks)).toMatch(/^### Dangers\n\n- danger 0\n.*- … \d+ more\n$/s);
     expect(incomplete).toEqual(["Dangers", "Hosts", "Capacity"]);
 });

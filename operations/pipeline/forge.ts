@@ -1,7 +1,7 @@
 /** What a pipeline asks GitHub or GitLab about its run. */
 import { connectToGithub, connectToGitlab, readList, send } from "../../clients/forge/request";
 import { UserError } from "../../common/errors";
-import { type ForgeProject, readForgeProject, requireVariable } from "../../operations/report/postComment";
+import { type ForgeProject, readForgeProject, requireVariable } from "../report/postComment";
 
 export interface MergedRequest {
     readonly number: string;

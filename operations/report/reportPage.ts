@@ -1,4 +1,4 @@
-/** The report as a Markdown page, for a comment on a pull request. */
+/** The report as a page. */
 import { roundAmount } from "../../clients/mesos/amounts";
 import { formatCount, summarizeNames, toGiB } from "../../common/wording";
 import { describePool } from "../observe/pools/status";
@@ -8,16 +8,21 @@ import { securityRule } from "./cloudChanges";
 import type { DangerKind } from "./dangers";
 import { fitSections, type Piece, type Section, sizeOf, toPieces } from "./fitSections";
 import { formatTimes, renderHosts, renderRestarts, renderSetup } from "./hostSections";
+import type { LineGroup } from "./lineGroups";
+import { formatHidden, formatMarkdown } from "./markdownText";
 import {
-    joinMarkdown,
+    type Block,
+    codeBlock,
+    codeSpans,
+    foldBlock,
+    heading,
+    type Inline,
     limitLines,
-    markdown,
-    type Markdown,
-    renderCode,
-    renderHidden,
-    renderName,
-    renderTable,
-} from "./markdownText";
+    listItem,
+    paragraph,
+    strong,
+    tableBlock,
+} from "./pageBlocks";
 import { defaultMaxBytes } from "./pageSize";
 import type { CloudGroup, Report } from "./report";
 
@@ -42,15 +47,15 @@ const dangerTitles: Readonly<Record<DangerKind, string>> = {
 };
 
 const renderDangers = ({ dangers }: Report): Piece[] =>
-    toPieces(dangers.map(({ kind, text }) => markdown`- **${dangerTitles[kind]}**: ${text}`));
+    toPieces(dangers.map(({ kind, text }) => listItem(strong(dangerTitles[kind]), `: ${text}`)));
 
 /** Messages of programs as code blocks; the first line is the short form. */
 const renderMessages = (messages: readonly string[]): Piece[] =>
     messages.map((message) => {
         const lines = message.split("\n");
         return {
-            text: renderCode(limitLines(lines, maxMessageLines)),
-            short: markdown`- ${(lines[0] ?? "").slice(0, 300)}`,
+            text: codeBlock(limitLines(lines, maxMessageLines)),
+            short: listItem((lines[0] ?? "").slice(0, 300)),
         };
     });
 
@@ -58,9 +63,9 @@ const renderWork = ({ work }: Report): Piece[] =>
     toPieces(
         work.map(({ what, id, verdict, fields }) => {
             const isNamed = fields.some((field) => verdict.includes(field));
-            const names = fields.slice(0, 8).map(renderName);
-            const details = isNamed || names.length === 0 ? "" : markdown` (${joinMarkdown(names, ", ")})`;
-            return markdown`- ${what} **${id}** ${verdict}${details}`;
+            const names = fields.slice(0, 8);
+            const details = isNamed || names.length === 0 ? "" : [" (", codeSpans(...names), ")"];
+            return listItem(`${what} `, strong(id), ` ${verdict}`, details);
         }),
     );
 
@@ -88,11 +93,11 @@ function nameResources(names: readonly string[]): string {
     return (more > 1 ? [...parts.slice(0, maxNames), `and ${more} more`] : parts).join(", ");
 }
 
-const renderAccess = ({ access = [] }: Report): Markdown[] =>
+const renderAccess = ({ access = [] }: Report): Block[] =>
     access.map(({ groups, change, access: openings }) => {
         const noun = groups.length === 1 ? "security group" : "security groups";
         const verb = change === "opens" ? "opened" : "closed";
-        return markdown`- ${noun} ${nameResources(groups)}: ${verb}: ${openings.join("; ")}`;
+        return listItem(`${noun} ${nameResources(groups)}: ${verb}: ${openings.join("; ")}`);
     });
 
 function renderResources(report: Report): Piece[] {
@@ -106,40 +111,43 @@ function renderResources(report: Report): Piece[] {
             .map(({ what, names, change, because, retained }) => {
                 const verb = change === "delete" && retained ? "left in OpenStack" : participles[change];
                 const reasons = because.length > 0 ? ` (${because.join(", ")})` : "";
-                return markdown`- ${what} ${verb}: ${nameResources(names)}${reasons}`;
+                return listItem(`${what} ${verb}: ${nameResources(names)}${reasons}`);
             }),
         ...renderAccess(report),
-        ...others.map(({ type, names, change }) => {
+        ...others.map(({ type, names, change, fields }) => {
             const title = otherTitles[type] ?? type;
-            return markdown`- ${title} ${participles[change]}: ${nameResources(names)}`;
+            return listItem(
+                `${title} ${participles[change]}: ${nameResources(names)}`,
+                fields === undefined ? "" : [" (", codeSpans(...fields), ")"],
+            );
         }),
     ]);
 }
 
 const renderCertificates = ({ certificates }: Report): Piece[] =>
-    toPieces(certificates.map(({ names, text }) => markdown`- ${nameResources(names)}: ${text}`));
+    toPieces(certificates.map(({ names, text }) => listItem(`${nameResources(names)}: ${text}`)));
 
 function renderBackups({ backups }: Report): Piece[] {
     // Without a declaration, only a change that requires a backup reports it.
     if (backups === undefined || (backups.parts.length === 0 && backups.maxHours === undefined)) return [];
     const { parts, maxHours, trouble } = backups;
     const lines = parts.map((backup) => `${backup.part}: ${formatBackup(backup, maxHours)}`);
-    return toPieces([...(trouble === undefined ? [] : [trouble]), ...lines].map((line) => markdown`- ${line}`));
+    return toPieces([...(trouble === undefined ? [] : [trouble]), ...lines].map((line) => listItem(line)));
 }
 
-function formatChange(before: number, after: number, unit = ""): Markdown {
-    return before === after ? markdown`${after}${unit}` : markdown`${before}${unit} → **${after}${unit}**`;
+function formatChange(before: number, after: number, unit = ""): Inline {
+    return before === after ? `${after}${unit}` : [`${before}${unit} → `, strong(`${after}${unit}`)];
 }
 
-const capacityCells = (name: string, before: Amount = noCapacity, after: Amount = noCapacity): Markdown[] => [
-    markdown`${name}`,
+const capacityCells = (name: string, before: Amount = noCapacity, after: Amount = noCapacity): Inline[] => [
+    name,
     formatChange(before.agents, after.agents),
     formatChange(before.cpus, after.cpus),
     formatChange(toGiB(before.memMiB), toGiB(after.memMiB), " GiB"),
 ];
 
 /** What the declared apps need, and what they leave free when any one zone is lost. */
-function formatDemand({ total, without, declared }: NonNullable<Report["capacity"]>["after"]): Markdown[] {
+function formatDemand({ total, without, declared }: NonNullable<Report["capacity"]>["after"]): Block[] {
     if (declared.cpus + declared.memMiB === 0) return [];
     const zones = Object.values(without);
     const cpus = roundAmount(Math.min(total.cpus, ...zones.map((left) => left.cpus)) - declared.cpus);
@@ -147,7 +155,7 @@ function formatDemand({ total, without, declared }: NonNullable<Report["capacity
     const spare = `; with any one zone lost, ${cpus} CPUs and ${toGiB(memMiB)} GiB remain free`;
     const isSpare = zones.length > 0 && cpus >= 0 && memMiB >= 0;
     return [
-        markdown`Declared apps need ${declared.cpus} CPUs and ${toGiB(declared.memMiB)} GiB${isSpare ? spare : ""}.`,
+        paragraph(`Declared apps need ${declared.cpus} CPUs and ${toGiB(declared.memMiB)} GiB${isSpare ? spare : ""}.`),
     ];
 }
 
@@ -157,7 +165,7 @@ function renderCapacity({ capacity }: Report): Piece[] {
     const pools = [...new Set([...Object.keys(before.pools), ...Object.keys(after.pools)])];
     const changedPools = pools
         .map((pool) => capacityCells(pool, before.pools[pool], after.pools[pool]))
-        .filter((cells) => cells.some((cell) => cell.source.includes("→")));
+        .filter((cells) => cells.some((cell) => typeof cell !== "string"));
     const zones = worstZones(after);
     const rows = [
         ...changedPools,
@@ -166,19 +174,27 @@ function renderCapacity({ capacity }: Report): Piece[] {
             capacityCells(`without zone ${zone}`, before.without[zone] ?? before.total, after.without[zone]),
         ),
     ];
-    const oneZone = markdown`All agents are in one failure domain, or their zones are unknown: no capacity remains if it is lost.`;
+    const oneZone = paragraph(
+        "All agents are in one failure domain, or their zones are unknown: no capacity remains if it is lost.",
+    );
     return toPieces([
-        renderTable(["pool", "agents", "CPUs", "memory"], rows),
+        tableBlock(["pool", "agents", "CPUs", "memory"], rows),
         ...(zones.length === 0 ? [oneZone] : []),
         ...formatDemand(after),
     ]);
 }
 
 const renderElasticPools = ({ elasticPools = [] }: Report): Piece[] =>
-    toPieces(elasticPools.flatMap(describePool).map(({ name, text }) => markdown`- ${name}: ${text}`));
+    toPieces(elasticPools.flatMap(describePool).map(({ name, text }) => listItem(`${name}: ${text}`)));
 
 const renderDrift = ({ drift = [] }: Report): Piece[] =>
-    toPieces(drift.flatMap(({ names, lines }) => lines.map((line) => markdown`- ${nameResources(names)}: ${line}`)));
+    toPieces(drift.flatMap(({ names, lines }) => lines.map((line) => listItem(`${nameResources(names)}: ${line}`))));
+
+const renderLineGroups = (groups: readonly LineGroup[] = []): Piece[] =>
+    groups.map(({ names, lines }) => ({
+        text: foldBlock(nameResources(names), [codeBlock(limitLines(lines, maxMessageLines))]),
+        short: listItem(nameResources(names)),
+    }));
 
 const sectionsOf = (report: Report): Section[] =>
     [
@@ -186,16 +202,18 @@ const sectionsOf = (report: Report): Section[] =>
         { title: "Errors", pieces: renderMessages(report.errors) },
         { title: "Pending", pieces: renderMessages(report.pending ?? []) },
         { title: "Setup scripts", pieces: renderSetup(report) },
+        { title: "Commands", pieces: renderLineGroups(report.commands) },
         { title: "Hosts", pieces: renderHosts(report) },
         { title: "Restarts", pieces: renderRestarts(report) },
         { title: "Apps, jobs and settings", pieces: renderWork(report) },
         { title: "Machines and other resources", pieces: renderResources(report) },
+        { title: "Settings that restart nothing", pieces: renderLineGroups(report.settings) },
         { title: "Certificates", pieces: renderCertificates(report) },
         { title: "Latest backup", pieces: renderBackups(report) },
         { title: "Capacity", pieces: renderCapacity(report) },
         { title: "Elastic pools", pieces: renderElasticPools(report) },
         { title: "Drift", pieces: renderDrift(report) },
-        { title: "Not checked", pieces: toPieces(report.unseen.map((line) => markdown`- ${line}`)) },
+        { title: "Not checked", pieces: toPieces(report.unseen.map((line) => listItem(line))) },
         { title: "Warnings", pieces: renderMessages(report.warnings) },
     ].filter(({ pieces }) => pieces.length > 0);
 
@@ -214,48 +232,44 @@ function summarizeChanges({ counts, verdict, capacity, drift, unseen }: Report):
     return `${text}; ${counts.same ?? 0} unchanged; ${drifted === 0 ? withoutDrift : `drift in ${drifted}`}`;
 }
 
-function summarizeRestarts({ hosts, rollout }: Report): string[] {
+function summarizeRestarts({ hosts, rollout }: Report): Block[] {
     const changed = new Set(hosts.flatMap((group) => group.hosts)).size;
     if (changed === 0) return [];
     const restarts = rollout.flatMap(({ waves }) => waves.flat()).length;
     const verb = restarts === 1 ? "restarts" : "restart";
     const text = `${formatCount(restarts, "service")} ${verb}: ${formatTimes(rollout)}`;
-    return ["", `On ${formatCount(changed, "host")}; ${restarts === 0 ? "no service restarts" : text}.`];
+    return [paragraph(`On ${formatCount(changed, "host")}; ${restarts === 0 ? "no service restarts" : text}.`)];
 }
 
 /** The first line of a stack's page, by which a pipeline finds its comment. */
-export const commentMark = (stack: string): Markdown => renderHidden(`pulumi-mesos report of stack ${stack}`);
+export const commentMark = (stack: string): string => formatHidden(`pulumi-mesos report of stack ${stack}`);
 
 /** Bytes for the note about incomplete sections, if it names all of them. */
-const noteBytes = 300;
+const noteBytes = 340;
 
 /**
  * Renders the page. If it is too long, details of hosts are left out first, then the last sections.
  *
  * @param maxBytes in UTF-8; at least 1000
  */
-export function renderReportPage(report: Report, maxBytes: number): Markdown {
+export function renderReportPage(report: Report, maxBytes = defaultMaxBytes): Block[] {
     const { stack, cluster, verdict, dangers } = report;
     const name = cluster === "" ? stack : `${stack} (cluster ${cluster})`;
-    const refused = verdict === "refused" ? markdown`**Refused.** ` : "";
+    const refused = verdict === "refused" ? [strong("Refused."), " "] : "";
     const dangerCount =
-        dangers.length === 0 ? "No dangers found." : markdown`**${formatCount(dangers.length, "danger")}.**`;
-    const head = joinMarkdown(
-        [
-            commentMark(stack),
-            markdown`## Preview of ${name}`,
-            "",
-            markdown`${refused}${summarizeChanges(report)}. ${dangerCount}`,
-            ...summarizeRestarts(report),
-            "",
-        ],
-        "\n",
+        dangers.length === 0 ? "No dangers found." : strong(`${formatCount(dangers.length, "danger")}.`);
+    const head = [
+        heading(2, `Preview of ${name}`),
+        paragraph(refused, `${summarizeChanges(report)}. `, dangerCount),
+        ...summarizeRestarts(report),
+    ];
+    const { blocks, incomplete } = fitSections(
+        sectionsOf(report),
+        maxBytes - commentMark(stack).length - sizeOf(head) - noteBytes,
     );
-    const { text, incomplete } = fitSections(sectionsOf(report), maxBytes - sizeOf(head) - noteBytes);
-    if (incomplete.length === 0) return markdown`${head}${text}`;
     const note = `Too long for one page; shortened or left out: ${incomplete.join(", ")}. The JSON report is complete.`;
-    return markdown`${head}${text}\n_${note}_\n`;
+    return [...head, ...blocks, ...(incomplete.length === 0 ? [] : [paragraph(note)])];
 }
 
 export const renderMarkdown = (report: Report, maxBytes = defaultMaxBytes): string =>
-    renderReportPage(report, maxBytes).source;
+    `${commentMark(report.stack)}\n${formatMarkdown(renderReportPage(report, maxBytes))}`;

@@ -3,10 +3,10 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { listApprovalReasons } from "../../../../cli/ci/approval";
-import { Checkout } from "../../../../cli/ci/checkout";
-import { renderProject } from "../../../../cli/init/files";
+import { listApprovalReasons } from "../../../../operations/pipeline/approval";
+import { Checkout } from "../../../../operations/pipeline/checkout";
 import { locateStack } from "../../../../stack/location";
+import { renderProject } from "../../../../stack/projectFile";
 
 const folder = mkdtempSync(join(tmpdir(), "pulumi-mesos-approval-"));
 const STACK = "Pulumi.prod.yaml";

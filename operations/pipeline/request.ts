@@ -1,16 +1,21 @@
 /** `pulumi-mesos ci admit` and `ci preview`. They are two steps because a request may bring another version of this package. */
-import { appendFileSync } from "node:fs";
 import { shortStackName } from "../../clients/pulumiProject";
 import { UsageError } from "../../common/errors";
-import { limitLines, markdown, renderCode, renderName } from "../../operations/report/markdownText";
-import { commentOnFailure, postComment } from "../../operations/report/postComment";
 import { prepareCloudVariables } from "../../stack/cloudVariables";
 import { locateStack } from "../../stack/location";
+import { formatMarkdown } from "../report/markdownText";
+import { codeBlock, codeSpans, heading, limitLines, paragraph } from "../report/pageBlocks";
+import { commentOnFailure, postComment } from "../report/postComment";
 import { listApprovalReasons } from "./approval";
 import { Checkout, isCommitId } from "./checkout";
 import { openForge } from "./forge";
-import { makePlan, reviewMark, showPage } from "./plan";
-import type { RequestOptions, StepOptions } from "./verb";
+import { makePlan, reviewMark, type StepOptions, type StepResult } from "./plan";
+
+export interface RequestOptions {
+    readonly request: string;
+    readonly commit: string;
+    readonly cwd?: string;
+}
 
 const MAX_REASONS = 30;
 
@@ -24,19 +29,24 @@ async function askForApproval(
     stack: string,
     reasons: readonly string[],
     { request, commit }: RequestOptions,
-): Promise<void> {
-    const page = markdown`## The preview of ${stack} waits for an approval
-
-${renderCode(limitLines(reasons, MAX_REASONS))}
-
-The preview gives these changes the site's secrets. A maintainer reads them, and then runs the default branch's pipeline with REQUEST ${renderName(request)} and COMMIT ${renderName(commit)}.
-`;
-    showPage(page);
-    await postComment(stack, page.source, request);
+): Promise<string> {
+    const page = formatMarkdown([
+        heading(2, `The preview of ${stack} waits for an approval`),
+        codeBlock(limitLines(reasons, MAX_REASONS)),
+        paragraph(
+            "The preview gives these changes the site's secrets. A maintainer reads them, and then runs the default branch's pipeline with REQUEST ",
+            codeSpans(request),
+            " and COMMIT ",
+            codeSpans(commit),
+            ".",
+        ),
+    ]);
+    await postComment(stack, page, request);
+    return page;
 }
 
 /** No file of the request reaches the checkout unless it is admitted. */
-export async function admitRequest(names: readonly string[], options: RequestOptions): Promise<void> {
+export async function admitRequest(names: readonly string[], options: RequestOptions): Promise<StepResult> {
     checkRequest(options);
     const { cwd, commit } = options;
     const isApproved = await openForge().isApproved();
@@ -46,17 +56,15 @@ export async function admitRequest(names: readonly string[], options: RequestOpt
     const merge = await checkout.prepareMerge(commit);
     const reasons = isApproved ? [] : await listApprovalReasons(folder, stacks, await checkout.listChanges(merge));
     if (reasons.length > 0) {
-        for (const name of names) await askForApproval(shortStackName(name), reasons, options);
-        return;
+        const pages: string[] = [];
+        for (const name of names) pages.push(await askForApproval(shortStackName(name), reasons, options));
+        return { page: pages.join("\n"), hasPassed: false };
     }
     await checkout.switchTo(merge);
-    process.stdout.write(`merged ${commit} into the checkout\n`);
-    const outputs = process.env["GITHUB_OUTPUT"];
-    if (outputs) appendFileSync(outputs, "merged=true\n");
+    return { page: `merged ${commit} into the checkout\n`, hasPassed: true };
 }
 
-/** @returns the exit status */
-export async function previewRequest(options: StepOptions & RequestOptions): Promise<number> {
+export async function previewRequest(options: StepOptions & RequestOptions): Promise<StepResult> {
     checkRequest(options);
     const { request, commit } = options;
     const location = locateStack(options, false);
@@ -67,9 +75,9 @@ export async function previewRequest(options: StepOptions & RequestOptions): Pro
     const plan = await commentOnFailure(stack, () => makePlan(location, options), request);
     const isRefused = plan.refusals.length > 0;
     const page = isRefused
-        ? plan.page
-        : markdown`${reviewMark(stack, plan, commit)}${plan.page}\nMerging ${commit} deploys this plan.\n`;
-    showPage(page);
-    await postComment(stack, page.source, request);
-    return isRefused ? 1 : 0;
+        ? formatMarkdown(plan.page)
+        : reviewMark(stack, plan, commit) +
+          formatMarkdown([...plan.page, paragraph(`Merging ${commit} deploys this plan.`)]);
+    await postComment(stack, page, request);
+    return { page, hasPassed: !isRefused };
 }

@@ -1,14 +1,18 @@
 /**
- * Whether this run may lose data. A deletion gets only the inputs of the last run, whose `confirmed` may be out of date either
+ * The consents of this run. A deletion gets only the inputs of the last run, whose `confirmed` may be out of date either
  * way, so the program's check leaves its verdict here.
  */
 import { formatVolume, type PersistentVolume } from "../../clients/mesos/volumes";
+import { consentTo, type Effect, readRunConsents } from "../../common/consent";
 import { UserError } from "../../common/errors";
-import { fixByEnvironment, formatRefusal, type VolumeLoss } from "../../site/change/volumes/losses";
+import { adviseOnLosses, formatRefusal, type VolumeLoss } from "../../site/change/volumes/losses";
 import { isLossConfirmed } from "../resources/resource";
 
 interface Verdict {
+    /** By the cluster's bare name, which allows everything. */
     readonly isConfirmed: boolean;
+    /** Those of the declaration. @default - none */
+    readonly consents?: readonly string[];
     /** Apps and pods that declare volumes, but have none on any agent. */
     readonly emptyApps: readonly string[];
 }
@@ -27,7 +31,19 @@ interface Confirmation {
     readonly cluster: string;
 }
 
+/** Whether this run has exactly this consent. The state never records one, so it cannot outlast its declaration. */
+export const hasConsent = ({ cluster }: Pick<Confirmation, "cluster">, effect: Effect, thing: string): boolean =>
+    [...readRunConsents(), ...(findVerdict(cluster)?.consents ?? [])].includes(consentTo(cluster, effect, thing));
+
+/** For a resource that is created or changed. */
+export const allowsChange = (inputs: Confirmation, effect: Effect, thing: string): boolean =>
+    isLossConfirmed(inputs) || hasConsent(inputs, effect, thing);
+
 /** For a resource that is being deleted. @param recorded its inputs of the last run */
+export const allowsRemoval = (recorded: Confirmation, effect: Effect, thing: string): boolean =>
+    mayLoseData(recorded) || hasConsent(recorded, effect, thing);
+
+/** The same for the cluster's bare name alone. */
 export const mayLoseData = (recorded: Confirmation): boolean =>
     findVerdict(recorded.cluster)?.isConfirmed ?? isLossConfirmed(recorded);
 
@@ -39,7 +55,7 @@ export class VolumeLossError extends UserError {
         public readonly loss: VolumeLoss,
         cluster: string,
     ) {
-        super(formatRefusal([loss], fixByEnvironment(cluster)));
+        super(formatRefusal([loss], adviseOnLosses(cluster, [loss])));
     }
 }
 
@@ -48,7 +64,8 @@ export function refuseLoss(
     cause: string,
     volumes: readonly PersistentVolume[],
     cluster: string,
+    owner: string,
 ): VolumeLossError | undefined {
     if (volumes.length === 0) return undefined;
-    return new VolumeLossError({ cause, volumes: volumes.map(formatVolume) }, cluster);
+    return new VolumeLossError({ cause, owner, volumes: volumes.map(formatVolume) }, cluster);
 }

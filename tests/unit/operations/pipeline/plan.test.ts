@@ -1,6 +1,6 @@
 /** What counts as the reviewed plan. */
-import { openForge } from "../../../../cli/ci/forge";
-import { identifyPlan } from "../../../../cli/ci/plan";
+import { openForge } from "../../../../operations/pipeline/forge";
+import { identifyPlan } from "../../../../operations/pipeline/plan";
 import type { Step } from "../../../../stack/preview/steps";
 import { FakeForge } from "../../../fakes/forge";
 

@@ -50,11 +50,18 @@ export class Checkout {
         return (await this.tryGit("merge-base", "--is-ancestor", commit, "HEAD")).code === 0;
     }
 
-    /** Whether the commit has come later on this branch. */
+    /** Whether the commit descends from the checkout. */
     public async isBehind(commit: string): Promise<boolean> {
         if (!isCommitId(commit) || commit === (await this.readHead()) || !(await this.fetchCommit(commit)))
             return false;
         return (await this.tryGit("merge-base", "--is-ancestor", "HEAD", commit)).code === 0;
+    }
+
+    /** @returns undefined if the branch cannot be fetched: a job may keep no credentials for Git */
+    public async isOnBranch(commit: string, branch: string): Promise<boolean | undefined> {
+        if ((await this.tryGit("fetch", "--no-recurse-submodules", "--", "origin", branch)).code !== 0)
+            return undefined;
+        return (await this.tryGit("merge-base", "--is-ancestor", commit, "FETCH_HEAD")).code === 0;
     }
 
     /** Merges without touching the checkout's files, which needs Git 2.38. @returns the merge commit */

@@ -1,0 +1,355 @@
+/** What the engine's steps do with one app or pod. */
+import { sortLists } from "../../clients/definitions/compare";
+import { Findings } from "../../clients/definitions/finding";
+import type { Accepted } from "../../clients/marathon/changes";
+import type { DefinitionKind } from "../../clients/marathon/client";
+import {
+    type App,
+    checkFit,
+    classifyChange,
+    demandOfApp,
+    demandOfPod,
+    factsFromFlags,
+    type Finding,
+    forgetChosenPorts,
+    inspectApp,
+    inspectPod,
+    instancesOf,
+    keepAssignedPorts,
+    type MarathonFacts,
+    normalizeApp,
+    normalizePod,
+    unorderedAppFields,
+} from "../../clients/marathon/definitions";
+import { isAutoscaled, keepScale } from "../../clients/marathon/definitions/autoscaled";
+import { findReservationChanges } from "../../clients/marathon/definitions/reservation";
+import { isHealthy, type Outcome } from "../../clients/marathon/deploymentWatch";
+import { isMarkedAsRestored } from "../../clients/marathon/restoredLabel";
+import { UserError } from "../../common/errors";
+import { asObject, formatValue, isObject, type JsonObject } from "../../common/json";
+import { wasInterrupted } from "../../common/runContext";
+import { findDifferences, type Properties } from "../wire";
+import { capacitiesFor } from "./liveAgents";
+import { type LiveDefinition, MarathonDeployer, readOwnDeployments, recordDeployments } from "./marathonDeployer";
+import { type MarathonConnection, type MarathonDependencies, parseServer, type ServerInputs } from "./marathonServer";
+import { checkOrphanedVolumes, checkRename, checkVolumeLoss } from "./marathonVolumes";
+import { type MastersInputs, mastersOf } from "./mesosOperator";
+import {
+    type CheckFailure,
+    type CheckResult,
+    checkThat,
+    type Context,
+    InitError,
+    refuseFindings,
+    type State,
+    warnOfFindings,
+} from "./resource";
+
+/** How long a deployment may take by default, seconds. */
+const DEFAULT_TIMEOUT_SEC = 600;
+
+interface Inputs {
+    readonly server: ServerInputs | undefined;
+    readonly definition: App;
+    /** The masters whose agents it must fit on; undefined where the stack declares its agents. */
+    readonly agents: MastersInputs | undefined;
+    readonly timeoutSec: number;
+    readonly onFailure: "keep" | "rollBack";
+}
+
+export function parseInputs({ server, definition, agents, timeoutSec, onFailure }: Properties): Inputs {
+    return {
+        server: parseServer(server),
+        definition: asObject(definition) as App,
+        agents: mastersOf(asObject(agents)),
+        timeoutSec: typeof timeoutSec === "number" ? timeoutSec : DEFAULT_TIMEOUT_SEC,
+        onFailure: onFailure === "rollBack" ? "rollBack" : "keep",
+    };
+}
+
+export function createState(definition: App, version = ""): State {
+    // A preview may not know the definition yet.
+    const id = formatValue(definition["id"]);
+    return { id, outputs: { appId: id, version } };
+}
+
+/** Sorts the lists whose order has no meaning, so that a preview does not show them as changed. */
+const sortUnordered = (app: App): App => sortLists(app, unorderedAppFields) as App;
+
+/** Whether the server already has this definition. */
+export const isDeployed = (definition: App, live: App): boolean =>
+    classifyChange(live, keepScale(keepAssignedPorts(definition, live), live)).causes.length === 0;
+
+type Failure = Exclude<Outcome, { kind: "done" }>;
+
+const describeKept = (id: string, { kind, reason }: Failure): string =>
+    `${id}: ${reason}${kind === "late" ? "\n  its deployment continues; the next up waits for it, or replaces it if the definition has changed" : ""}`;
+
+function describeRollback(rollback: Outcome): string {
+    if (rollback.kind === "done")
+        return `rolled back to the previous version: ${rollback.status.healthy} of ${rollback.status.instances} instances are healthy`;
+    return `the rollback to the previous version has not finished either: ${rollback.reason}\n  the next up replaces its deployment`;
+}
+
+/** One step of the engine for one app or pod. */
+export class DefinitionStep {
+    public readonly inputs: Inputs;
+    private readonly connection: MarathonConnection;
+
+    public constructor(
+        private readonly kind: DefinitionKind,
+        private readonly dependencies: MarathonDependencies,
+        private readonly properties: Properties,
+        private readonly context: Context,
+    ) {
+        this.inputs = parseInputs(properties);
+        this.connection = dependencies.connectMarathon(this.inputs.server);
+    }
+
+    private logFor(id: string): (line: string) => void {
+        return (line) => this.context.log("info", `${id}: ${line}`);
+    }
+
+    /** What the server reports about itself overrides what the stack declares about it. */
+    private async readFacts(): Promise<MarathonFacts> {
+        const { server } = this.inputs;
+        const live = await this.connection.client.getFacts();
+        const enforcedGroups = [...(server?.enforcedGroups ?? []), ...(live?.enforcedGroups ?? [])];
+        return { ...factsFromFlags(server), ...live, enforcedGroups };
+    }
+
+    private normalizeDefinition(definition: JsonObject, facts: MarathonFacts): App {
+        return sortUnordered((this.kind === "app" ? normalizeApp : normalizePod)(definition, facts));
+    }
+
+    /** Warns when no running agent has room. Agents come and go, so that is never an error. */
+    private async checkRoom(normal: App): Promise<Finding[]> {
+        const { agents } = this.inputs;
+        const running = agents && (await this.dependencies.readLiveAgents(agents));
+        if (running === undefined) return [];
+        const demand = this.kind === "app" ? demandOfApp(normal) : demandOfPod(normal);
+        const found = new Findings();
+        checkFit(this.kind.toUpperCase(), demand, capacitiesFor(running, demand), found, "running agent");
+        return found.all.map((finding) => ({ ...finding, severity: "warning" }));
+    }
+
+    public async check(previous: Properties | undefined): Promise<CheckResult> {
+        const inspect = this.kind === "app" ? inspectApp : inspectPod;
+        const checked = inspect(this.inputs.definition, await this.readFacts());
+        const { findings } = checked;
+        const normal = sortUnordered(checked.normal);
+        const subject = `${this.kind} ${normal.id}`;
+        const failures = refuseFindings(findings, subject);
+        if (failures.length > 0) return { failures };
+        const lost = await this.checkVolumes(previous, normal);
+        if (lost.length > 0) return { failures: lost };
+        const old = previous?.["definition"];
+        const refused = isObject(old) ? await this.checkReservation(old as App, normal) : [];
+        if (refused.length > 0) return { failures: refused };
+        // The last deployment has already shown the warnings of an unchanged definition.
+        const isSame = isObject(old) && findDifferences(old, keepAssignedPorts(normal, old)).length === 0;
+        const warnings = isSame ? [] : [...findings, ...(await this.checkRoom(normal))];
+        warnOfFindings(warnings, subject, this.context);
+        return { failures: [], inputs: { ...this.properties, definition: normal } };
+    }
+
+    private async checkReservation(old: App, wanted: App): Promise<CheckFailure[]> {
+        const findChanges = (before: App): string[] =>
+            findReservationChanges(before, keepAssignedPorts(wanted, before));
+        if (findChanges(old).length === 0) return [];
+        // Only the server knows the ports that it has chosen.
+        const live = (await this.connection.client.getFacts()) && (await this.readLive(old.id));
+        const changes = findChanges(live?.definition ?? old);
+        const reason = `${old.id}: Marathon cannot change the resources of an instance with persistent volumes: ${changes.join(", ")}\n  fix: undo the change; or declare a second ${this.kind} with the new resources, copy the data, and then remove this one`;
+        return checkThat(changes.length === 0, "definition", reason);
+    }
+
+    private async checkVolumes(previous: Properties | undefined, normal: App): Promise<CheckFailure[]> {
+        if (previous !== undefined) return checkVolumeLoss(previous, this.properties, normal);
+        const masters = mastersOf(asObject(this.properties["mesos"])) ?? this.inputs.agents;
+        const api = masters && this.dependencies.connectMasters(masters);
+        const { client } = this.connection;
+        const orphaned = api ? await checkOrphanedVolumes(client, api, this.properties, normal, this.context) : [];
+        if (orphaned.length > 0 || this.kind === "pod") return orphaned;
+        const facts = await this.readFacts();
+        return checkRename(client, this.properties, normal, (live) => this.normalizeDefinition(live, facts));
+    }
+
+    /** The app or pod on the server; undefined when there is none. */
+    private async readLive(id: string): Promise<LiveDefinition | undefined> {
+        const status = await this.connection.client.getStatus(this.kind, id);
+        return status && { status, definition: this.normalizeDefinition(status.definition, await this.readFacts()) };
+    }
+
+    /** A killed run has not recorded its deployment, so the one that is running counts as this stack's. */
+    private async listOwnDeployments(id: string, outputs = this.context.outputs): Promise<readonly string[]> {
+        if (!wasInterrupted(this.context.urn)) return readOwnDeployments(outputs);
+        return (await this.connection.client.getStatus(this.kind, id))?.deployments ?? [];
+    }
+
+    private async openDeployer(id: string): Promise<MarathonDeployer> {
+        const facts = await this.readFacts();
+        return new MarathonDeployer(this.connection, {
+            kind: this.kind,
+            id,
+            timeoutSec: this.inputs.timeoutSec,
+            mesos: mastersOf(asObject(this.properties["mesos"])) ?? this.inputs.agents,
+            own: await this.listOwnDeployments(id),
+            log: this.logFor(id),
+            normalize: (definition) => this.normalizeDefinition(definition, facts),
+        });
+    }
+
+    /** @returns undefined also if the server does not answer: it may not exist yet, and a preview works without it */
+    public async findRunning(id: string): Promise<App | undefined> {
+        const read = async () => (await this.connection.client.getFacts()) && this.readLive(id);
+        return (await read().catch(() => undefined))?.definition;
+    }
+
+    /** Whether a creation changes what runs, which must then be this stack's own. @throws {UserError} if it is not */
+    public mustUpdate(live: App): boolean {
+        if (isMarkedAsRestored(live) || wasInterrupted(this.context.urn)) return true;
+        if (isDeployed(this.inputs.definition, live)) return false;
+        throw new UserError(
+            `${live.id} exists already, with another definition; it was not changed\n  fix: import it first: pulumi import mesos:index:Marathon${this.kind === "app" ? "App" : "Pod"} ${this.context.name} ${live.id}, or delete it`,
+        );
+    }
+
+    /** The declared definition with what the server and an autoscaler have chosen. */
+    public fitToLive(wanted: App, live: App): App {
+        const definition = keepAssignedPorts(wanted, live);
+        // An unfinished update may have stopped instances.
+        const isReduced = this.context.isIncomplete === true && instancesOf(live) < instancesOf(wanted);
+        return isReduced ? definition : keepScale(definition, live);
+    }
+
+    /** Names a scaling by somebody else that the change undoes. */
+    public warnOfScaling(recorded: App, live: App, wanted: App): void {
+        const [known, running, declared] = [instancesOf(recorded), instancesOf(live), instancesOf(wanted)];
+        if (running !== known && running !== declared)
+            this.context.log(
+                "warning",
+                `${live.id}: was scaled to ${running} instances in Marathon, and this change scales it to ${declared}\n  fix: declare the number that it needs, or leave it to an autoscaler (docs/apps.md#autoscaled-apps)`,
+            );
+    }
+
+    public async create(): Promise<State> {
+        const { client } = this.connection;
+        const { definition } = this.inputs;
+        const { id } = definition;
+        const live = await this.readLive(id);
+        if (live !== undefined && this.mustUpdate(live.definition)) return this.update(id, definition);
+        const deployer = await this.openDeployer(id);
+        // An interrupted run has left the same definition: it is waited for like a new one.
+        const accepted = live === undefined ? await deployer.create(definition) : {};
+        const outcome = await this.recordFailure(
+            deployer,
+            () => createState(definition, accepted.version),
+            () => deployer.waitUntilDeployed(keepScale(definition, live?.definition ?? definition), accepted),
+        );
+        if (outcome.kind === "done") return createState(definition, outcome.status.version);
+        const message = await this.undoCreation(id, accepted, outcome);
+        if ((await client.getStatus(this.kind, id)) === undefined) throw new UserError(message);
+        throw this.unfinishedError(message, createState(definition, accepted.version), deployer);
+    }
+
+    /** Deletes a new app or pod that is late, if that is wanted. @returns the error message */
+    private async undoCreation(id: string, { deploymentId }: Accepted, failure: Failure): Promise<string> {
+        const { timeoutSec, onFailure } = this.inputs;
+        const { kind, reason } = failure;
+        if (kind !== "late" || deploymentId === undefined || onFailure === "keep") return describeKept(id, failure);
+        const { client } = this.connection;
+        // The deployment of tasks that exit at once has already ended.
+        const rollback = (await client.rollBack(deploymentId)) ?? (await client.delete(this.kind, id));
+        if (rollback === undefined) return `${id}: ${reason}`;
+        const isOver = await this.connection.watch.waitUntilGone(rollback.deploymentId, timeoutSec);
+        return `${id}: ${reason}\n  it was deleted again${isOver ? "" : "; its tasks are still ending"}`;
+    }
+
+    /** Records the deployments, so that the next run can replace them. */
+    private unfinishedError(message: string, state: State, { deployments }: MarathonDeployer): InitError {
+        return new InitError(message, { ...state, outputs: recordDeployments(state.outputs, deployments) });
+    }
+
+    /** Records the deployments that the work has started even if Marathon is lost meanwhile. */
+    private async recordFailure<T>(deployer: MarathonDeployer, state: () => State, work: () => Promise<T>): Promise<T> {
+        try {
+            return await work();
+        } catch (error) {
+            if (!(error instanceof UserError) || !deployer.hasStarted) throw error;
+            throw this.unfinishedError(error.message, state(), deployer);
+        }
+    }
+
+    public async update(id: string, wanted: App, recorded = wanted): Promise<State> {
+        const live = await this.readLive(id);
+        if (live === undefined)
+            throw new UserError(`${id} no longer exists\n  fix: pulumi refresh, then up creates it again`);
+        const definition = this.fitToLive(wanted, live.definition);
+        this.warnOfScaling(recorded, live.definition, definition);
+        const deployer = await this.openDeployer(id);
+        const state = createState(definition, live.status.version);
+        return this.recordFailure(
+            deployer,
+            () => state,
+            () => this.replaceLive(definition, live, state, deployer),
+        );
+    }
+
+    /** @param state to record if the update stays unfinished */
+    private async replaceLive(
+        definition: App,
+        live: LiveDefinition,
+        state: State,
+        deployer: MarathonDeployer,
+    ): Promise<State> {
+        const { id } = definition;
+        const previous = await deployer.findPrevious(definition, live);
+        const outcome = await deployer.deploy(definition, live);
+        if (outcome.kind === "done") return createState(definition, outcome.status.version);
+        const canRollBack = outcome.kind === "late" && !isDeployed(definition, previous);
+        if (!canRollBack || this.inputs.onFailure === "keep")
+            throw this.unfinishedError(describeKept(id, outcome), state, deployer);
+        const rollback = await this.rollBack(id, previous, deployer);
+        throw this.unfinishedError(`${id}: ${outcome.reason}\n  ${describeRollback(rollback)}`, state, deployer);
+    }
+
+    private async rollBack(id: string, previous: App, deployer: MarathonDeployer): Promise<Outcome> {
+        const live = await this.readLive(id);
+        if (live === undefined) return { kind: "gone", reason: `${id} no longer exists` };
+        this.logFor(id)("returns to the previous version");
+        return deployer.deploy(keepAssignedPorts(previous, live.definition), live);
+    }
+
+    public async read(id: string, outputs: Properties): Promise<State | undefined> {
+        const running = await this.connection.client.getStatus(this.kind, id);
+        if (running === undefined) return undefined;
+        const live = this.normalizeDefinition(running.definition, await this.readFacts());
+        if (!isHealthy(running) && running.deployments.length === 0)
+            this.context.log("warning", `${id}: ${running.healthy} of ${running.instances} instances are healthy`);
+        const recorded = this.inputs.definition;
+        const definition = forgetChosenPorts(isAutoscaled(recorded) ? keepScale(live, recorded) : live, recorded);
+        const state = createState(live, running.version);
+        const own = (await this.listOwnDeployments(id, outputs)).filter((deployment) =>
+            running.deployments.includes(deployment),
+        );
+        return {
+            ...state,
+            outputs: recordDeployments(state.outputs, own),
+            inputs: { ...this.properties, definition },
+        };
+    }
+
+    public async delete(id: string): Promise<void> {
+        const own = new Set(await this.listOwnDeployments(id));
+        const accepted = await this.connection.client.delete(this.kind, id, { log: this.logFor(id), own });
+        if (accepted === undefined) return;
+        if (!(await this.connection.watch.waitUntilGone(accepted.deploymentId, this.inputs.timeoutSec)))
+            this.context.log("warning", `${id}: deleted, but its tasks are still ending`);
+    }
+
+    /** Runs the work when fewer of our deployments than allowed are running. */
+    public inTurn<T>(work: (step: this) => Promise<T>): Promise<T> {
+        return this.connection.deploys.run(() => work(this));
+    }
+}

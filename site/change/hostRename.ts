@@ -1,0 +1,53 @@
+/** Resources are named after their host. Under a new name, the engine would set a service up on a machine and then remove it from there. */
+import type { RecordedResource } from "../../clients/pulumiState";
+import { groupBy } from "../../common/groupBy";
+import { type Issue, makeIssue } from "../../common/issue";
+import { formatPath } from "../fieldPath";
+import type { HostSpec } from "../plan/hostSpec";
+import { listServices } from "../plan/services";
+import type { SitePlan } from "../plan/types";
+
+/** Where a service runs, whatever its host is called. */
+export const placeOf = ({ service, connection }: Pick<HostSpec, "service" | "connection">): string =>
+    JSON.stringify([
+        service.kind,
+        connection.address,
+        connection.port ?? 22,
+        connection.jump?.address ?? connection.proxyJump,
+    ]);
+
+export const listRecordedServices = (resources: readonly RecordedResource[]): HostSpec[] =>
+    resources
+        .filter(({ type, urn }) => type === "mesos:index:HostConfig" && /pulumi-mesos:\w+:\w+\$/.test(urn))
+        .map(({ inputs }) => inputs as unknown as HostSpec)
+        // An encrypted connection has no address.
+        .filter(({ connection }) => typeof connection.address === "string");
+
+/** A virtual machine with another name is another machine. */
+export function checkRenames(plan: SitePlan, resources: readonly RecordedResource[]): Issue[] {
+    const recorded = groupBy(
+        listRecordedServices(resources).filter((spec) => !("machine" in spec)),
+        placeOf,
+    );
+    const issues = new Map<string, Issue>();
+    for (const spec of listServices(plan)) {
+        const { host, connection } = spec;
+        const present = recorded.get(placeOf(spec));
+        if (present === undefined || present.some((one) => one.host === host)) continue;
+        const former = present[0].host;
+        issues.set(
+            host,
+            makeIssue(
+                "HOST_RENAMED",
+                formatPath(["hosts", host]),
+                `${connection.address} runs its services as ${former}, and a host cannot be renamed in one run`,
+                {
+                    value: host,
+                    allowed: former,
+                    fix: `remove ${former} and run up, which drains it; then add the machine as ${host}`,
+                },
+            ),
+        );
+    }
+    return [...issues.values()];
+}

@@ -1,0 +1,81 @@
+/** What holds on every route to a deployment, on a site of apps alone. The tests build on each other. */
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { FakeMarathon } from "../fakes/marathon";
+import { cancelWhen, findConsent, Team } from "../support/team";
+import { GIVEN_SECRETS, HOSTLESS_SITE } from "./command";
+import { Stack } from "./stack";
+
+const stack = new Stack({}, { hasOwnProcesses: true });
+const marathon = new FakeMarathon();
+const team = new Team({ folder: stack.dir, stack: "test", env: stack.env() });
+const up = (...more: string[]) => team.onLaptop("up", "--yes", "--skip-preview", ...more);
+const readApp = (id: string) => marathon.marathon.specs.get(id)?.definition;
+const SICK = { cmd: "sick", labels: { TEST_NEVER_HEALTHY: "true" } };
+let url: string;
+
+function writeApp(name: string, more: object = {}): void {
+    const healthChecks = [{ protocol: "COMMAND", command: { value: "true" } }];
+    writeFileSync(
+        join(stack.dir, "apps", `${name}.json`),
+        JSON.stringify({ id: `/${name}`, cmd: "v1", cpus: 0.1, mem: 32, healthChecks, ...more }),
+    );
+}
+
+async function scale(id: string, instances: number): Promise<void> {
+    const headers = { "Content-Type": "application/json", Connection: "close" };
+    expect(
+        (await fetch(`${url}/v2/apps${id}`, { method: "PUT", headers, body: JSON.stringify({ instances }) })).ok,
+    ).toBe(true);
+}
+
+beforeAll(async () => {
+    url = await marathon.start();
+    stack.declare({ ...HOSTLESS_SITE, marathon: { existing: { urls: [url] } }, apps: ["apps"] });
+    stack.pulumi("config", "set-all", "-s", "test", ...GIVEN_SECRETS);
+    mkdirSync(join(stack.dir, "apps"));
+    writeApp("web");
+    await team.start();
+    writeApp("slow", { dependencies: ["/web"] });
+    team.commit();
+    await up().succeed();
+});
+afterAll(async () => {
+    await Promise.all([team.stop(), marathon.stop()]);
+    stack.remove();
+});
+
+test("restore refuses an older checkout, and its dry run names what that would delete", async () => {
+    team.git("checkout", "HEAD~1");
+    const [check, restore] = [await team.onLaptop("restore", "--check").ended, await team.onLaptop("restore").ended];
+    team.git("checkout", "main");
+    expect(check.text).toContain("would delete /slow");
+    for (const { status, text } of [check, restore])
+        expect([status, findConsent(text)]).toEqual([1, "alpha:rollback:checkout"]);
+    expect(readApp("/slow")).toBeDefined();
+});
+
+test("the revert of a killed run ends its deployment, and keeps the app that it has replaced", async () => {
+    writeApp("slow", { ...SICK, dependencies: ["/web"] });
+    await cancelWhen(up("--replace", "**MarathonApp::web"), () => readApp("/slow")?.["cmd"] === "sick");
+    team.git("checkout", ".");
+    expect(await up().succeed()).toContain("1 updated: slow");
+    expect([readApp("/web"), readApp("/slow")]).toMatchObject([{ cmd: "v1" }, { cmd: "v1" }]);
+});
+
+test("a preview names the scaling that a change undoes, unless the app is autoscaled", async () => {
+    const labels = { PULUMI_MESOS_AUTOSCALED: "true" };
+    for (const id of ["/web", "/slow"]) await scale(id, 12);
+    writeApp("web", { cmd: "v2" });
+    writeApp("slow", { cmd: "v2", labels });
+    const text = await team.onLaptop("up", "--yes").succeed();
+    expect(text).toContain("/web: restarts 12 tasks and scales 12 → 1");
+    expect(text).toContain("/slow: restarts 12 tasks: ");
+    expect([readApp("/web"), readApp("/slow")]).toMatchObject([{ instances: 1 }, { cmd: "v2", instances: 12 }]);
+});
+
+test("with a refresh, only repairs count as updates", async () => {
+    for (const id of ["/web", "/slow"]) await scale(id, 3);
+    expect(await up("--refresh").succeed()).toContain("Changes:\n    1 updated: web\n");
+    expect(readApp("/slow")).toMatchObject({ instances: 3 });
+});
