@@ -1,6 +1,7 @@
 /** Changes of a service on a host that are refused, whatever the state of the cluster. */
 import { type Issue, makeIssue } from "../../common/issue";
 import { UNKNOWN } from "../../common/json";
+import { isRunFor } from "../../common/runContext";
 import { classifyAgentUpdate } from "../../site/change/agentChange";
 import { checkAuthenticationStep } from "../../site/change/authenticationChange";
 import { describeFlavourChange } from "../../site/change/flavourChange";
@@ -11,16 +12,15 @@ import { checkSchedulerChange } from "../../site/change/schedulerChange";
 import { checkSecretsTogether } from "../../site/change/secretChange";
 import { checkTlsStep, mesosLadder, zookeeperLadder } from "../../site/change/tlsChange";
 import { checkVersionChange } from "../../site/change/versionChange";
-import { REPAIR_VARIABLE } from "../../site/change/volumes/deployment";
 import { checkZooKeeperChange } from "../../site/change/zookeeperChange";
 import { agentPaths } from "../../site/plan/paths";
+import { applyConsents } from "../gate/waivers";
 import type { HostConfigInputs } from "../host/config";
-import { isLossConfirmed } from "./resource";
 
 /** A new zone means a new machine, which must never happen by accident. */
 function checkZone(before: HostConfigInputs, after: HostConfigInputs): Issue[] {
     const [from, to] = [before.machine?.zone, after.machine?.zone];
-    if (from === undefined || to === undefined || from === to || isLossConfirmed(after)) return [];
+    if (from === undefined || to === undefined || from === to) return [];
     return [
         makeIssue(
             "ZONE_MOVES",
@@ -29,7 +29,7 @@ function checkZone(before: HostConfigInputs, after: HostConfigInputs): Issue[] {
             {
                 value: to,
                 allowed: from,
-                fix: `give a list for new hosts the number that it begins at, zone: { 1: [...], N: [...] }; to move the host all the same, confirm: ${after.cluster}`,
+                fix: "give a list for new hosts the number that it begins at, zone: { 1: [...], N: [...] }",
             },
         ),
     ];
@@ -60,7 +60,7 @@ function checkRunningMachine(before: HostConfigInputs, after: HostConfigInputs):
                 {
                     value: to,
                     allowed: from,
-                    fix: `replace the host by one with a new name; to change the address all the same, confirm: ${after.cluster}`,
+                    fix: "replace the host by one with a new name",
                 },
             ),
         );
@@ -73,25 +73,25 @@ const needsDrain = (before: HostConfigInputs, after: HostConfigInputs): boolean 
 /** Changes of a service that must not be made. */
 function checkServiceChange(before: HostConfigInputs, after: HostConfigInputs): Issue[] {
     const [old, service] = [before.service, after.service];
-    const confirmed = isLossConfirmed(after);
+
     if (service.kind === "zookeeper" && old.kind === "zookeeper") {
         // A single member has nobody to connect to.
         const isSingle = old.members.length === 1 || service.members.length === 1;
         const tls = isSingle ? [] : checkTlsStep(zookeeperLadder, old.tlsMode, service.tlsMode);
-        return [...tls, ...checkZooKeeperChange(old.members, service.members, confirmed, after.cluster)];
+        return [...tls, ...checkZooKeeperChange(old.members, service.members)];
     }
     if (service.kind === "mesosMaster" && old.kind === "mesosMaster")
         return [
             ...checkTlsStep(mesosLadder, old.tlsMode, service.tlsMode),
-            ...(confirmed ? [] : checkAuthenticationStep(old, before.files, after.files)),
-            ...checkMasterChange(old, service, confirmed),
+            ...checkAuthenticationStep(old, before.files, after.files),
+            ...checkMasterChange(old, service),
         ];
     if (service.kind === "mesosAgent" && old.kind === "mesosAgent")
         return [
             ...checkTlsStep(mesosLadder, old.tlsMode, service.tlsMode),
             ...checkSecretsTogether(before.files, after.files, needsDrain(before, after)),
         ];
-    if ("frameworkName" in service && "frameworkName" in old) return checkSchedulerChange(old, service, confirmed);
+    if ("frameworkName" in service && "frameworkName" in old) return checkSchedulerChange(old, service);
     return [];
 }
 
@@ -100,20 +100,18 @@ const STEP_CODES: readonly string[] = ["SECRETS_TOGETHER", "TLS_STEP", "VERSION_
 
 /** A restore starts a quorum that is down already, and OpenStack may have given its machines new addresses. */
 const isRestoredMove = ({ code, path }: Issue, { machine }: HostConfigInputs): boolean =>
-    Boolean(process.env[REPAIR_VARIABLE]) &&
-    machine !== undefined &&
-    code === "MOVE_OUTAGE" &&
-    /^(zookeeper|hosts\..*)$/.test(path);
+    isRunFor("repair") && machine !== undefined && code === "MOVE_OUTAGE" && /^(zookeeper|hosts\..*)$/.test(path);
 
 export function checkChange(before: HostConfigInputs, after: HostConfigInputs): Issue[] {
     const applies = ({ code }: Issue): boolean => before.isBehind !== true || !STEP_CODES.includes(code);
     // The other flavour has its programs elsewhere, so its unit cannot change in a run of its own.
-    const mayMix = isLossConfirmed(after) || describeFlavourChange(before, after) !== undefined;
-    const issues = [...checkZone(before, after), ...checkVersionChange(before, after, mayMix, UNKNOWN)].filter(applies);
-    if (!isLossConfirmed(after))
-        issues.push(
-            ...checkRunningMachine(before, after),
-            ...checkMoves(before, after, after.cluster).filter((issue) => !isRestoredMove(issue, after)),
-        );
-    return issues.length > 0 ? issues : checkServiceChange(before, after).filter(applies);
+    const mayMix = describeFlavourChange(before, after) !== undefined;
+    const keepRefused = (found: readonly Issue[]): Issue[] => applyConsents(found.filter(applies), after);
+    const issues = keepRefused([
+        ...checkZone(before, after),
+        ...checkVersionChange(before, after, mayMix, UNKNOWN),
+        ...checkRunningMachine(before, after),
+        ...checkMoves(before, after).filter((issue) => !isRestoredMove(issue, after)),
+    ]);
+    return issues.length > 0 ? issues : keepRefused(checkServiceChange(before, after));
 }
