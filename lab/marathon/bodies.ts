@@ -81,10 +81,10 @@ function formatStats(instances: readonly Instance[], now: number): JsonObject | 
 
 /** The results end with their deployment. */
 function readinessOf(marathon: Marathon, spec: Spec): JsonObject[] {
-  if (marathon.deploymentsOf(spec.id).length === 0) return [];
-  return marathon.instancesOf(spec.id).flatMap(({ readiness, version, tasks: [taskId] }) =>
-    readiness === undefined || taskId === undefined || version !== spec.version ? [] : [{ ...readiness, taskId }],
-  );
+    if (marathon.deploymentsOf(spec.id).length === 0) return [];
+    return marathon.instancesOf(spec.id).flatMap(({ readiness, version, tasks: [taskId] }) =>
+        readiness === undefined || taskId === undefined || version !== spec.version ? [] : [{ ...readiness, taskId }],
+    );
 }
 
 /** @param embeds of `?embed=`, without their prefix */

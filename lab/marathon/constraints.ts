@@ -26,6 +26,8 @@ export function isSatisfied({ field, operator, value = "" }: Constraint, agent: 
             const groups = new Map<string, number>();
             there.forEach((place) => place !== undefined && groups.set(place, (groups.get(place) ?? 0) + 1));
             const minimum = Number(value || 0);
+            // As in Marathon 1.11, the groups are full at the number that the other instances were started with.
+            if (placed.length >= Math.max(minimum, placed[0]?.target ?? Infinity)) return false;
             if (groups.size < minimum) {
                 return !groups.has(here);
             }

@@ -10,7 +10,7 @@ import { portDefinitionsOf } from "./taskInfo";
 const secondsOr = (value: unknown, otherwise: number): number => (typeof value === "number" ? value : otherwise);
 
 const isPassing = ({ httpStatusCodesForReady: codes }: JsonObject, status: number): boolean =>
-  Array.isArray(codes) ? codes.includes(status) : status >= 200 && status < 400;
+    Array.isArray(codes) ? codes.includes(status) : status >= 200 && status < 400;
 
 /** Runs a check once. @returns the cause of a failure; undefined after a success */
 export function runProbe(check: JsonObject, host: string, port: number): Promise<string | undefined> {
@@ -75,15 +75,15 @@ export class HealthChecker {
                 continue;
             }
             const [readiness] = objectsIn(spec.definition["readinessChecks"]);
-      if (readiness !== undefined && instance.readiness?.ready !== true && this.marathon.deploymentsOf(spec.id).length > 0) {
-        const key = `${instance.tasks[0] ?? ""} readiness`;
-        seen.add(key);
-        if ((this.due.get(key) ?? now) <= now) {
-          this.due.set(key, now + secondsOr(readiness["intervalSeconds"], 30) * 1000);
-          void this.checkReadiness(instance, spec, readiness);
-        }
-      }
-      healthChecksOf(spec).forEach((check, index) => {
+            if (readiness !== undefined && instance.readiness?.ready !== true && this.marathon.deploymentsOf(spec.id).length > 0) {
+                const key = `${instance.tasks[0] ?? ""} readiness`;
+                seen.add(key);
+                if ((this.due.get(key) ?? now) <= now) {
+                    this.due.set(key, now + secondsOr(readiness["intervalSeconds"], 30) * 1000);
+                    void this.checkReadiness(instance, spec, readiness);
+                }
+            }
+            healthChecksOf(spec).forEach((check, index) => {
                 const key = `${instance.tasks[0] ?? ""} ${index}`;
                 seen.add(key);
                 const due = this.due.get(key) ?? now;
@@ -97,14 +97,14 @@ export class HealthChecker {
     }
 
     private async checkReadiness({ id, tasks, ports, agent }: Instance, spec: Spec, check: JsonObject): Promise<void> {
-    const index = portDefinitionsOf(spec.definition).findIndex(({ name }) => name === check["portName"]);
-    const cause = await runProbe(check, agent?.hostname ?? "", ports[index] ?? 0);
-    const instance = this.marathon.instances.get(id);
-    if (instance !== undefined && instance.tasks[0] === tasks[0])
-      this.marathon.setInstance({ ...instance, readiness: { name: asString(check["name"]), ready: cause === undefined } });
-  }
+        const index = portDefinitionsOf(spec.definition).findIndex(({ name }) => name === check["portName"]);
+        const cause = await runProbe(check, agent?.hostname ?? "", ports[index] ?? 0);
+        const instance = this.marathon.instances.get(id);
+        if (instance !== undefined && instance.tasks[0] === tasks[0])
+            this.marathon.setInstance({ ...instance, readiness: { name: asString(check["name"]), ready: cause === undefined } });
+    }
 
-  private async runCheck(id: string, task: string, check: JsonObject, index: number): Promise<void> {
+    private async runCheck(id: string, task: string, check: JsonObject, index: number): Promise<void> {
         const { marathon } = this;
         const before = marathon.instances.get(id);
         const port = Number(check["port"] ?? before?.ports[Number(check["portIndex"] ?? 0)] ?? 0);

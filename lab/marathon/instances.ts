@@ -2,7 +2,7 @@
 import { randomUUID } from "node:crypto";
 import type { Events } from "./events";
 import { Rejections } from "./matching";
-import type { Agent, Instance, Spec, TaskFailure } from "./model";
+import { type Agent, type Instance, type Spec, targetOf, type TaskFailure } from "./model";
 import type { Store } from "./store";
 
 /** Runs tasks: on Mesos, or in tests without it. */
@@ -84,6 +84,7 @@ export abstract class Instances {
             kind: spec.kind,
             config: spec.lastConfigChangeAt,
             version: spec.version,
+            target: targetOf(spec),
             attempt: reused?.attempt ?? 0,
             agent: reused?.agent,
             volumeIds: reused?.volumeIds,
@@ -148,7 +149,7 @@ export abstract class Instances {
         return [...this.instancesOf(spec), ...this.suspendedOf(spec)]
             .filter((other) => other.id !== id && other.config >= config)
             .filter(({ state, volumeIds }) => volumeIds !== undefined || state !== "Scheduled")
-            .flatMap(({ agent }) => agent ?? []);
+            .flatMap(({ agent, target }) => (agent === undefined ? [] : { ...agent, target }));
     }
 
     public removeInstance(instance: Instance): void {

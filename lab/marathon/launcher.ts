@@ -167,6 +167,7 @@ export class Launcher implements TaskRunner {
             kind: spec.kind,
             config: spec.lastConfigChangeAt,
             version: spec.version,
+            target: instance.target,
             attempt,
             goal: "Running",
             state: "TASK_STAGING",

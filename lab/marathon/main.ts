@@ -75,10 +75,10 @@ async function runMarathon(flags: Flags): Promise<void> {
                 onOffers: (offers) => launcher.onOffers(offers),
                 onUpdate: (status) => launcher.onUpdate(status),
                 // Like the real Marathon, this gives up its leadership with the master.
-        onDisconnected: () => {
-          events.emitEvent("scheduler_disconnected_event");
-          void session.close().then(() => exitWithError(106, "The master has disconnected"));
-        },
+                onDisconnected: () => {
+                    events.emitEvent("scheduler_disconnected_event");
+                    void session.close().then(() => exitWithError(106, "The master has disconnected"));
+                },
                 listTasks: () => launcher.listTasks(),
             },
         });

@@ -24,6 +24,8 @@ export interface GroupSettings {
 export interface Agent {
     readonly id: string;
     readonly hostname: string;
+    /** For the agent of another instance: the number of instances in the definition that started it. */
+    readonly target?: number;
     /** IP address, if the offer has it. */
     readonly address?: string;
     /** Includes the fault domain as `@region` and `@zone`. */
@@ -47,6 +49,8 @@ export interface Instance {
     /** `lastConfigChangeAt` of its definition. */
     readonly config: string;
     readonly version: string;
+    /** The declared number of instances when it was queued. */
+    readonly target?: number;
     /** Number of launches. */
     readonly attempt: number;
     readonly goal: "Running" | "Stopped";
@@ -61,8 +65,8 @@ export interface Instance {
     /** One entry for each health check; null before its first result. */
     readonly health: readonly (Health | null)[];
     /** The last result of its readiness check, in the deployment that has started it. */
-  readonly readiness?: { readonly name: string; readonly ready: boolean };
-  /** Ids of its persistent volumes on `agent`. Undefined until it has reserved its resources. */
+    readonly readiness?: { readonly name: string; readonly ready: boolean };
+    /** Ids of its persistent volumes on `agent`. Undefined until it has reserved its resources. */
     readonly volumeIds?: readonly string[];
     /** It waits to use its volumes again. If it is stopped before it starts, it keeps them but never runs again. */
     readonly isRequeued?: boolean;
@@ -155,7 +159,7 @@ export function isHealthy({ health }: Instance): boolean | undefined {
 /** Whether a deployment can continue: the instance runs and passes its health and readiness checks. */
 export const isReady = (spec: Spec, instance: Instance): boolean =>
     isRunning(instance) && (healthChecksOf(spec).length === 0 || isHealthy(instance) === true) &&
-  (objectsIn(spec.definition["readinessChecks"]).length === 0 || instance.readiness?.ready === true);
+    (objectsIn(spec.definition["readinessChecks"]).length === 0 || instance.readiness?.ready === true);
 
 /** Time stamps that identify versions. Each is later than the one before. */
 export class Versions {

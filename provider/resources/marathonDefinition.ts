@@ -1,8 +1,15 @@
 /** Marathon's apps and pods: one resource type each, with the same life cycle. */
 import type { DefinitionKind } from "../../clients/marathon/client";
-import { type App, classifyChange, instancesOf, keepAssignedPorts } from "../../clients/marathon/definitions";
+import {
+    type App,
+    classifyChange,
+    instancesOf,
+    keepAssignedPorts,
+    type MarathonFacts,
+} from "../../clients/marathon/definitions";
 import { keepScale } from "../../clients/marathon/definitions/autoscaled";
 import { isResident } from "../../clients/marathon/definitions/defaults";
+import { outgrowsGroups } from "../../clients/marathon/definitions/upgrade";
 import { UNKNOWN } from "../../common/json";
 import { isRunFor } from "../../common/runContext";
 import { findDifferences, type Properties } from "../wire";
@@ -26,6 +33,16 @@ function describeCreation(definition: App, isRunning: boolean): string {
         return `is taken over: nothing restarts${isResident(definition) ? ", unless --replace names it" : ""}`;
     const count = instancesOf(definition);
     return `starts ${Number.isNaN(count) ? "its" : count} task${count === 1 ? "" : "s"}`;
+}
+
+function describeUpdate(live: App, next: App, facts: MarathonFacts): { restartedTasks: number; text: string } {
+    const { kind, tasks, text } = classifyChange(live, next);
+    if (kind === "scale" && outgrowsGroups(live, instancesOf(next), facts))
+        return {
+            restartedTasks: instancesOf(live),
+            text: `${text} by two updates of all tasks: Marathon 1.11 cannot add instances under GROUP_BY, but can under MAX_PER`,
+        };
+    return { restartedTasks: kind === "restart" ? tasks : 0, text };
 }
 
 export function marathonDefinitionType(kind: DefinitionKind, dependencies: MarathonDependencies): ResourceType {
@@ -65,8 +82,7 @@ export function marathonDefinitionType(kind: DefinitionKind, dependencies: Marat
             const live = (await step.findRunning(id)) ?? old;
             const next = step.fitToLive(wanted, live);
             step.warnOfScaling(old, live, next);
-            const { kind: effect, tasks, text } = classifyChange(live, next);
-            const restartedTasks = effect === "restart" ? tasks : 0;
+            const { restartedTasks, text } = describeUpdate(live, next, await step.readFacts());
             context.log("info", `${id}: ${text}`, { kind: "workEffect", restartedTasks, text });
             return createState(wanted, UNKNOWN);
         },

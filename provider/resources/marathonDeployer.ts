@@ -12,6 +12,7 @@ import {
     hasHealthCheck,
     hasMesosCheck,
     isHealthIgnored,
+    outgrowsGroups,
     upgradeLimitsOf,
     withInstances,
 } from "../../clients/marathon/definitions/upgrade";
@@ -194,10 +195,17 @@ export class MarathonDeployer {
             const hasBegun = newest?.running !== 0 || (await this.survey()).present > live.status.running;
             if (causes.length === 0 && deployments.length > 0 && hasBegun) return this.waitUntilDeployed(definition);
             // A scaling would keep the instances of older versions.
-            const outcome = await this.update(markInterim(definition), live);
-            return outcome.kind === "done" ? this.update(definition, await this.readLive()) : outcome;
+            return this.replaceAll(definition, live);
         }
+        if (outgrowsGroups(live.definition, instancesOf(definition), await this.connection.client.getFacts()))
+            return this.replaceAll(definition, live);
         return causes.length === 0 ? this.waitUntilDeployed(definition) : this.send(definition, live);
+    }
+
+    /** Replaces every instance, although the definition differs at most in scaling. */
+    private async replaceAll(definition: App, live: LiveDefinition): Promise<Outcome> {
+        const outcome = await this.update(markInterim(definition), live);
+        return outcome.kind === "done" ? this.update(definition, await this.readLive()) : outcome;
     }
 
     /** Marathon uses the volumes of a stopped instance again only if it has run since it was last queued (LaunchQueueActor). */

@@ -6,7 +6,8 @@
  */
 import { type Endpoint, HttpError } from "../../clients/http/group";
 import type { Accepted } from "../../clients/marathon/changes";
-import { maxExtraInstances } from "../../clients/marathon/definitions";
+import { type App, maxExtraInstances } from "../../clients/marathon/definitions";
+import { outgrowsGroups } from "../../clients/marathon/definitions/upgrade";
 import { explainDelay } from "../../clients/marathon/progress";
 import type { AppStatus } from "../../clients/marathon/status";
 import { MarathonTasks, type TasksOnAgent } from "../../clients/marathon/tasks";
@@ -77,11 +78,13 @@ class Move {
         const running = await this.readRunning();
         if (running === undefined) return;
         const batchSize = maxExtraInstances(running.definition);
-        if (batchSize === 0) {
+        const declared = await this.readDeclared(running);
+        const facts = await this.connection.client.getFacts();
+        if (batchSize === 0 || outgrowsGroups(running.definition as App, declared + 1, facts)) {
             this.agent.info(`${id} ends here before it starts elsewhere: it allows no additional instances`);
             return;
         }
-        const declared = await this.readDeclared(running);
+
         for (let start = 0; start < tasks.length; start += batchSize)
             if (!(await this.replaceTasks(tasks.slice(start, start + batchSize), declared))) return;
         this.agent.info(`${id}: ${countInstances(tasks.length)} moved`);

@@ -71,7 +71,7 @@ const waitForVersion = (clients: Clients, timeoutSec = 30) =>
 
 test("the site serves at its shared address", async () => {
     writeApp("web", `${version}`);
-    writeApp("steady", "1");
+    writeApp("steady", "1", { constraints: [["hostname", "UNIQUE"]] });
     await changeSite(() => undefined);
     await marathonPassword();
     await waitUntil("one balancer has the address", 30, async () => (await findAddressOwners()).length === 1);

@@ -96,9 +96,14 @@ function checkConstraint(constraint: readonly string[], at: string, findings: Fi
     else if (operator === "MAX_PER" && Number(value) < 1)
         findings.refuse("APP_CONSTRAINT", at, `MAX_PER ${value ?? ""} allows no instance`, { allowed: "1 or more" });
     else if (operator === "GROUP_BY" && value === undefined)
-        findings.warn("APP_GROUP_BY_GUESS", at, "GROUP_BY without a number of groups does not spread evenly", {
-            fix: `add the number of different values of ${field}`,
-        });
+        findings.warn(
+            "APP_GROUP_BY_GUESS",
+            at,
+            "GROUP_BY without a number of groups does not spread evenly, and Marathon 1.11 cannot place it",
+            {
+                fix: `add the number of different values of ${field}`,
+            },
+        );
 }
 
 function refuseOperator(constraint: readonly string[], operator: string, at: string, findings: Findings): void {

@@ -4,6 +4,7 @@ import { instancesOf, isPod } from "./change";
 import { isResident } from "./defaults";
 import { demandOfApp, demandOfPod } from "./demand";
 import type { App } from "./normalizeApp";
+import { isAtLeast, type MarathonFacts, plainMarathon } from "./server";
 
 /** The same definition with another number of instances. */
 export function withInstances(definition: App, instances: number): App {
@@ -44,4 +45,16 @@ export function canExceedCount(definition: App): boolean {
     const { constraints, hostPorts } = (isPod(definition) ? demandOfPod : demandOfApp)(definition);
     const isLimited = constraints.some(({ operator }) => operator === "UNIQUE" || operator === "MAX_PER");
     return !isResident(definition) && !isLimited && hostPorts.length === 0;
+}
+
+/**
+ * Whether a scaling to this number would wait for ever. Marathon 1.11 takes the room in the groups of GROUP_BY from the definition that
+ * the running instances were started with (checkGroupBy in Constraints.scala).
+ */
+export function outgrowsGroups(running: App, wanted: number, server: MarathonFacts = plainMarathon): boolean {
+    const { instances, constraints } = (isPod(running) ? demandOfPod : demandOfApp)(running);
+    const isFull = constraints.some(
+        ({ operator, value }) => operator === "GROUP_BY" && wanted > Math.max(instances, Number(value)),
+    );
+    return instances > 0 && isFull && isAtLeast(server, 1, 11);
 }

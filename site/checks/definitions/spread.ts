@@ -19,18 +19,18 @@ export function checkSpread({ site, items }: DeclaredWork, report: DefinitionRep
         if (instances < 2 || !hasClients || isPlaced || hostPorts.length > 0) continue;
         const agents = expandRanges(pools.flatMap((pool) => site.pools[pool]?.hosts ?? [])).length;
         if (agents < 2) continue;
-        // Marathon waits until this many agents take part, so one is left to spare.
-        const groups = Math.min(instances, 3, Math.max(2, agents - 1));
+        // Two agents are enough for that. Unlike GROUP_BY, it also lets Marathon 1.11 add instances.
+        const most = Math.ceil(instances / 2);
         report.warn(
             "NOT_SPREAD",
             `${source}${kind === "app" ? "" : "/scaling"}/instances`,
-            "all instances may run on one agent, and be lost together",
+            "without MAX_PER, GROUP_BY or UNIQUE, all instances may run on one agent, and be lost together",
             {
                 value: instances,
                 fix:
                     kind === "app"
-                        ? `add [hostname, GROUP_BY, "${groups}"] to constraints`
-                        : `add {fieldName: hostname, operator: GROUP_BY, value: "${groups}"} to scheduling.placement.constraints`,
+                        ? `add [hostname, MAX_PER, "${most}"] to constraints`
+                        : `add {fieldName: hostname, operator: MAX_PER, value: "${most}"} to scheduling.placement.constraints`,
             },
         );
     }

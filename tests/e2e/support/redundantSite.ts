@@ -66,6 +66,7 @@ export function declareRedundantSite(changes: readonly ((site: Site) => unknown)
         Object.assign(site, {
             metronome: { ...(site["metronome"] as object), members: METRONOMES },
             loadBalancer: { hosts: BALANCERS, sharedAddress: SHARED_ADDRESS },
+            quotas: {},
             discovery: { hosts: NAME_SERVERS },
             workloads: {
                 workQueue: { catalog: { hosts: [A, C] }, members: [A, B], sizes, ceiling },

@@ -106,6 +106,17 @@ describe.each([1, 3])("an update of %i instances that never become healthy", (in
     });
 });
 
+test("an app with GROUP_BY grows by updates, as its preview says, and keeps serving", async () => {
+    const spread = { ...good, constraints: [["hostname", "GROUP_BY", "2"]] };
+    const [before, after] = [await check({ ...spread, instances: 2 }), await check({ ...spread, instances: 3 })];
+    await app.create(before, false, contextOf());
+    await app.update(ID, before, after, true, contextOf());
+    expect(messages.at(-1)).toContain("scales 2 → 3 by two updates");
+    await app.update(ID, before, after, false, contextOf());
+    expect(fake.readyInstances(ID)).toHaveLength(3);
+    expect(Math.min(...serving)).toBeGreaterThanOrEqual(2);
+});
+
 test("a rollback that is stuck itself is replaced by the next run", async () => {
     const before = await check(good);
     const created = await app.create(before, false, contextOf());

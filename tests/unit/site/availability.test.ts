@@ -69,7 +69,7 @@ test("Marathon is not restarted for the interval at which it counts instances", 
 });
 
 test.each([
-    [{}, ['add [hostname, GROUP_BY, "2"] to constraints']],
+    [{}, ['add [hostname, MAX_PER, "2"] to constraints']],
     [{ constraints: [["hostname", "GROUP_BY", "2"]] }, []],
     [{ constraints: [["hostname", "UNIQUE"]], instances: 2 }, []],
     [{ instances: 1 }, []],
