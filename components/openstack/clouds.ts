@@ -1,11 +1,12 @@
 /** Checks before the run that OpenStack can provide what the site needs. */
 import * as pulumi from "@pulumi/pulumi";
+import { confirms } from "../../common/consent";
+import { isRunFor } from "../../common/runContext";
 import {
     type CloudQuestion,
     describeRequirements,
     listChosenAddresses,
 } from "../../provider/functions/cloudRequirements";
-import { isLossConfirmed } from "../../provider/resources/resource";
 import { checkCloud, type CheckCloudResult } from "../../provider/sdk";
 import { abbreviateList } from "../../site/checks/hosts";
 import type { OpenStackPlan } from "../../site/plan/types";
@@ -21,7 +22,8 @@ export interface CloudState {
 }
 
 interface CloudRun extends Omit<CloudQuestion, "isDryRun"> {
-    readonly confirmed: boolean;
+    /** The site's consents. @default - none */
+    readonly confirm?: string;
     /** Selects the plugin that removes the site's services. */
     readonly parent: pulumi.Resource | undefined;
 }
@@ -32,7 +34,7 @@ interface CloudRun extends Omit<CloudQuestion, "isDryRun"> {
  * @throws {pulumi.RunError} with every problem, if a cloud cannot provide what the site needs
  */
 export async function checkClouds(plan: OpenStackPlan, run: CloudRun): Promise<CloudState> {
-    const { confirmed, parent } = run;
+    const { confirm, parent } = run;
     const question = { ...run, isDryRun: pulumi.runtime.isDryRun() };
     const results = await Promise.all(
         plan.projects.map(async (project) => ({
@@ -40,7 +42,9 @@ export async function checkClouds(plan: OpenStackPlan, run: CloudRun): Promise<C
             ...(await checkCloud(
                 {
                     ...describeRequirements(project, plan, question),
-                    acceptsDoubt: pulumi.runtime.isDryRun() || isLossConfirmed({ cluster: plan.cluster, confirmed }),
+                    acceptsDoubt:
+                        (pulumi.runtime.isDryRun() && !isRunFor("review")) ||
+                        confirms({ cluster: plan.cluster, confirm }, "unchecked", `project/${project.name}`),
                 },
                 { parent },
             )),

@@ -119,6 +119,7 @@ export const describeRequirements = (
 ): Omit<CheckCloudArgs, "acceptsDoubt"> => ({
     project: project.name,
     cloud: cloudRef(project),
+    cluster: plan.cluster,
     mark: siteMark(plan.cluster),
     machines: plan.instances
         .filter((instance) => instance.project === project.name)

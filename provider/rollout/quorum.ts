@@ -1,8 +1,10 @@
 /** Changes the members of a quorum: never without a quorum, followers first, the leader last. */
 import { type Clock, realClock } from "../../common/clock";
+import { adviseConsent } from "../../common/consent";
 import { HostError, UserError } from "../../common/errors";
 import type { Issue } from "../../common/issue";
 import type { QuorumMember } from "../../site/plan/types";
+import { hasConsent } from "../gate/consent";
 import type { EmptyQuorumGate } from "../gate/emptyQuorum";
 import type { HostConfigInputs } from "../host/config";
 import {
@@ -13,6 +15,7 @@ import {
     type QuorumState,
     type Role,
 } from "./order";
+import { isRemedy } from "./remedy";
 import { healthError, type PostponedChanges, type PreparedHost, type Strategy, waitFor, waitForHost } from "./strategy";
 import { MEMBER_FIX } from "./unreachable";
 
@@ -152,7 +155,8 @@ export class QuorumStrategy implements Strategy {
         const { host } = config;
         const present = this.service.listMembers(before).map(({ name }) => name);
         const [serving, quorum] = [countServing(roles), this.service.quorumSize(before)];
-        if (serving < quorum || this.describeOutage(config, before) !== undefined) return undefined;
+        if (serving < quorum || isRemedy(config, before) || this.describeOutage(config, before) !== undefined)
+            return undefined;
         const newcomersFirst = this.service.startsNewcomersFirst(config, before, serving);
         const newcomers = this.service.listMembers(config).filter(({ name }) => !present.includes(name));
         const returning = present.filter((name) => repaired.has(name) && !isServing(roles.get(name)));
@@ -184,7 +188,8 @@ export class QuorumStrategy implements Strategy {
         const paths = this.service.pathsToReset?.(host) ?? [];
         const role = state.roles.get(host.host) ?? "absent";
         const hasQuorum = state.serving >= state.quorum && paths.length === 0;
-        const reason = hasQuorum && takesTurn ? explainQuorumLoss({ ...host, role }, state) : undefined;
+        const isGuarded = hasQuorum && takesTurn && !isRemedy(host.config, host.before);
+        const reason = isGuarded ? explainQuorumLoss({ ...host, role }, state) : undefined;
         if (reason !== undefined) throw quorumLossError(host.host, reason);
         await this.service.prepareMember?.(host);
         // After a reset, too, agents need time to find the new registry.
@@ -230,7 +235,8 @@ export class QuorumStrategy implements Strategy {
         confirmed: boolean,
     ): Promise<ReadonlyMap<string, Error>> {
         const [first] = leaving;
-        if (first === undefined || confirmed) return new Map();
+        if (first === undefined || confirmed || leaving.every(({ host, config }) => hasConsent(config, "quorum", host)))
+            return new Map();
         const members = this.service.listMembers(first.config).map(({ name }) => name);
         const roles = await this.confirmRoles(first.config);
         const serving = new Set([...roles.keys()].filter((name) => isServing(roles.get(name))));
@@ -250,7 +256,7 @@ export class QuorumStrategy implements Strategy {
                     host,
                     "removal",
                     `refused for the sake of ${this.service.title}: ${reason}`,
-                    `${fix}, run with PULUMI_MESOS_CONFIRM=${config.cluster}`,
+                    `${fix}, ${adviseConsent(config.cluster, "quorum", ...names)}`,
                 ),
             ]),
         );
