@@ -64,7 +64,7 @@ export interface RescueOptions {
     readonly replace?: string;
     readonly data?: string | false;
     readonly at?: string;
-    readonly rehearse?: true | readonly string[];
+    readonly rehearse?: string;
     readonly asOn?: readonly string[];
     readonly acceptOld?: boolean;
     readonly discardState?: boolean;
@@ -339,7 +339,7 @@ async function prepareCall(name: RescueCommand, options: RescueOptions): Promise
     const session = { options, progress, programSites: new ProgramSites((line) => progress.log(line)) };
     const location = await locateSite(options, (stack) => listSites(name, stack, session));
     Object.assign(process.env, prepareCloudVariables(location, "change"));
-    const apps = options.rehearse === true ? [] : options.rehearse?.map((id) => id.replace(/^\/?/, "/"));
+    const apps = options.rehearse === "none" ? [] : options.rehearse?.split(",").map((id) => id.replace(/^\/?/, "/"));
     return openCall(commands[name], { ...location, rehearsal: apps && { apps } }, session);
 }
 

@@ -115,8 +115,8 @@ const restoreSiteVerb = () =>
                 "take the data as it was at a time in UTC, or from a snapshot's id; default: the latest",
             ),
             new Option(
-                "--rehearse [APP...]",
-                "build a copy on this stack's spare hosts, in which only these apps start",
+                "--rehearse <APPS>",
+                "build a copy on this stack's spare hosts, in which only these apps start: ids with commas between them, or none",
             ).conflicts("survivor"),
             clusterOption(),
             checkOption(),

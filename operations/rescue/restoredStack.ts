@@ -4,6 +4,7 @@ import { parse, parseDocument } from "yaml";
 import { shortStackName } from "../../clients/pulumiProject";
 import { firstLine, UserError } from "../../common/errors";
 import { asObject, type Json, type JsonObject } from "../../common/json";
+import type { ProcessResult } from "../../common/process";
 import type { StackLocation } from "../../stack/location";
 import { PulumiStack } from "../../stack/pulumiStack";
 import { formatSettingPath, listEncryptedSettings, type RevealedStack } from "../../stack/stackKey";
@@ -27,6 +28,9 @@ function readSecretsProvider(stackFileText: string): object | undefined {
 }
 
 export class RestoredStack extends PulumiStack {
+    /** Answers since the last change, by command. */
+    private readonly reads = new Map<string, ProcessResult>();
+
     /** @param openSecrets of the backup; undefined if it has them only with the stack's encryption */
     public constructor(
         private readonly location: StackLocation,
@@ -37,6 +41,16 @@ export class RestoredStack extends PulumiStack {
         super(location.folder, location.stack);
         this.isReadOnly = isReadOnly;
         this.scope = location;
+    }
+
+    /** Many steps read the state, and nobody else changes it while the site is locked. */
+    public override async tryCommand(...call: Parameters<PulumiStack["tryCommand"]>): Promise<ProcessResult> {
+        const command = call[0].join(" ");
+        if (!/^stack (export|output)\b/.test(command))
+            return super.tryCommand(...call).finally(() => this.reads.clear());
+        const result = this.reads.get(command) ?? (await super.tryCommand(...call));
+        if (result.code === 0) this.reads.set(command, result);
+        return result;
     }
 
     private readFile(): string {

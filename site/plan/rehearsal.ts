@@ -1,6 +1,7 @@
 /** A site as the copy that `restore --rehearse` builds: it must not act in the original's name. */
 import * as z from "zod";
 import { type Issue, makeIssue } from "../../common/issue";
+import type { DeclaredJob } from "../checks/definitions/work";
 import { localName } from "../deployed/place";
 import type { ReadResources } from "../deployed/state";
 import type { SiteConfig } from "../schema";
@@ -43,4 +44,18 @@ export function rehearseSite(site: SiteConfig): SiteConfig {
         autoscaler: undefined,
         monitoring: monitoring && { ...monitoring, alertmanagers: [] },
     };
+}
+
+/** Work that a rehearsal does not start need not fit on its spare hosts. */
+export function omitIdleMisfits(
+    { rehearsal }: SiteConfig,
+    issues: readonly Issue[],
+    work: readonly DeclaredJob[],
+): readonly Issue[] {
+    if (rehearsal === undefined) return issues;
+    const started = work.filter(({ definition }) => rehearsal.apps.includes(definition.id));
+    return issues.filter(
+        ({ code, path }) =>
+            !/^(APP|POD|JOB)_FIT/.test(code) || started.some(({ source }) => `${path}/`.startsWith(`${source}/`)),
+    );
 }

@@ -10,6 +10,7 @@ import {
 import { type Issue, makeIssue } from "../../common/issue";
 import type { JsonObject } from "../../common/json";
 import { checkDefinitions } from "../checks/definitions";
+import { checkSavedApps, listUnsavedData } from "../checks/definitions/savedData";
 import { findDefinitionPlaceholders } from "../checks/placeholders";
 import { checkEmptyFiles } from "../deployed/emptyFiles";
 import { findDeployedDefinition, type StackState } from "../deployed/state";
@@ -19,6 +20,7 @@ import { listNeeds, workloads } from "../workloads/workload";
 import { agentCapacities } from "./capacities";
 import { type ImageUser, listPulledImages, type PulledImage } from "./images";
 import { planWindows, type WindowPlan } from "./maintenance";
+import { omitIdleMisfits } from "./rehearsal";
 import { planReservations, type ReservationPlan, scalarAmounts } from "./reservations";
 import { schedulerRole, schedulerServer } from "./schedulers";
 import { secretMark, secretsIn } from "./secrets";
@@ -34,7 +36,6 @@ import {
     WorkReport,
 } from "./workItems";
 import { summarizeWork, type WorkSummary } from "./workSummary";
-import { checkSavedApps, listUnsavedData } from "../checks/definitions/savedData";
 
 type MarathonConfig = NonNullable<SiteConfig["marathon"]>;
 
@@ -191,9 +192,9 @@ function checkServer(site: SiteConfig, kind: "marathon" | "metronome", what: str
     ];
 }
 
-/** Whether a server may use agents that the stack file does not declare. Most work of a rehearsal never starts, and need not fit either. */
+/** Whether a server may use agents that the stack file does not declare. */
 const hasOtherAgents = (site: SiteConfig, kind: "marathon" | "metronome"): boolean =>
-    site[kind]?.existing !== undefined || site.masters.existing !== undefined || site.rehearsal !== undefined;
+    site[kind]?.existing !== undefined || site.masters.existing !== undefined;
 
 function planItems(items: readonly CheckedItem[]): WorkItem[] {
     const ids = items.map(({ definition }) => definition.id);
@@ -290,7 +291,8 @@ export function planWork(
         ...checkServer(site, "metronome", "job", jobs.length),
         ...windowIssues,
     );
-    if (report.issues.length > 0) return { issues: files.sources.locate(report.issues) };
+    const issues = omitIdleMisfits(site, report.issues, [...items, ...checkedJobs]);
+    if (issues.length > 0) return { issues: files.sources.locate(issues) };
     const passwords = [site.marathon, site.metronome].flatMap((server) => server?.existing?.passwordSecret ?? []);
     const texts = JSON.stringify([items.map(({ given }) => given), jobs]);
     return {

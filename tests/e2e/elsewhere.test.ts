@@ -122,7 +122,7 @@ test("a full store is reported, and keeps its snapshots", async () => {
 
 test("a rehearsal serves the rows, sends the original no packet, and changes nothing in the store", async () => {
     await install(...Object.values(NEW));
-    const rules = `table ip drill { chain input { type filter hook input priority -100;
+    const rules = `table ip drill; delete table ip drill; table ip drill { chain input { type filter hook input priority -100;
         ip saddr { ${Object.values(NEW).map(addressOf).join(", ")} } counter
         ip saddr ${addressOf(STORE).replace(/\d+$/, "1")} tcp flags == syn counter
     }; }\n`;

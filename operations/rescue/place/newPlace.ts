@@ -45,7 +45,7 @@ export function announceMove({ site, progress }: RescueContext, stateText: strin
     const { cluster } = site.plan;
     if (isOfOtherStack(site, all))
         throw new UserError(
-            `nothing was changed: the backup is of the stack ${stackNameOf(all) ?? ""}, not ${site.stack}\n  fix: restore that stack; to try the backup on spare hosts, add --rehearse`,
+            `nothing was changed: the backup is of the stack ${stackNameOf(all) ?? ""}, not ${site.stack}\n  fix: restore that stack; to try the backup on spare hosts, add --rehearse APPS`,
         );
     const { projects, hosts } = planMove(site, all, cloud);
     for (const { name, isIntended } of projects) {

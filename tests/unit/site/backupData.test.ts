@@ -78,6 +78,12 @@ test("in a rehearsal of the model site, nothing acts by itself, and nothing is p
     expect(JSON.stringify([services, items]).match(/pager\.test|git\.example\.org|"protect":true/g)).toBeNull();
 });
 
+test("only what a rehearsal starts must fit on its hosts", () => {
+    const rehearse = (app: string) => planModelSite({ rehearsal: { apps: [app] }, "pools build overrides": undefined });
+    expect(rehearse("/logs/kibana").work.items).toHaveLength(1);
+    expect(() => rehearse("/logs/elasticsearch")).toThrow("APP_FIT_CONSTRAINT");
+});
+
 test("a setup step runs once for each loss, and not because an earlier version left no record", () => {
     const service = (inputs: JsonObject) => ({
         urn: "",
