@@ -191,10 +191,14 @@ async function readEditedSite(
 }
 
 /** @throws {UsageError} */
-function readDataRequest({ site, options: { data, at, replace } }: Call): DataRequest {
+function readDataRequest({ site, options: { data, at, replace, survivor, backup, from } }: Call): DataRequest {
     const { cluster } = site.plan;
     const request = typeof data === "string" ? { name: data, at, replace } : { isSkipped: data === false, at };
     selectDataSets(site, request);
+    if (typeof data === "string" && (survivor ?? backup ?? from) !== undefined)
+        throw new UsageError(
+            "--data reads backup.timer.to, so --survivor, --backup and --from do not apply; --at chooses a snapshot",
+        );
     if (typeof data !== "string" && replace !== undefined && replace !== cluster)
         throw new UsageError(`--replace must repeat the name of the cluster, which is ${cluster}`);
     return request;

@@ -104,11 +104,7 @@ const restoreSiteVerb = () =>
             ...readOptions(),
             survivorOption(),
             replaceOption(),
-            new Option("--data <NAME>", "restore only this entry of backup.data, on a site that runs").conflicts([
-                "survivor",
-                "backup",
-                "from",
-            ]),
+            new Option("--data <NAME>", "restore only this entry of backup.data, on a site that runs"),
             new Option("--no-data", "start the apps without restoring backup.data"),
             new Option(
                 "--at <WHEN>",
