@@ -1,11 +1,13 @@
 /** What a killed run has begun. The engine forgets its updates, and warns of its creations for ever without removing anything. */
 import { addResources, type ExportedState, type RecordedResource } from "../../clients/pulumiState";
+import { consentTo, readRunConsents } from "../../common/consent";
 import { asObject, asString } from "../../common/json";
 import type { ProcessResult } from "../../common/process";
 import { formatNames } from "../../common/wording";
 import { nameOf } from "../../provider/urn";
 import { warn } from "../lock/hold";
 import { DEPLOYMENT_SEC, PulumiStack, type StackState, UNATTENDED } from "../pulumiStack";
+import { CLEARING_MESSAGE } from "./lastDeployment";
 
 /** A second attempt finds what the first has made, or deletes it. Of other cloud resources there may be two now, so their warning stays. */
 const REPEATABLE_TYPES = /^(mesos:|command:|pulumi:providers:|openstack:(compute\/instance|networking\/port):)/;
@@ -115,8 +117,12 @@ export async function clearCreations(stack: PulumiStack, state: StackState): Pro
     });
     process.stderr.write(`removing what an interrupted run was creating: ${listNames(records)}\n`);
     await stack.runCommand(["stack", "import"], { input: addResources(state.text, records) });
-    const context = { interrupted: records.map(({ urn }) => urn) };
-    await stack.runCommand(["destroy", ...UNATTENDED, ...toTargets(records)], {
+    // No preview has shown these steps, so a host that is down must not fail the run.
+    const consents = records.flatMap(({ inputs: { cluster, host } = {} }) =>
+        typeof host === "string" ? consentTo(asString(cluster), "forget", host) : [],
+    );
+    const context = { interrupted: records.map(({ urn }) => urn), consents: [...readRunConsents(), ...consents] };
+    await stack.runCommand(["destroy", ...UNATTENDED, `--message=${CLEARING_MESSAGE}`, ...toTargets(records)], {
         context,
         timeoutSec: DEPLOYMENT_SEC,
         showOutput: true,

@@ -30,6 +30,8 @@ type Checkout = Pick<CommandStack, "folder" | "file">;
 
 /** Marks the autoscaler's runs, which deploy nothing from their checkout. */
 export const RESIZE_MESSAGE = "resize by the autoscaler";
+/** Marks a `destroy` that removes only what a killed run has left. */
+export const CLEARING_MESSAGE = "removal of an interrupted creation";
 /** The second page is for a long row of the autoscaler's runs. */
 const PAGE_SIZES = [5, 1000];
 
@@ -52,7 +54,7 @@ export async function composeMessage(folder: string): Promise<string> {
 }
 
 function hasDeployed({ kind, message, result, resourceChanges }: Update): boolean {
-    if (kind === "destroy") return result === "succeeded";
+    if (kind === "destroy") return result === "succeeded" && message !== CLEARING_MESSAGE;
     const hasChanges = Object.keys(resourceChanges ?? {}).some((operation) => operation !== "same");
     return kind === "update" && message !== RESIZE_MESSAGE && (result === "succeeded" || hasChanges);
 }

@@ -82,7 +82,7 @@ function declareMixed(change: (site: Site) => unknown = () => undefined): void {
             loadBalancer: { hosts: GATEWAYS, httpPort: 8088 },
             discovery: { hosts: [...GATEWAYS, EL8] },
             monitoring: { hosts: GATEWAYS, everySec: 5 },
-            backup: { recipients: [recipient], to: "/srv/backups", timer: { at: ["02:30"], to: "/srv/backups" } },
+            backup: { recipients: [recipient], timer: { at: ["02:30"], to: "/srv/backups" } },
             apps: ["e2e-apps"],
             jobs: ["e2e-jobs"],
         });

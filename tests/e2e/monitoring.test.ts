@@ -47,7 +47,7 @@ function declareSite(alerts: object = {}): void {
         Object.assign(site, {
             loadBalancer: { hosts: [...SERVERS], httpPort: 8088 },
             discovery: { hosts: [M3] },
-            backup: { recipients: [RECIPIENT], to: BACKUPS, timer: { at: ["02:30"], to: BACKUPS } },
+            backup: { recipients: [RECIPIENT], timer: { at: ["02:30"], to: BACKUPS } },
             // An agent is given up after 25 s, not 75.
             masters: { ...site.masters, agentPingTimeoutSec: 5, maxAgentPingTimeouts: 5 },
             monitoring: { hosts: [M3], port: PORT, everySec: 2, alerts: { forSec: 2, failedTasks: 0, ...alerts } },

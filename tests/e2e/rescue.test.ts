@@ -27,7 +27,7 @@ const kept = (): string => join(s3.folder, "lab");
 
 const at = (name: string): string => join(copyDir(), name);
 const key = (): string => at("rescue.key");
-const firstFile = (path: string): string => readdirSync(path).filter((name) => name.startsWith("lab-"))[0] ?? "";
+const firstFile = (path: string): string => readdirSync(path).find((name) => /^lab-\w+$/.test(name)) ?? "";
 
 let recipient = "";
 let s3: S3;
@@ -231,7 +231,7 @@ test("each part is backed up by the host that leads it, once, and status tells i
         expect(await on(host, "systemctl show -P NextElapseUSecRealtime mesos-backup.timer")).toContain(" 02:30:00 ");
     }
     await Promise.all(MASTERS.map((host) => on(host, "systemctl start mesos-backup.service")));
-    const names = readdirSync(kept()).filter((name) => /^lab-\d{8}T\d{6}Z-\w+$/.test(name));
+    const names = readdirSync(kept()).filter((name) => /^lab-\d{8}T\d{6}Z-(zookeeper|registry)$/.test(name));
     expect(names.map((name) => name.split("-").pop()).sort()).toEqual(["registry", "zookeeper"]);
     const secrets = await allSecrets();
     for (const name of names)
@@ -283,7 +283,7 @@ test("one of three left: a backup does not overrule it, and with its own data th
 test("Pulumi's state lost: the secrets are read back from the hosts, and nothing restarts", async () => {
     const [before, were, services] = [await running(), await lives(), await invocations()];
     await forgetStack();
-    expect(await refused("restore", "-i", key())).toMatch(
+    expect(await refused("restore", "-i", key(), "--backup", firstFile(kept()))).toMatch(
         /rotated since the backup: .*principal-agent.*pulumi-mesos adopt/s,
     );
     expect(await succeeds("state", "-i", key())).toMatch(/^lab-\d{8}T\d{6}Z: stack lab, \d+ resources$/m);

@@ -8,6 +8,7 @@ module.exports = {
     laggingHosts: "the authority is renewed once in several years",
     languages: "compiles packages for Go and Python",
     lostKeys: "a disaster: the key of the secrets is lost, with each kind of provider",
+    plainPulumi: "a project is begun once",
     production: "reports on a large site; `report` has a small one",
     teamEvents: "a search through merges, cancelled jobs and dead hosts, with dozens of runs",
     routes: "rare ways to deploy: a restore, an interrupted replacement, a revert after a kill",

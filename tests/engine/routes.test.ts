@@ -1,10 +1,10 @@
-/** What holds on every route to a deployment, on a site of apps alone. The tests build on each other. */
-import { mkdirSync, writeFileSync } from "node:fs";
+/** What holds on every route to a deployment. The tests build on each other. */
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { FakeMarathon } from "../fakes/marathon";
 import { cancelWhen, findConsent, Team } from "../support/team";
 import { GIVEN_SECRETS, HOSTLESS_SITE } from "./command";
-import { Stack } from "./stack";
+import { siteOf, Stack } from "./stack";
 
 const stack = new Stack({}, { hasOwnProcesses: true });
 const marathon = new FakeMarathon();
@@ -78,4 +78,29 @@ test("with a refresh, only repairs count as updates", async () => {
     for (const id of ["/web", "/slow"]) await scale(id, 3);
     expect(await up("--refresh").succeed()).toContain("Changes:\n    1 updated: web\n");
     expect(readApp("/slow")).toMatchObject({ instances: 3 });
+});
+
+test("an app that a program declares under another name stays", async () => {
+    const definition = readFileSync(join(stack.dir, "apps", "web.json"), "utf8");
+    stack.useProgram(`new mesos.MarathonApp("other", { server: { urls: ["${url}"] }, definition: ${definition} });`);
+    await up().succeed();
+    expect([...marathon.marathon.specs.keys()]).toEqual(["/web"]);
+});
+
+test("destroy removes a running service whose creation is pending, as after adopt", () => {
+    const backup = { recipients: [`age1${"q".repeat(58)}`], timer: { to: "/srv/backups" } };
+    const adopted = new Stack({ ...siteOf("lab/Pulumi.lab.yaml"), pools: {}, backup });
+    try {
+        expect(adopted.up()).toMatchObject({ ok: true });
+        const urn =
+            /urn:[^"]*HostConfig::backup[^"]*bm1/.exec(adopted.pulumi("stack", "export", "-s", "test").text)?.[0] ?? "";
+        expect(adopted.pulumi("state", "delete", "-s", "test", "--yes", urn)).toMatchObject({ ok: true });
+        adopted.setDead("bm1", true);
+        expect(adopted.up().text).toContain("stays pending");
+        adopted.setDead("bm1", false);
+        expect(adopted.pulumi("destroy", "-s", "test", "--yes", "--skip-preview")).toMatchObject({ ok: true });
+        expect(adopted.done()).toContainEqual(expect.stringMatching(/^remove backup\S* bm1$/));
+    } finally {
+        adopted.remove();
+    }
 });

@@ -2,6 +2,7 @@
  * Plays sequences of a team's events on a simulated site, each where the last one ended. Afterwards, requests and pipeline runs alone must
  * bring the site to the default branch. `PULUMI_MESOS_RUNS` is the number of random sequences, and `PULUMI_MESOS_SEED` chooses others.
  */
+import { setTimeout as sleep } from "node:timers/promises";
 import fc from "fast-check";
 import { cancelWhen, findConsent, listUnsavedSecrets, Team } from "../support/team";
 import type { Outcome } from "./command";
@@ -188,5 +189,20 @@ test.each([...known.map(name("known")), ...random.map(name("random"))])("%s", as
     const checked = AGENTS.filter((host) => (main.agents.includes(host) ? !site.dead.has(host) : !abandoned.has(host)));
     expect(checked.map((host) => [host, site.readRack(host)])).toEqual(
         checked.map((host) => [host, main.agents.includes(host) ? main.rack : undefined]),
+    );
+});
+
+test("a run that loses the site's lock writes no state", async () => {
+    await team.onBranch(
+        () => site.write(applyEdit("sickApp")),
+        async () => {
+            const up = team.onLaptop("up", "--yes", "--skip-preview", "--target", "**MarathonApp::web");
+            while (!isSick(site.readApps())) expect(await Promise.race([up.ended, sleep(100)])).toBeUndefined();
+            expect((await team.onLaptop("unlock").ended).text).toContain('locked by "up"');
+            const written = site.readStateTime();
+            await team.onLaptop("unlock", "--force").succeed();
+            expect((await up.ended).text).toContain("lock was taken");
+            expect(site.readStateTime()).toBe(written);
+        },
     );
 });

@@ -38,7 +38,7 @@ test.each([1000, 1500, 2500, 4000])("a page of at most %i bytes", (most) => {
     expect(Buffer.byteLength(page)).toBeLessThanOrEqual(most);
     // The most important parts remain.
     expect(page).toContain("7 dangers");
-    expect(page).toMatch(/_Too long for one page; shortened or left out: [A-Z]/);
+    expect(page).toMatch(/Too long for one page; shortened or left out: [A-Z]/);
     const count = (mark: string): number => page.split(mark).length - 1;
     expect(count("<details>")).toBe(count("</details>"));
     expect(count("```") % 2).toBe(0);

@@ -88,7 +88,7 @@ async function up(service: Service, run: Run): Promise<string> {
 }
 
 const EMPTY = "empty empty empty";
-const RESTORE = /is missing on m1, m2, m3.*\n {2}fix: pulumi-mesos restore -i .*`confirm: test`/;
+const RESTORE = /is missing on m1, m2, m3.*\n {2}fix: pulumi-mesos restore -i .*`confirm: test:empty:cluster`/;
 const volume = { id: "v", mount: "/var/lib", filesystem: "ext4" } as const;
 
 describe.each([zookeeperService, masterService])("a quorum of the kind $kind", (service) => {

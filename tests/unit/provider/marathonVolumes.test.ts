@@ -46,7 +46,7 @@ describe("a change for which Marathon must delete the app", () => {
     test.each(changes)("is refused: %s", async (_, definition) => {
         const { inputs: before } = await check(inputs(db));
         expect(reasonsOf(await check(inputs(definition), before))).toMatch(
-            /^\/shop\/db: the data on its persistent volumes would be lost, .*\n {2}fix: .*, confirm: prod$/,
+            /^\/shop\/db: the data on its persistent volumes would be lost, .*\n {2}fix: .*=prod:volumes:\/shop\/db$/,
         );
     });
 
@@ -72,7 +72,7 @@ describe("a new app that differs from one on the server only in its id", () => {
     test("is refused as a renamed one if the other is no longer declared", async () => {
         expect(reasonsOf(await check(inputs(renamed, { volumeApps: [renamed.id] })))).toBe(
             "/shop/database has the definition of /shop/db, which is no longer declared: Marathon cannot rename an app, and would delete its persistent volumes with their data\n" +
-                "  fix: keep the id /shop/db; or declare both, copy the data, and then remove /shop/db; to lose the data, confirm: prod",
+                "  fix: keep the id /shop/db; or declare both, copy the data, and then remove /shop/db; to lose the data, set `confirm: prod:volumes:/shop/db` or run with PULUMI_MESOS_CONFIRM=prod:volumes:/shop/db",
         );
     });
 

@@ -235,10 +235,7 @@ describe("removal", () => {
     });
 
     test.each([
-        [
-            false,
-            /^a1: preflight: dead\n {2}to forget the host without cleaning it up, run with PULUMI_MESOS_CONFIRM=test$/,
-        ],
+        [false, /^a1: preflight: dead\n {2}to forget the host .* PULUMI_MESOS_CONFIRM=test:forget:a1$/],
         [true, /^done$/],
     ])("of a host that is out of reach, confirmed %s", async (confirmed, expected) => {
         const world = new World(false);

@@ -208,7 +208,13 @@ const flags: Row[] = [
 ];
 
 const others: Row[] = [
-    ["a confirmation of another cluster", { confirm: "prod" }, "CONFIRM_NAME", "confirm", "is not the cluster's name"],
+    [
+        "a confirmation of another cluster",
+        { confirm: "prod" },
+        "CONFIRM_NAME",
+        "confirm",
+        "is not a consent for this cluster",
+    ],
     [
         "the site's own principal",
         { frameworks: { operator: {} } },

@@ -119,7 +119,6 @@ describe("masters", () => {
                     "the registry of a single master cannot be extended to others and must be deleted; the list of agents, quotas, weights and maintenance would be lost",
                 value: '{"members":["a","b","c"],"quorum":2}',
                 allowed: "a change that keeps a quorum of the present masters",
-                fix: "to continue anyway, set `confirm` to the cluster's name; quotas and weights are then set again from this file",
             },
         ]);
         expect(confirm(checkMasterChange(masters("a", 1), masters("abc", 2)))).toEqual([]);

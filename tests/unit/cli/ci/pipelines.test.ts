@@ -25,7 +25,7 @@ test("on GitHub, jobs with secrets start from the default branch, and paste noth
 });
 
 test("deployments wait for each other, and are not interrupted", () => {
-    expect(jobs["deploy"]?.concurrency).toEqual({ group: "site-deploy", "cancel-in-progress": false });
+    expect(jobs["deploy"]?.concurrency).toEqual({ group: "site-deploy", "cancel-in-progress": false, queue: "max" });
     const gitlab: unknown = parse(renderGitlabFiles(site)[".gitlab-ci.yml"] ?? "");
     expect(gitlab).toHaveProperty("deploy.resource_group", "site");
     expect(gitlab).not.toHaveProperty("deploy.interruptible");

@@ -27,9 +27,12 @@ const identify = (...steps: Step[]): string => identifyPlan({ steps });
 
 test("the order, unchanged resources and the runner's home folder do not count", () => {
     expect(identify(step, other)).toBe(identify(other, step));
-    expect(identify({ ...step, after: stateOf("new", "/home/key") }, { ...other, change: "same" })).toBe(
-        identify(step),
-    );
+    expect(
+        identify(
+            { ...step, after: stateOf("new", "/home/key") },
+            { ...other, change: "same", after: stateOf("old", "/home/key") },
+        ),
+    ).toBe(identify(step));
 });
 
 test.each<[string, Step[]]>([
@@ -38,6 +41,7 @@ test.each<[string, Step[]]>([
     ["a replacement", [{ ...step, change: "replace" }]],
     ["a secret that changes too", [{ ...step, paths: ["content", "password"] }]],
     ["one more resource", [step, other]],
+    ["a setting that is only recorded", [step, { ...other, change: "same" }]],
     ["a lost protection", [step, { ...other, change: "same", before: { ...stateOf("new"), protect: true } }]],
 ])("%s makes another plan", (_, steps) => {
     expect(identify(...steps)).not.toBe(identify(step));
