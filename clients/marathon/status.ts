@@ -19,6 +19,10 @@ export interface AppStatus {
     readonly running: number;
     readonly healthy: number;
     readonly unhealthy: number;
+    /** The agent of each running instance, where the answer lists them. @default - unknown */
+    readonly hosts?: readonly string[];
+    /** Tasks that fail their readiness check. @default 0 */
+    readonly unready?: number;
     /** Ids of the deployments that are changing it. */
     readonly deployments: readonly string[];
     /** Undefined when the server does not tell versions apart. */
@@ -65,6 +69,13 @@ function countNewest(app: JsonObject, changedAt: string, hasChecks: boolean): Ne
     };
 }
 
+/** Marathon keeps the results of tasks that have ended. */
+function countUnready({ readinessCheckResults, tasks }: JsonObject): number {
+    const isListed = (id: unknown): boolean =>
+        tasks === undefined || objectsIn(tasks).some((task) => task["id"] === id && task["state"] === "TASK_RUNNING");
+    return objectsIn(readinessCheckResults).filter(({ ready, taskId }) => ready === false && isListed(taskId)).length;
+}
+
 /** @param app as `GET /v2/apps` returns it */
 export function parseAppStatus(app: JsonObject): AppStatus {
     const hasChecks = objectsIn(app["healthChecks"]).length > 0;
@@ -83,6 +94,10 @@ export function parseAppStatus(app: JsonObject): AppStatus {
         running,
         healthy: hasChecks ? asNumber(app["tasksHealthy"]) + miscounted : running,
         unhealthy: asNumber(app["tasksUnhealthy"]) - miscounted,
+        unready: countUnready(app),
+        hosts: objectsIn(app["tasks"])
+            .filter((task) => task["state"] === "TASK_RUNNING")
+            .map((task) => asString(task["host"])),
         deployments: listIds(app["deployments"]),
         newest: parseNewest(app, changedAt, hasChecks),
         restartMark: asString(asObject(failure)["taskId"]),
@@ -119,6 +134,7 @@ export function parsePodStatus(
         healthy,
         unhealthy,
         deployments,
+        hosts: instances.map(({ agentHostname }) => asString(agentHostname)),
         newest: { running: healthy + unhealthy, healthy, causes: [] },
         restartMark: newest
             .flatMap(({ containers }) => objectsIn(containers).map(({ containerId }) => asString(containerId)))

@@ -12,6 +12,7 @@ import {
     hasHealthCheck,
     hasMesosCheck,
     isHealthIgnored,
+    outgrowsGroups,
     upgradeLimitsOf,
     withInstances,
 } from "../../clients/marathon/definitions/upgrade";
@@ -49,6 +50,8 @@ export interface DeployerOptions {
     readonly kind: DefinitionKind;
     readonly id: string;
     readonly timeoutSec: number;
+    /** See `DeploymentTarget`. */
+    readonly crashLoopSec?: number;
     /** Ids of this stack's deployments that may still run. */
     readonly own: readonly string[];
     readonly log: (line: string) => void;
@@ -111,13 +114,14 @@ export class MarathonDeployer {
 
     /** Waits until the definition runs. @param accepted the change that started it; empty if another one did */
     public async waitUntilDeployed(definition: App, accepted: Accepted = {}): Promise<Outcome> {
-        const { kind, id, timeoutSec, log, normalize, mesos } = this.options;
+        const { kind, id, timeoutSec, crashLoopSec, log, normalize, mesos } = this.options;
         if (accepted.deploymentId !== undefined) this.own.add(accepted.deploymentId);
         const outcome = await this.connection.watch.waitForOutcome({
             kind,
             id,
             accepted,
             timeoutSec,
+            crashLoopSec,
             log,
             findDifferences: (status) => {
                 const live = normalize(status.definition);
@@ -191,10 +195,17 @@ export class MarathonDeployer {
             const hasBegun = newest?.running !== 0 || (await this.survey()).present > live.status.running;
             if (causes.length === 0 && deployments.length > 0 && hasBegun) return this.waitUntilDeployed(definition);
             // A scaling would keep the instances of older versions.
-            const outcome = await this.update(markInterim(definition), live);
-            return outcome.kind === "done" ? this.update(definition, await this.readLive()) : outcome;
+            return this.replaceAll(definition, live);
         }
+        if (outgrowsGroups(live.definition, instancesOf(definition), await this.connection.client.getFacts()))
+            return this.replaceAll(definition, live);
         return causes.length === 0 ? this.waitUntilDeployed(definition) : this.send(definition, live);
+    }
+
+    /** Replaces every instance, although the definition differs at most in scaling. */
+    private async replaceAll(definition: App, live: LiveDefinition): Promise<Outcome> {
+        const outcome = await this.update(markInterim(definition), live);
+        return outcome.kind === "done" ? this.update(definition, await this.readLive()) : outcome;
     }
 
     /** Marathon uses the volumes of a stopped instance again only if it has run since it was last queued (LaunchQueueActor). */

@@ -1,0 +1,37 @@
+/** Apps whose instances may all land on one agent. Marathon fills the first offer, and spreads only by constraints. */
+import { demandOfApp, demandOfPod } from "../../../clients/marathon/definitions";
+import { hasHealthCheck } from "../../../clients/marathon/definitions/upgrade";
+import { asObject } from "../../../common/json";
+import { expandRanges } from "../../hostRanges";
+import type { DeclaredWork, DefinitionReport } from "./work";
+
+const SPREADING: readonly string[] = ["UNIQUE", "GROUP_BY", "MAX_PER"];
+const PINNING: readonly string[] = ["CLUSTER", "IS"];
+
+export function checkSpread({ site, items }: DeclaredWork, report: DefinitionReport): void {
+    for (const { kind, definition, source, pools = [] } of items) {
+        const { instances, constraints, hostPorts } = (kind === "app" ? demandOfApp : demandOfPod)(definition);
+        const hasClients = hasHealthCheck(definition) || "HAPROXY_GROUP" in asObject(definition["labels"]);
+        const isPlaced = constraints.some(
+            ({ field, operator }) =>
+                SPREADING.includes(operator) || (/^@?hostname$/.test(field) && PINNING.includes(operator)),
+        );
+        if (instances < 2 || !hasClients || isPlaced || hostPorts.length > 0) continue;
+        const agents = expandRanges(pools.flatMap((pool) => site.pools[pool]?.hosts ?? [])).length;
+        if (agents < 2) continue;
+        // Two agents are enough for that. Unlike GROUP_BY, it also lets Marathon 1.11 add instances.
+        const most = Math.ceil(instances / 2);
+        report.warn(
+            "NOT_SPREAD",
+            `${source}${kind === "app" ? "" : "/scaling"}/instances`,
+            "without MAX_PER, GROUP_BY or UNIQUE, all instances may run on one agent, and be lost together",
+            {
+                value: instances,
+                fix:
+                    kind === "app"
+                        ? `add [hostname, MAX_PER, "${most}"] to constraints`
+                        : `add {fieldName: hostname, operator: MAX_PER, value: "${most}"} to scheduling.placement.constraints`,
+            },
+        );
+    }
+}
