@@ -17,6 +17,7 @@ import { operatorPrincipal, principalSecret } from "../site/plan/principals";
 import { composeMessage, findLastDeployment, type Update } from "./deploy/lastDeployment";
 import { says } from "./engine/formats";
 import { areLocksStale } from "./engine/killedRuns";
+import { commandError, countChanges, hasOnlyDeferredDeletions, isUnknownStack, titleOf } from "./engine/results";
 import { ABORT_SIGNAL, endOnAbort } from "./engine/signals";
 import type { StackLocation } from "./location";
 import { askForPassphrase, isInTerminal } from "./passphrase";
@@ -68,43 +69,10 @@ export const listIds = (resources: readonly StateResource[], type: string): { na
         .filter((resource) => resource.type === type)
         .flatMap(({ urn, id }) => (id === undefined ? [] : [{ name: nameOf(urn), id }]));
 
-/** Operations that change no resource, as in the engine's own summary (pkg/backend/display/diff.go of Pulumi). */
-const UNCHANGED: readonly string[] = ["same", "read", "read-replacement", "discard"];
-
-/** The number of resources that a deployment has changed. */
-export function countChanges(events: readonly EngineEvent[]): number {
-    const counts = events.flatMap(({ summaryEvent }) => Object.entries(summaryEvent?.resourceChanges ?? {}));
-    return counts.reduce((sum, [operation, count]) => (UNCHANGED.includes(operation) ? sum : sum + count), 0);
-}
-
-/** Whether a run has updated its targets, and failed only because it must not delete other resources, which comes last. */
-export function hasOnlyDeferredDeletions(events: readonly EngineEvent[]): boolean {
-    const errors = events
-        .flatMap(({ diagnosticEvent }) => (diagnosticEvent?.severity === "error" ? diagnosticEvent.message : []))
-        .filter((message) => !says(message.trim(), "updateFailed"));
-    return errors.length > 0 && errors.every((message) => says(message, "untargetedDeletion"));
-}
-
-const isUnknownStack = ({ code, stderr }: ProcessResult): boolean => code !== 0 && says(stderr, "unknownStack");
-
-/** A command without its options, for messages. */
-const titleOf = (args: readonly string[]): string =>
-    ["pulumi", ...args.slice(0, 2).filter((word) => !word.startsWith("-"))].join(" ");
-
 export interface CommandOptions extends Partial<
     Pick<ProcessOptions, "input" | "env" | "timeoutSec" | "showOutput" | "showErrors">
 > {
     readonly context?: RunContext;
-}
-
-function commandError(
-    args: readonly string[],
-    { code, stdout, stderr }: ProcessResult,
-    options: CommandOptions,
-): UserError {
-    const printed = args.includes("--show-secrets") ? "" : stdout.toString();
-    const output = options.showOutput === true ? "see the messages above" : `${printed}\n${stderr}`.trim();
-    return new UserError(`${titleOf(args)}: exit status ${code}: ${output}`);
 }
 
 export class PulumiStack {

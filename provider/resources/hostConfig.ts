@@ -6,7 +6,6 @@ import { formatIssues } from "../../common/issue";
 import { asObject, type Json, UNKNOWN } from "../../common/json";
 import { contentDigest } from "../../common/programMark";
 import { isRunFor, readRunContext } from "../../common/runContext";
-import { describeFlavourChange } from "../../site/change/flavourChange";
 import { placeOf } from "../../site/change/hostRename";
 import { findAgentCause } from "../../site/change/volumes/risks";
 import { hasServed } from "../../site/deployed/established";
@@ -25,17 +24,9 @@ import {
     withPreviousAccess,
 } from "../host/config";
 import { checkDockerVersion } from "../host/dockerVersion";
-import {
-    findDrift,
-    findUnreachable,
-    inspectHost,
-    listDueRestarts,
-    type Observation,
-    surveyHost,
-} from "../host/inspect";
+import { findDrift, findUnreachable, inspectHost, listDueRestarts, type Observation } from "../host/inspect";
 import { readObservedInputs } from "../host/observedInputs";
-import { checkDocker, findPreflightFaults } from "../host/preflight";
-import { checkCgroups } from "../host/systemChecks";
+import { findPreflightFaults } from "../host/preflight";
 import type { Request } from "../rollout/batch";
 import { isRemedy } from "../rollout/remedy";
 import { describeRestarts, joinPreview, type ObservedService, type Strategy } from "../rollout/strategy";
@@ -44,6 +35,7 @@ import { describeTurn } from "../rollout/turn";
 import { describePending, mayBeCreatedLater } from "../rollout/unreachable";
 import { type Difference, findDifferences, type Path, type Properties } from "../wire";
 import { checkChange } from "./hostChecks";
+import { previewDocker, previewFlavour } from "./hostPreview";
 import {
     checkThat,
     type Context,
@@ -148,40 +140,6 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
         }
     }
 
-    /** Only a warning: a setup script may install Docker before the agent's turn. */
-    async function previewDocker(config: HostConfigInputs, before: HostConfigInputs): Promise<string[]> {
-        if (config.preflight.docker === undefined || before.preflight.docker !== undefined) return [];
-        const seen = await inspectHost(dependencies.ssh, { ...before, preflight: config.preflight }, "preview").catch(
-            () => undefined,
-        );
-        return seen === undefined ? [] : checkDocker(config, seen);
-    }
-
-    /**
-     * Asks every host before the first one changes: the masters would otherwise move, only for the agents to be refused.
-     * @throws {HostError} when the other flavour could not start there
-     */
-    async function previewFlavour(config: HostConfigInputs, before: HostConfigInputs): Promise<string[]> {
-        const change = describeFlavourChange(before, config);
-        if (change === undefined) return [];
-        // A preview may not know the contents of files yet, and the check of cgroups needs only the flags.
-        const known = { ...before, preflight: config.preflight, packages: config.packages };
-        const seen = await surveyHost(dependencies.ssh, known).catch((error: unknown) => firstLine(error));
-        const runbook = "docs/runbooks/clusterd.md";
-        if (typeof seen === "string")
-            return [
-                `${change}; agents may need a drain and a reboot into another cgroup version (${runbook}). Not checked: ${seen}`,
-            ];
-        const [fault] = checkCgroups(config, seen);
-        if (fault === undefined) return [];
-        throw new HostError(
-            config.host,
-            "preflight",
-            `${change}, but ${fault}`,
-            `drain the agent before the reboot; ${runbook} has the steps`,
-        );
-    }
-
     async function refuseVolumeLoss(
         config: HostConfigInputs,
         before: HostConfigInputs,
@@ -240,7 +198,10 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
             context.log("warning", describePending(config, before, reason), { kind: "pending" });
             return;
         }
-        const warnings = [...(await previewDocker(config, before)), ...(await previewFlavour(config, before))];
+        const warnings = [
+            ...(await previewDocker(dependencies.ssh, config, before)),
+            ...(await previewFlavour(dependencies.ssh, config, before)),
+        ];
         warnings.push(...(await checkDockerVersion(dependencies.ssh, config, before)));
         for (const line of warnings) context.log("warning", `${config.host}: ${line}`);
         let turn: TurnFact | undefined;

@@ -2,7 +2,8 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { hasOnlyDeferredDeletions, PulumiStack } from "../../../stack/pulumiStack";
+import { hasOnlyDeferredDeletions } from "../../../stack/engine/results";
+import { PulumiStack } from "../../../stack/pulumiStack";
 
 const root = mkdtempSync(join(tmpdir(), "pulumi-mesos-stack-"));
 afterAll(() => rmSync(root, { recursive: true, force: true }));

@@ -14,7 +14,16 @@ function state({ script = "mount a\n", environment = {}, undo = false }: Inputs)
 }
 
 const step = (name: string, change: Change, before?: Inputs, after?: Inputs, paths: string[] = []): Step => ({
-    ...{ change, name, paths, replacing: [], messages: [], facts: [], type: "command:local:Command", urn: name },
+    ...{
+        change,
+        name,
+        paths,
+        replacing: [],
+        messages: [],
+        facts: [],
+        type: "command:local:Command",
+        urn: `urn:pulumi:s::p::pulumi-mesos:shared:HostSetup$command:local:Command::${name}`,
+    },
     ...(before && { before: state(before) }),
     ...(after && { after: state(after) }),
 });
