@@ -2,7 +2,8 @@
 import { describeConsentForm, isNarrowConsent, parseConsents } from "../common/consent";
 import type { Issue } from "../common/issue";
 import { checkAutoscale } from "./checks/autoscale";
-import { checkBackup } from "./checks/backup";
+import { checkBackup, checkRehearsal } from "./checks/backup";
+import { checkBackupData } from "./checks/backupData";
 import { checkDiscovery } from "./checks/discovery";
 import { checkDistributions } from "./checks/distributions";
 import { checkFlags } from "./checks/flags";
@@ -33,6 +34,7 @@ import { checkDomains } from "./checks/zones";
 import { checkZooKeeper } from "./checks/zookeeper";
 import { formatPath } from "./fieldPath";
 import { expandHosts, type Host } from "./plan/hosts";
+import { rehearseSite } from "./plan/rehearsal";
 import { withTaskUsers } from "./plan/taskUsers";
 import type { SiteConfig, SiteDeclaration } from "./schema";
 import { siteSchema } from "./workloads/siteSchema";
@@ -69,6 +71,8 @@ const checks: readonly Check[] = [
     checkWork,
     checkWorkloads,
     checkBackup,
+    checkBackupData,
+    checkRehearsal,
     checkTaskUsers,
     checkMesosLimits,
     checkMesosTls,
@@ -153,6 +157,10 @@ function validateConfig(config: unknown): ValidatedSite {
     if (parsed.success) {
         const site = completeSite(parsed.data, config as SiteDeclaration);
         const { hosts, report } = checkSite(site);
+        if (site.rehearsal !== undefined && report.errors.length === 0) {
+            const copy = rehearseSite(site);
+            return { site: copy, hosts: expandHosts(copy).hosts, issues: [], warnings: report.warnings };
+        }
         return { site, hosts, issues: report.errors, warnings: report.warnings };
     }
     const errors = parsed.error.issues;

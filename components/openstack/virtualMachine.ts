@@ -3,13 +3,13 @@ import * as pulumi from "@pulumi/pulumi";
 import { adviseConsent, consentTo, parseConsents, readVariableConsents } from "../../common/consent";
 import { asString } from "../../common/json";
 import { type ConnectionArgs, Machine } from "../../provider/sdk";
+import { siteMark } from "../../site/plan/cloudNames";
 import { MEMBER_TYPE } from "../../site/plan/elastic";
 import { connectionThrough, type IHost } from "../shared/host";
 import { waitForRegistration } from "../shared/outputs";
 import { protectIf } from "../shared/protection";
 import { scopedName } from "../shared/scope";
 import { loginArgs } from "./firstLogin";
-import { siteMark } from "./hooks";
 import { createPort, listSecurityGroupIds, type PortOwner } from "./ports";
 import type { SiteNetwork } from "./siteNetwork";
 

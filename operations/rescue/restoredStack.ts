@@ -4,9 +4,11 @@ import { parse, parseDocument } from "yaml";
 import { shortStackName } from "../../clients/pulumiProject";
 import { firstLine, UserError } from "../../common/errors";
 import { asObject, type Json, type JsonObject } from "../../common/json";
+import type { ProcessResult } from "../../common/process";
 import type { StackLocation } from "../../stack/location";
 import { PulumiStack } from "../../stack/pulumiStack";
 import { formatSettingPath, listEncryptedSettings, type RevealedStack } from "../../stack/stackKey";
+import type { StateEdit } from "../../stack/stateEdit";
 
 /** Fields to drop from the stack file, until a key works: none; the key, for a new one of the same provider; the provider too. */
 const KEY_ATTEMPTS = [[], ["encryptionsalt", "encryptedkey"], ["encryptionsalt", "encryptedkey", "secretsprovider"]];
@@ -26,6 +28,9 @@ function readSecretsProvider(stackFileText: string): object | undefined {
 }
 
 export class RestoredStack extends PulumiStack {
+    /** Answers since the last change, by command. */
+    private readonly reads = new Map<string, ProcessResult>();
+
     /** @param openSecrets of the backup; undefined if it has them only with the stack's encryption */
     public constructor(
         private readonly location: StackLocation,
@@ -36,6 +41,16 @@ export class RestoredStack extends PulumiStack {
         super(location.folder, location.stack);
         this.isReadOnly = isReadOnly;
         this.scope = location;
+    }
+
+    /** Many steps read the state, and nobody else changes it while the site is locked. */
+    public override async tryCommand(...call: Parameters<PulumiStack["tryCommand"]>): Promise<ProcessResult> {
+        const command = call[0].join(" ");
+        if (!/^stack (export|output)\b/.test(command))
+            return super.tryCommand(...call).finally(() => this.reads.clear());
+        const result = this.reads.get(command) ?? (await super.tryCommand(...call));
+        if (result.code === 0) this.reads.set(command, result);
+        return result;
     }
 
     private readFile(): string {
@@ -58,10 +73,10 @@ export class RestoredStack extends PulumiStack {
         }
     }
 
-    public override async importState(text: string): Promise<void> {
+    public override async importState(text: string, edit?: StateEdit): Promise<void> {
         const saved = await this.openSecrets();
         if (saved === undefined)
-            return super.importState(text).catch((error: unknown) => {
+            return super.importState(text, edit).catch((error: unknown) => {
                 throw new UserError(
                     `${(error as Error).message}\n  fix: this backup needs the key that the stack had. If that is lost and the site runs, use pulumi-mesos adopt`,
                 );
@@ -75,6 +90,7 @@ export class RestoredStack extends PulumiStack {
             this.describeService(asObject(state.deployment["secrets_providers"]));
         await super.importState(
             JSON.stringify({ ...state, deployment: { ...state.deployment, secrets_providers: provider } }),
+            edit,
         );
     }
 

@@ -24,7 +24,14 @@ import {
     withPreviousAccess,
 } from "../host/config";
 import { checkDockerVersion } from "../host/dockerVersion";
-import { findDrift, findUnreachable, inspectHost, listDueRestarts, type Observation } from "../host/inspect";
+import {
+    findDrift,
+    findLostSteps,
+    findUnreachable,
+    inspectHost,
+    listDueRestarts,
+    type Observation,
+} from "../host/inspect";
 import { readObservedInputs } from "../host/observedInputs";
 import { findPreflightFaults } from "../host/preflight";
 import type { Request } from "../rollout/batch";
@@ -351,6 +358,7 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
             if (seen === undefined) return { id, inputs, outputs };
             const { service, drift } = await observeService(config, context);
             for (const line of [...findDrift(config, seen), ...drift, ...findPreflightFaults(config, seen)]) warn(line);
+            for (const [name] of findLostSteps(config, seen)) warn(`setup step ${name} has not run on this host`);
             for (const line of listDueRestarts(seen)) warn(line);
             return {
                 id,

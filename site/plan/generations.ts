@@ -4,9 +4,11 @@ import type { SiteConfig } from "../schema";
 import { findSecretTraits } from "../workloads/traits";
 import { listNeeds } from "../workloads/workload";
 import { backupSecrets } from "./backup";
+import { isDataSecret } from "./dataSets";
 import { discoverySecrets } from "./discovery";
 import { mesosGivenSecrets } from "./mesosSecrets";
 import { executorKeySecret, principalSecrets } from "./principals";
+import { REHEARSAL_MARK } from "./rehearsal";
 import { schedulerSecrets } from "./schedulers";
 import type { SecretPlan } from "./types";
 
@@ -15,7 +17,7 @@ export const isHeldByTasks = (name: string): boolean =>
     name === executorKeySecret || findSecretTraits(name)?.isHeldByTasks === true;
 
 export function siteSecrets(site: SiteConfig): SecretPlan[] {
-    const secrets = [
+    const secrets: SecretPlan[] = [
         // First, so that a flag can also refer to a generated secret.
         ...mesosGivenSecrets(site),
         ...principalSecrets(site),
@@ -23,11 +25,12 @@ export function siteSecrets(site: SiteConfig): SecretPlan[] {
         ...discoverySecrets(site),
         ...listNeeds(site, "secrets"),
         ...backupSecrets(site),
+        ...(site.rehearsal === undefined ? [] : [REHEARSAL_MARK]),
     ];
     const { generation, generations = {} } = site.secrets ?? {};
     // Several services may read the same given secret.
     return [...new Map(secrets.map((secret) => [secret.name, secret])).values()].map((secret) => {
-        if (secret.given === true) return secret;
+        if (secret.given === true || isDataSecret(secret.name)) return secret;
         return omitUndefined({
             ...secret,
             generation: isHeldByTasks(secret.name) ? undefined : generation,

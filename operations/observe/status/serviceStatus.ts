@@ -116,7 +116,8 @@ export async function readMaster(
         const [snapshot, about] = await Promise.all([ask("/metrics/snapshot"), ask("/version")]);
         const version = about.status === 200 ? (JSON.parse(about.body) as { version: string }).version : undefined;
         if (snapshot.status !== 200) {
-            const reason = snapshot.status === 401 ? ": the operator's credential is refused" : "";
+            const fault = operator === undefined ? "could not be read from the stack" : "is refused";
+            const reason = snapshot.status === 401 ? `: the operator's credential ${fault}` : "";
             return { status: { what, version, state: "unknown", trouble: `HTTP ${snapshot.status}${reason}` } };
         }
         const metrics = JSON.parse(snapshot.body) as Record<string, number>;
@@ -161,6 +162,7 @@ export async function readService(spec: HostSpec, explain = explainSilence): Pro
         service.kind === "mesosMaster" ||
         service.kind === "mesosAgent" ||
         service.kind === "backup" ||
+        service.kind === "dataBackup" ||
         service.kind === "firewall"
     )
         throw new Error(`the ${what} on ${host} does not report its state`);
