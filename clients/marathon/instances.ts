@@ -29,6 +29,9 @@ const STATES: Readonly<Record<string, Instance["state"]>> = {
 function stateOfTask(task: JsonObject, app: JsonObject): Instance["state"] {
     const { state, healthCheckResults } = task;
     if (state !== "TASK_RUNNING") return STATES[asString(state)] ?? "ended";
+    // It gets no requests, but an update would count it as healthy and end one that does.
+    if (objectsIn(app["readinessCheckResults"]).some(({ taskId, ready }) => taskId === task["id"] && ready === false))
+        return "unhealthy";
     if (objectsIn(healthCheckResults).length === 0) return "unchecked";
     return isTaskHealthy(task, app) ? "healthy" : "unhealthy";
 }
@@ -51,7 +54,7 @@ export async function listInstances(client: MarathonClient, kind: DefinitionKind
             state: stateOfPodInstance(instance),
         }));
     }
-    const app = asObject((await client.readObject(`/v2/apps${id}`))?.["app"]);
+    const app = asObject((await client.readObject(`/v2/apps${id}?embed=app.readiness`))?.["app"]);
     const changedAt = asString(asObject(app["versionInfo"])["lastConfigChangeAt"]);
     return objectsIn(app["tasks"]).map((task) => ({
         id: asString(task["id"]),

@@ -9,9 +9,10 @@ import { isResident } from "../../lab/marathon/volumes";
 
 /** CPUs of each agent. */
 const CPUS = 4;
-/** Labels of apps whose tasks run without ever passing a health check, or fail at once. */
+/** Labels of apps whose tasks run without ever passing a health or readiness check, or fail at once. */
 const NEVER_HEALTHY = "TEST_NEVER_HEALTHY";
 const CRASHES = "TEST_CRASHES";
+const NEVER_READY = "TEST_NEVER_READY";
 /** Label of those whose tasks exit and start again so quickly that they always seem to run. */
 const EXITS = "TEST_EXITS";
 
@@ -127,7 +128,10 @@ export class FakeCluster implements TaskRunner {
             volumeIds: instance.volumeIds ?? (isResident(spec) ? [`${spec.id}#data#${instance.id}`] : undefined),
             stagedAt: now,
             startedAt: now,
-            readiness: "readinessChecks" in spec.definition ? { name: "readinessCheck", ready: true } : undefined,
+            readiness:
+                "readinessChecks" in spec.definition
+                    ? { name: "readinessCheck", ready: !(NEVER_READY in labelsOf(spec)) }
+                    : undefined,
             health: healthChecksOf(spec).map(() => ((neverHealthy ?? exits) === undefined ? passed : null)),
         });
         return true;

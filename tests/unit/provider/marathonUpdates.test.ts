@@ -117,6 +117,23 @@ test("an app with GROUP_BY grows by updates, as its preview says, and keeps serv
     expect(Math.min(...serving)).toBeGreaterThanOrEqual(2);
 });
 
+test("the rollback of instances that are healthy but never ready keeps those that serve", async () => {
+    const checked = { ...good, instances: 3, readinessChecks: [{ portName: "default" }] };
+    const before = await check(checked);
+    const { outputs } = await app.create(before, false, contextOf());
+    const ready: number[] = [];
+    const stopInstance = fake.marathon.stopInstance.bind(fake.marathon);
+    fake.marathon.stopInstance = (instance) => {
+        stopInstance(instance);
+        ready.push(fake.readyInstances(ID).filter(({ goal }) => goal === "Running").length);
+    };
+    const stuck = await check({ ...checked, labels: { TEST_NEVER_READY: "1" } }, { onFailure: "rollBack" });
+    expect((await updateInVain(before, stuck, outputs))[0]).toMatch(
+        /3 have not passed the readiness check[^]*rolled back/,
+    );
+    expect(Math.min(...ready)).toBeGreaterThanOrEqual(3);
+});
+
 test("a rollback that is stuck itself is replaced by the next run", async () => {
     const before = await check(good);
     const created = await app.create(before, false, contextOf());
