@@ -2,13 +2,14 @@
 import { html, type Html, type HtmlContent, joinHtml } from "../../common/html";
 import { style } from "../../common/pageStyle";
 import { toGiB } from "../../common/wording";
+import { formatTime } from "../../operations/observe/amounts";
 import {
     type HostStatus,
     servicesOnHosts,
     type ServiceStatus,
     type SiteStatus,
 } from "../../operations/observe/status/model";
-import { type Fact, factsOf, formatTime, listUndeclared, verdictOf } from "../../operations/observe/status/summary";
+import { type Fact, factsOf, listUndeclared, verdictOf } from "../../operations/observe/status/summary";
 import { fullNameOf, isDefinition } from "../../operations/observe/work/item";
 import { formatBackup } from "../../operations/rescue/backupStatus";
 import { anchorOf, renderBar, renderPicture } from "./picture";

@@ -1,5 +1,6 @@
 /** The state of a site for a terminal: a line for each host and each piece of work, then the facts of the whole site, then its problems. */
 import { alignColumns, formatCount, toGiB } from "../../common/wording";
+import { formatTime } from "../../operations/observe/amounts";
 import type {
     Expiry,
     HostStatus,
@@ -9,7 +10,7 @@ import type {
     WorkStatus,
     Zone,
 } from "../../operations/observe/status/model";
-import { factsOf, formatTime, listUndeclared, nextExpiry, verdictOf } from "../../operations/observe/status/summary";
+import { factsOf, listUndeclared, nextExpiry, verdictOf } from "../../operations/observe/status/summary";
 
 export interface Terminal {
     /** Longer lines are cut. @default - no limit */

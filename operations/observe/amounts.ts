@@ -2,7 +2,6 @@
 import type { Resources } from "../../clients/marathon/definitions/demand";
 import { roundAmount } from "../../clients/mesos/amounts";
 import { toGiB } from "../../common/wording";
-import { formatTime } from "./status/summary";
 
 export const formatMiB = (mib: number): string =>
     mib < 1024 ? `${Math.round(mib * 10) / 10} MiB` : `${toGiB(mib)} GiB`;
@@ -44,6 +43,9 @@ export function joinWords(words: readonly string[], last = "and"): string {
     const [final = "", ...rest] = [...words].reverse();
     return rest.length === 0 ? final : `${rest.reverse().join(", ")} ${last} ${final}`;
 }
+
+/** `2026-12-17 22:20:11 UTC` */
+export const formatTime = (isoTime: string): string => isoTime.replace("T", " ").replace(/(\.\d+)?Z$/, " UTC");
 
 /** The time of a server's answer, in whatever form it has; "" for none. */
 export function formatMoment(time: string | number | undefined): string {

@@ -5,6 +5,7 @@ import { formatCount, formatNames } from "../../../common/wording";
 import { warnDays } from "../../../site/checks/certificates";
 import { serviceKinds } from "../../../site/serviceKinds";
 import type { BackupStatus } from "../../rescue/backupStatus";
+import { formatTime } from "../amounts";
 import {
     type Expiry,
     type HostStatus,
@@ -14,7 +15,6 @@ import {
     type SiteStatus,
     type WorkStatus,
 } from "./model";
-import { formatTime } from "./summary";
 
 const formatReason = (trouble: string | undefined): string => (trouble === undefined ? "" : `: ${trouble}`);
 

@@ -15,9 +15,6 @@ export interface Fact {
     readonly load?: Usage;
 }
 
-/** `2026-12-17 22:20:11 UTC` */
-export const formatTime = (isoTime: string): string => isoTime.replace("T", " ").replace(/(\.\d+)?Z$/, " UTC");
-
 const formatPercent = ({ used, total }: Usage): string =>
     total === 0 ? "" : ` (${Math.round((100 * used) / total)}\u00a0%)`;
 

@@ -125,9 +125,9 @@ test("leaders, agents, load and problems", async () => {
 
 test("without a credential, the leader is unknown", async () => {
     const status = await readStatus({ stack: "prod", plan: await site([slave("w1")]), urls: [], now });
-    expect(formatTable(status)).toContain("HTTP 401: the operator's credential is refused");
+    expect(formatTable(status)).toContain("HTTP 401: the operator's credential could not be read from the stack");
     expect(status.problems.slice(0, 2)).toEqual([
-        "master: leader unknown: HTTP 401: the operator's credential is refused",
+        "master: leader unknown: HTTP 401: the operator's credential could not be read from the stack",
         "master: 2 of 3 serve; the quorum is lost when one more fails",
     ]);
 });
