@@ -161,9 +161,11 @@ async function expectSurvival(
     let lostAt = 0;
     try {
         const { failures } = await underClients(async (clients) => {
-            await Promise.all(hosts.map((host) => lab(loss, host)));
+            // A power cut begins like that too, but the lab then takes a while to end the processes.
+            await Promise.all(hosts.map((host) => lab("partition", host)));
             lostAt = Date.now();
             clients.lostAddresses = hosts.map(addressOf);
+            await Promise.all(hosts.map((host) => lab(loss, host)));
             const timed = async (what: string, work: Promise<unknown>): Promise<number> => {
                 await work;
                 const sec = Math.round((Date.now() - lostAt) / 1000);

@@ -49,6 +49,7 @@ test("Marathon runs on each of its hosts with the site's masters, its own path i
     expect(member.files["/etc/marathon/marathon-secrets.env"]?.mode).toBe("0600");
     expect(member.files["/etc/marathon/marathon.env"]).toMatchObject({ mode: "0644", secrets: [] });
     expect(lines("marathon.env")).toEqual([
+        "MARATHON_ENABLE_FEATURES=task_killing",
         "MARATHON_FAILOVER_TIMEOUT=604800",
         "MARATHON_FRAMEWORK_NAME=marathon",
         "MARATHON_HOSTNAME=10.0.0.2",
@@ -59,6 +60,7 @@ test("Marathon runs on each of its hosts with the site's masters, its own path i
         "MARATHON_MESOS_AUTHENTICATION_SECRET_FILE=/etc/marathon/mesos-secret",
         "MARATHON_MESOS_ROLE=services",
         "MARATHON_MESOS_USER=www",
+        "MARATHON_SCALE_APPS_INTERVAL=15000",
     ]);
     expect(member.files["/etc/marathon/mesos-secret"]).toMatchObject({
         content: "@@secret:principal-marathon@@",
@@ -87,7 +89,7 @@ test("additional settings are passed on; adding a member does not change the fil
     const more = site({ "marathon settings": { max_running_deployments: 50 }, "marathon features": ["gpu_resources"] });
     const text = serverOf("marathon", "bm1", more).member.files["/etc/marathon/marathon.env"]?.content;
     expect(text).toContain("MARATHON_MAX_RUNNING_DEPLOYMENTS=50\n");
-    expect(text).toContain("MARATHON_ENABLE_FEATURES=gpu_resources\n");
+    expect(text).toContain("MARATHON_ENABLE_FEATURES=gpu_resources,task_killing\n");
     const three = site({ "marathon members": ["bm[1-3]"] });
     expect(serverOf("marathon", "bm1", three).member.files).toEqual(serverOf("marathon", "bm1").member.files);
 });
@@ -108,7 +110,7 @@ test("apps and jobs are sent to them with the generated password and their role"
                     user: "marathon",
                     passwordSecret: "marathon-http",
                     role: "services",
-                    features: [],
+                    features: ["task_killing"],
                 },
                 metronome: { urls: ["http://10.0.0.2:9000", "http://10.0.0.3:9000"] },
             },
