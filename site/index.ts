@@ -10,6 +10,8 @@ import { addRepositories } from "./deployed/repositories";
 import type { ReadResources, StackState } from "./deployed/state";
 import type { SiteFiles } from "./plan/context";
 import { expandHosts, expandNames } from "./plan/hosts";
+import { checkRehearsedState } from "./plan/rehearsal";
+import { rehearseWork } from "./plan/rehearsedWork";
 import { type HostSetupPlan, planSetup } from "./plan/setup";
 import { makePlan } from "./plan/site";
 import { readSiteFiles } from "./plan/siteFiles";
@@ -43,7 +45,7 @@ export function planSite(
     const { site, hosts, issues, warnings } = validateSite(config);
     if (site === undefined) return { issues };
     const read = root === undefined ? undefined : readSiteFiles(site, root);
-    const faults = [...issues, ...(read?.issues ?? [])];
+    const faults = [...issues, ...(read?.issues ?? []), ...checkRehearsedState(site, readResources)];
     if (faults.length > 0) return { issues: faults };
     const kept = keepDeployedDefaults(site, hosts, readResources);
     const allWarnings = [...warnings, ...kept.warnings];
@@ -94,5 +96,7 @@ export function planSiteWork(
     if ("issues" in planned) return { issues: mergeRepeated([...issues, ...planned.issues]) };
     const warnings = [...apps.warnings, ...jobs.warnings, ...scripts.warnings, ...planned.work.warnings];
     const placeholders = [...planned.work.placeholders, ...scripts.placeholders];
-    return issues.length > 0 ? { issues } : { work: { ...planned.work, warnings, placeholders }, setup: scripts.setup };
+    return issues.length > 0
+        ? { issues }
+        : { work: { ...rehearseWork(site, planned.work), warnings, placeholders }, setup: scripts.setup };
 }

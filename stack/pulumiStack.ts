@@ -24,6 +24,7 @@ import { askForPassphrase, isInTerminal } from "./passphrase";
 import { type EngineEvent, parseEvents } from "./preview/events";
 import { listMachineTargets } from "./program/targets";
 import { inScratchProject } from "./scratchProject";
+import type { StateEdit } from "./stateEdit";
 
 export interface StateResource {
     readonly urn: string;
@@ -212,8 +213,13 @@ export class PulumiStack {
         await this.runCommand(["stack", "select", "--create", "--non-interactive", "--secrets-provider", provider]);
     }
 
-    public async importState(text: string): Promise<void> {
+    public async importState(text: string, edit: StateEdit = (same) => same): Promise<void> {
         await this.selectOrCreate();
+        await this.runCommand(["stack", "import"], { input: edit(text) });
+    }
+
+    /** @param text the stack's own state, edited */
+    public async rewriteState(text: string): Promise<void> {
         await this.runCommand(["stack", "import"], { input: text });
     }
 
@@ -223,6 +229,7 @@ export class PulumiStack {
     }
 
     public async refreshResources(urns: readonly string[]): Promise<void> {
+        if (urns.length === 0) return;
         const targets = urns.flatMap((urn) => ["--target", urn]);
         await this.runCommand(["refresh", ...UNATTENDED, ...targets], { timeoutSec: DEPLOYMENT_SEC });
     }

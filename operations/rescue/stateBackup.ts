@@ -28,8 +28,8 @@ const isRelative = (location: string): boolean => storeKindOf(location) === "fol
  * A folder of the checkout is on one machine only, so the state then also goes to the store of the hosts' timer.
  * @param isPipeline its checkout is discarded
  */
-function listStores({ site: { backup } }: RescueSite, isPipeline: boolean): string[] {
-    if (backup === undefined) return [];
+function listStores({ site: { backup, rehearsal } }: RescueSite, isPipeline: boolean): string[] {
+    if (backup === undefined || rehearsal !== undefined) return [];
     const { to, timer } = backup;
     if (!isRelative(to)) return [to];
     const shared = timer === undefined || storeKindOf(timer.to) === "folder" ? [] : [timer.to];

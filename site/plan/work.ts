@@ -10,6 +10,7 @@ import {
 import { type Issue, makeIssue } from "../../common/issue";
 import type { JsonObject } from "../../common/json";
 import { checkDefinitions } from "../checks/definitions";
+import { checkSavedApps, listUnsavedData } from "../checks/definitions/savedData";
 import { findDefinitionPlaceholders } from "../checks/placeholders";
 import { checkEmptyFiles } from "../deployed/emptyFiles";
 import { findDeployedDefinition, type StackState } from "../deployed/state";
@@ -19,6 +20,7 @@ import { listNeeds, workloads } from "../workloads/workload";
 import { agentCapacities } from "./capacities";
 import { type ImageUser, listPulledImages, type PulledImage } from "./images";
 import { planWindows, type WindowPlan } from "./maintenance";
+import { omitIdleMisfits } from "./rehearsal";
 import { planReservations, type ReservationPlan, scalarAmounts } from "./reservations";
 import { schedulerRole, schedulerServer } from "./schedulers";
 import { secretMark, secretsIn } from "./secrets";
@@ -94,6 +96,8 @@ export interface WorkPlan extends Work {
     readonly warnings: readonly Issue[];
     /** Warnings about example values in the files of apps, jobs and scripts. Only `check` shows them. */
     readonly placeholders: readonly Issue[];
+    /** A line for each piece of data that no backup covers. Only `check` shows them. */
+    readonly unsavedData: readonly string[];
     readonly summary: WorkSummary;
 }
 
@@ -276,7 +280,7 @@ export function planWork(
         hasOtherAgents(site, "marathon"),
     );
     const checkedJobs = checkJobItems(definitions, agents, report, hasOtherAgents(site, "metronome"));
-    report.warnings.push(...checkWorkloadTasks(site, agents));
+    report.warnings.push(...checkWorkloadTasks(site, agents), ...checkSavedApps(site, items));
     const jobs = planJobs(checkedJobs);
     const ids = [...items, ...checkedJobs].map(({ definition }) => definition.id);
     checkEmptyFiles(site, files.emptyFiles, ids, state, report);
@@ -287,7 +291,8 @@ export function planWork(
         ...checkServer(site, "metronome", "job", jobs.length),
         ...windowIssues,
     );
-    if (report.issues.length > 0) return { issues: files.sources.locate(report.issues) };
+    const issues = omitIdleMisfits(site, report.issues, [...items, ...checkedJobs]);
+    if (issues.length > 0) return { issues: files.sources.locate(issues) };
     const passwords = [site.marathon, site.metronome].flatMap((server) => server?.existing?.passwordSecret ?? []);
     const texts = JSON.stringify([items.map(({ given }) => given), jobs]);
     return {
@@ -314,6 +319,7 @@ export function planWork(
             secrets: [...new Set([...secretsIn(texts), ...passwords])].sort(),
             warnings: files.sources.locate(report.warnings),
             placeholders: files.sources.locate(files.definitions.flatMap(findDefinitionPlaceholders)),
+            unsavedData: listUnsavedData(site, plan, items, agents),
             summary: summarizeWork(items, checkedJobs),
         },
     };
