@@ -4,6 +4,7 @@ import type { Accepted } from "./changes";
 import type { DefinitionKind, MarathonClient } from "./client";
 import { CrashLoop } from "./crashLoop";
 import { countOld, explainDelay, explainExits, formatProgress, isNewestServing } from "./progress";
+import { Stall } from "./stall";
 import type { AppStatus } from "./status";
 
 export interface DeploymentTarget {
@@ -25,6 +26,8 @@ export type Outcome =
           readonly reason: string;
           /** Only old instances hold it up. @default false */
           readonly isServing?: boolean;
+          /** Only another update can complete it. @default false */
+          readonly isStalled?: boolean;
       };
 
 /** Longest time between two reads when no event arrives. */
@@ -40,6 +43,9 @@ export function isHealthy({ instances, running, healthy, unhealthy, deployments 
 
 /** For how many polling intervals tasks must keep running, unless they have answered a check on a port. */
 const PROBATION_POLLS = 2;
+/** Polling intervals between two looks at an update without progress. */
+const STALL_POLLS = 5;
+const STALLED = "Marathon starts no further instance, as happens when a new one is lost with its agent";
 
 /** Marathon ends a deployment as soon as tasks without a health check have started, even if they exit at once. */
 class Probation {
@@ -141,6 +147,7 @@ export class DeploymentWatch {
         const { kind, id, accepted, timeoutSec, crashLoopSec = Infinity } = target;
         const crashLoop = new CrashLoop(id, target.log);
         const deadline = Date.now() + timeoutSec * 1000;
+        const stall = new Stall(this.client, target, STALL_POLLS * this.pollMs);
         let lastProgress = "";
         let lastReadAt = 0;
         let unexpectedReads = 0;
@@ -156,10 +163,13 @@ export class DeploymentWatch {
                 lastFailure = status?.lastFailure ?? lastFailure;
                 const progress = status === undefined ? "" : formatProgress(status);
                 if (progress !== "" && progress !== lastProgress) target.log(progress);
+                if (progress !== lastProgress) stall.noteProgress();
                 lastProgress = progress;
                 if (status !== undefined) crashLoop.observe(status);
                 if (crashLoop.hasLasted(crashLoopSec))
                     return { kind: "late", reason: explainExits(lastFailure, crashLoopSec) };
+                if (status !== undefined && (await stall.isConfirmed(status)))
+                    return { kind: "late", reason: STALLED, isStalled: true };
                 if (!isDeploying) {
                     const differences = status && target.findDifferences(status);
                     const isExpected = differences?.length === 0;

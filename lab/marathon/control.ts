@@ -76,7 +76,7 @@ export function planInstances(spec: Spec, all: readonly Instance[], replacement?
     const kill = replacement.old.slice(0, replacement.spare + ready).filter((id) => alive.some((instance) => instance.id === id && isOutdated(spec, instance)));
     // Instances that are being killed still count until they have ended.
     const old = all.filter((instance) => replacement.old.includes(instance.id) && isOutdated(spec, instance)).length;
-    const start = Math.max(0, Math.min(target - current.length, replacement.capacity - old - current.length));
+    const start = Math.max(0, Math.min(target - current.length, replacement.capacity - old - current.length) - (replacement.lost ?? 0));
     return { start, kill };
 }
 

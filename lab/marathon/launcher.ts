@@ -279,6 +279,10 @@ export class Launcher implements TaskRunner {
             marathon.setInstance({ ...instance, states, state });
             return;
         }
+        if (state === "TASK_UNREACHABLE" && !isOutdated(spec, instance) && marathon.replacementOf(spec.id) !== undefined) {
+            marathon.loseInstance(instance);
+            return;
+        }
         marathon.setFailure({
             appId: instance.spec,
             host: instance.agent?.hostname ?? "",

@@ -297,6 +297,17 @@ export class Marathon extends Instances {
         return deployment;
     }
 
+    /** Gives up a new instance of an update, which then never ends. */
+    public loseInstance(instance: Instance): void {
+        for (const deployment of this.deploymentsOf(instance.spec)) {
+            const replacement = deployment.replacements[instance.spec];
+            if (replacement === undefined) continue;
+            const replacements = { ...deployment.replacements, [instance.spec]: { ...replacement, lost: (replacement.lost ?? 0) + 1 } };
+            this.deployments.set(deployment.id, { ...deployment, replacements });
+        }
+        this.removeInstance(instance);
+    }
+
     /** Undefined while no deployment updates the app or pod. */
     public replacementOf(id: string): Replacement | undefined {
         return this.deploymentsOf(id).map(({ replacements }) => replacements[id]).find((replacement) => replacement !== undefined);

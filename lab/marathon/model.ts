@@ -99,6 +99,8 @@ export interface Replacement {
     readonly old: readonly string[];
     /** How many of them end at once. Each of the others ends when a new instance is ready. */
     readonly spare: number;
+    /** New instances that became unreachable. The update still counts them as started. */
+    readonly lost?: number;
 }
 
 export interface Deployment {

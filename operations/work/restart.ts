@@ -6,6 +6,7 @@ import { canExceedCount, isHealthIgnored, upgradeLimitsOf } from "../../clients/
 import type { DeploymentWatch } from "../../clients/marathon/deploymentWatch";
 import { type Instance, listInstances } from "../../clients/marathon/instances";
 import { countOld } from "../../clients/marathon/progress";
+import { MAX_RESTARTS } from "../../clients/marathon/stall";
 import type { AppStatus } from "../../clients/marathon/status";
 import { formatCount } from "../../common/wording";
 
@@ -34,9 +35,18 @@ export function canMarathonRestart(kind: DefinitionKind, { definition, instances
 }
 
 /** @returns why the instances are not all new and healthy in time */
-async function awaitHealth(request: RestartRequest, accepted: Accepted = {}): Promise<string | undefined> {
+async function awaitHealth(
+    request: RestartRequest,
+    accepted: Accepted = {},
+    restarts = 0,
+): Promise<string | undefined> {
     const outcome = await request.watch.waitForOutcome({ ...request, accepted, findDifferences: () => [] });
-    return outcome.kind === "done" ? undefined : outcome.reason;
+    if (outcome.kind === "done") return undefined;
+    if (!outcome.isStalled || accepted.deploymentId === undefined || restarts === MAX_RESTARTS) return outcome.reason;
+    const { client, id, log } = request;
+    log(`starts again: ${outcome.reason}`);
+    const own = new Set([accepted.deploymentId]);
+    return awaitHealth(request, await client.restart(id, accepted.version ?? "", { log, own }), restarts + 1);
 }
 
 const askWhy = (id: string): string => `\`pulumi-mesos why ${id}\` shows the cause; remove it, and restart again`;

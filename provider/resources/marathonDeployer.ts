@@ -19,6 +19,7 @@ import {
 import { isHealthy, type Outcome } from "../../clients/marathon/deploymentWatch";
 import { findServedDefinition, type Instance, listInstances, wipeInstances } from "../../clients/marathon/instances";
 import { countOld } from "../../clients/marathon/progress";
+import { MAX_RESTARTS } from "../../clients/marathon/stall";
 import type { AppStatus } from "../../clients/marathon/status";
 import { listSuspectAgents } from "../../clients/marathon/suspects";
 import { UserError } from "../../common/errors";
@@ -91,6 +92,7 @@ interface Survey extends LiveDefinition {
 
 export class MarathonDeployer {
     private readonly own: Set<string>;
+    private restarts = 0;
 
     public constructor(
         private readonly connection: MarathonConnection,
@@ -128,6 +130,15 @@ export class MarathonDeployer {
                 return classifyChange(live, keepAssignedPorts(definition, live)).causes;
             },
         });
+        if (outcome.kind === "late" && outcome.isStalled && this.restarts++ < MAX_RESTARTS) {
+            log(`starts the update again: ${outcome.reason}`);
+            const live = await this.readLive();
+            if (kind === "pod") return this.replaceAll(definition, live);
+            return this.waitUntilDeployed(
+                definition,
+                await this.connection.client.restart(id, live.status.version, this.change),
+            );
+        }
         if (outcome.kind !== "late" || mesos === undefined || !hasMesosCheck(definition)) return outcome;
         const causes = await explainChecks(mesos, id, timeoutSec, () =>
             listSuspectAgents(this.connection.client, kind, id),

@@ -117,6 +117,34 @@ test("an app with GROUP_BY grows by updates, as its preview says, and keeps serv
     expect(Math.min(...serving)).toBeGreaterThanOrEqual(2);
 });
 
+test.each([1, 0.34])(
+    "an update with maximumOverCapacity %d survives the loss of a new instance",
+    async (maximumOverCapacity) => {
+        const three = { ...good, instances: 3, upgradeStrategy: { minimumHealthCapacity: 1, maximumOverCapacity } };
+        const before = await check(three);
+        await app.create(before, false, contextOf());
+        const { agents } = fake.cluster;
+        fake.cluster.agents = [];
+        fake.onRest = () => {
+            const [lost] = fake.marathon.listWaiting();
+            if (lost === undefined || fake.cluster.agents === agents) return;
+            fake.marathon.loseInstance(lost);
+            fake.cluster.agents = agents;
+        };
+        await app.update(
+            ID,
+            before,
+            await check({ ...three, cmd: "serve --v2" }, { timeoutSec: 60 }),
+            false,
+            contextOf(),
+        );
+        expect(messages.filter((message) => message.includes("starts the update again"))).toHaveLength(1);
+        expect(fake.readyInstances(ID)).toHaveLength(3);
+        expect(Math.min(...serving)).toBeGreaterThanOrEqual(3);
+    },
+    90_000,
+);
+
 test("the rollback of instances that are healthy but never ready keeps those that serve", async () => {
     const checked = { ...good, instances: 3, readinessChecks: [{ portName: "default" }] };
     const before = await check(checked);
