@@ -131,7 +131,8 @@ export class QuorumStrategy implements Strategy {
         // A member that joins during a renewal may start first, and has only the new password.
         if (newcomers.length > 0 && state.serving >= state.quorum)
             for (const host of batch) await this.service.prepareMember?.(host);
-        if (batch.some((host) => this.hasOutage(host)))
+        // In a restore that has moved most members, those that stay are too few to start first.
+        if (newcomers.length < state.quorum && batch.some((host) => this.hasOutage(host)))
             return [batch.filter(({ isNew }) => !isNew), ...newcomers.map((host) => [host])];
         // A single server accepts no connections from others: it and its first companion can only form a quorum together.
         const wasSingle = batch.some((host) => host.before && this.service.listMembers(host.before).length === 1);

@@ -136,7 +136,8 @@ function backupFacts({ backups, maxBackupHours = Infinity }: SiteStatus): Fact[]
     if (backups.length === 0) return [];
     const text = backups.map(({ part, ageHours, trouble }) => `${part} ${trouble ?? `${ageHours ?? "?"} h old`}`);
     const isWell = backups.every(
-        ({ ageHours = Infinity, isOptional }) => isOptional === true || ageHours <= maxBackupHours,
+        ({ ageHours = Infinity, isOptional, trouble }) =>
+            isOptional === true || (ageHours <= maxBackupHours && !trouble),
     );
     return [{ name: "backup", text: text.join(", "), state: isWell ? "well" : "bad" }];
 }

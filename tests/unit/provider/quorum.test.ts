@@ -159,6 +159,16 @@ describe("ZooKeeper", () => {
         );
     });
 
+    test("starts the only member that has not moved together with the others", async () => {
+        const strategy = new QuorumStrategy(new ZooKeeperEnsemble(zookeeper({})));
+        const members = zookeeperService.members.map((one) =>
+            one.name === "m1" ? one : { ...one, address: `10.9.9.${one.id}` },
+        );
+        const staying = { ...prepared(member("m1")), before: hostConfig("m1", { ...zookeeperService, members }) };
+        const moved = ["m2", "m3"].map((name) => ({ ...prepared(member(name)), before: undefined, isNew: true }));
+        expect(await strategy.planWaves([staying, ...moved])).toHaveLength(1);
+    });
+
     test("restarts a single server together with its first companion", async () => {
         const strategy = new QuorumStrategy(new ZooKeeperEnsemble(zookeeper({ m1: "standalone" })));
         const [one, two] = zookeeperService.members;

@@ -289,3 +289,11 @@ test("a pod: waiting, unhealthy and ended instances", () => {
         "1 instance on bm1 fails the health check.",
     ]);
 });
+
+test("a volume that went with a former agent is told from one whose agent is only away", () => {
+    const container = { type: "MESOS", volumes: [{ containerPath: "data", mode: "RW", persistent: { size: 10 } }] };
+    const askAbout = (host: string): Answer =>
+        ask(app({ instances: 1, container, tasks: [{ ...task(host), state: "TASK_UNREACHABLE", slaveId: "former" }] }));
+    expect([codesOf(askAbout("bm4")), codesOf(askAbout("bm5"))]).toEqual([["volumeLost"], ["unreachable"]]);
+    expect(formatAnswer(askAbout("bm4"))).toContain("wipe the instance");
+});
