@@ -11,11 +11,11 @@ const listFiles = (folder: string, pattern: RegExp): string[] =>
 /** Fields with a default that say what a site has and where, not how it behaves. */
 const DESCRIPTIVE = new Set(
     `address admins agents apps attributes bastion ca candidates certificates cidr cloud commander container
-    containerPath dataDir dir distribution domain environment extension extraNetworks files filesystem flavour
+    containerPath data dataDir dir distribution domain environment exclude extension extraNetworks files filesystem flavour
     folder frameworks from generations groups homesDir hostNetworks hosts httpPort id jobs key keyPair knownHostsFile labels
-    min mount name names network networks package packages pools port principal privateKeyFile productions program
+    login min mount name names network networks package packages pools port principal privateKeyFile productions program
     project projects publicKeyFile quotas ref region releases retiredIds role roles serverGroups sessions setup
-    slots sources stack state statusPort subnet to type update user users validations version volumeZone volumes
+    sharedAddress slots sources stack state statusPort subnet to type update user users validations version volumeZone volumes
     weights workDir worker zone`.split(/\s+/),
 );
 

@@ -107,6 +107,7 @@ describe.each([1, 3])("an update of %i instances that never become healthy", (in
 });
 
 test("an app with GROUP_BY grows by updates, as its preview says, and keeps serving", async () => {
+    fake.cluster.agents = ["w1", "w2"];
     const spread = { ...good, constraints: [["hostname", "GROUP_BY", "2"]] };
     const [before, after] = [await check({ ...spread, instances: 2 }), await check({ ...spread, instances: 3 })];
     await app.create(before, false, contextOf());

@@ -59,7 +59,9 @@ test.each(programs)("of %s", (_what, at, flags, shape) => {
     expect(flags.length).toBeGreaterThan(5);
     const set = Object.fromEntries(flags.map((flag) => [flag, "x"]));
     const told = faultsOf(changed({ ...services, [at]: set })).filter(({ code }) => code === "FLAG_OWNED");
-    expect(told.map(({ path }) => path.split(".").pop()).sort()).toEqual([...flags].sort());
+    // This one has a default of ours, but no field: stack files have always been free to set it.
+    const owned = flags.filter((flag) => flag !== "scale_apps_interval");
+    expect(told.map(({ path }) => path.split(".").pop()).sort()).toEqual(owned.sort());
     const known = [...Object.keys(shape), ...Object.keys(siteSchema().shape)];
     for (const { path, fix = "" } of told) {
         const named = /^set `([\w.]+)`$/.exec(fix)?.[1]?.split(".")[0];
