@@ -66,7 +66,7 @@ async function restoreNamedData(
         progress.log("nothing was changed: --check");
         return true;
     }
-    await prepareHosts(context, state, services, data.hosts);
+    if (await data.hasNewHosts()) await prepareHosts(context, state, services, data.hosts);
     // An interrupted run may have left Marathon held.
     if (holds.isHeld)
         await controlHolds(

@@ -104,6 +104,12 @@ export class DataRestore {
         return agents.filter((_, index) => areEmpty[index]);
     }
 
+    /** Whether a host lacks restic or its agent. */
+    public async hasNewHosts(): Promise<boolean> {
+        for (const store of this.stores) if ((await store.listBareHosts()).length > 0) return true;
+        return (await this.listEmptyAgents()).length > 0;
+    }
+
     /** Names the way out, because a failure here keeps the whole site from coming back. */
     private async forEachStore(areVolumes: boolean, work: (store: HostData) => Promise<void>): Promise<void> {
         try {
