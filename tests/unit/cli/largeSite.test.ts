@@ -22,6 +22,10 @@ jest.mock("../../../operations/rescue/hosts", () => ({
     ...jest.requireActual<object>("../../../operations/rescue/hosts"),
     runPython: jest.fn(),
 }));
+jest.mock("../../../clients/discoveryReport", () => ({
+    ...jest.requireActual<object>("../../../clients/discoveryReport"),
+    readDiscoveryReport: jest.fn(),
+}));
 jest.setTimeout(120_000);
 
 const address = "127.0.0.1";
