@@ -288,6 +288,14 @@ test("one time-out does not make the host of a Marathon count as down, and leave
     expect(await findFaults(mastersLost, { index, fault: "time-out" })).toEqual([]);
 });
 
+test("whichever machine fails to be created or to boot, the next run creates what is missing", async () => {
+    const clean = new Trial(projectEmptied);
+    await clean.restore();
+    const indexes = clean.requests.flatMap((title, index) => (/^cloud: (create|boot)/.test(title) ? index : []));
+    expect(indexes).toHaveLength(6);
+    for (const index of indexes) expect(await findFaults(projectEmptied, { index, fault: 403 })).toEqual([]);
+}, 600_000);
+
 test("a quota stops the check and the restore alike, before the state changes", async () => {
     const trial = new Trial(projectEmptied);
     const state = trial.stack.text;
