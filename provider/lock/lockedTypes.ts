@@ -19,15 +19,15 @@ const createEngineHolder = (): Holder => ({
 });
 
 /** Time for the engine to show the reason, or for the verb that has the lock to notice the loss and end the engine itself. */
-const KILL_DELAY_MS = { own: 500, inherited: 15_000 };
+const KILL_DELAY_MS = { own: 2000, inherited: 15_000 };
 
 /** When it is lost, the engine is killed: it would write its state over that of the next holder. @param onLost stops the rollouts */
 export function createPluginLock(onLost: () => void): SiteLock {
     const [inherited, engine] = [readInheritedHolder(), process.ppid];
     return new SiteLock(inherited ?? createEngineHolder(), {
-        onLost({ message }) {
+        onLost() {
             onLost();
-            process.stderr.write(`error: ${message}\n`);
+
             setTimeout(
                 () => process.ppid === engine && process.kill(engine, "SIGKILL"),
                 KILL_DELAY_MS[inherited ? "inherited" : "own"],
@@ -43,12 +43,19 @@ export function lockChanges(lock: SiteLock, types: Types): Types {
     const acquire = (context: Context): Promise<void> =>
         (acquired = acquired.then(() => lock.acquire([...hosts.values()], (line) => context.log("warning", line))));
     /** The engine writes the state after each answer, even after an error, so it gets none once the lock is lost. */
-    const change = <T>(context: Context, isPreview: boolean, work: () => Promise<T>): Promise<T> =>
-        isPreview
-            ? work()
-            : acquire(context)
-                  .then(work)
-                  .finally(() => lock.isLost() && new Promise(() => undefined));
+    async function change<T>(context: Context, isPreview: boolean, work: () => Promise<T>): Promise<T> {
+        if (isPreview) return work();
+        // A status line is shown at once; other messages may wait for the end of the run.
+        const report = (message: string): void => context.log("info", message);
+        lock.listeners.add(report);
+        try {
+            await acquire(context);
+            return await work();
+        } finally {
+            if (lock.isLost()) await new Promise(() => undefined);
+            lock.listeners.delete(report);
+        }
+    }
     const noteHost = (name: string, inputs: Properties): void => {
         if (name !== "HostConfig") return;
         const { host, connection, service, offline } = parseHostConfig(inputs);

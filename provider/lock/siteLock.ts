@@ -50,6 +50,8 @@ const findActiveRival = (state: ShareState): Holder | undefined =>
     state.kind === "busy" && state.rival.id === state.owner?.id ? state.rival : undefined;
 
 export class SiteLock {
+    /** These get the reason when it is lost. */
+    public readonly listeners = new Set<(message: string) => void>();
     /** By host. */
     private readonly shares = new Map<string, Share>();
     /** Hosts that have recorded this holder as the owner. */
@@ -190,6 +192,7 @@ export class SiteLock {
                 `stopping: the site's lock ${reason}\n  fix: pull what others have deployed, and run the command again; it continues from what it finds`,
             );
             void this.release();
+            for (const listener of this.listeners) listener(this.loss.message);
             this.options.onLost(this.loss);
             return;
         }
