@@ -32,7 +32,7 @@ type Edit = keyof typeof EDITS;
 
 type TeamEvent =
     | readonly ["merge" | "push" | "laptop", Edit]
-    /** A job or a laptop's `up` is killed after so many writes of the state, or when it waits for an app in vain. */
+    /** A job or a laptop's `up` is killed after so many writes of the state, or when it waits for an app in vain, or has just set up a host. */
     | readonly ["cancel" | "killLaptop", Edit, number]
     | readonly ["dies" | "returns", string]
     | readonly ["revert" | "renameHost"];
@@ -74,7 +74,11 @@ async function merge(next: Declaration, isRequired = false): Promise<void> {
 
 function afterWrites(count: number): () => boolean {
     const times = new Set<number | undefined>();
-    return () => times.add(site.readStateTime()).size > count || isSick(site.readApps());
+    const bare = AGENTS.filter((host) => !site.wasSetUp(host));
+    return () =>
+        times.add(site.readStateTime()).size > count ||
+        bare.some((host) => site.wasSetUp(host)) ||
+        isSick(site.readApps());
 }
 
 const repair = (declaration: Declaration): Declaration => ({
@@ -155,8 +159,9 @@ const random = fc.sample(fc.noBias(fc.array(anyEvent, { minLength: 4, maxLength:
     numRuns: Number(process.env["PULUMI_MESOS_RUNS"] ?? 3),
 });
 
-/** These have gone wrong before. */
+/** A few random ones would rarely have these. */
 const known: TeamEvent[][] = [
+    [["cancel", "newHost", 99], ["revert"]],
     [["renameHost"], ["push", "confirm"], ["laptop", "principal"], ["killLaptop", "sickApp", 99]],
     [
         ["cancel", "newSickApp", 99],

@@ -108,9 +108,13 @@ export class TeamSite {
         );
     }
 
+    public wasSetUp(host: string): boolean {
+        return existsSync(join(this.stack.hosts, `at-${addressOf(host)}`));
+    }
+
     /** @returns undefined for a host without an agent */
     public readRack(host: string): string | undefined {
-        if (!existsSync(join(this.stack.hosts, `${host}.json`))) return undefined;
+        if (!this.wasSetUp(host)) return undefined;
         return /rack:(\w+)/.exec(this.stack.readFile(host, "/etc/mesos/agent.env"))?.[1];
     }
 
