@@ -38,6 +38,15 @@ const isCopy = (path: string): boolean =>
 const RECONNECT = 'files["/etc/systemd/system/mesos-agent.service.d/reconnect.conf"]';
 const agentUpdates = (...hosts: string[]): string[] => hosts.map((host) => `update agent-${host} (next start)`);
 
+/** Load balancers drain before they stop, name servers save their table, and there are new alerts. */
+const balancerUpdate = (host: string): string =>
+    `update balancer-${host} directories["/etc/systemd/system/haproxy.service.d"] files["/etc/pulumi-mesos/balance.json"].content files["/etc/systemd/system/haproxy.service.d/drain.conf"] files["/usr/local/lib/pulumi-mesos/balance.js"].content`;
+const frontendUpdates = [
+    balancerUpdate("bm1"),
+    'update monitor-bm3 files["/etc/prometheus/pulumi-mesos.rules.yml"].content files["/usr/local/lib/pulumi-mesos/exporter.js"].content',
+    'update names-bm2 directories["/var/lib/pulumi-mesos-names"] files["/etc/pulumi-mesos/names.json"].content files["/usr/local/lib/pulumi-mesos/names.js"].content',
+];
+
 function summarize(all: readonly string[]): readonly string[] {
     const paths = all.filter((path) => path !== RECONNECT);
     if (all.includes(RECONNECT) && /^packages\[\d]$/.test(paths.join())) return ["(next start)"];
@@ -56,14 +65,14 @@ const releases = [
         commit: "52f782f",
         project: "site",
         zookeeperNodes: 50,
-        changes: [...firewallUpdates, ...copies, ...agentUpdates("bm4", "bm5")].sort(),
+        changes: [...firewallUpdates, ...frontendUpdates, ...copies, ...agentUpdates("bm4", "bm5")].sort(),
     },
     {
         commit: "a66aec9",
         project: "pulumi-mesos",
         zookeeperNodes: 46,
         backups: "lab-work/backups",
-        changes: agentUpdates("bm4", "bm5", "bm6"),
+        changes: [...agentUpdates("bm4", "bm5", "bm6"), balancerUpdate("bm3")],
     },
 ];
 
