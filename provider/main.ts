@@ -11,6 +11,7 @@ import { checkPackages } from "./functions/checkPackages";
 import { checkRemovals } from "./functions/checkRemovals";
 import { checkVolumes } from "./functions/checkVolumes";
 import { clearLeftovers } from "./functions/clearLeftovers";
+import { listRefreshed } from "./functions/listRefreshed";
 import { InstallationSimulator } from "./host/simulation";
 import { createPluginLock, lockChanges } from "./lock/lockedTypes";
 import { certificateType } from "./resources/certificate";
@@ -74,6 +75,7 @@ async function startPlugin(): Promise<void> {
             checkRemovals: checkRemovals(sessionSsh),
             checkVolumes: checkVolumes(liveVolumeSources),
             clearLeftovers: clearLeftovers(openSession),
+            listRefreshed,
             serverFault: serverFault(openSession),
         },
         onConfigure: (config) => connections.configure(readPluginConfig(config)),

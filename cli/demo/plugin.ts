@@ -16,6 +16,7 @@ const server = new ProviderServer({
         checkPackages: () => Promise.resolve({}),
         checkRemovals: () => Promise.resolve({}),
         checkVolumes: () => Promise.resolve({}),
+        listRefreshed: () => Promise.resolve({}),
     },
     onConfigure: () => undefined,
     onCancel: () => undefined,

@@ -23,8 +23,6 @@ export interface StepSettings {
     readonly isOffline?: boolean;
     /** Counts the runs in which the step was pending. Another number makes the engine start the program again. @default - none */
     readonly attempt?: string;
-    /** Counts the times that the host has lost the step. Another number runs the script again. @default 0 */
-    readonly rerun?: number;
 }
 
 /** Has an empty file for each step that has run on the host. `inspect` in host_state.py lists them. */
@@ -68,6 +66,7 @@ export const stepVariables = {
     machine: `${prefix}MACHINE`,
     offline: `${prefix}OFFLINE`,
     attempt: `${prefix}ATTEMPT`,
+    /** Counts the times that the host has lost the step. */
     rerun: `${prefix}RERUN`,
 } as const;
 
@@ -78,7 +77,7 @@ export const ownVariableName = (variable: string): string | undefined =>
     variable.startsWith(ownPrefix) ? variable.slice(ownPrefix.length) : undefined;
 
 export function formatSettings(settings: StepSettings): Record<string, string> {
-    const { host, step, cluster, version, timeoutSec, undo, secrets, isOffline, attempt, rerun = 0 } = settings;
+    const { host, step, cluster, version, timeoutSec, undo, secrets, isOffline, attempt } = settings;
     return {
         [stepVariables.host]: host,
         [stepVariables.step]: step,
@@ -89,7 +88,6 @@ export function formatSettings(settings: StepSettings): Record<string, string> {
         ...(secrets.length === 0 ? {} : { [stepVariables.secrets]: [...secrets].sort().join(",") }),
         ...(isOffline === true && { [stepVariables.offline]: "true" }),
         ...(attempt !== undefined && { [stepVariables.attempt]: attempt }),
-        ...(rerun > 0 && { [stepVariables.rerun]: String(rerun) }),
     };
 }
 

@@ -80,10 +80,16 @@ export class HostSetup extends pulumi.ComponentResource {
         return this.recordsByHost.get(host);
     }
 
-    private noteRecord(host: string, record: Record<string, number>, stdout: pulumi.Output<string | undefined>): void {
+    private noteRecord(
+        host: string,
+        pending: Promise<Record<string, number>>,
+        stdout: pulumi.Output<string | undefined>,
+    ): void {
         const records = pulumi
-            .all([this.recordsByHost.get(host), stdout])
-            .apply(([others = {}, text]) => (text?.endsWith(RECORDED_SUFFIX) ? { ...others, ...record } : others));
+            .all([this.recordsByHost.get(host), stdout, pending])
+            .apply(([others = {}, text, record]) =>
+                text?.endsWith(RECORDED_SUFFIX) ? { ...others, ...record } : others,
+            );
         this.recordsByHost.set(host, pulumi.unsecret(records));
     }
 
@@ -108,8 +114,8 @@ export class HostSetup extends pulumi.ComponentResource {
             return { variable, isSecret, value: isSecret ? pulumi.secret(fillMarks(value, secret)) : value };
         });
         const secrets = own.filter(({ isSecret }) => isSecret).map(({ variable }) => variable);
-        const rerun = this.pendingSteps.findRerun(host, name);
-        const settings = { host, step: name, cluster: site.plan.cluster, version, timeoutSec, undo, secrets, rerun };
+        const rerun = this.pendingSteps.findRerun(host, name, this);
+        const settings = { host, step: name, cluster: site.plan.cluster, version, timeoutSec, undo, secrets };
         const waiting = { isOffline: plan.offline, attempt: this.pendingSteps.findAttempt(host, name) };
         const connection = pulumi.output(hostConnection(plan, site)) as pulumi.Output<Connection>;
         const dependsOn = [...(site.hosts.get(host)?.dependsOn ?? []), ...after];
@@ -121,6 +127,10 @@ export class HostSetup extends pulumi.ComponentResource {
                 stdin: script,
                 environment: {
                     ...formatSettings({ ...settings, ...waiting }),
+                    // The SDK leaves out an undefined value, so the steps of earlier versions do not change.
+                    [stepVariables.rerun]: rerun.then((count) =>
+                        count === 0 ? undefined : String(count),
+                    ) as Promise<string>,
                     [stepVariables.connection]: connection.apply((known) => formatConnection(known)),
                     ...(machine !== undefined && { [stepVariables.machine]: machine.instance }),
                     ...Object.fromEntries(own.map(({ variable, value }) => [ownVariable(variable), value])),
@@ -142,7 +152,11 @@ export class HostSetup extends pulumi.ComponentResource {
             .unsecret(command.stderr)
             .apply((text) => this.pendingSteps.isPending(plan, name, text));
         this.pendingByHost.set(host, [...(this.pendingByHost.get(host) ?? []), isPending]);
-        this.noteRecord(host, { [name]: rerun }, command.stdout);
+        this.noteRecord(
+            host,
+            rerun.then((count) => ({ [name]: count })),
+            command.stdout,
+        );
         return command;
     }
 }

@@ -2,7 +2,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { RecordedResource } from "../../clients/pulumiState";
 import { findPendingReason, stepVariables } from "../../clients/setup/step";
-import { asObject, asString } from "../../common/json";
+import { asObject, asString, type JsonObject } from "../../common/json";
 import { encodeFact } from "../../provider/facts";
 import type { HostSetupPlan } from "../../site";
 import { groupBy } from "../../common/groupBy";
@@ -15,6 +15,7 @@ export class PendingSteps {
     private readonly services: ReadonlyMap<string, readonly RecordedResource[]>;
     /** Hosts that this run goes on without, by the tier of their agent. */
     private readonly unreachable = new Map<string, Set<string>>();
+    private refreshed: Promise<JsonObject> | undefined;
 
     public constructor(recorded: readonly RecordedResource[]) {
         const services = recorded.filter(({ type }) => type === "mesos:index:HostConfig");
@@ -33,14 +34,22 @@ export class PendingSteps {
         return findPendingReason(outputs?.["stderr"]) === undefined ? attempt : String(Number(attempt ?? 0) + 1);
     }
 
-    /** The recorded number, or the next one for a step that its host has lost. */
-    public findRerun(host: string, step: string): number {
-        const { environment } = this.steps.get(`${host}/${step}`)?.inputs ?? {};
-        return countReruns(
-            this.services.get(host) ?? [],
-            step,
-            Number(asObject(environment)[stepVariables.rerun] ?? 0),
-        );
+    private async readRefreshed(parent: pulumi.Resource): Promise<JsonObject> {
+        const answer = (await pulumi.runtime.invoke("mesos:index:listRefreshed", {}, { parent })) as unknown;
+        return asObject(JSON.parse(asString(asObject(answer)["inputs"]) || "{}"));
+    }
+
+    /** The recorded number, or the next one for a step that its host has lost. @param parent selects the plugin */
+    public async findRerun(host: string, step: string, parent: pulumi.Resource): Promise<number> {
+        const recorded = this.steps.get(`${host}/${step}`);
+        if (recorded === undefined) return 0;
+        const refreshed = await (this.refreshed ??= this.readRefreshed(parent));
+        const services = (this.services.get(host) ?? []).map((service) => ({
+            ...service,
+            inputs: asObject(refreshed[service.urn] ?? service.inputs),
+        }));
+        const count = asObject(recorded.inputs?.["environment"])[stepVariables.rerun];
+        return countReruns(services, step, Number(count ?? 0));
     }
 
     /** @returns why the run cannot go on without the host */

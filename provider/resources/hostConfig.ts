@@ -10,6 +10,7 @@ import { placeOf } from "../../site/change/hostRename";
 import { findAgentCause } from "../../site/change/volumes/risks";
 import { hasServed } from "../../site/deployed/established";
 import type { TurnFact } from "../facts";
+import { noteRefreshed } from "../functions/listRefreshed";
 import { allowsChange } from "../gate/consent";
 import type { EmptyQuorumGate } from "../gate/emptyQuorum";
 import { type Gate, isRemovalConfirmed } from "../gate/gate";
@@ -359,12 +360,14 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
             const { service, drift } = await observeService(config, context);
             for (const line of [...findDrift(config, seen), ...drift, ...findPreflightFaults(config, seen)]) warn(line);
             for (const [name] of findLostSteps(config, seen)) warn(`setup step ${name} has not run on this host`);
+            const observed = readObservedInputs(config, seen);
+            noteRefreshed(context.urn, observed);
             for (const line of listDueRestarts(seen)) warn(line);
             return {
                 id,
                 // A creation that has failed must not look finished: see `hasServed`.
                 outputs: { ...outputsAfter(config, seen), system: outputs["system"] === "" ? "" : seen.osName },
-                inputs: { ...readObservedInputs(config, seen), service } as unknown as Properties,
+                inputs: { ...observed, service } as unknown as Properties,
             };
         },
 

@@ -10,6 +10,7 @@ import { HostUnreachableError } from "../../common/errors";
 import { contentDigest } from "../../common/programMark";
 import { checkRemovals } from "../../provider/functions/checkRemovals";
 import { checkVolumes } from "../../provider/functions/checkVolumes";
+import { listRefreshed } from "../../provider/functions/listRefreshed";
 import type { HostJob } from "../../provider/host/change";
 import type { FileState, HostRequest, Observation } from "../../provider/host/inspect";
 import { certificateType } from "../../provider/resources/certificate";
@@ -300,6 +301,7 @@ const server = new ProviderServer({
         checkRemovals: checkRemovals(clients.ssh),
         checkVolumes: checkVolumes({ ssh: clients.ssh, listAgents: () => Promise.resolve(listAllAgents()) }),
         clearLeftovers: () => Promise.resolve({ removed: [] }),
+        listRefreshed,
     },
     onConfigure: (config) => connections.configure(readPluginConfig(config)),
     onCancel: () => dependencies.stop(),
