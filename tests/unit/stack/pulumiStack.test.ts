@@ -37,7 +37,7 @@ test("a state is imported into a stack that is created if necessary", async () =
 });
 
 test("a failed command is reported with its messages", async () => {
-    await expect(stack.refreshResources([])).rejects.toThrow(/^pulumi refresh: exit status 255: error: locked$/);
+    await expect(stack.refreshResources(["urn"])).rejects.toThrow(/^pulumi refresh: exit status 255: error: locked$/);
 });
 
 test("a targeted run counts as done only if the engine objects to nothing but other resources' deletions", () => {
