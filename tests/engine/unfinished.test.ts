@@ -17,7 +17,7 @@ const app = { id: "/shop/web", cmd: "serve", cpus: 0.1, mem: 32 };
 const siteWith = (attributes: object): Site => ({
     ...lab,
     pools: { ...pools, relval: { ...pools["relval"], attributes, healthTimeoutSec: 1 } },
-    marathon: { existing: { urls: [services.marathon] }, timeoutSec: 2 },
+    marathon: { existing: { urls: [services.marathon] }, timeoutSec: 2, onFailure: "keep" },
     apps: ["apps"],
 });
 
