@@ -82,8 +82,8 @@ class Move {
         const facts = await this.connection.client.getFacts();
         if (batchSize === 0 || outgrowsGroups(running.definition as App, declared + 1, facts)) {
             // The previous drain may have ended one of its instances just now.
-if (batchSize > 0) await this.waitForInstances({});
-this.agent.info(`${id} ends here before it starts elsewhere: it allows no additional instances`);
+            if (batchSize > 0) await this.waitForInstances({});
+            this.agent.info(`${id} ends here before it starts elsewhere: it allows no additional instances`);
             return;
         }
 
