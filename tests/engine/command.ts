@@ -40,7 +40,8 @@ export class Command {
         stack = "test",
         launcher: readonly string[] = [],
     ) {
-        const [program = "", ...rest] = [...launcher, process.execPath, COMMAND_FILE, ...args, "-s", stack];
+        const words = [...launcher, process.execPath, COMMAND_FILE, ...args, "-s", stack];
+        const [program = "", ...rest] = words;
         const child = spawn(program, rest, {
             cwd,
             env,

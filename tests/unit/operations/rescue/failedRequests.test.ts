@@ -204,7 +204,7 @@ class Trial {
         const recreateMachines = async (): Promise<void> => {
             for (const [title, step] of cloud.listSteps()) await network.send(`cloud: ${title}`, step);
         };
-        const stack = { ...network.wrap("pulumi", this.stack.commands), recreateMachines } as PulumiStack;
+        const stack = { ...network.wrap("pulumi", this.stack.commands), recreateMachines } as unknown as PulumiStack;
         const openParts = (parts: readonly Part[]) =>
             network.send(`store: ${parts.join()}`, () => this.openBackup(parts));
         const context = { site: declared, stack, progress: new Progress(() => undefined) };
