@@ -5,7 +5,7 @@ import { upgradeLimitsOf } from "./definitions/upgrade";
 import { listInstances } from "./instances";
 import type { AppStatus } from "./status";
 
-/** How often a stalled update is started again. */
+/** How many times a stalled update is started again. */
 export const MAX_RESTARTS = 3;
 
 export class Stall {
