@@ -64,3 +64,7 @@ export function alignColumns(rows: readonly (readonly string[])[]): string[] {
             .trimEnd(),
     );
 }
+
+/** The first names of a long list, for a message. */
+export const abbreviateList = (names: readonly string[]): readonly string[] =>
+    names.length > 5 ? [...names.slice(0, 5), `and ${names.length - 5} more`] : names;

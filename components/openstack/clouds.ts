@@ -2,13 +2,13 @@
 import * as pulumi from "@pulumi/pulumi";
 import { confirms } from "../../common/consent";
 import { isRunFor } from "../../common/runContext";
+import { abbreviateList } from "../../common/wording";
 import {
     type CloudQuestion,
     describeRequirements,
     listChosenAddresses,
 } from "../../provider/functions/cloudRequirements";
 import { checkCloud, type CheckCloudResult } from "../../provider/sdk";
-import { abbreviateList } from "../../site/checks/hosts";
 import type { OpenStackPlan } from "../../site/plan/types";
 
 export type ExistingServer = CheckCloudResult["servers"][number];

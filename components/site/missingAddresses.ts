@@ -1,7 +1,7 @@
 /** The addresses that OpenStack has yet to assign, in a preview or in a run with other targets. The plan has placeholders for them. */
 import * as pulumi from "@pulumi/pulumi";
+import { abbreviateList } from "../../common/wording";
 import type { SitePlan } from "../../site";
-import { abbreviateList } from "../../site/checks/hosts";
 import { listAssigned } from "../../site/plan/elastic";
 import { listServices } from "../../site/plan/services";
 import { listPlaceholders } from "../../site/unknownValues";

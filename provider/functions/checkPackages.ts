@@ -3,7 +3,7 @@ import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { HostError } from "../../common/errors";
 import { groupBy } from "../../common/groupBy";
 import { asString } from "../../common/json";
-import { abbreviateList } from "../../site/checks/hosts";
+import { abbreviateList } from "../../common/wording";
 import type { Installation } from "../host/installation";
 import type { Finding, InstallationSimulator } from "../host/simulation";
 import type { PluginFunction } from "../resources/resource";

@@ -3,18 +3,9 @@ import type { RecordedResource } from "../../clients/pulumiState";
 import { groupBy } from "../../common/groupBy";
 import { type Issue, makeIssue } from "../../common/issue";
 import { formatPath } from "../fieldPath";
-import type { HostSpec } from "../plan/hostSpec";
+import { type HostSpec, placeOf } from "../plan/hostSpec";
 import { listServices } from "../plan/services";
 import type { SitePlan } from "../plan/types";
-
-/** Where a service runs, whatever its host is called. */
-export const placeOf = ({ service, connection }: Pick<HostSpec, "service" | "connection">): string =>
-    JSON.stringify([
-        service.kind,
-        connection.address,
-        connection.port ?? 22,
-        connection.jump?.address ?? connection.proxyJump,
-    ]);
 
 export const listRecordedServices = (resources: readonly RecordedResource[]): HostSpec[] =>
     resources

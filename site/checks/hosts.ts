@@ -1,5 +1,6 @@
 /** `hosts` and `ssh`: names, addresses and bastions. */
 import { isIPv4 } from "node:net";
+import { abbreviateList } from "../../common/wording";
 import { formatPath, parsePath } from "../fieldPath";
 import { expandRanges } from "../hostRanges";
 import { isDnsName } from "../plan/addresses";
@@ -112,10 +113,6 @@ export function checkHosts(input: CheckInput, report: Report): void {
             );
     }
 }
-
-/** The first names of a long list, for a message. */
-export const abbreviateList = (names: readonly string[]): readonly string[] =>
-    names.length > 5 ? [...names.slice(0, 5), `and ${names.length - 5} more`] : names;
 
 /** Checks bastions: a host has at most one, which is reached directly. */
 export function checkBastions({ site, hosts }: CheckInput, report: Report): void {

@@ -1,4 +1,5 @@
 /** Hosts of kind `openstack`: what they refer to, their addresses and volumes. */
+import { abbreviateList } from "../../common/wording";
 import { formatPath } from "../fieldPath";
 import { expandRange } from "../hostRanges";
 import { addressToNumber, isHostIn, parseCidr } from "../plan/addresses";
@@ -7,7 +8,6 @@ import { isBelow } from "../plan/makeHostSpec";
 import { pairedAddress, resolveFailureDomain, resolveName } from "../plan/openstack";
 import type { HostUse } from "../ports";
 import type { SiteConfig } from "../schema";
-import { abbreviateList } from "./hosts";
 import { poolOf } from "./hostUses";
 import { checkReference, type OpenStackConfig } from "./openstack";
 import type { CheckInput, Report } from "./report";

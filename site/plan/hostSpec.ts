@@ -318,3 +318,12 @@ export interface HostSpec {
     /** Kept by `pulumi destroy`, and when the host is removed from the stack file, until the mark is removed. */
     readonly protect: boolean;
 }
+
+/** Where a service runs, whatever its host is called. */
+export const placeOf = ({ service, connection }: Pick<HostSpec, "service" | "connection">): string =>
+    JSON.stringify([
+        service.kind,
+        connection.address,
+        connection.port ?? 22,
+        connection.jump?.address ?? connection.proxyJump,
+    ]);

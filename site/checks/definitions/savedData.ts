@@ -5,8 +5,8 @@ import { allowsAgent, type Capacity } from "../../../clients/marathon/definition
 import { type Issue, makeIssue } from "../../../common/issue";
 import { asString, objectsIn } from "../../../common/json";
 import { suggestName } from "../../../common/nearest";
+import { abbreviateList } from "../../../common/wording";
 import { formatPath } from "../../fieldPath";
-import { abbreviateList } from "../hosts";
 import { type DataSource, listDataSets, listWorkloadData } from "../../plan/dataSets";
 import { isBelow } from "../../plan/makeHostSpec";
 import type { SitePlan } from "../../plan/types";
