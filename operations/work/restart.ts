@@ -3,7 +3,7 @@ import type { Accepted } from "../../clients/marathon/changes";
 import type { DefinitionKind, MarathonClient } from "../../clients/marathon/client";
 import type { App } from "../../clients/marathon/definitions";
 import { canExceedCount, isHealthIgnored, upgradeLimitsOf } from "../../clients/marathon/definitions/upgrade";
-import type { DeploymentWatch } from "../../clients/marathon/deploymentWatch";
+import type { DeploymentWatch, Outcome } from "../../clients/marathon/deploymentWatch";
 import { type Instance, listInstances } from "../../clients/marathon/instances";
 import { countOld } from "../../clients/marathon/progress";
 import { MAX_RESTARTS } from "../../clients/marathon/stall";
@@ -38,15 +38,9 @@ export function canMarathonRestart(kind: DefinitionKind, { definition, instances
 async function awaitHealth(
     request: RestartRequest,
     accepted: Accepted = {},
-    restarts = 0,
-): Promise<string | undefined> {
+): Promise<Exclude<Outcome, { kind: "done" }> | undefined> {
     const outcome = await request.watch.waitForOutcome({ ...request, accepted, findDifferences: () => [] });
-    if (outcome.kind === "done") return undefined;
-    if (!outcome.isStalled || accepted.deploymentId === undefined || restarts === MAX_RESTARTS) return outcome.reason;
-    const { client, id, log } = request;
-    log(`starts again: ${outcome.reason}`);
-    const own = new Set([accepted.deploymentId]);
-    return awaitHealth(request, await client.restart(id, accepted.version ?? "", { log, own }), restarts + 1);
+    return outcome.kind === "done" ? undefined : outcome;
 }
 
 const askWhy = (id: string): string => `\`pulumi-mesos why ${id}\` shows the cause; remove it, and restart again`;
@@ -54,14 +48,26 @@ const askWhy = (id: string): string => `\`pulumi-mesos why ${id}\` shows the cau
 /** Marathon gives the same definition a new version, and deploys that (`markedForRestarting` in AppDefinition.scala). */
 async function deployAgain(request: RestartRequest, { version, instances }: AppStatus): Promise<RestartResult> {
     const { client, id, log } = request;
-    const accepted = await client.restart(id, version, { log });
+    let accepted = await client.restart(id, version, { log });
     log(`Marathon replaces ${formatCount(instances, "instance")} of ${id}`);
-    const failure = await awaitHealth(request, accepted);
+    let failure = await awaitHealth(request, accepted);
+    for (let restarts = 0; failure?.isStalled && restarts < MAX_RESTARTS; restarts++) {
+        log(`starts again: ${failure.reason}`);
+        const own = new Set([accepted.deploymentId ?? ""]);
+        accepted = await client.restart(id, accepted.version ?? "", { log, own });
+        failure = await awaitHealth(request, accepted);
+    }
     if (failure === undefined) return { state: "restarted", instances };
+    if (failure.isStalled)
+        return {
+            state: "failed",
+            reason: failure.reason,
+            fix: `once agents stop failing, send Marathon DELETE /v2/deployments/${accepted.deploymentId}?force=true; then \`pulumi-mesos up --refresh\` finishes the update`,
+        };
     // The deployment stays. Without it, Marathon would end the surplus by count, and with that the instances that serve.
     return {
         state: "failed",
-        reason: `${failure}. Marathon keeps trying`,
+        reason: `${failure.reason}. Marathon keeps trying`,
         fix: `\`pulumi-mesos why ${id}\` shows the cause; the restart finishes by itself once that is removed`,
     };
 }
@@ -86,7 +92,7 @@ async function replaceInstances(request: RestartRequest, instances: readonly Ins
     // Marathon's counts may still include the results of the instance's earlier task.
     const arePassing = async (): Promise<boolean> =>
         (await listInstances(client, kind, id)).every(({ state }) => state !== "unhealthy");
-    if (failure !== undefined || (await watch.waitUntil(arePassing, timeoutSec))) return failure;
+    if (failure !== undefined || (await watch.waitUntil(arePassing, timeoutSec))) return failure?.reason;
     return `a new instance has not passed its health check after ${timeoutSec} s`;
 }
 

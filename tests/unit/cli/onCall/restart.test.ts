@@ -81,6 +81,25 @@ test("a restart that cannot finish keeps the old instances, and finishes when th
     expect(listTasks().filter((task) => !before.includes(task))).toHaveLength(2);
 });
 
+test.each([
+    [1, { state: "restarted", instances: 2 }],
+    [4, { state: "failed", reason: expect.stringMatching(/lost with its agent$/) as string }],
+])("a restart keeps serving when %i of its tries lose their new instances", async (losses, result) => {
+    await create();
+    const { cluster, marathon } = server;
+    const { agents } = cluster;
+    const hit = new Set<string>();
+    cluster.agents = [];
+    server.onRest = () => {
+        const waiting = marathon.listWaiting();
+        for (const id of marathon.deployments.keys()) hit.add(id);
+        if (hit.size > losses) cluster.agents = agents;
+        else for (const instance of waiting) marathon.loseInstance(instance);
+    };
+    expect(await restart(20)).toMatchObject(result);
+    expect(fewest).toBe(2);
+});
+
 test("in turn, no second instance ends when the first does not come back", async () => {
     await create({ constraints: [["hostname", "UNIQUE"]] });
     server.cluster.agents = [];
