@@ -44,7 +44,7 @@ export class Running {
         child.stdin.end(input ?? "");
         this.ended = new Promise((resolve, reject) => {
             const timer = setTimeout(() => {
-                child.kill("SIGKILL");
+                killTree(this.pid);
                 reject(new Error(`${name}: no end after ${timeoutSec} s\n${this.text}`));
             }, timeoutSec * 1000);
             child.on("error", reject);
@@ -116,4 +116,16 @@ export function parentOf(pid: number): number | undefined {
     } catch {
         return undefined;
     }
+}
+
+/** An engine that outlived its command would keep the state locked for the following tests. */
+function killTree(pid: number): void {
+    if (pid === 0) return;
+    const children = processesLike(/./).filter((other) => parentOf(other) === pid);
+    try {
+        process.kill(pid, "SIGKILL");
+    } catch {
+        // It has ended already.
+    }
+    children.forEach(killTree);
 }
