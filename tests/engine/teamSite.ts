@@ -17,6 +17,8 @@ export interface Declaration {
     /** Each has a generated secret. */
     readonly principals: readonly string[];
     readonly confirm?: string;
+    /** That of the certificate authority. @default - no TLS */
+    readonly generation?: number;
 }
 
 export const AGENTS = ["w1", "w2", "w3", "w4"];
@@ -46,7 +48,7 @@ export class TeamSite {
         this.stack.remove();
     }
 
-    public write({ apps, agents, offline, rack, principals, confirm }: Declaration): void {
+    public write({ apps, agents, offline, rack, principals, confirm, generation }: Declaration): void {
         const describeHost = (host: string) =>
             [
                 host,
@@ -58,7 +60,8 @@ export class TeamSite {
             distribution: { kind: "installed" },
             hosts: { m2: { kind: "bareMetal", address: "192.0.2.2" }, ...Object.fromEntries(agents.map(describeHost)) },
             zookeeper: { members: { m2: 1 } },
-            masters: { members: ["m2"] },
+            masters: { members: ["m2"], tls: generation && { mode: "required" } },
+            certificates: generation && { authority: { generation, overlapHours: 0 } },
             pools: {
                 work: { hosts: agents, attributes: { rack }, resources: { cpus: 4, memMiB: 4096, diskMiB: 4096 } },
             },
@@ -93,12 +96,13 @@ export class TeamSite {
         return statSync(this.stateFile, { throwIfNoEntry: false })?.mtimeMs;
     }
 
-    /** As if the killed job had run on a machine that is gone. */
-    public moveLocks(): void {
+    /** As if the killed job had run on a machine that is gone. @param user by default, the same */
+    public moveLocks(user?: string): void {
         const folder = this.pathOf("state/.pulumi/locks");
         for (const name of existsSync(folder) ? listTree(folder).filter((one) => one.endsWith(".json")) : []) {
             const file = join(folder, name);
-            writeFileSync(file, readFileSync(file, "utf8").replace(/"hostname":"[^"]*"/, '"hostname":"runner-0"'));
+            const lock = JSON.parse(readFileSync(file, "utf8")) as { username: string };
+            writeFileSync(file, JSON.stringify({ ...lock, hostname: "runner-0", username: user ?? lock.username }));
         }
     }
 

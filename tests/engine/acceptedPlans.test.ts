@@ -1,0 +1,52 @@
+/** What a pipeline leaves to a maintainer, who starts it again with the PLAN that it prints. The tests build on each other. */
+import { cancelWhen, Team } from "../support/team";
+import { type Declaration, TeamSite } from "./teamSite";
+
+const site = new TeamSite();
+const team = new Team({ folder: site.stack.dir, stack: "test", env: site.stack.env() });
+const first: Declaration = {
+    apps: { web: "v0" },
+    agents: ["w1"],
+    offline: [],
+    rack: "r0",
+    principals: [],
+    generation: 1,
+};
+
+async function merge(changes: Partial<Declaration>) {
+    const { isMerged, text } = await team.request(() => site.write({ ...first, ...changes }));
+    expect(isMerged || text).toBe(true);
+    return team.startJob(["deploy"]).ended;
+}
+
+beforeAll(async () => {
+    await site.start();
+    site.write(first);
+    await team.start();
+    await team.accept(await team.startJob(["deploy"]).ended).succeed();
+});
+afterAll(() => Promise.all([team.stop(), site.stop()]));
+
+test("the lock of a colleague's killed run is removed only on request", async () => {
+    await team.onBranch(
+        () => site.write({ ...first, apps: { web: "sick" } }),
+        () => cancelWhen(team.onLaptop("up", "--yes", "--skip-preview"), () => site.readApps()["web"] === "sick"),
+    );
+    site.moveLocks("colleague");
+    const refusal = await merge({ apps: { web: "v1" } });
+    expect(refusal.text).toMatch(/## Nothing was deployed[^]*locked by colleague\W+runner-0/);
+    expect(site.readApps()).toEqual({ web: "sick" });
+    expect(await team.accept(refusal).succeed()).toContain("## Deployed test");
+    expect(site.readApps()).toEqual({ web: "v1" });
+});
+
+test("the renewal of the authority is partly deployed until its third step", async () => {
+    const countTrusted = () =>
+        site.stack.readFile("w1", "/etc/mesos/agent-tls-authorities.pem").match(/BEGIN/g)?.length;
+    let outcome = await merge({ generation: 2 });
+    for (let step = 1; step < 3; step++) {
+        expect([outcome.text, countTrusted()]).toEqual([expect.stringContaining("## Partly deployed test"), 2]);
+        outcome = await team.accept(outcome).ended;
+    }
+    expect([outcome.text, countTrusted()]).toEqual([expect.stringContaining("## Deployed test"), 1]);
+});
