@@ -46,13 +46,7 @@ export interface StackOutputs {
 }
 
 export const UNATTENDED = ["--yes", "--non-interactive", "--skip-preview", "--suppress-outputs"];
-const READING_COMMANDS = [
-    "pulumi stack export",
-    "pulumi stack output",
-    "pulumi stack history",
-    "pulumi config",
-    "pulumi config get",
-];
+const READING_COMMANDS = ["pulumi stack export", "pulumi stack history", "pulumi config", "pulumi config get"];
 /** These runs change no app and remove no agent, so the check of persistent volumes is left to the last one. */
 const REPAIR: CommandOptions = { showOutput: true, context: { purpose: "repair" } };
 const COMMAND_SEC = 120;
@@ -295,9 +289,9 @@ export class PulumiStack {
 
     public async readOutputs(): Promise<StackOutputs> {
         const site = this.scope?.recorded;
-        if (site === undefined)
-            return JSON.parse(await this.runCommand(["stack", "output", "--show-secrets", "--json"])) as StackOutputs;
-        const record = listSiteRecords(parseExport(await this.revealState())).find(({ name }) => name === site.name);
+        const resources = parseExport(await this.revealState());
+        if (site === undefined) return resources.find(({ type }) => type === "pulumi:pulumi:Stack")?.outputs ?? {};
+        const record = listSiteRecords(resources).find(({ name }) => name === site.name);
         const secret = (await this.readSecret(principalSecret(operatorPrincipal))) ?? "";
         return { operator: { principal: operatorPrincipal, secret }, authorities: record?.authorities };
     }

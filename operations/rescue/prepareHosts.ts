@@ -34,14 +34,17 @@ export async function prepareHosts(
     const withSteps = new Set(listSetupSections(site.site).flatMap(({ hosts }) => hosts.filter(isChosen)));
     const tools = (site.plan.dataBackups ?? []).filter(({ host }) => isChosen(host));
     const hasNew = services.targets.length > services.recorded.length;
-    if (withSteps.size + tools.length === 0 && !hasNew) return false;
+    const newSecrets = listNewSecrets(site, state);
+    // The restore of a whole site installs restic together with ZooKeeper.
+    const needsTools = tools.length > 0 && (only !== undefined || newSecrets.length > 0);
+    if (withSteps.size === 0 && !hasNew && !needsTools) return false;
     const inspected = listServices(site.plan).filter(
         (spec) => withSteps.has(spec.host) || tools.some(({ host }) => host === spec.host),
     );
     const hasAuthority = state.resources.some(({ type }) => type === "mesos:index:CertificateAuthority");
     const targets = [
         patternFor(COMPONENTS, "**"),
-        ...listNewSecrets(site, state),
+        ...newSecrets,
         ...(hasNew ? [patternFor(hasAuthority ? "mesos:index:Certificate" : "mesos:index:Certificate*", "*")] : []),
         ...Array.from(withSteps, (host) => patternFor("command:local:Command", `${host}/*`)),
         ...selectTargets(site, services.targets, tools),

@@ -5,6 +5,7 @@ import { shortStackName } from "../../clients/pulumiProject";
 import { firstLine, UserError } from "../../common/errors";
 import { asObject, type Json, type JsonObject } from "../../common/json";
 import type { ProcessResult } from "../../common/process";
+import { isUnknownStack } from "../../stack/engine/results";
 import type { StackLocation } from "../../stack/location";
 import { PulumiStack } from "../../stack/pulumiStack";
 import { formatSettingPath, listEncryptedSettings, type RevealedStack } from "../../stack/stackKey";
@@ -30,6 +31,7 @@ function readSecretsProvider(stackFileText: string): object | undefined {
 export class RestoredStack extends PulumiStack {
     /** Answers since the last change, by command. */
     private readonly reads = new Map<string, ProcessResult>();
+    private hasDeployed = false;
 
     /** @param openSecrets of the backup; undefined if it has them only with the stack's encryption */
     public constructor(
@@ -45,12 +47,21 @@ export class RestoredStack extends PulumiStack {
 
     /** Many steps read the state, and nobody else changes it while the site is locked. */
     public override async tryCommand(...call: Parameters<PulumiStack["tryCommand"]>): Promise<ProcessResult> {
-        const command = call[0].join(" ");
-        if (!/^stack (export|output)\b/.test(command))
-            return super.tryCommand(...call).finally(() => this.reads.clear());
+        const [args] = call;
+        const command = args.join(" ");
+        if (!command.startsWith("stack export")) return super.tryCommand(...call).finally(() => this.forgetReads(args));
         const result = this.reads.get(command) ?? (await super.tryCommand(...call));
-        if (result.code === 0) this.reads.set(command, result);
+        if (result.code === 0 || isUnknownStack(result)) this.reads.set(command, result);
         return result;
+    }
+
+    /** Decrypting is slow. It serves secrets, outputs and work, which a run for services leaves as the previous `up` wrote them. */
+    private forgetReads(args: readonly string[]): void {
+        const targets = args.filter((_, index) => args[index - 1] === "--target");
+        const isForServices = targets.length > 0 && targets.every((target) => target.includes(":HostConfig::"));
+        if (isForServices && this.hasDeployed) this.reads.delete("stack export");
+        else this.reads.clear();
+        this.hasDeployed ||= args[0] === "up";
     }
 
     private readFile(): string {
@@ -73,7 +84,7 @@ export class RestoredStack extends PulumiStack {
         }
     }
 
-    public override async importState(text: string, edit?: StateEdit): Promise<void> {
+    public override async importState(text: string, edit: StateEdit = (same) => same): Promise<void> {
         const saved = await this.openSecrets();
         if (saved === undefined)
             return super.importState(text, edit).catch((error: unknown) => {
@@ -88,9 +99,8 @@ export class RestoredStack extends PulumiStack {
         const provider =
             readSecretsProvider(this.readFile()) ??
             this.describeService(asObject(state.deployment["secrets_providers"]));
-        await super.importState(
-            JSON.stringify({ ...state, deployment: { ...state.deployment, secrets_providers: provider } }),
-            edit,
+        await this.rewriteState(
+            edit(JSON.stringify({ ...state, deployment: { ...state.deployment, secrets_providers: provider } })),
         );
     }
 

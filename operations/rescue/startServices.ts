@@ -40,8 +40,14 @@ async function startQuorum(
     const urnsOf = (kind: string): string[] => urns.filter((urn) => urn.includes(`::${qualify(kind)}-`));
     // The masters have a credential for each principal, also for those that are newer than Pulumi's state.
     const newSecrets = listNewSecrets(site, state);
+    const tools = selectTargets(site, urns, site.plan.dataBackups ?? []);
     if (hasCopies(plan) || zookeeper?.isStarting === true)
-        await progress.runStep("ZooKeeper", () => stack.repairResources(urnsOf("zookeeper")), describeChanges);
+        await progress.runStep(
+            "ZooKeeper",
+            () => stack.repairResources([...urnsOf("zookeeper"), ...tools]),
+            describeChanges,
+        );
+    else if (tools.length > 0) await progress.runStep("restic", () => stack.repairResources(tools), describeChanges);
     if (zookeeper?.isStarting === true)
         await progress.runStep(
             "owners in ZooKeeper",
@@ -103,7 +109,7 @@ async function startSchedulers(
             "start",
         );
         return stack.repairResources(
-            selectTargets(site, services.targets, [...servers, ...(await data.listEmptyAgents())]),
+            selectTargets(site, services.targets, [...servers, ...(await data.listEmptyAgents("volumes"))]),
         );
     };
     await progress.runStep("schedulers, detached from Mesos", startDetached, describeChanges);

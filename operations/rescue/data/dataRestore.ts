@@ -90,9 +90,10 @@ export class DataRestore {
         await (definition === undefined ? work() : pauseApp(this.context, definition, work));
     }
 
-    /** The data's agents that have never run, or have lost their disks. */
-    public async listEmptyAgents(): Promise<HostSpec[]> {
-        const hosts = new Set(this.hosts);
+    /** The data's agents that have never run, or have lost their disks. @param kind of the data; by default, any */
+    public async listEmptyAgents(kind?: "volumes"): Promise<HostSpec[]> {
+        const stores = this.stores.filter(({ set }) => kind === undefined || set.source.kind === kind);
+        const hosts = new Set(stores.flatMap((store) => store.hosts));
         const agents = this.context.site.plan.pools
             .flatMap((pool) => pool.agents)
             .filter(({ host }) => hosts.has(host));
