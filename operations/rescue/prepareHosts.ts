@@ -15,6 +15,7 @@ export const describeChanges = (changes: number): string => `${changes} resource
 /** @returns patterns for the secrets that are newer than Pulumi's state */
 export const listNewSecrets = ({ plan, recorded }: RescueSite, { resources }: StackState): string[] =>
     plan.secrets
+        .filter(({ given }) => given !== true)
         .map(({ name }) => qualifyName(recorded?.name, name))
         .filter((name) => findResource(resources, SECRET, name) === undefined)
         .map((name) => `**${SECRET}::${name}`);

@@ -29,22 +29,25 @@ export interface Start {
     readonly data: DataRestore;
 }
 
-async function startQuorum(
-    context: RescueContext,
-    { plan, state, services: { targets: urns } }: Start,
-    removedAgents: readonly string[],
-): Promise<void> {
+/** A failure is reported only when all work has ended, so that none goes on without the site's lock. */
+async function finishAll(work: readonly Promise<void>[]): Promise<void> {
+    await Promise.allSettled(work);
+    await Promise.all(work);
+}
+
+const selectKind = ({ site }: RescueContext, { services }: Start, kind: string): string[] =>
+    services.targets.filter((urn) => urn.includes(`::${qualifyName(site.recorded?.name, kind)}-`));
+
+/** The same run installs restic. */
+async function startZooKeeper(context: RescueContext, start: Start): Promise<void> {
     const { site, stack, progress } = context;
-    const [zookeeper, registry] = [plan.parts.get("zookeeper"), plan.parts.get("registry")];
-    const qualify = (name: string): string => qualifyName(site.recorded?.name, name);
-    const urnsOf = (kind: string): string[] => urns.filter((urn) => urn.includes(`::${qualify(kind)}-`));
-    // The masters have a credential for each principal, also for those that are newer than Pulumi's state.
-    const newSecrets = listNewSecrets(site, state);
-    const tools = selectTargets(site, urns, site.plan.dataBackups ?? []);
+    const { plan, services } = start;
+    const zookeeper = plan.parts.get("zookeeper");
+    const tools = selectTargets(site, services.targets, site.plan.dataBackups ?? []);
     if (hasCopies(plan) || zookeeper?.isStarting === true)
         await progress.runStep(
             "ZooKeeper",
-            () => stack.repairResources([...urnsOf("zookeeper"), ...tools]),
+            () => stack.repairResources([...selectKind(context, start, "zookeeper"), ...tools]),
             describeChanges,
         );
     else if (tools.length > 0) await progress.runStep("restic", () => stack.repairResources(tools), describeChanges);
@@ -54,11 +57,19 @@ async function startQuorum(
             () => reclaimPaths(site, stack),
             (paths) => (paths.length === 0 ? "unchanged" : `given to the current passwords: ${paths.join(", ")}`),
         );
+}
+
+async function startMasters(context: RescueContext, start: Start, removedAgents: readonly string[]): Promise<void> {
+    const { site, stack, progress } = context;
+    const { plan, state } = start;
+    const registry = plan.parts.get("registry");
+    // The masters have a credential for each principal, also for those that are newer than Pulumi's state.
+    const newSecrets = listNewSecrets(site, state);
     if (hasCopies(plan) || registry?.isStopped === true) {
         await progress.runStep("previous masters removed from ZooKeeper", () => forgetMasters(context));
         await progress.runStep(
             "masters",
-            () => stack.repairResources([...urnsOf("master"), ...newSecrets]),
+            () => stack.repairResources([...selectKind(context, start, "master"), ...newSecrets]),
             describeChanges,
         );
     }
@@ -137,11 +148,13 @@ export async function startServices(
     const problems: string[] = [];
     try {
         await progress.runStep("services refreshed", () => stack.refreshResources(services.recorded));
-        await startQuorum(context, start, comparison?.removedAgents ?? []);
-        if (comparison === undefined) await data.restoreOnRunningSite();
-        else {
-            await redirectAgents(context, start);
-            await data.restoreDirectories();
+        await startZooKeeper(context, start);
+        const masters = startMasters(context, start, comparison?.removedAgents ?? []);
+        if (comparison === undefined) {
+            await masters;
+            await data.restoreOnRunningSite();
+        } else {
+            await finishAll([masters.then(() => redirectAgents(context, start)), data.restoreDirectories()]);
             problems.push(...(await startSchedulers(context, start, comparison)));
         }
     } catch (error) {
