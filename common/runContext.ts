@@ -22,8 +22,6 @@ export interface RunContext {
     readonly consents?: readonly string[];
     /** URNs of the resources that a killed run was changing. */
     readonly interrupted?: readonly string[];
-    /** An export may lack most hosts' resources. */
-    readonly isExcerpt?: boolean;
 }
 
 const VARIABLE = "PULUMI_MESOS_RUN";

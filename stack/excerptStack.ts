@@ -13,6 +13,6 @@ export class ExcerptStack extends PulumiStack {
     }
 
     public override tryCommand(args: readonly string[], options: CommandOptions = {}): Promise<ProcessResult> {
-        return super.tryCommand(args, { ...options, context: { isExcerpt: true } });
+        return super.tryCommand(args, { ...options, isExcerpt: true });
     }
 }

@@ -1,5 +1,4 @@
 /** Pulumi's commands for one stack, run with the project's own engine. */
-import type { ChildProcess } from "node:child_process";
 import { copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -8,7 +7,7 @@ import { findPulumiProject, stackFileOf } from "../clients/pulumiProject";
 import { type ExportedState, parseExport, parseState, type RecordedResource } from "../clients/pulumiState";
 import { UserError } from "../common/errors";
 import { asObject, asString, type Json } from "../common/json";
-import { type ProcessOptions, type ProcessResult, runProcess } from "../common/process";
+import { type ProcessResult, runProcess } from "../common/process";
 import { PROJECT_DIR } from "../common/project";
 import { type RunContext, runContextEnv } from "../common/runContext";
 import { nameOf } from "../provider/urn";
@@ -18,7 +17,7 @@ import { composeMessage, findLastDeployment, type Update } from "./deploy/lastDe
 import { says } from "./engine/formats";
 import { areLocksStale } from "./engine/killedRuns";
 import { commandError, countChanges, hasOnlyDeferredDeletions, isUnknownStack, titleOf } from "./engine/results";
-import { ABORT_SIGNAL, endOnAbort } from "./engine/signals";
+import { type StartEngine, startEngine, type StartOptions } from "./engine/start";
 import type { StackLocation } from "./location";
 import { askForPassphrase, isInTerminal } from "./passphrase";
 import { type EngineEvent, parseEvents } from "./preview/events";
@@ -65,7 +64,7 @@ export const listIds = (resources: readonly StateResource[], type: string): { na
         .flatMap(({ urn, id }) => (id === undefined ? [] : [{ name: nameOf(urn), id }]));
 
 export interface CommandOptions extends Partial<
-    Pick<ProcessOptions, "input" | "env" | "timeoutSec" | "showOutput" | "showErrors">
+    Pick<StartOptions, "isExcerpt" | "input" | "env" | "timeoutSec" | "showOutput" | "showErrors">
 > {
     readonly context?: RunContext;
 }
@@ -78,12 +77,11 @@ export class PulumiStack {
     /**
      * @param folder of Pulumi.yaml
      * @param name as Pulumi accepts it
-     * @param toolchain folder of the programs that start the engine
      */
     public constructor(
         public readonly folder: string,
         public readonly name: string,
-        private readonly toolchain = join(PROJECT_DIR, "toolchain"),
+        private readonly start: StartEngine = startEngine,
     ) {}
 
     public get projectName(): string {
@@ -92,7 +90,7 @@ export class PulumiStack {
 
     /** The same stack for dry runs and queries: it is never created, and commands that write are refused. */
     public readOnly(): PulumiStack {
-        const stack = new PulumiStack(this.folder, this.name, this.toolchain);
+        const stack = new PulumiStack(this.folder, this.name, this.start);
         stack.isReadOnly = true;
         stack.scope = this.scope;
         return stack;
@@ -111,11 +109,6 @@ export class PulumiStack {
         return listMachineTargets(this.scope?.recorded).flatMap((pattern) => ["--target", pattern]);
     }
 
-    protected startEngine(args: readonly string[], options: ProcessOptions): Promise<ProcessResult> {
-        const onStart = (child: ChildProcess): void => endOnAbort(child, ABORT_SIGNAL);
-        return runProcess(process.execPath, [join(this.toolchain, "pulumi.mjs"), ...args], { ...options, onStart });
-    }
-
     /** In a terminal, it asks for a missing passphrase. */
     public async tryCommand(
         args: readonly string[],
@@ -125,7 +118,7 @@ export class PulumiStack {
         if (this.isReadOnly && !READING_COMMANDS.includes(title))
             throw new Error(`${title} was not run: this command must not change the stack`);
         const start = (more?: NodeJS.ProcessEnv): Promise<ProcessResult> =>
-            this.startEngine([...args, "--stack", this.name, "--color", "never"], {
+            this.start([...args, "--stack", this.name, "--color", "never"], {
                 title,
                 cwd: this.folder,
                 timeoutSec: COMMAND_SEC,
@@ -280,7 +273,7 @@ export class PulumiStack {
 
     /** @returns the path of a plugin's program */
     public async findPlugin(name: string): Promise<string> {
-        const program = join(this.toolchain, "engine.mjs");
+        const program = join(PROJECT_DIR, "toolchain", "engine.mjs");
         const { code, stdout, stderr } = await runProcess(process.execPath, [program], { timeoutSec: DEPLOYMENT_SEC });
         if (code !== 0) throw new UserError(stderr.trim().replace(/^error: /, ""));
         const { plugins } = JSON.parse(stdout.toString()) as { readonly plugins: Readonly<Record<string, string>> };
@@ -360,7 +353,7 @@ export class PulumiStack {
         const project = findPulumiProject(this.folder);
         if (project === undefined || !existsSync(stackFileOf(project, this.name))) return undefined;
         return inScratchProject(project, async ({ folder, env }) => {
-            const copy = new PulumiStack(folder, "copy", this.toolchain);
+            const copy = new PulumiStack(folder, "copy", this.start);
             copy.scope = this.scope;
             // This passphrase encrypts nothing: the engine decrypts as the copied file says.
             await copy.runCommand(["stack", "init", "--no-select", "--non-interactive"], {

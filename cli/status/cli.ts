@@ -121,9 +121,9 @@ export async function showStatus({
     const { stack, folder } = location;
     let state = new ExcerptStack(folder, stack);
     const readState = createStateReader(state);
-    const deployed = await readState();
     // The engine decrypts while the site is planned. `readStackSecrets` reports a failure.
     if (location.recorded === undefined) state.revealResources().catch(() => undefined);
+    const deployed = await readState();
     const { plan: declared, site } = requirePlan(
         location,
         () => deployed && selectSiteResources(location.recorded?.name, deployed),

@@ -3,7 +3,6 @@ import { existsSync, readFileSync } from "node:fs";
 import { hasOwnKey } from "../../clients/pulumiProject";
 import { confirms, CONSENT_VARIABLE, consentTo } from "../../common/consent";
 import { UserError } from "../../common/errors";
-import { type ProcessOptions, type ProcessResult, runProcess } from "../../common/process";
 import { runContextEnv } from "../../common/runContext";
 import {
     DEPLOYING_COMMANDS,
@@ -14,9 +13,8 @@ import {
     STACK_REMOVALS,
 } from "../engine/arguments";
 import type { CommandStack } from "../engine/backends";
-import { type ForegroundResult, type PreparedEngine, runPulumi, type StackRun } from "../engine/run";
-import { endOnAbort } from "../engine/signals";
-import type { StackLocation } from "../location";
+import { type ForegroundResult, runPulumi, type StackRun } from "../engine/run";
+import { startPrepared } from "../engine/start";
 import { askForPassphrase, isInTerminal } from "../passphrase";
 import { PulumiStack } from "../pulumiStack";
 import { checkCheckout, deploy, DeploymentRefused, type DeployRequest } from "./deploy";
@@ -30,26 +28,6 @@ export function endsNeededKey(given: EngineArguments, { backend, file }: Command
     const text = existsSync(file) ? readFileSync(file, "utf8") : "";
     if (!/^(https?:|$)/.test(backend) || hasOwnKey(text)) return false;
     return hasFlag(given, "--force", "f") || (hasFlag(given, "--preserve-config") && /\bsecure:/.test(text));
-}
-
-/** A stack whose engine is known already, which saves a start of Node.js for each command. */
-class PreparedStack extends PulumiStack {
-    public constructor(
-        { folder, stack }: StackLocation,
-        private readonly engine: PreparedEngine,
-    ) {
-        super(folder, stack);
-    }
-
-    protected override startEngine(args: readonly string[], options: ProcessOptions): Promise<ProcessResult> {
-        const own = Object.entries(options.env ?? {}).filter(([name, value]) => value !== process.env[name]);
-        const env = { ...process.env, ...this.engine.env, ...runContextEnv(), ...Object.fromEntries(own) };
-        return runProcess(this.engine.pulumi, args, {
-            ...options,
-            env,
-            onStart: (child) => endOnAbort(child, "SIGKILL"),
-        });
-    }
 }
 
 /** The program, the checks and the backup need it too, so the engine's own question would not do. */
@@ -88,7 +66,7 @@ async function runOnStack(
         );
     if (!DEPLOYING_COMMANDS.includes(command)) return prepared.run(args);
     const location = { stack: fullName, folder, file };
-    const stack = new PreparedStack(location, prepared.engine);
+    const stack = new PulumiStack(folder, fullName, startPrepared(prepared.engine));
     const env = await requirePassphrase(given, prepared);
     const run: StackRun["run"] = (all, more) =>
         prepared.run(all, { ...more, env: { ...env, ...runContextEnv(), ...more?.env } });

@@ -5,7 +5,6 @@ import { dirname, join } from "node:path";
 import type { PulumiProject } from "../../clients/pulumiProject";
 import { UserError } from "../../common/errors";
 import { importModule, importSteps } from "../../common/importModule";
-import { readRunContext } from "../../common/runContext";
 import { DEPLOYING_COMMANDS, readArguments, WRITING_COMMANDS } from "./arguments";
 import { checkBackend, type CommandStack, findStateFile, type QueryEngine, writeRecord } from "./backends";
 import { checkpointEnv, explainCheckpoints, previewEnv } from "./checkpoints";
@@ -21,7 +20,6 @@ import { pruneHistory } from "./history";
 import { clearKilledRuns } from "./killedRuns";
 import { endOnAbort, forwardSignals } from "./signals";
 import { explainSize, explainSyntax } from "./stackFileFaults";
-import { findExcerpt } from "./stateExcerpt";
 
 export { checkpointEnv, clearKilledRuns, previewEnv };
 
@@ -80,7 +78,7 @@ interface EngineModule {
 }
 
 const importEngine = (): Promise<EngineModule> => importModule("toolchain/engine.mjs");
-const importPlaces = (): Promise<{ cacheDir: () => string }> => importModule("toolchain/places.mjs");
+export const importPlaces = (): Promise<{ cacheDir: () => string }> => importModule("toolchain/places.mjs");
 
 const queryOf =
     ({ pulumi, env }: PreparedEngine): QueryEngine =>
@@ -144,14 +142,6 @@ function measureState(stack: CommandStack): number {
     return file.endsWith(".json") ? statSync(file).size : Infinity;
 }
 
-async function excerptEnv(args: readonly string[], stack: CommandStack | undefined): Promise<NodeJS.ProcessEnv> {
-    const { command, words } = readArguments(args);
-    const isRead = command === "stack" && words[0] === "export";
-    const file = isRead && readRunContext().isExcerpt && stack && findStateFile(stack.backend, stack);
-    const backend = file && findExcerpt(file, (await importPlaces()).cacheDir());
-    return backend ? { PULUMI_BACKEND_URL: backend } : {};
-}
-
 function runInForeground(
     engine: PreparedEngine,
     args: readonly string[],
@@ -196,7 +186,6 @@ export async function runPulumi(args: readonly string[], { runOnStack }: RunOpti
         ...env,
         ...previewEnv(args, process.env, stateBytes),
         ...checkpointEnv(args),
-        ...(await excerptEnv(args, stack)),
     };
     const advice = explainCheckpoints(args, commandEnv, stateBytes);
     if (advice !== undefined) say(advice);

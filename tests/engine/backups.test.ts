@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { PulumiStack } from "../../stack/pulumiStack";
+import { startScript } from "../support/engineScript";
 import { Stack } from "./stack";
 
 let stack: Stack;
@@ -73,7 +74,11 @@ describe("when the stack is lost", () => {
     test("a read-only stack has the secrets of its file, and refuses to write", async () => {
         const environment = jest.replaceProperty(process, "env", stack.env());
         const before = listFiles();
-        const lost = new PulumiStack(stack.dir, "test").readOnly();
+        const lost = new PulumiStack(
+            stack.dir,
+            "test",
+            startScript(join(__dirname, "../../toolchain/pulumi.mjs")),
+        ).readOnly();
         expect(await lost.readConfigSecret("principal-agent")).toBe("secret-of-principal-agent");
         await expect(lost.importState("{}")).rejects.toThrow("must not change the stack");
         expect(listFiles()).toBe(before);

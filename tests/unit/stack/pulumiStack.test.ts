@@ -10,6 +10,7 @@ afterAll(() => rmSync(root, { recursive: true, force: true }));
 
 const standIn = `
 import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
+import { startScript } from "../../support/engineScript";
 const args = process.argv.slice(2);
 const input = args.includes("import") ? readFileSync(0, "utf8") : "";
 appendFileSync("calls", args.slice(0, 2).join(" ") + " " + input + "\\n");
@@ -24,7 +25,7 @@ if (args[0] === "refresh") {
 `;
 mkdirSync(join(root, "toolchain"));
 writeFileSync(join(root, "toolchain", "pulumi.mjs"), standIn);
-const stack = new PulumiStack(root, "lab", join(root, "toolchain"));
+const stack = new PulumiStack(root, "lab", startScript(join(root, "toolchain", "pulumi.mjs")));
 
 test("replaced resources count as changed, unchanged and read ones do not", async () => {
     expect(await stack.deploy([], { showOutput: false })).toBe(3);

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ExcerptStack } from "../../../stack/excerptStack";
 import { readStackSecrets } from "../../../stack/stackSecrets";
+import { startScript } from "../../support/engineScript";
 import { changed, planOf } from "../site/sites";
 
 const folder = mkdtempSync(join(tmpdir(), "pulumi-mesos-secrets-"));
@@ -23,7 +24,7 @@ function openStack(script: string): ExcerptStack {
     const record = `(await import("node:fs")).appendFileSync("calls", process.argv.slice(2, 5).join(" "));`;
     writeFileSync(join(folder, "pulumi.mjs"), record + script);
     writeFileSync(join(folder, "calls"), "");
-    return new ExcerptStack(folder, "lab", folder);
+    return new ExcerptStack(folder, "lab", startScript(join(folder, "pulumi.mjs")));
 }
 
 test("the engine starts once for the operator's credential and the passwords", async () => {

@@ -39,12 +39,12 @@ test("an excerpt lacks only agents that add nothing, and follows the state", () 
 });
 
 test("a query asks for the excerpt, and keeps the environment that names its backend", async () => {
-    writeFileSync(
-        join(folder, "pulumi.mjs"),
-        `console.log(JSON.parse(process.env.PULUMI_MESOS_RUN).isExcerpt, process.env.PATH);`,
-    );
-    const printed = await new ExcerptStack(folder, "big", folder).runCommand(["stack", "export"]);
-    expect(printed).toBe(`true ${process.env["PATH"] ?? ""}\n`);
+    const start = jest.fn().mockResolvedValue({ code: 0, stdout: Buffer.alloc(0), stderr: "" });
+    await new ExcerptStack(folder, "big", start).runCommand(["stack", "export"]);
+    expect(start.mock.lastCall).toMatchObject([
+        expect.anything(),
+        { isExcerpt: true, env: { PATH: process.env["PATH"] } },
+    ]);
 });
 
 test("a small or a damaged state is left to the engine", () => {
