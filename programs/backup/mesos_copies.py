@@ -153,11 +153,12 @@ def copy_zookeeper(settings, copy):
     zxid = search(r"^Zxid: (0x[0-9a-f]+)", ask_zookeeper(settings["clientPort"], "srvr"))
     if zxid is None and not settings.get("survivor"):
         raise Refused("ZooKeeper does not serve on this host")
-    names = select_zookeeper_files(list(list_files(source)))
+    paths = list_data(settings)
+    names = select_zookeeper_files(list(paths))
     if not any(name.startswith(("snapshot.", "log.")) for name in names):
         raise Refused(f"{source} has no data")
     for name in names:
-        shutil.copy2(os.path.join(source, name), copy)
+        shutil.copy2(paths[name], copy)
     facts = verify_zookeeper(settings, copy)
     # Its upper half is the epoch, which grows with each election: as one number, a later zxid is always greater.
     if zxid is not None and int(facts["zxid"], 16) < int(zxid, 16):
@@ -289,6 +290,18 @@ def data_folder(settings):
     if settings["part"] == "zookeeper":
         return os.path.join(settings["dataDir"], "version-2")
     return os.path.join(settings["workDir"], "replicated_log")
+
+
+def data_folders(settings):
+    """The data folder, followed by that of ZooKeeper's transaction logs if it is another one. A copy has all files in one folder."""
+    main = data_folder(settings)
+    logs = os.path.join(settings["dataLogDir"], "version-2") if "dataLogDir" in settings else main
+    return [main] if os.path.realpath(logs) == os.path.realpath(main) else [main, logs]
+
+
+def list_data(settings):
+    """Paths of the part's files by name."""
+    return {name: os.path.join(folder, name) for folder in data_folders(settings) for name in list_files(folder)}
 
 
 def is_leader(settings):

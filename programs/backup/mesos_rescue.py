@@ -35,7 +35,7 @@ import tempfile
 import time
 
 import mesos_holds
-from mesos_copies import UNITS, Refused, ask_master, data_folder, is_active, is_leader, list_files, list_names, pack, select_zookeeper_files
+from mesos_copies import UNITS, Refused, ask_master, data_folders, is_active, is_leader, list_data, list_files, list_names, pack, select_zookeeper_files
 
 MARKERS = "/var/lib/pulumi-mesos/restored"
 # In memory: it disappears when the host restarts, at the latest.
@@ -59,16 +59,16 @@ def inspect(settings):
     print(json.dumps({
         "leads": is_leader(settings),
         "active": is_active(UNITS[settings["part"]]),
-        "hasData": bool(list_files(data_folder(settings))),
+        "hasData": bool(list_data(settings)),
         "restored": read_marker(settings),
     }))
 
 
 def dump(settings: mesos_holds.Settings) -> None:
-    folder = data_folder(settings)
+    paths = list_data(settings)
     with gzip.GzipFile(fileobj=sys.stdout.buffer, mode="wb", compresslevel=1) as out, tarfile.open(fileobj=out, mode="w|") as archive:
-        for name in select_zookeeper_files(list(list_files(folder))):
-            archive.add(os.path.join(folder, name), arcname=f"data/{name}")
+        for name in select_zookeeper_files(list(paths)):
+            archive.add(paths[name], arcname=f"data/{name}")
 
 
 def find_or_create_owner(settings):
@@ -100,13 +100,13 @@ def give_to(owner, path, mode):
     os.chmod(path, mode)
 
 
-def unpack(archive, folder, owner):
+def unpack(archive, folder, log_folder, owner):
     """Writes the regular files directly below `data/`, and nothing else that an archive may contain."""
     for member in archive:
         name = member.name[len("data/"):]
         if not member.isfile() or not member.name.startswith("data/") or "/" in name or name.startswith("."):
             continue
-        path = os.path.join(folder, name)
+        path = os.path.join(log_folder if name.startswith("log.") else folder, name)
         with open(path, "wb") as out:
             write_sparse(archive.extractfile(member), out)
             out.flush()
@@ -115,34 +115,39 @@ def unpack(archive, folder, owner):
 
 
 def install(settings):
-    target = data_folder(settings)
-    has_data = bool(list_files(target))
-    if has_data and read_marker(settings) == settings["id"]:
+    targets = data_folders(settings)
+    used = [target for target in targets if list_files(target)]
+    if used and read_marker(settings) == settings["id"]:
         sys.stdin.buffer.read()
         return
     unit = UNITS[settings["part"]]
-    if has_data and not settings.get("replace"):
-        raise Refused(f"{target} already has data")
+    if used and not settings.get("replace"):
+        raise Refused(f"{used[0]} already has data")
     if is_active(unit):
         if not settings.get("replace"):
             raise Refused(f"{unit} is running")
         subprocess.run(["systemctl", "stop", unit], check=True)
     owner = find_or_create_owner(settings)
-    parent = os.path.dirname(target)
-    if not os.path.isdir(parent):
-        os.makedirs(parent, 0o755)
-        give_to(owner, parent, 0o750)
-    unfinished = tempfile.mkdtemp(prefix=".restoring-", dir=parent)
+    for parent in sorted(map(os.path.dirname, targets)):
+        if not os.path.isdir(parent):
+            os.makedirs(parent, 0o755)
+            give_to(owner, parent, 0o750)
+    unfinished = []
     try:
+        for target in targets:
+            unfinished.append(tempfile.mkdtemp(prefix=".restoring-", dir=os.path.dirname(target)))
         with tarfile.open(fileobj=sys.stdin.buffer, mode="r|gz") as archive:
-            unpack(archive, unfinished, owner)
-        give_to(owner, unfinished, 0o750)
-        if os.path.isdir(target):
+            unpack(archive, unfinished[0], unfinished[-1], owner)
+        for target in filter(os.path.isdir, targets):
             # Old data is never deleted: it may still be needed.
             os.rename(target, f"{target}.before-{int(time.time())}")
-        os.rename(unfinished, target)
+        # Snapshots go first and come last: after an interruption, ZooKeeper would serve old data from snapshots without their logs.
+        for folder, target in reversed(list(zip(unfinished, targets))):
+            give_to(owner, folder, 0o750)
+            os.rename(folder, target)
     except BaseException:
-        shutil.rmtree(unfinished, ignore_errors=True)
+        for folder in unfinished:
+            shutil.rmtree(folder, ignore_errors=True)
         raise
     os.makedirs(MARKERS, 0o755, exist_ok=True)
     with open(marker_path(settings), "w", encoding="utf8") as out:

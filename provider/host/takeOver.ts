@@ -1,7 +1,7 @@
 /** Replaces a server that somebody else has started with the planned one, if that keeps its data and its tasks. */
 import { HostError } from "../../common/errors";
 import { findConflicts, isSameServer, plannedPort } from "../../site/takeover/conflicts";
-import { dataDirOf, canTakeOver, type RunningServer } from "../../site/takeover/runningServer";
+import { dataDirOf, canTakeOver, logDirOf, type RunningServer } from "../../site/takeover/runningServer";
 import type { HostConfigInputs } from "./config";
 import type { Observation } from "./inspect";
 
@@ -43,5 +43,6 @@ export function planTakeOver(config: HostConfigInputs, seen: Observation): TakeO
     const server = findPredecessor(config, seen);
     if (server === undefined) return undefined;
     const { pid, started, unit, kind } = server;
-    return { pid, started, unit, owners: kind === "zookeeper" ? { [dataDirOf(server)]: "zookeeper" } : {} };
+    const owned = kind === "zookeeper" ? [dataDirOf(server), logDirOf(server.flags)] : [];
+    return { pid, started, unit, owners: Object.fromEntries(owned.map((path) => [path, "zookeeper"])) };
 }

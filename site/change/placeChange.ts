@@ -4,7 +4,7 @@ import { type Issue, makeIssue } from "../../common/issue";
 import { isDnsName } from "../plan/addresses";
 import { masterPaths, zookeeperPaths } from "../plan/paths";
 import type { HostSpec, ZooKeeperService } from "../plan/types";
-import { memberIdsOf, normalizeDir, peerPortsOf } from "../takeover/runningServer";
+import { logDirOf, memberIdsOf, normalizeDir, peerPortsOf } from "../takeover/runningServer";
 import { type Files, readFlags } from "./plannedFlags";
 
 interface Server extends Pick<HostSpec, "host" | "service"> {
@@ -86,14 +86,43 @@ function readDataDir({ service, files }: Server): string | undefined {
     return directory === undefined ? undefined : normalizeDir(directory);
 }
 
+/**
+ * Snapshots and transaction logs only work together. ZooKeeper does not start with logs alone, or with either kind in the other's
+ * directory (FileTxnSnapLog.java). With snapshots alone, it silently loses the latest changes.
+ */
+function checkPartialMove(before: Server, after: Server): Issue[] {
+    const [from, to] = [readDataDir(before), readDataDir(after)];
+    if (before.service.kind !== "zookeeper" || from === undefined || to === undefined) return [];
+    const [oldLogs, logs] = [before, after].map(({ files }) => logDirOf(readFlags(files, zookeeperPaths.config)));
+    const isReused = [to, logs].some((directory) => directory === from || directory === oldLogs);
+    if (!isReused || (from === to && oldLogs === logs)) return [];
+    const move =
+        oldLogs === logs
+            ? { path: "zookeeper.dataDir", from, to }
+            : { path: "zookeeper.dataLogDir", from: oldLogs, to: logs };
+    return [
+        makeIssue("DATA_LEFT_BEHIND", move.path, `${after.host} would not find both its snapshots and its logs`, {
+            value: move.to,
+            allowed: move.from,
+            fix:
+                before.service.members.length > 1
+                    ? "move dataDir and dataLogDir to unused directories in the same run: each member then copies the data from the others"
+                    : "stop the server, and move version-2/log.* into version-2 of dataLogDir, and the other files into that of dataDir",
+        }),
+    ];
+}
+
 /** A member that starts in an empty directory copies the data from the others. A master needs a quorum of them (src/log/recover.cpp). */
 function checkDataMove(before: Server, after: Server): Issue[] {
     const { service } = before;
     if (service.kind !== "zookeeper" && service.kind !== "mesosMaster") return [];
+    const partial = checkPartialMove(before, after);
+    if (partial.length > 0) return partial;
     const path = service.kind === "zookeeper" ? "zookeeper.dataDir" : "masters.workDir";
     const move = { path, from: readDataDir(before), to: readDataDir(after) };
     const needed = service.kind === "zookeeper" ? 1 : service.quorum;
     if (!isMade(move) || service.members.length > needed) return [];
+    const hasLogDir = [before, after].some(({ files }) => "dataLogDir" in readFlags(files, zookeeperPaths.config));
     return [
         makeIssue(
             "DATA_LEFT_BEHIND",
@@ -102,7 +131,7 @@ function checkDataMove(before: Server, after: Server): Issue[] {
             {
                 value: move.to,
                 allowed: move.from,
-                fix: "stop the server, and copy its directory with `cp -a`",
+                fix: `stop the server, and copy its directory with \`cp -a\`${hasLogDir ? "; the files log.* belong in version-2 of dataLogDir, which is dataDir by default" : ""}`,
             },
         ),
     ];

@@ -3,6 +3,7 @@ import { posix } from "node:path";
 import { formatPath } from "../fieldPath";
 import { expandRanges } from "../hostRanges";
 import { isBelow } from "../plan/makeHostSpec";
+import { zookeeperDirectories } from "../plan/zookeeper";
 import type { PoolConfig, ResourcesConfig } from "../schema";
 import type { CheckInput, Report } from "./report";
 
@@ -32,7 +33,7 @@ function listUsedDirectories({ site, uses }: CheckInput, pool: PoolConfig): (rea
         ...[pool.dataDir, pool.workDir ?? pool.dataDir, pool.runtimeDir].map(
             (path) => [path, "the agent's own files"] as const,
         ),
-        ...(runs("zookeeper") ? [[site.zookeeper.dataDir, "ZooKeeper's data"] as const] : []),
+        ...(runs("zookeeper") ? zookeeperDirectories(site.zookeeper) : []).map((path) => [path, "ZooKeeper's data"] as const),
         ...(runs("mesosMaster") ? [[site.masters.workDir, "the masters' registry"] as const] : []),
     ];
 }

@@ -127,6 +127,7 @@ function checkOverrides(
 export function checkPools(input: CheckInput, report: Report): void {
     const { site } = input;
     checkDirectory("zookeeper.dataDir", site.zookeeper.dataDir, report);
+    checkDirectory("zookeeper.dataLogDir", site.zookeeper.dataLogDir, report);
     checkDirectory("masters.workDir", site.masters.workDir, report);
     checkUidsAcrossPools(site, report);
     for (const [name, pool] of Object.entries(site.pools)) {

@@ -1,6 +1,8 @@
 /** `zookeeper`: members, their ids, snapshots and TLS. */
 import { formatPath } from "../fieldPath";
+import { isBelow } from "../plan/makeHostSpec";
 import type { SiteConfig } from "../schema";
+import { normalizeDir } from "../takeover/runningServer";
 import { checkEitherOr } from "./names";
 import type { CheckInput, Report } from "./report";
 import { isOlderVersion } from "./versions";
@@ -101,6 +103,30 @@ function checkSessionTimeout({ zookeeper, masters }: SiteConfig, report: Report)
         });
 }
 
+function checkLogDirectory({ site: { zookeeper }, hosts }: CheckInput, report: Report): void {
+    if (zookeeper.dataLogDir === undefined) return;
+    const [snapshots, logs] = [normalizeDir(zookeeper.dataDir), normalizeDir(zookeeper.dataLogDir)];
+    const refuse = (message: string, allowed: string): void =>
+        report.addError("ZK_LOG_DIR", "zookeeper.dataLogDir", message, {
+            value: zookeeper.dataLogDir,
+            allowed,
+            fix: JSON.stringify(`${snapshots}/log`),
+        });
+    const split = Object.keys(zookeeper.members ?? {}).find((name) => {
+        const mount = hosts.get(name)?.vm?.dataVolume?.mount;
+        return mount !== undefined && isBelow(snapshots, mount) !== isBelow(logs, mount);
+    });
+    if (/^\/(etc|home|mnt|opt|srv|usr|var|var\/lib|var\/log)?$/.test(logs) && logs !== snapshots)
+        refuse("only ZooKeeper's user could still read this directory", "a directory of its own");
+    else if (isBelow(logs, `${snapshots}/version-2`) || isBelow(snapshots, `${logs}/version-2`))
+        refuse("one directory is in the other's version-2, which a restore replaces", "a directory of its own");
+    else if (split !== undefined)
+        refuse(
+            `a new machine for ${split} would keep either the snapshots or the logs, but needs both`,
+            "both dataDir and dataLogDir on the data volume, or neither",
+        );
+}
+
 /** Checks `zookeeper`. */
 export function checkZooKeeper(input: CheckInput, report: Report): void {
     const { zookeeper } = input.site;
@@ -109,6 +135,7 @@ export function checkZooKeeper(input: CheckInput, report: Report): void {
     checkServerIds(zookeeper, report);
     checkSnapshots(zookeeper, report);
     checkEnsembleTls(zookeeper, report);
+    checkLogDirectory(input, report);
     checkSessionTimeout(input.site, report);
     checkZoneSpread("zookeeper", "zookeeper.members", input, report);
 }

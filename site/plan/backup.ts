@@ -44,9 +44,9 @@ export function zookeeperBackupSettings(
     { cluster, zookeeper }: SiteConfig,
     statePaths: readonly string[],
 ): BackupPartSettings {
-    const { dataDir, clientPort } = zookeeper;
+    const { dataDir, dataLogDir, clientPort } = zookeeper;
     const { classPath } = zookeeperInstall(zookeeper);
-    return { cluster, part: "zookeeper", dataDir, clientPort, classPath, paths: statePaths, user: "zookeeper" };
+    return { cluster, part: "zookeeper", dataDir, dataLogDir, clientPort, classPath, paths: statePaths, user: "zookeeper" };
 }
 
 export function registryBackupSettings(site: SiteConfig, host: Host): BackupPartSettings {

@@ -70,6 +70,9 @@ function certificatePort(config: SiteConfig["zookeeper"], address: string): Mana
     return { address, port, file: zookeeperPaths.tls.server };
 }
 
+export const zookeeperDirectories = ({ dataDir, dataLogDir }: SiteConfig["zookeeper"]): string[] =>
+    dataLogDir === undefined ? [dataDir] : [dataDir, dataLogDir];
+
 /** Plans the members in the order of their ids. */
 export function planZooKeeper({ site, hosts }: Pick<PlanContext, "site" | "hosts">): HostSpec[] {
     const config = site.zookeeper;
@@ -85,6 +88,7 @@ export function planZooKeeper({ site, hosts }: Pick<PlanContext, "site" | "hosts
     const zooCfg = managedFile(renderTemplate("zoo.cfg", settings));
     const log4j = managedFile(renderTemplate("log4j.properties", {}));
     const serviceUnit = managedFile(renderTemplate("zookeeper.service", { ...config, classPath, confDir }));
+    const dataDirs = zookeeperDirectories(config);
     const sortedNames = members.map(({ name }) => name);
     return resolveHosts(sortedNames, hosts).map((host) => {
         const files = {
@@ -97,14 +101,14 @@ export function planZooKeeper({ site, hosts }: Pick<PlanContext, "site" | "hosts
         const shows = certificatePort(config, host.address);
         return makeHostSpec(host, {
             rollout: { tier: "zookeeper", healthTimeoutSec: config.healthTimeoutSec },
-            preflight: { unsupported, freeMiB: { [config.dataDir]: 512 } },
+            preflight: { unsupported, freeMiB: Object.fromEntries(dataDirs.map((path) => [path, 512])) },
             packages,
             artifacts,
             users: [{ name: "zookeeper", home: config.dataDir }],
             directories: {
                 "/etc/zookeeper": managedDirectory(),
                 [confDir]: managedDirectory(),
-                [config.dataDir]: managedDirectory("zookeeper", "0750"),
+                ...Object.fromEntries(dataDirs.map((path) => [path, managedDirectory("zookeeper", "0750")])),
             },
             // Replaced certificates need no restart: ZooKeeper reloads them.
             files: { ...files, ...tlsFiles(site, host.name) },

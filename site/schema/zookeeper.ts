@@ -79,6 +79,9 @@ export const zookeeperSchema = z
         ),
         heapMiB: sizeMiB("Java heap", 64).default(512),
         dataDir: absolutePath("Directory for snapshots and transaction logs.").default("/var/lib/zookeeper"),
+        dataLogDir: absolutePath(
+            "A separate directory for transaction logs. On a running ensemble, change it together with `dataDir`. Default: `dataDir`.",
+        ).optional(),
         tarball: releaseArchive(
             "Apache's binary release, `apache-zookeeper-VERSION-bin.tar.gz`, for systems without a package of ZooKeeper, such as EL. It is unpacked in `/opt/pulumi-mesos/zookeeper`. Default: none.",
         ),

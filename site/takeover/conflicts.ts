@@ -9,6 +9,7 @@ import {
     dataDirOf,
     explainUndeclarable,
     isOn,
+    logDirOf,
     memberIdsOf,
     normalizeDir,
     peerPortsOf,
@@ -44,7 +45,7 @@ const compareSettings = (running: Settings, planned: Settings): string[] =>
 function zookeeperSettings(flags: RunningServer["flags"]): Settings {
     const ids = memberIdsOf(flags);
     return {
-        "directory of transaction logs": normalizeDir(flags["dataLogDir"] ?? flags["dataDir"] ?? ""),
+        dataLogDir: logDirOf(flags),
         "list of member ids": ids.length > 1 ? ids.join(",") : "empty",
         ...(ids.length > 1 && { id: flags["myid"], ...peerPortsOf(flags) }),
     };

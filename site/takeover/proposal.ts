@@ -4,6 +4,7 @@ import { UserError } from "../../common/errors";
 import { asObject, asString } from "../../common/json";
 import {
     dataDirOf,
+    logDirOf,
     explainUndeclarable,
     isOn,
     peerPortsOf,
@@ -108,6 +109,7 @@ function proposeZooKeeper(members: readonly Member[], master: RunningServer): Se
     return {
         members: Object.fromEntries(members.map((member) => [member.host.name, Number(member.server.flags["myid"])])),
         dataDir: dataDirOf(server),
+        dataLogDir: unless(logDirOf(flags), dataDirOf(server)),
         clientPort: unless(portOf(server), 2181),
         peerPort: unless(peerPort, 2888),
         electionPort: unless(electionPort, 3888),

@@ -66,6 +66,10 @@ export const normalizeDir = (path: string): string => posix.resolve("/", path).r
 export const dataDirOf = ({ flags }: RunningServer): string =>
     normalizeDir(flags["work_dir"] ?? flags["dataDir"] ?? "");
 
+/** Where ZooKeeper keeps its transaction logs. */
+export const logDirOf = (flags: RunningServer["flags"]): string =>
+    normalizeDir(flags["dataLogDir"] ?? flags["dataDir"] ?? "");
+
 /** The masters' path in a URL such as zk://a:2181,b:2181/mesos. */
 export const zkPathOf = (url = ""): string | undefined => /^zk:\/\/(?:.*@)?[^/]+(\/.*?)\/?$/.exec(url)?.[1];
 

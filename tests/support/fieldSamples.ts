@@ -306,6 +306,8 @@ export const zookeeperSamples = [
     sample("members", { m1: 1, m2: 2, spare: 4 }, { refusal: "ZK_OUTAGE" }),
     sample("members m3", 4, { refusal: "ZK_ID_CHANGED" }),
     sample("dataDir", "/srv/zookeeper", { given: { members: { m1: 1 } }, refusal: "DATA_LEFT_BEHIND" }),
+    sample("dataLogDir", "/srv/zookeeper-log", { also: { dataDir: "/srv/zookeeper" } }),
+    sample("dataLogDir", "/srv/zookeeper-log", { refusal: "DATA_LEFT_BEHIND" }),
     sample("snapshots", true, { given: { adminPort: 8081, version: "3.9.4-1" } }),
     sample("tls mode", "required", { refusal: "TLS_STEP" }),
     ...within("tls", { mode: "accepted" }, { mode: "offered" }),

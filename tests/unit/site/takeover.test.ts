@@ -18,7 +18,7 @@ const servers: RunningServer[] = [
         kind: "zookeeper",
         program: "/usr/bin/java",
         classPath: "/opt/zk/*",
-        flags: { dataDir: "/data/zk/", myid: "1" },
+        flags: { dataDir: "/data/zk/", dataLogDir: "/var/log/zookeeper", myid: "1" },
     },
     {
         ...common,
@@ -74,6 +74,7 @@ test.each([
     [{ "masters workDir": undefined }, "its data directory is /data/master"],
     [{ "masters zkPath": undefined }, "its zkPath is /old, not /mesos"],
     [{ "zookeeper dataDir": undefined }, "its data directory is /data/zk"],
+    [{ "zookeeper dataLogDir": undefined }, "its dataLogDir is /var/log/zookeeper, not /data/zk"],
     [{ "authentication agents": true }, "set authentication.agents: offered"],
     [{ "authentication frameworks": true }, "set authentication.frameworks: offered"],
     [{ "authentication executors": true }, "set authentication.executors: false"],
