@@ -5,22 +5,26 @@ import { stringify } from "yaml";
 import { REFERENCE } from "../../clients/definitions/references";
 import type { MarathonClient } from "../../clients/marathon/client";
 import { factsFromInfo } from "../../clients/marathon/definitions";
-import { UsageError, UserError } from "../../common/errors";
+import { findPulumiProject } from "../../clients/pulumiProject";
+import { firstLine, UsageError, UserError } from "../../common/errors";
 import { asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import { suggestName } from "../../common/nearest";
 import { formatCount } from "../../common/wording";
 import { connectServers, type OpenSite, openSite } from "../../operations/observe/connect";
 import type { SiteServers } from "../../operations/observe/servers";
-import { loadStack } from "../../site/load";
+import { formatIssues, planSiteWork, type WorkPlan } from "../../site";
+import { listConfigKeys, type LoadedStack, loadStack, parseStack } from "../../site/load";
 import { listDeclaredIds } from "../../stack/declaredWork";
+import type { StackLocation } from "../../stack/location";
 import { PulumiStack } from "../../stack/pulumiStack";
-import { extractPasswords } from "./passwords";
+import { Passwords } from "./passwords";
 import { type Tidied, tidyItem, tidyJob } from "./tidy";
 import type { CaptureOptions } from "./verb";
 
 interface Running {
     readonly kind: "app" | "pod" | "job";
     readonly id: string;
+    readonly live: JsonObject;
     readonly tidy: () => Tidied;
 }
 
@@ -38,20 +42,28 @@ async function listItems(marathon: MarathonClient): Promise<Running[]> {
     );
     const facts = factsFromInfo(info);
     const describe = (kind: "app" | "pod", list: unknown): Running[] =>
-        objectsIn(list).map((live) => ({ kind, id: asString(live["id"]), tidy: () => tidyItem(kind, live, facts) }));
+        objectsIn(list).map((live) => ({
+            kind,
+            id: asString(live["id"]),
+            live,
+            tidy: () => tidyItem(kind, live, facts),
+        }));
     return [...describe("app", asObject(apps)["apps"]), ...describe("pod", pods)];
 }
 
-/** @throws {UsageError} when nothing has one of the ids */
-async function listRunning({ marathon, metronome }: SiteServers, ids: readonly string[]): Promise<Running[]> {
+async function listRunning({ marathon, metronome }: SiteServers): Promise<Running[]> {
     const [items = [], jobs = []] = await Promise.all([
         marathon && listItems(marathon),
         metronome?.listJobsWithSchedules(),
     ]);
-    const all = [
+    return [
         ...items,
-        ...jobs.map((live): Running => ({ kind: "job", id: asString(live["id"]), tidy: () => tidyJob(live) })),
+        ...jobs.map((live): Running => ({ kind: "job", id: asString(live["id"]), live, tidy: () => tidyJob(live) })),
     ];
+}
+
+/** @throws {UsageError} when nothing has one of the ids */
+function selectRunning(all: readonly Running[], ids: readonly string[]): readonly Running[] {
     const isIn = ({ id }: Running, wanted: string): boolean => `${id}/`.startsWith(wanted.replace(/\/*$/, "/"));
     const unknown = ids.find((id) => !all.some((one) => isIn(one, id)));
     if (unknown !== undefined) {
@@ -72,12 +84,56 @@ function findObstacle(id: string, definition: JsonObject, file: string): string 
     return reference && `its text ${reference} would be read as a reference`;
 }
 
+const readStack = (file: string): LoadedStack => (existsSync(file) ? loadStack(file) : parseStack(""));
+
+/** The exact values, with one run of the engine for all of them. */
+async function readStoredSecrets(
+    { folder, stack }: StackLocation,
+    names: readonly string[],
+): Promise<Map<string, string>> {
+    const stored = new Map<string, string>();
+    if (names.length === 0) return stored;
+    const { code, stdout, stderr } = await new PulumiStack(folder, stack).tryCommand([
+        "config",
+        "--show-secrets",
+        "--json",
+    ]);
+    if (code !== 0) {
+        warn(`the stack's secrets cannot be read, so their values may remain in the files: ${firstLine(stderr)}`);
+        return stored;
+    }
+    const config = asObject(JSON.parse(stdout.toString()));
+    const project = findPulumiProject(folder)?.name ?? "";
+    for (const name of names) {
+        const key = listConfigKeys(name, project).find((one) => one in config);
+        if (key !== undefined) stored.set(name, asString(asObject(config[key])["value"]));
+    }
+    return stored;
+}
+
+/** Those of everything that runs, and the secrets that declared apps and jobs use. */
+async function collectPasswords(all: readonly Running[], { location }: OpenSite, work: WorkPlan): Promise<Passwords> {
+    const { values } = readStack(location.file);
+    const stored = await readStoredSecrets(
+        location,
+        work.secrets.filter((name) => values.hasSecret(name)),
+    );
+    return new Passwords(
+        all.map(({ live }) => live),
+        (name) => values.hasSecret(name),
+        stored,
+    );
+}
+
 /** Secrets come before their file, so an interrupted run leaves a valid stack. @returns how many files were written */
-async function writeFiles(all: readonly Running[], { location, site }: OpenSite, isDryRun: boolean): Promise<number> {
+async function writeFiles(
+    all: readonly Running[],
+    { location, site }: OpenSite,
+    passwords: Passwords,
+    isDryRun: boolean,
+): Promise<number> {
     const stack = new PulumiStack(location.folder, location.stack);
-    const values = existsSync(location.file) ? loadStack(location.file).values : undefined;
-    const added = new Set<string>();
-    const isTaken = (name: string): boolean => added.has(name) || values?.hasSecret(name) === true;
+    let hasSecrets = false;
     let written = 0;
     for (const running of all) {
         const { kind, id } = running;
@@ -89,21 +145,44 @@ async function writeFiles(all: readonly Running[], { location, site }: OpenSite,
             warn(`${kind} ${id} is skipped: ${obstacle}`);
             continue;
         }
-        const { definition, secrets } = extractPasswords(tidied.definition, `${kind}-${id}`, isTaken);
+        const { definition, secrets, isExposed } = passwords.extract(tidied.definition, `${kind}-${id}`);
         if (!isDryRun) {
-            if (added.size === 0 && secrets.size > 0) await stack.selectOrCreate();
+            if (!hasSecrets && secrets.size > 0) await stack.selectOrCreate();
             // The engine drops one newline at the end.
             for (const [name, value] of secrets) await stack.setSecret(name, `${value}\n`);
             mkdirSync(dirname(file), { recursive: true });
             writeFileSync(file, formatDefinition(definition), { flag: "wx" });
         }
-        for (const name of secrets.keys()) added.add(name);
+        hasSecrets ||= secrets.size > 0;
         written++;
         print(secrets.size === 0 ? path : `${path} (secrets: ${[...secrets.keys()].join(", ")})`);
+        if (isExposed) warn(`${path} still shows a password, in a field that cannot be secret: change the password`);
         if (tidied.unknown.length > 0)
             warn(`${kind} ${id} has unknown fields, which its next change removes: ${tidied.unknown.join(", ")}`);
     }
     return written;
+}
+
+/** The servers accept more than `check` does, such as two apps with one service port. */
+function warnOfErrors({ location, site, declared }: OpenSite): void {
+    const { folder, file, recorded } = location;
+    const foldersOf = (field: "apps" | "jobs"): string[] =>
+        site[field].length === 0 && existsSync(join(folder, field)) ? [field] : site[field];
+    const stack = readStack(file);
+    // A program may have given secrets that the stack file lacks.
+    const values = recorded ? { ...stack.values, hasSecret: () => true } : stack.values;
+    const result = planSiteWork(
+        { ...site, apps: foldersOf("apps"), jobs: foldersOf("jobs") },
+        declared,
+        folder,
+        values,
+    );
+    const issues = [...("issues" in result ? result.issues : []), ...(stack.sizeError ? [stack.sizeError] : [])];
+    if (issues.length === 0) return;
+    process.stderr.write(`${formatIssues(stack.locate(issues, file))}\n`);
+    warn(
+        `check and up refuse the stack with ${formatCount(issues.length, "error")}\n  fix: correct the new files, capture what they depend on, or delete them: what no file has declared keeps running`,
+    );
 }
 
 /** @returns the exit status */
@@ -119,14 +198,21 @@ export async function captureWork(ids: readonly string[], options: CaptureOption
     if (work === undefined)
         throw new UserError("the stack's apps or jobs have errors\n  fix: pulumi-mesos check lists them");
     const declared = new Set(Object.values(listDeclaredIds(work)).flat());
-    const running = await listRunning(servers, ids);
+    const all = await listRunning(servers);
+    const running = selectRunning(all, ids);
     const undeclared = running.filter(({ id }) => !declared.has(id));
-    const written = await writeFiles(undeclared, open, options.dryRun === true);
+    const written =
+        undeclared.length === 0
+            ? 0
+            : await writeFiles(undeclared, open, await collectPasswords(all, open, work), options.dryRun === true);
     print(
         `${options.dryRun ? "would write" : "wrote"} ${formatCount(written, "file")}; ${running.length - undeclared.length} declared already`,
     );
     for (const field of new Set(undeclared.map(fieldOf)))
         if (site[field].length === 0) print(`add \`${field}: [${field}]\` to the site`);
-    if (written > 0 && !options.dryRun) print("look for other passwords before you commit them; then run check and up");
+    if (written > 0 && !options.dryRun) {
+        print("look for other passwords before you commit them; then run check and up");
+        warnOfErrors(open);
+    }
     return written < undeclared.length ? 1 : 0;
 }

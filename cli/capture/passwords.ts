@@ -1,69 +1,126 @@
-/** Replaces likely passwords in a definition by references. A harmless value that is taken for one costs nothing. */
-import { asString, isObject, type Json, type JsonObject } from "../../common/json";
+/** Replaces passwords by references. A value that is secret anywhere is replaced everywhere, and becomes one secret. */
+import { unescape } from "node:querystring";
+import { groupBy } from "../../common/groupBy";
+import type { JsonObject } from "../../common/json";
+import { type Field, findPasswords, FREE_MAPS, mapTexts, type Span } from "./findPasswords";
 
-const WORDS = String.raw`(?:pass(?:word|wd|phrase)?|pwd|secret|token|credentials?|(?:api|access|private|secret)[_-]?key)`;
-const SECRET_NAME = new RegExp(`${WORDS}(?![a-z])|[_.-](key|auth|salt)$`, "i");
-/** Such a variable only says where the password is. */
-const PLACE_NAME = /[_.-](file|path|dir)$/i;
-/** Maps whose keys the author has chosen. */
-const FREE_MAPS = ["env", "environment", "labels"];
-const SECRET_OPTION = new RegExp(`^--?[\\w.-]*${WORDS}$`, "i");
-const VALUE = String.raw`"[^"]+"|'[^']+'|[^\s"';&|]+`;
-/** The first group of each is what stands before the password. */
-const IN_TEXT = new RegExp(
-    [
-        String.raw`(://[^\s:/@]*:)[^\s/]+(?=@)`,
-        String.raw`(${WORDS}(?:=|": *(?="))|--[\w-]*${WORDS} +(?!-)|Authorization: *\w+ )(?:${VALUE})`,
-    ].join("|"),
-    "gi",
-);
-/** The password itself is elsewhere, or there is none. */
-const NO_PASSWORD = /^(|true|false|\$[A-Z_][A-Z\d_]*|\$[{(].*)$/;
+/** Shorter values, such as 1 or yes, are equal by chance. */
+const MIN_SHARED_CHARS = 4;
+/** Shorter values are part of other words by chance. */
+const MIN_EMBEDDED_CHARS = 8;
 
 export interface Extracted {
     readonly definition: JsonObject;
-    /** Values by name. */
+    /** Values by name, of those that the stack does not have yet. */
     readonly secrets: ReadonlyMap<string, string>;
+    /** Whether a password is also in a field that must stay readable, such as the id or the image. */
+    readonly isExposed: boolean;
 }
 
-/**
- * @param prefix of the secrets' names
- * @param isTaken whether the stack has a value of that name already
- */
-export function extractPasswords(
-    definition: JsonObject,
-    prefix: string,
-    isTaken: (name: string) => boolean,
-): Extracted {
-    const secrets = new Map<string, string>();
-    const store = (value: string, key: string): string => {
-        const stem = `${prefix}-${key}`.toLowerCase().replace(/[^a-z\d]+/g, "-");
-        let name = stem;
-        for (let number = 2; isTaken(name) || secrets.has(name); number++) name = `${stem}-${number}`;
-        name = [...secrets].find(([, stored]) => stored === value)?.[0] ?? name;
-        secrets.set(name, value);
-        return name;
-    };
-    const visitText = (text: string, key: string, isNamed: boolean): string => {
-        if ((isNamed && !NO_PASSWORD.test(text)) || text.includes("PRIVATE KEY-----"))
-            return `\${secret:${store(text, key)}}`;
-        return text.replace(IN_TEXT, (match: string, login?: string, option?: string) => {
-            const before = login ?? option ?? "";
-            const [, quote = "", value = ""] = /^(["']?)(.*)\1$/s.exec(match.slice(before.length)) ?? [];
-            // It is escaped for its place already.
-            return NO_PASSWORD.test(value) ? match : `${before}${quote}\${secret:${store(value, key)}:raw}${quote}`;
+/** As the value would be written in a URL, in JSON and between a shell's quotes. */
+const listSpellings = (value: string): string[] => [
+    value,
+    value.trim(),
+    unescape(value),
+    // The buffer replaces half a surrogate pair, which cannot be encoded.
+    encodeURIComponent(Buffer.from(value).toString()),
+    JSON.stringify(value).slice(1, -1),
+    value.replaceAll("'", "'\\''"),
+    value.replace(/["$\\`]/g, "\\$&"),
+];
+
+/** Checks compare the other fields with each other and with the site, and cannot read secrets. */
+const isFreeText = ({ path }: Field): boolean =>
+    FREE_MAPS.includes(path.at(-2) ?? "") ||
+    /(^|\/)(cmd|description|uri|path|args\/\d+|command\/.+|parameters\/\d+\/value)$/.test(path.join("/"));
+
+function findValue(text: string, value: string): Span[] {
+    const spans: Span[] = [];
+    for (let start = text.indexOf(value); start >= 0; start = text.indexOf(value, start + value.length)) {
+        const end = start + value.length;
+        const before = text.slice(Math.max(0, start - 2), start);
+        const isWord = /(^|[^a-z\d]|-[a-z])$/i.test(before) && !/[a-z\d]/i.test(text.charAt(end));
+        if (isWord || value.length >= MIN_EMBEDDED_CHARS) spans.push([start, end]);
+    }
+    return spans;
+}
+
+function mergeSpans(spans: readonly Span[]): Span[] {
+    const merged: [number, number][] = [];
+    for (const [start, end] of spans.toSorted(([a], [b]) => a - b)) {
+        const last = merged.at(-1);
+        if (last !== undefined && start < last[1]) last[1] = Math.max(last[1], end);
+        else merged.push([start, end]);
+    }
+    return merged;
+}
+
+export class Passwords {
+    /** By their first characters: a large site has thousands of passwords, and many more texts. */
+    private readonly values: ReadonlyMap<string, readonly string[]>;
+    /** Of the secrets that definitions share, by value. */
+    private readonly names = new Map<string, string>();
+    private readonly added = new Set<string>();
+
+    /**
+     * @param definitions everything that runs, whether it is captured or not
+     * @param isTaken whether the stack has a value of that name already
+     * @param stored values of the stack's secrets by name
+     */
+    public constructor(
+        definitions: JsonObject[],
+        private readonly isTaken: (name: string) => boolean,
+        stored: ReadonlyMap<string, string> = new Map(),
+    ) {
+        const found = new Set(stored.values());
+        mapTexts(definitions, (field) => {
+            for (const span of findPasswords(field)) found.add(field.text.slice(...span));
+            return field.text;
         });
-    };
-    const visit = (value: Json, key: string, isNamed: boolean): Json => {
-        if (typeof value === "string") return visitText(value, key, isNamed);
-        if (Array.isArray(value))
-            return value.map((item, index) => visit(item, key, SECRET_OPTION.test(asString(value[index - 1]))));
-        if (!isObject(value)) return value;
-        const isSecret = (name: string): boolean =>
-            FREE_MAPS.includes(key) && SECRET_NAME.test(name) && !PLACE_NAME.test(name);
-        return Object.fromEntries(
-            Object.entries(value).map(([name, item]) => [name, visit(item, name, isSecret(name))]),
-        );
-    };
-    return { definition: visit(definition, "", false) as JsonObject, secrets };
+        const isShared = (value: string): boolean => value.length >= MIN_SHARED_CHARS;
+        const spellings = [...new Set([...found].filter(isShared).flatMap(listSpellings))].filter(isShared);
+        this.values = groupBy(spellings, (value) => value.slice(0, MIN_SHARED_CHARS));
+        for (const [name, value] of stored) if (isShared(value)) this.names.set(value, name);
+    }
+
+    private findKnown(text: string): Span[] {
+        const candidates = new Set<readonly string[] | undefined>();
+        for (let at = 0; at < text.length; at++) candidates.add(this.values.get(text.slice(at, at + MIN_SHARED_CHARS)));
+        return [...candidates]
+            .flatMap((values = []) => values.filter((value) => text.includes(value)))
+            .flatMap((value) => findValue(text, value));
+    }
+
+    private addName(title: string, value: string): string {
+        const stem = title.toLowerCase().replace(/[^a-z\d]+/g, "-");
+        let name = stem;
+        for (let number = 2; this.isTaken(name) || this.added.has(name); number++) name = `${stem}-${number}`;
+        this.added.add(name);
+        if (value.length >= MIN_SHARED_CHARS) this.names.set(value, name);
+        return name;
+    }
+
+    /** @param prefix of the names of new secrets */
+    public extract(live: JsonObject, prefix: string): Extracted {
+        const secrets = new Map<string, string>();
+        let isExposed = false;
+        const refer = ({ text, path }: Field, span: Span): string => {
+            const value = text.slice(...span);
+            const known = this.names.get(value);
+            const name =
+                known ?? this.addName(`${prefix}-${path.findLast((key) => typeof key === "string") ?? ""}`, value);
+            if (known === undefined) secrets.set(name, value);
+            // A part of a text is escaped for its place already.
+            return `\${secret:${name}${value === text ? "" : ":raw"}}`;
+        };
+        const definition = mapTexts(live, (field) => {
+            const { text } = field;
+            const repeated = this.findKnown(text);
+            const spans = mergeSpans([...findPasswords(field), ...(isFreeText(field) ? repeated : [])]);
+            isExposed ||= repeated.some(([from, to]) => !spans.some(([start, end]) => start <= from && to <= end));
+            const pieces = spans.map((span, index) => text.slice(spans[index - 1]?.[1], span[0]) + refer(field, span));
+            return pieces.join("") + text.slice(spans.at(-1)?.[1]);
+        }) as JsonObject;
+        return { definition, secrets, isExposed };
+    }
 }

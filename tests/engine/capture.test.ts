@@ -89,3 +89,9 @@ test("a second run skips what is declared, and overwrites no file", async () => 
         text: expect.stringMatching(/late.yaml exists/) as string,
     });
 });
+
+test("a later run uses the stack's secrets, and names the files that check refuses", async () => {
+    await request(`${services.marathon}/v2/apps`, { id: "/needy", cmd: "serve t0ken", dependencies: ["/late"] });
+    expect(await run("capture", "/needy")).toMatch(/apps\/needy.yaml.*\nerror APP_DEPENDENCY_UNKNOWN[^]*fix: correct/);
+    expect(readFileSync(join(stack.dir, "apps/needy.yaml"), "utf8")).toContain("serve ${secret:job-backup-cmd:raw}");
+});

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
 import { formatDefinition } from "../../../cli/capture/command";
-import { extractPasswords } from "../../../cli/capture/passwords";
+import { Passwords } from "../../../cli/capture/passwords";
 import { tidyItem, tidyJob } from "../../../cli/capture/tidy";
 import { readDefinitions } from "../../../clients/definitions/files";
 import { normalizeApp, plainMarathon } from "../../../clients/marathon/definitions";
@@ -11,9 +11,9 @@ import { applyEscapes } from "../../../common/formats/escapes";
 import type { JsonObject } from "../../../common/json";
 
 /** Also checks that the file means the same as the definition. */
-function capture(fields: JsonObject): { text: string; values: string[] } {
+function capture(fields: JsonObject, others: JsonObject[] = []): { text: string; values: string[] } {
     const live = { id: "/a", cpus: 1, ...fields };
-    const { definition, secrets } = extractPasswords(live, "app-a", () => false);
+    const { definition, secrets } = new Passwords([live, ...others], () => false).extract(live, "app-a");
     const text = formatDefinition(definition);
     const read = readDefinitions(
         [{ path: "a.yaml", text }],
@@ -67,10 +67,9 @@ test("what only points to a password stays", () => {
 });
 
 test("a secret of the stack is never overwritten", () => {
-    const { secrets } = extractPasswords(
+    const { secrets } = new Passwords([], (name) => name === "app-x-token").extract(
         { env: { TOKEN: "a", token: "b" } },
         "app-/x",
-        (name) => name === "app-x-token",
     );
     expect([...secrets.keys()]).toEqual(["app-x-token-2", "app-x-token-3"]);
 });
@@ -100,4 +99,56 @@ test("any text survives", () => {
         }),
         { seed: 1 },
     );
+});
+
+const HUSH = "hush-made-up-1";
+
+test.each(["DB_PW", "dbPasswordProd", "X-Api-Key", "SECRET_KEY_BASE", "ENCRYPTION_KEY", "traefik.frontend.auth.basic"])(
+    "%s names a password in every form",
+    (name) => {
+        const [pair, line] = [`${name}=${HUSH}`, `${name}: ${HUSH}`];
+        const json = JSON.stringify({ [name]: HUSH });
+        const texts = [`${pair} a`, `A=-D${pair}`, `a --${name} '${HUSH}'`, `a -H '${line}' b`, `a:\n  ${line}\nb: c`];
+        const forms: JsonObject[] = [
+            { env: { [name]: HUSH } },
+            { labels: { [name]: HUSH } },
+            { args: [`--${name}`, HUSH] },
+            { container: { docker: { parameters: [{ key: "env", value: pair }] } } },
+            ...[...texts, json, `echo ${JSON.stringify(json)}`].map((cmd) => ({ cmd })),
+        ];
+        for (const form of forms) expect([form, capture(form).values]).toEqual([form, [HUSH]]);
+    },
+);
+
+test.each([
+    `git clone https://${HUSH}@git.test/a ssh://git@git.test/b`,
+    `curl -su backup:${HUSH} https://store.test`,
+    `mysqldump -uroot -p${HUSH} shop; mkdir -pv a`,
+    `notify https://chat.test/hooks/${HUSH}`,
+])("the password leaves %s", (cmd) => expect(capture({ cmd }).values).toEqual([HUSH]));
+
+test("a password of another app is replaced in any text", () => {
+    const noise = fc.string({ unit: fc.constantFrom(" ", "'", '"', "\\", "$", "@", "%", "-p", "token=", "\n", "a") });
+    const spelling = fc.constantFrom<(text: string) => string>(String, encodeURIComponent, JSON.stringify);
+    const property = fc.property(noise, noise, noise, spelling, (before, inner, after, spell) => {
+        const password = `hush${inner}hush`;
+        const text = before + spell(password) + after;
+        const fields = { cmd: text, args: [text], env: { A: text }, healthChecks: [{ command: { value: text } }] };
+        expect(capture(fields, [{ env: { PASSWORD: password } }]).text).not.toContain("hush");
+    });
+    fc.assert(property, { seed: 1 });
+});
+
+test("apps share one secret, also with those that are declared already", () => {
+    const app = { env: { TOKEN: HUSH, A: "declared-before" } };
+    const passwords = new Passwords([app], () => false, new Map([["old", "declared-before"]]));
+    const definition = { env: { TOKEN: "${secret:a-token}", A: "${secret:old}" } };
+    expect(passwords.extract(app, "a")).toMatchObject({ definition, secrets: new Map([["a-token", HUSH]]) });
+    expect(passwords.extract(app, "b")).toEqual({ definition, secrets: new Map(), isExposed: false });
+});
+
+test("a weak password replaces neither names nor parts of words, and is reported", () => {
+    const kept = { id: "/mysql", cmd: "mysqld 1", container: { docker: { image: "mysql:8" } } };
+    const app = { ...kept, env: { PASSWORD: "mysql", USE_AUTH: "1" } };
+    expect(new Passwords([app], () => false).extract(app, "a")).toMatchObject({ definition: kept, isExposed: true });
 });
