@@ -56,6 +56,8 @@ export interface LoadedStack {
     readonly sizeError?: Issue;
     /** The texts of the files from which hosts were read, by path. */
     readonly hostFiles: ReadonlyMap<string, string>;
+    /** Names and ranges of hosts by their groups in these files. */
+    readonly hostGroups: ReadonlyMap<string, readonly string[]>;
     readonly values: StackValues;
     /** All of `config`, with the defaults of Pulumi.yaml. Secrets are encrypted. */
     readonly settings: JsonObject;
@@ -189,6 +191,7 @@ export function parseStack(
         warnings: [...listWarnings(reader, keyOfSite), ...merged.warnings, ...(size === undefined ? [] : [size.issue])],
         sizeError: size?.isFatal === true ? size.issue : undefined,
         hostFiles: merged.texts,
+        hostGroups: merged.groups,
         settings,
         values: readValues(project, settings, reader.respellings),
         locate: (found, file) =>

@@ -10,8 +10,10 @@ import { type HostResult, isSuccess, RebootRun } from "../../operations/reboot/r
 import { Connections } from "../../provider/resources/connections";
 import { createLiveClients } from "../../provider/rollout/liveClients";
 import { hostDependencies } from "../../provider/rollout/tiers";
+import { mergeHostFiles } from "../../site/hostFiles/merge";
+import { loadStack } from "../../site/load";
 import { listServices } from "../../site/plan/services";
-import { requirePlan } from "../../stack/location";
+import { requirePlan, type StackLocation } from "../../stack/location";
 import { completeAddresses } from "../../stack/placedSite";
 import { PulumiStack } from "../../stack/pulumiStack";
 import { locateSite } from "../../stack/recordedSite";
@@ -36,8 +38,7 @@ function readSettings(
 }
 
 /** The state has the services as they run, with the passwords for their health checks. */
-async function readHosts(options: RebootOptions): Promise<DeployedHost[]> {
-    const location = await locateSite(options);
+async function readHosts(location: StackLocation): Promise<DeployedHost[]> {
     const { plan } = await completeAddresses(requirePlan(location), location);
     const stack = new PulumiStack(location.folder, location.stack).readOnly();
     const resources = (await stack.exportState()) === undefined ? [] : await stack.revealResources();
@@ -63,8 +64,11 @@ function summarize(results: readonly HostResult[]): string {
 /** @returns the exit status */
 export async function runReboot(names: readonly string[], options: RebootOptions): Promise<number> {
     const settings = readSettings(names, options);
-    const site = await readHosts(options);
-    const hosts = options.all ? site : selectHosts(site, names);
+    const location = await locateSite(options);
+    const site = await readHosts(location);
+    const { recorded, file, folder } = location;
+    const groups = recorded ? mergeHostFiles(recorded.config, folder).groups : loadStack(file).hostGroups;
+    const hosts = options.all ? site : selectHosts(site, names, groups);
     const progress = options.json ? process.stderr : process.stdout;
     const log = (host: string, line: string): void => void progress.write(`${host}: ${line}\n`);
     const printResult = ({ host, result, reason, at }: HostResult): void =>

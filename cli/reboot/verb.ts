@@ -14,7 +14,10 @@ const declareReboot = () =>
             3: "the stack's state could not be read",
         },
     })
-        .argument("[NAME...]", "pools, hosts, or ranges of hosts such as alibuild[01-05]")
+        .argument(
+            "[NAME...]",
+            "pools, hosts, ranges of hosts such as alibuild[01-05], or groups of hostFiles such as @rack1",
+        )
         .option("--all", "every host of the site")
         .option("--run <COMMAND>", "a shell command to run as root on each drained host, before its reboot")
         .option("--if-needed", "reboot only hosts whose system asks for it, or whose services have new packages")

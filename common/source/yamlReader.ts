@@ -89,6 +89,9 @@ export class YamlReader {
         return source === "<<" && type === "PLAIN";
     }
 
+    /** Whether a repeated key of the map at this path replaces the earlier one. @default - it is a fault */
+    protected acceptsDuplicate?(path: readonly Key[], line: number): boolean;
+
     protected readNode(node: ParsedNode | null, path: readonly Key[]): Json {
         if (node === null) return null;
         if (isAlias(node)) return this.readAlias(node);
@@ -141,7 +144,8 @@ export class YamlReader {
      * @param key null for an item of a list
      */
     private locateEntry(path: readonly Key[], key: ParsedNode | null, node: ParsedNode | null, value: Json): Position {
-        const field = path.findLast((part) => typeof part === "string") ?? "";
+        // The command of a health check is `command.value`.
+        const field = path.findLast((part): part is string => typeof part === "string" && part !== "value") ?? "";
         const slip = this.findSlip(key, "") ?? this.findSlip(node, field);
         if (slip !== undefined) this.slips.push({ ...slip, path });
         const first = key ?? node;
@@ -193,7 +197,8 @@ export class YamlReader {
             const name = this.readName(key, path);
             if (name === null) continue;
             const first = ownLines.get(name);
-            if (first !== undefined) this.refuseDuplicate(name, first, line, emptyLine);
+            if (first !== undefined && !this.acceptsDuplicate?.(path, line))
+                this.refuseDuplicate(name, first, line, emptyLine);
             if (isScalar(value) && value.value === null && value.source === "") emptyLine = line;
             ownLines.set(name, line);
             const entryPath = [...path, name];

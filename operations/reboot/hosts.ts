@@ -53,19 +53,32 @@ export function poolOf({ services }: DeployedHost): string | undefined {
 }
 
 /**
- * @param names pools, hosts and ranges
+ * @param names pools, hosts, ranges and `@GROUP`
+ * @param groups of `hostFiles`, which may also have hosts without services
  * @throws {UsageError} for one that the site does not have
  */
-export function selectHosts(hosts: readonly DeployedHost[], names: readonly string[]): DeployedHost[] {
+export function selectHosts(
+    hosts: readonly DeployedHost[],
+    names: readonly string[],
+    groups: ReadonlyMap<string, readonly string[]> = new Map(),
+): DeployedHost[] {
     const expand = (name: string): string[] => (expandRange(name).fault === undefined ? expandRanges([name]) : [name]);
     const wanted = new Set(names.flatMap(expand));
     const pools = [...new Set(hosts.flatMap((host) => poolOf(host) ?? []))];
-    const known = [...pools, ...hosts.map(({ name }) => name)];
+    const deployed = new Set(hosts.map(({ name }) => name));
+    const used = Array.from(groups, ([name, ranges]) => ({
+        name: `@${name}`,
+        members: expandRanges(ranges).filter((host) => deployed.has(host)),
+    })).filter(({ members }) => members.length > 0);
+    const inGroups = new Set(used.flatMap(({ name, members }) => (wanted.has(name) ? members : [])));
+    const known = [...pools, ...deployed, ...used.map(({ name }) => name)];
     const unknown = [...wanted].find((name) => !known.includes(name));
     if (unknown !== undefined) {
         const choices = `pools: ${pools.join(", ") || "none"}; hosts: ${formatNames(hosts.map(({ name }) => name))}`;
         const hint = suggestName(unknown, known) ?? choices;
-        throw new UsageError(`the site has no pool or host "${unknown}"; ${hint}`);
+        throw new UsageError(
+            `the site has no ${unknown.startsWith("@") ? "deployed host in the group" : "pool or host"} "${unknown}"; ${hint}`,
+        );
     }
-    return hosts.filter((host) => wanted.has(host.name) || wanted.has(poolOf(host) ?? ""));
+    return hosts.filter((host) => wanted.has(host.name) || inGroups.has(host.name) || wanted.has(poolOf(host) ?? ""));
 }

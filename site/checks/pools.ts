@@ -106,16 +106,34 @@ function checkProtectedHosts(
 
 function checkOverrides(
     pool: string,
-    { overrides }: PoolConfig,
-    members: readonly string[],
+    { overrides, hosts: ranges }: PoolConfig,
+    all: CheckInput["hosts"],
     distribution: Distribution,
     report: Report,
 ): void {
+    const members = expandRanges(ranges);
     const known = new Set(members);
     const suggestions = HostSuggestions.fromNames(members);
-    for (const [range, { attributes = {} }] of Object.entries(overrides)) {
+    for (const [range, { attributes = {}, hosts }] of Object.entries(overrides)) {
         const path = formatPath(["pools", pool, "overrides", range]);
         checkAttributes(`${path}.attributes`, attributes, distribution, report);
+        if (hosts !== undefined) {
+            if (!range.startsWith("@"))
+                report.addError("OVERRIDE_GROUP", `${path}.hosts`, "only a group can list its hosts", {
+                    fix: `remove it, or rename the entry to "@${range}"`,
+                });
+            else if (!expandRanges(hosts).some((name) => known.has(name)))
+                report.addError("OVERRIDE_GROUP", path, "no host of the pool is in this group", {
+                    value: range,
+                    fix: "move the entry to the pool of these hosts, or remove it",
+                });
+            for (const name of expandRanges(hosts).filter((one) => !all.has(one)))
+                report.addError("HOST_UNKNOWN", `${path}.hosts`, "there is no such host", {
+                    value: name,
+                    fix: "correct its name, or declare it under hosts",
+                });
+            continue;
+        }
         const unknown = expandRanges([range]).filter((name) => !known.has(name));
         const fix = unknown.length === 0 ? undefined : suggestions.suggest(range);
         for (const name of unknown)
@@ -145,7 +163,7 @@ export function checkPools(input: CheckInput, report: Report): void {
         checkDisks(input, name, pool, report);
         checkRegistries(site, name, pool, report);
         checkProtectedHosts(path, pool, members, input, report);
-        checkOverrides(name, pool, members, distribution, report);
+        checkOverrides(name, pool, input.hosts, distribution, report);
         if (pool.maxUnavailable > 1 && pool.maxUnavailable >= members.length)
             report.addWarning(
                 "POOL_ALL_AT_ONCE",

@@ -34,8 +34,8 @@ function checkLists(site: SiteConfig, report: Report): void {
             });
     }
     for (const [pool, { overrides }] of Object.entries(site.pools))
-        for (const range of Object.keys(overrides))
-            checkRange(range, formatPath(["pools", pool, "overrides", range]), report);
+        for (const [key, { hosts = [key] }] of Object.entries(overrides))
+            for (const range of hosts) checkRange(range, formatPath(["pools", pool, "overrides", key]), report);
     for (const section of ["maintenance", "reservations"] as const)
         for (const [name, { hosts = [] }] of Object.entries<{ readonly hosts?: readonly string[] }>(site[section]))
             hosts.forEach((host, index) => checkRange(host, formatPath([section, name, "hosts", index]), report));

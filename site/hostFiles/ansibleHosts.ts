@@ -1,12 +1,14 @@
 /** The hosts of an Ansible inventory as entries of `hosts`. */
-import { extname } from "node:path";
+import { dirname, extname, join } from "node:path";
 import { makeIssue } from "../../common/issue";
 import type { Json } from "../../common/json";
 import { suggestName } from "../../common/nearest";
+import { formatNames } from "../../common/wording";
 import type { HostFile } from "../schema/hostFiles";
 import { readIniInventory } from "./iniInventory";
 import { Inventory, type Member, type Variable, type Variables } from "./inventory";
-import type { HostList, HostSources, ListedHost, Origin } from "./sources";
+import { guessPlaybookFolder, openPlaybookFolder } from "./playbookFolder";
+import { type HostList, HostSources, type ListedHost, type Origin } from "./sources";
 import { isEncrypted, openVariableFolder, readYamlInventory, YAML_ENDINGS } from "./yamlInventory";
 
 type InventoryFile = Extract<HostFile, { kind: "ansible" }>;
@@ -35,7 +37,7 @@ function parseInventory(file: string, sources: HostSources): Inventory {
             fix: `name a copy of it, without secrets: ansible-inventory -i ${file} --list --yaml --output hosts.yaml`,
         });
     else if (YAML_ENDINGS.includes(extname(file)) || /^(---|\{|\S+:(\s|$))/.test(firstLine))
-        readYamlInventory(inventory, sources.parseYaml(file, text));
+        readYamlInventory(inventory, sources.parseYaml(file, text, "inventory"));
     else readIniInventory(inventory, text);
     return inventory;
 }
@@ -50,22 +52,26 @@ function convertValue(field: string, { value, origin }: Variable): Json {
     return /^(false|no|off|0)$/i.test(text) ? false : text;
 }
 
-/** @param layers later ones take precedence */
+/**
+ * The first of the variables that has a value.
+ * @param layers later ones take precedence
+ */
+const findVariable = (layers: readonly Variables[], names: readonly string[]): Variable | undefined =>
+    names
+        .map((name) => layers.findLast((layer) => layer.has(name))?.get(name))
+        .find((one) => one !== undefined && one.value !== null);
+
 function describeHost(
     host: Member,
     layers: readonly Variables[],
     { variables = {} }: InventoryFile,
     sources: HostSources,
 ): ListedHost {
-    const find = (name: string): Variable | undefined => layers.findLast((layer) => layer.has(name))?.get(name);
     const origins = new Map<unknown, Origin>();
     const readFields = (names: Readonly<Record<string, string | readonly string[]>>): Record<string, Json> => {
         const fields: Record<string, Json> = {};
         for (const [field, candidates] of Object.entries(names)) {
-            const variable = [candidates]
-                .flat()
-                .map(find)
-                .find((one) => one !== undefined && one.value !== null);
+            const variable = findVariable(layers, [candidates].flat());
             if (variable === undefined) continue;
             const { value, origin } = variable;
             if (typeof value === "string" && (/\{[{%]/.test(value) || isEncrypted(value)))
@@ -78,7 +84,7 @@ function describeHost(
         return fields;
     };
     for (const name of UNUSED_VARIABLES) {
-        const origin = find(name)?.origin;
+        const origin = findVariable(layers, [name])?.origin;
         if (origin !== undefined)
             sources.warn(origin, `${name} is not used`, {
                 fix: "name the key and any bastion under `ssh` in the stack file",
@@ -96,6 +102,71 @@ function describeHost(
     };
 }
 
+/** A host has one address, for the cluster and for SSH. Ansible may reach it at another. */
+function checkAddresses(hosts: ReadonlyMap<string, readonly Variables[]>, name: string, sources: HostSources): void {
+    const differing = [...hosts].flatMap(([host, layers]) => {
+        const [own, ansible] = [findVariable(layers, [name]), findVariable(layers, ADDRESS_VARIABLES)];
+        const isSame = ansible === undefined || ansible.value === (own?.value ?? host);
+        return isSame ? [] : { host, origin: ansible.origin, hasOwn: own !== undefined };
+    });
+    const warn = (hasOwn: boolean, message: string, fix: string): void => {
+        const found = differing.filter((one) => one.hasOwn === hasOwn);
+        if (found[0])
+            sources.warn(found[0].origin, message, { value: formatNames(found.map(({ host }) => host)), fix });
+    };
+    warn(
+        true,
+        `ansible_host is not used: SSH connects to the address in ${name}`,
+        "if this machine cannot reach that address, set ssh.proxyJump to the ansible_host of a host that can",
+    );
+    warn(false, `without ${name}, a host's address is its name, not its ansible_host`, `set ${name} for these hosts`);
+}
+
+/**
+ * Without `playbookDir`, that folder is only searched for what the site would use: reading it could change a deployed site.
+ * @returns lists the variables of a host, in the order of Ansible's VARIABLE_PRECEDENCE
+ */
+function openLayers(
+    { path, playbookDir, variables }: InventoryFile,
+    sources: HostSources,
+): (host: Member, groups: readonly Member[]) => Variables[] {
+    const readGroupFiles = openVariableFolder(join(dirname(path), "group_vars"), sources);
+    const readHostFiles = openVariableFolder(join(dirname(path), "host_vars"), sources);
+    const folder = playbookDir ?? guessPlaybookFolder(path, sources);
+    const playbook = openPlaybookFolder(
+        folder,
+        path,
+        playbookDir === undefined ? new HostSources(sources.root) : sources,
+    );
+    const unreported = new Set(Object.values({ address: ADDRESS_VARIABLES, ...SSH_VARIABLES, ...variables }).flat());
+    const ifNamed = (layer: Variables): Variables[] => {
+        if (playbookDir !== undefined) return [layer];
+        for (const name of unreported) {
+            const origin = layer.get(name)?.origin;
+            if (origin === undefined) continue;
+            unreported.delete(name);
+            sources.warn(origin, `this file sets ${name} for Ansible, but is not read for the site`, {
+                fix: `add playbookDir: ${JSON.stringify(folder)} to the entry of ${path} in hostFiles`,
+            });
+        }
+        return [];
+    };
+    const readFiles = (groups: readonly Member[]): Variables[] => [
+        ...groups.map(readGroupFiles),
+        ...groups.map(playbook.readGroupFiles).flatMap(ifNamed),
+    ];
+    return (host, groups) => [
+        ...ifNamed(playbook.defaults),
+        ...groups.map((group) => group.variables),
+        // The first group is `all`.
+        ...readFiles(groups.slice(0, 1)),
+        ...readFiles(groups.slice(1)),
+        host.variables,
+        readHostFiles(host),
+        ...ifNamed(playbook.readHostFiles(host)),
+    ];
+}
+
 /**
  * @param path of the file's entry in the stack file
  * @param declared the stack file's own hosts, which take only their groups from the inventory
@@ -111,7 +182,14 @@ export function readAnsibleHosts(
     const hosts = new Map<string, ListedHost>();
     const groups = new Map(Array.from(inventory.groups.keys(), (name): [string, string[]] => [name, []]));
     if (sources.issues.length > faults) return { hosts, groups };
-    const { groups: wanted = ["all"], variables = {} } = settings;
+    const { groups: wanted = ["all"], variables = {}, playbookDir } = settings;
+    if (playbookDir !== undefined && sources.kindOf(playbookDir) !== "folder")
+        sources.issues.push(
+            makeIssue("HOST_FILE", `${path}.playbookDir`, "there is no such folder", {
+                value: playbookDir,
+                fix: `give the folder of ansible.cfg, relative to ${sources.root}`,
+            }),
+        );
     for (const [index, name] of wanted.entries())
         if (!groups.has(name))
             sources.issues.push(
@@ -120,23 +198,19 @@ export function readAnsibleHosts(
                     allowed: [...groups.keys()].join(", "),
                 }),
             );
-    const readGroupFiles = openVariableFolder(inventory, "group_vars");
-    const readHostFiles = openVariableFolder(inventory, "host_vars");
-    const allLayers = new Set<Variables>();
+    const listLayers = openLayers(settings, sources);
+    const layersByHost = new Map<string, Variables[]>();
     for (const host of inventory.hosts.values()) {
         const parents = inventory.listGroups(host);
         if (!parents.some(({ name }) => wanted.includes(name))) continue;
         for (const { name } of parents) groups.get(name)?.push(host.name);
         if (declared.has(host.name)) continue;
-        const layers = [
-            ...parents.map((group) => group.variables),
-            ...parents.map(readGroupFiles),
-            host.variables,
-            readHostFiles(host),
-        ];
-        for (const layer of layers) allLayers.add(layer);
+        const layers = listLayers(host, parents);
+        layersByHost.set(host.name, layers);
         hosts.set(host.name, describeHost(host, layers, settings, sources));
     }
+    if (variables.address !== undefined) checkAddresses(layersByHost, variables.address, sources);
+    const allLayers = new Set([...layersByHost.values()].flat());
     const present = new Set([...allLayers].flatMap((layer) => [...layer.keys()]));
     for (const [field, name] of Object.entries(variables))
         // Usually no host is offline.

@@ -64,6 +64,7 @@ export class Inventory {
     private readonly all: Member;
     private readonly ungrouped: Member;
     private readonly depths = new Map<Member, number>();
+    private readonly withChildren = new Set<Member>();
 
     public constructor(
         public readonly file: string,
@@ -80,7 +81,9 @@ export class Inventory {
 
     public addChild(parent: Member, name: string, origin: Origin): Member {
         const child = this.addGroup(name, origin);
-        if (child === parent || child === this.all || listAncestors(parent).has(child))
+        this.withChildren.add(parent);
+        const isAncestor = this.withChildren.has(child) && listAncestors(parent).has(child);
+        if (child === parent || child === this.all || isAncestor)
             this.sources.refuse(origin, "a group contains itself", {
                 value: name,
                 fix: `remove it from the children of ${parent.name}`,
@@ -106,11 +109,18 @@ export class Inventory {
         }
     }
 
+    /** Without recursion, since groups can be nested to any depth. */
     private depthOf(group: Member): number {
-        const depth =
-            this.depths.get(group) ?? 1 + Math.max(0, ...Array.from(group.parents, (one) => this.depthOf(one)));
-        this.depths.set(group, depth);
-        return depth;
+        const { depths } = this;
+        const pending = [group];
+        for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
+            if (depths.has(next)) continue;
+            const parents = [...next.parents];
+            const unknown = parents.filter((parent) => !depths.has(parent));
+            if (unknown.length > 0) pending.push(next, ...unknown);
+            else depths.set(next, 1 + parents.reduce((most, parent) => Math.max(most, depths.get(parent) ?? 0), 0));
+        }
+        return depths.get(group) ?? 0;
     }
 
     /** All groups of a host in a complete inventory. The variables of later ones take precedence. */

@@ -17,16 +17,35 @@ export interface MergedSite {
     readonly warnings: readonly Issue[];
     /** Of all files that were read, by path. */
     readonly texts: ReadonlyMap<string, string>;
+    /** Names and ranges of hosts by group. */
+    readonly groups: HostList["groups"];
     /** Gives issues about these hosts their file and line, and issues about a group's members the path of the group. */
     readonly locate: (issues: readonly Issue[]) => readonly Issue[];
 }
 
 function readPlainHosts({ path, group }: Extract<HostFile, { kind: "hosts" }>, sources: HostSources): HostList {
-    const { map, originOf } = sources.parseYaml(path, sources.readText(path));
+    const { map, originOf } = sources.parseYaml(path, sources.readText(path), "hosts");
     const hosts = new Map<string, ListedHost>();
     for (const [name, entry] of Object.entries(map))
         hosts.set(name, { entry, findPlace: (keys) => originOf(map, name, ...keys) });
     return { hosts, groups: new Map(group === undefined ? [] : [[group, [...hosts.keys()]]]) };
+}
+
+function readFile(file: HostFile, path: string, declared: ReadonlySet<string>, sources: HostSources): HostList {
+    try {
+        return file.kind === "hosts" ? readPlainHosts(file, sources) : readAnsibleHosts(file, path, declared, sources);
+    } catch (error) {
+        // The stack has overflowed, perhaps that of a regular expression.
+        if (!(error instanceof RangeError)) throw error;
+        sources.refuse(
+            { file: file.path },
+            "the file or its variables have a value that is too long or too deeply nested",
+            {
+                fix: "move values of several megabytes into files of their own",
+            },
+        );
+        return { hosts: new Map(), groups: new Map() };
+    }
 }
 
 /** @param ownKeys of `hosts` in the stack file */
@@ -42,10 +61,7 @@ function readFiles(files: readonly HostFile[], ownKeys: readonly string[], sourc
             continue;
         }
         const faults = sources.issues.length;
-        const list =
-            file.kind === "hosts"
-                ? readPlainHosts(file, sources)
-                : readAnsibleHosts(file, `hostFiles[${index}]`, declared, sources);
+        const list = readFile(file, `hostFiles[${index}]`, declared, sources);
         // A file that a failed export has left empty must not remove a whole pool.
         if (sources.issues.length === faults && list.hosts.size === 0 && [...list.groups.values()].flat().length === 0)
             refuse("the file lists no host for the site", "restore its hosts, or remove it from `hostFiles`");
@@ -98,10 +114,14 @@ function expandGroups(
         return [...items];
     };
     const visit = (value: unknown, keys: readonly Key[]): unknown => {
+        const name = keys.at(-1);
+        const isOverride = keys.length === 4 && keys[0] === "pools" && keys[2] === "overrides";
+        if (isOverride && isGroup(name) && isObject(value) && !("hosts" in value))
+            return { ...value, hosts: listMembers(name, formatPath(keys)) };
         if (isObject(value))
             return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, visit(item, [...keys, key])]));
         if (!Array.isArray(value)) return value;
-        const hasGroups = ["hosts", "members"].includes(String(keys.at(-1))) && value.some(isGroup);
+        const hasGroups = ["hosts", "members"].includes(String(name)) && value.some(isGroup);
         return hasGroups ? expandList(value, keys) : value.map((item, index) => visit(item, [...keys, index]));
     };
     return { expanded: visit(site, []), writtenPaths };
@@ -123,6 +143,7 @@ export function mergeHostFiles(config: unknown, root: string): MergedSite {
         issues: [],
         warnings: [],
         texts: sources.texts,
+        groups: new Map(),
         locate: (issues) => issues,
     };
     const { hostFiles, hosts, ...site } = asObject(config);
@@ -143,6 +164,7 @@ export function mergeHostFiles(config: unknown, root: string): MergedSite {
     return {
         ...unchanged,
         config: { ...asObject(expanded), hosts: { ...own, ...added } },
+        groups: listed.groups,
         warnings: dropRepeated(sources.warnings),
         locate: (issues) =>
             locateIssues(issues.map(restorePath), (path) => {

@@ -1,5 +1,5 @@
 /** Reads the files that list hosts, and collects their faults. */
-import { statSync } from "node:fs";
+import { readdirSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { type Issue, type IssueDetails, makeIssue } from "../../common/issue";
 import { asObject, isObject, type Json, type JsonObject } from "../../common/json";
@@ -8,6 +8,7 @@ import { readSourceText } from "../../common/source/sourceFile";
 import { normalizeText, type SourceFault } from "../../common/source/text";
 import { YamlReader } from "../../common/source/yamlReader";
 import { toIssue } from "../stackFile/faults";
+import { AnsibleYamlReader, indentContinuations } from "./ansibleYaml";
 
 export interface Origin {
     /** As the stack file names it. */
@@ -33,6 +34,18 @@ export interface YamlFile {
     readonly map: JsonObject;
     /** @param parent any map in the file */
     readonly originOf: (parent: unknown, ...keys: Key[]) => Origin;
+}
+
+type YamlKind = "hosts" | "inventory" | "variables";
+
+function readYaml(text: string, kind: YamlKind): { reader: YamlReader; values: Json[] } {
+    const read = (reader: YamlReader): ReturnType<typeof readYaml> => {
+        const documents = reader.parse().map((document) => reader.readDocument(document));
+        return { reader, values: documents.filter((value) => value !== null) };
+    };
+    if (kind === "hosts") return read(new YamlReader(text));
+    const first = read(new AnsibleYamlReader(text, kind));
+    return first.reader.faults.length === 0 ? first : read(new AnsibleYamlReader(indentContinuations(text), kind));
 }
 
 /** A command loads its stack several times, and a long file takes a second to parse. */
@@ -76,6 +89,17 @@ export class HostSources {
         }
     }
 
+    /** @returns nothing after a fault, or if there is no such folder */
+    public listFolder(path: string): string[] {
+        try {
+            return this.kindOf(path) === "folder" ? readdirSync(resolve(this.root, path)) : [];
+        } catch (error) {
+            const { code = "" } = error as NodeJS.ErrnoException;
+            this.refuse({ file: path }, `the folder cannot be read (${code})`, { fix: "check its permissions" });
+            return [];
+        }
+    }
+
     /** @returns "" after a fault */
     public readText(file: string): string {
         try {
@@ -90,15 +114,18 @@ export class HostSources {
     }
 
     /** @returns an empty map after a fault */
-    public parseYaml(file: string, text: string): YamlFile {
-        let known = parsed.get(file);
+    public parseYaml(file: string, text: string, kind: YamlKind): YamlFile {
+        const key = `${kind} ${file}`;
+        let known = parsed.get(key);
         if (known?.text !== text) {
-            const fresh = new YamlReader(text);
-            const documents = fresh.parse().map((document) => fresh.readDocument(document));
-            known = { text, reader: fresh, values: documents.filter((value) => value !== null) };
-            parsed.set(file, known);
+            known = { text, ...readYaml(text, kind) };
+            parsed.set(key, known);
         }
         const { reader, values } = known;
+        for (const line of reader instanceof AnsibleYamlReader ? reader.repeatedLines : [])
+            this.warn({ file, position: { line } }, "this key is repeated, and its last value counts", {
+                fix: "keep only one of them",
+            });
         for (const fault of reader.faults) this.addFault(file, fault);
         if (reader.faults.length === 0 && (values.length > 1 || !values.every(isObject)))
             this.refuse({ file }, "the file must hold one map", {

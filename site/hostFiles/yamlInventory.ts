@@ -1,6 +1,5 @@
 /** Ansible's YAML format, and its folders of variables. */
-import { readdirSync } from "node:fs";
-import { dirname, extname, join, resolve } from "node:path";
+import { extname, join } from "node:path";
 import { asObject, isObject, type JsonObject } from "../../common/json";
 import type { Inventory, Member, Variables } from "./inventory";
 import type { HostSources, YamlFile } from "./sources";
@@ -51,26 +50,23 @@ function listFiles(sources: HostSources, path: string, depth = 0): string[] {
     const kind = sources.kindOf(path);
     if (kind === "file") return [path];
     if (kind === undefined || depth === MAX_DEPTH) return [];
-    return readdirSync(resolve(sources.root, path))
+    return sources
+        .listFolder(path)
         .filter((name) => !/^\.|~$/.test(name) && ["", ...YAML_ENDINGS].includes(extname(name)))
         .sort()
         .flatMap((name) => listFiles(sources, join(path, name), depth + 1));
 }
 
-/** @returns reads the variables that the folder beside the inventory has for a group or host */
-export function openVariableFolder(
-    { file: inventoryFile, sources }: Inventory,
-    name: "group_vars" | "host_vars",
-): (member: Member) => Variables {
-    const folder = join(dirname(inventoryFile), name);
-    const present = new Set(sources.kindOf(folder) === "folder" ? readdirSync(resolve(sources.root, folder)) : []);
+/** @returns reads the variables that a folder `group_vars` or `host_vars` has for a group or host */
+export function openVariableFolder(folder: string, sources: HostSources): (member: Member) => Variables {
+    const present = new Set(sources.listFolder(folder));
     const readFile = (file: string): Variables => {
         const text = sources.readText(file);
         if (isEncrypted(text))
             sources.warn({ file }, "the file is encrypted, so its variables are not read", {
                 fix: "keep addresses, users and zones in other files",
             });
-        const yaml = sources.parseYaml(file, isEncrypted(text) ? "" : text);
+        const yaml = sources.parseYaml(file, isEncrypted(text) ? "" : text, "variables");
         return toVariables(yaml, yaml.map);
     };
     const readAll = (member: Member): Variables => {

@@ -1,6 +1,6 @@
 /** Plans the Mesos agents of a pool. */
 import { parseRange } from "../../common/ranges";
-import { expandRange } from "../hostRanges";
+import { expandRanges } from "../hostRanges";
 import type { Distribution, PoolConfig, ResourcesConfig, SiteConfig } from "../schema";
 import { isDnsName } from "./addresses";
 import { cleanerUnit, imageGcFlags } from "./agentCleaner";
@@ -149,11 +149,17 @@ export interface AgentShape {
 /** Overrides by host. Entries for many hosts come before those for few, so that a host's own entry wins. */
 export function overridesByHost(pool: PoolConfig): Map<string, Override[]> {
     const result = new Map<string, Override[]>();
+    const listNames = (range: string, { hosts }: Override): string[] => {
+        if (hosts === undefined) return expandRanges([range]);
+        // A group, such as a rack, may also have hosts of other pools.
+        const group = new Set(expandRanges(hosts));
+        return expandRanges(pool.hosts).filter((name) => group.has(name));
+    };
     const entries = Object.entries(pool.overrides)
-        .map(([range, override]) => ({ names: expandRange(range).items, override }))
-        .sort((a, b) => b.names.length - a.names.length);
+        .map(([range, override]) => ({ names: listNames(range, override), override, isGroup: "hosts" in override }))
+        .sort((a, b) => b.names.length - a.names.length || Number(b.isGroup) - Number(a.isGroup));
     for (const { names, override } of entries)
-        for (const { text } of names) result.set(text, [...(result.get(text) ?? []), override]);
+        for (const name of names) result.set(name, [...(result.get(name) ?? []), override]);
     return result;
 }
 

@@ -19,6 +19,9 @@ const hostFileSchema = z
                     'An Ansible inventory of machines that already exist. Its groups are `"@NAME"` in a list of hosts.',
                 ),
             path: nonEmptyText("The file, relative to the project's folder."),
+            playbookDir: nonEmptyText(
+                "The folder in which you run Ansible, relative to the project's. Its `group_vars` and `host_vars` are read too, and the user, port and key in its `ansible.cfg`. Default: none.",
+            ).optional(),
             groups: z
                 .array(z.string().min(1))
                 .min(1)

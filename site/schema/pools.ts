@@ -80,6 +80,9 @@ const registrySchema = z.strictObject({
 });
 
 const overrideSchema = z.strictObject({
+    hosts: hostList(
+        'Only for an entry `"@NAME"`: its hosts, in place of those of that group in `hostFiles`',
+    ).optional(),
     // Without defaults, which would replace the pool's values.
     resources: z.strictObject(resourceFields).partial().optional().describe("Differences from the pool's resources."),
     attributes: attributesSchema.optional().describe("Attributes in addition to the pool's, or instead of them."),
@@ -112,7 +115,7 @@ export const poolSchema = z
             .record(z.string(), overrideSchema)
             .default({})
             .describe(
-                "Settings that differ on some hosts, by name or range. If several entries match a host, the one for fewer hosts takes precedence.",
+                "Settings that differ on some hosts, by name, range or `@GROUP`. If several entries match a host, the one for fewer of the pool's hosts takes precedence.",
             ),
         state: stateSchema.default("active"),
         users: z

@@ -203,6 +203,7 @@ export const poolSamples = [
     ...inPlaceSamples,
     ...resources("resources "),
     ...resources("overrides w1 resources "),
+    sample("overrides @rack", { hosts: ["w1"], attributes: { rack: "r2" } }),
     ...each(moreResources, {}, "overrides w1 resources "),
     ...each({
         hosts: ["w1"],

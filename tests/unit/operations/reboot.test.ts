@@ -46,6 +46,9 @@ test("servers go first, the leading master last of them; then each pool, as many
 
 test("pools, hosts and ranges can be mixed", () => {
     expect(namesOf(selectHosts(site, ["relval", "m[1-2]", "a3"]))).toEqual(["a3", "m1", "m2"]);
+    const groups = new Map(Object.entries({ rack: ["m[1-2]", "printer"], office: ["printer"] }));
+    expect(namesOf(selectHosts(site, ["@rack"], groups))).toEqual(["m1", "m2"]);
+    expect(() => selectHosts(site, ["@office"], groups)).toThrow('no deployed host in the group "@office"');
 });
 
 test.each([

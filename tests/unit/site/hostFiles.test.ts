@@ -1,10 +1,13 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import fc from "fast-check";
 import { stringify } from "yaml";
 import { showStackFile } from "../../../cli/site/cli";
 import type { Issue } from "../../../common/issue";
 import { asObject } from "../../../common/json";
+import { renderStackSchema } from "../../../site/generate/stackSchema";
+import { HostSources } from "../../../site/hostFiles/sources";
 import { loadStack } from "../../../site/load";
 import { explainSyntax } from "../../../stack/engine/stackFileFaults";
 import { planLocation, planStackFile, type RecordedSite } from "../../../stack/location";
@@ -137,6 +140,8 @@ test.each([
     ["work:\n  w1:", 2, "no such part"],
     ["work:\n  hosts:\n    w1:\n      rack: !vault |\n        $ANSIBLE_VAULT;1.1", 4, "encrypted"],
     ["#!/bin/sh\necho", undefined, "dynamic"],
+    ["work:\n  hosts: w1\n  hosts: w2", 3, "already set"],
+    ["work:\n  vars:\n    a: [hunter2,\n  hosts: w1", 3, "not closed"],
     ["plugin: openstack", undefined, "dynamic"],
 ])("the fault in %j is reported once, with its line and without secrets", (text, line, message) => {
     const issues = findIssues(writeProject({ "inv/hosts": text }));
@@ -161,6 +166,9 @@ test.each([
     [{ hostFiles: ["inv/hosts"] }, "hostFiles[0]"],
     [{ hostFiles: [{ ...inventory, group: "work" }] }, "hostFiles[0].group"],
     [{ hostFiles: [{ ...inventory, groups: ["wrok"] }] }, "hostFiles[0].groups[0]"],
+    [{ hostFiles: [{ ...inventory, playbookDir: "missing" }] }, "hostFiles[0].playbookDir"],
+    [{ pools: { work: { ...poolOf("@work").work, overrides: { "@wrok": {} } } } }, 'pools.work.overrides["@wrok"]'],
+    [{ pools: { work: { ...poolOf("m1").work, overrides: { "@work": {} } } } }, 'pools.work.overrides["@work"]'],
     [{ pools: poolOf("@wrok") }, "pools.work.hosts[0]"],
     [{ pools: poolOf("@work", "nobody") }, "pools.work.hosts[1]"],
 ])("the fault in %j is in the stack file", (site, path) => {
@@ -205,4 +213,86 @@ test("a configuration that Pulumi cannot pass on is named, and its hosts fit int
         issues: [],
         warnings: [],
     });
+});
+
+test("addresses that differ from Ansible's are named", () => {
+    const text = "[work]\nw1 ansible_host=a1 ip=b1\nw2 ansible_host=a2\nw3 ansible_host=a3 ip=a3\nw4";
+    const file = writeProject({ "inv/hosts": text }, { hostFiles: [{ ...inventory, variables: { address: "ip" } }] });
+    expect(loadStack(file).warnings).toMatchObject([
+        { line: 2, value: '"w1"' },
+        { line: 3, value: '"w2"' },
+    ]);
+});
+
+test("variables beside ansible.cfg are named, and read with the suggested setting", () => {
+    const files = {
+        "inv/hosts": "[work]\nw1",
+        "inv/group_vars/work": "rack: inner\nansible_port: 1",
+        "ansible.cfg": "[defaults]\nremote_user = ops ; not root\n[other]\nremote_user = x",
+        "group_vars/all.yml": "rack: outer",
+        "group_vars/work.yml": "ansible_port: 2222",
+        "host_vars/w1.yml": "broken: true",
+    };
+    const { config, warnings } = loadStack(writeProject(files));
+    expect(config).toHaveProperty("hosts.w1.ssh", { port: 1 });
+    expect(warnings.map(({ file }) => file)).toEqual(Object.keys(files).slice(2));
+    expect(warnings[0]?.fix).toContain('playbookDir: "."');
+    expect(loadStack(writeProject(files, { hostFiles: [{ ...inventory, playbookDir: "." }] }))).toMatchObject({
+        config: { hosts: { w1: { zone: "inner", offline: true, ssh: { user: "ops", port: 2222 } } } },
+        warnings: [],
+    });
+    expect(findIssues(writeProject({ ...files, "group_vars/all.yml": "[" }))).toEqual([]);
+});
+
+test("any sequence of variables that Ansible reads has the same values", () => {
+    const entry = fc.constantFrom<[string, unknown]>(
+        ["[\n\"a]\", # it's ]\nit's\n]", ["a]", "it's"]],
+        ["&x {\nb: [1,\n2]\n}", { b: [1, 2] }],
+        ['"a\nb\\"["', 'a b"['],
+        ["!unsafe 'it''s\nb'", "it's b"],
+        ["|\n  b: [\n\n  'c", "b: [\n\n'c\n"],
+        ["a\n  [b", "a [b"],
+        ["\n- b: c\n  d: [\n1]\n- >\n  [", [{ b: "c", d: [1] }, "[\n"]],
+        ["# it's\n  b:\n    [1,\n2]", { b: [1, 2] }],
+    );
+    const property = fc.property(fc.array(fc.tuple(fc.constantFrom("a", "b", "c"), entry)), (entries) => {
+        const text = entries.map(([name, [written]]) => `${name}: ${written}\n`).join("");
+        expect(new HostSources(".").parseYaml("all.yml", `---\n${text}`, "variables").map).toEqual(
+            Object.fromEntries(entries.map(([name, [, value]]) => [name, value])),
+        );
+    });
+    fc.assert(property, { seed: 1 });
+});
+
+test("groups are nested to any depth, and a line that is too long names its file", () => {
+    const sections = Array.from({ length: 8000 }, (_, index) => `[g${index + 1}:children]\ng${index}`);
+    for (const order of [sections, sections.toReversed()])
+        expect(findIssues(writeProject({ "inv/hosts": `[work]\nw1\n[g0]\nw1\n${order.join("\n")}` }))).toEqual([]);
+    const issues = findIssues(writeProject({ "inv/hosts": `[work]\nw1 a=${"b".repeat(9e6)}` }));
+    expect(issues.filter(({ file }) => file !== "inv/hosts")).toEqual([]);
+});
+
+test("every list of hosts has a name under which groups are expanded", () => {
+    const names = new Set<string>();
+    JSON.parse(renderStackSchema(), (key, value: unknown) => {
+        const { description } = asObject(value);
+        if (typeof description === "string" && description.includes("Names, or ranges")) names.add(key);
+        return value;
+    });
+    expect(names).toEqual(new Set(["hosts", "members"]));
+});
+
+test("a group in overrides works like the range of its hosts in the pool", () => {
+    const plan = (wide: string, narrow: string): unknown => {
+        const overrides = Object.fromEntries([wide, narrow, "w1"].map((key, at) => [key, { attributes: { at } }]));
+        const { result } = planStackFile(
+            writeProject(
+                { "inv/hosts": "[work]\nw[1:4]\n[wide]\nw[1:3]\n[rack]\nw[1:2]\nother[1:5]" },
+                { hostFiles: [inventory], pools: { work: { ...poolOf("@work").work, overrides } } },
+            ),
+        );
+        expect(result).toHaveProperty("plan");
+        return asObject(result)["plan"];
+    };
+    expect(plan("@wide", "@rack")).toEqual(plan("w[1-3]", "w[1-2]"));
 });
