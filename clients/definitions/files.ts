@@ -2,7 +2,7 @@
  * Reads the definitions that sites keep in folders: Marathon's and Metronome's own JSON or YAML. The keys of each document tell
  * its kind; wrappers that APIs and tools put around definitions are removed.
  */
-import { isObject, type Json, type JsonObject } from "../../common/json";
+import { isObject, type Json, type JsonObject, objectsIn } from "../../common/json";
 import { findJsonFault } from "../../common/source/jsonSyntax";
 import { normalizeText, type SourceFault } from "../../common/source/text";
 import { YamlReader } from "../../common/source/yamlReader";
@@ -60,7 +60,10 @@ export const appKeys: readonly string[] = [
 /** @returns undefined when the keys fit no kind, "mixed" for an app that is also a group */
 function detectKind(document: JsonObject): Definition["kind"] | "group" | "mixed" | undefined {
     const hasKey = (key: string): boolean => document[key] !== undefined && document[key] !== null;
-    if (hasKey("containers")) return "pod";
+    // A pod with a misspelt `containers` must not get the fixes for an app.
+    const hasContainers = ([key, value]: [string, Json]): boolean =>
+        /contain/i.test(key) && objectsIn(value).some((item) => "resources" in item);
+    if (hasKey("containers") || Object.entries(document).some(hasContainers)) return "pod";
     if (hasKey("run")) return "job";
     const isApp = appKeys.some(hasKey);
     if (["apps", "groups", "pods"].some((key) => Array.isArray(document[key]))) return isApp ? "mixed" : "group";

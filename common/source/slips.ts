@@ -9,7 +9,8 @@ export const QUOTE = "put the text in quotation marks";
 export const QUOTE_VALUE = "put it in quotation marks";
 
 /** Fields of stack files, apps, pods and jobs that a shell or a program gets. */
-export const isCommandField = (field: string): boolean => /^(cmd|command|shell|script|undo|update|args)$/.test(field);
+export const isCommandField = (field: string): boolean =>
+    /^(cmd|command|shell|script|undo|update|args|argv)$/.test(field);
 
 /** `line` counts from the line in which the value begins. */
 function findLostText(text: string, node: Scalar.Parsed, field: string): Cause | undefined {
@@ -37,7 +38,11 @@ export function findSlip(text: string, node: Scalar.Parsed, field: string): Caus
     const lost = findLostText(text, node, field);
     if (lost !== undefined || field === "description") return lost;
     if (!isCommandField(field)) return findPastedValue(written, node.type !== "PLAIN");
-    return findPastedCommand(isBlock || node.type === "PLAIN" ? written : written.slice(1, -1));
+    const pasted = findPastedCommand(isBlock || node.type === "PLAIN" ? written : written.slice(1, -1));
+    if (pasted !== undefined || node.type !== "QUOTE_DOUBLE") return pasted;
+    // Programs that write JSON escape pasted characters too. Between a shell's words, these are never meant.
+    const escaped = findPastedValue(node.source.replace(/"[^"]*"|'[^']*'|^[ \t]*#.*/gm, ""), true);
+    return escaped && { ...escaped, line: 1 };
 }
 
 /** The text of an unquoted number that is not written as it is printed, such as 1.10 or 0644. */

@@ -294,6 +294,10 @@ export function planWork(
     const issues = omitIdleMisfits(site, report.issues, [...items, ...checkedJobs]);
     if (issues.length > 0) return { issues: files.sources.locate(issues) };
     const passwords = [site.marathon, site.metronome].flatMap((server) => server?.existing?.passwordSecret ?? []);
+    // Workloads list the data of their jobs themselves.
+    const ownJobs = checkedJobs
+        .filter(({ source }) => !ofWorkloads.some(([, own]) => own.some((one) => one.source === source)))
+        .map((job) => ({ ...job, kind: "job" as const }));
     const texts = JSON.stringify([items.map(({ given }) => given), jobs]);
     return {
         work: {
@@ -319,7 +323,7 @@ export function planWork(
             secrets: [...new Set([...secretsIn(texts), ...passwords])].sort(),
             warnings: files.sources.locate(report.warnings),
             placeholders: files.sources.locate(files.definitions.flatMap(findDefinitionPlaceholders)),
-            unsavedData: listUnsavedData(site, plan, items, agents),
+            unsavedData: listUnsavedData(site, plan, [...items, ...ownJobs], agents),
             summary: summarizeWork(items, checkedJobs),
         },
     };

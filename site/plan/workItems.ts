@@ -5,7 +5,6 @@ import {
     type Capacity,
     checkFit,
     checkConflicts,
-    type DeclaredApp,
     type Demand,
     demandOfApp,
     demandOfJob,
@@ -19,7 +18,7 @@ import { checkJobs, inspectJob } from "../../clients/metronome/definitions";
 import { groupBy } from "../../common/groupBy";
 import { type Issue, makeIssue } from "../../common/issue";
 import { type JsonObject, objectsIn, omitKeys, formatValue } from "../../common/json";
-import type { DeclaredJob } from "../checks/definitions/work";
+import type { DeclaredItem, DeclaredJob } from "../checks/definitions/work";
 
 export interface JobItem {
     readonly name: string;
@@ -77,7 +76,7 @@ function findMisfits(code: string, demand: Demand, agents: readonly Capacity[], 
 }
 
 /** An app or pod in Marathon's normal form. */
-export interface CheckedItem extends DeclaredApp {
+export interface CheckedItem extends DeclaredItem {
     readonly given: JsonObject;
     readonly pools: readonly string[];
 }
@@ -103,7 +102,16 @@ export function checkItems(
         const hasRole = flags.isRoleKnown || given["role"] !== undefined || demand.acceptedRoles !== undefined;
         const demanded = hasRole ? demand : { ...demand, acceptedRoles: rolesOf(agents) };
         report.addFindings(source, findMisfits(kind.toUpperCase(), demanded, agents, hasOtherAgents));
-        return [{ kind, definition: normal, source, given, pools: listEligiblePools(demanded, agents) }];
+        const fitsWith: CheckedItem["fitsWith"] = (constraint) =>
+            !isRefused(
+                findMisfits(
+                    "APP",
+                    { ...demanded, constraints: [...demanded.constraints, constraint] },
+                    agents,
+                    hasOtherAgents,
+                ),
+            );
+        return [{ kind, definition: normal, source, given, pools: listEligiblePools(demanded, agents), fitsWith }];
     });
     const together = new Findings();
     checkConflicts(items, together, new Set(), agents.length);

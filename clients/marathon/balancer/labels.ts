@@ -53,8 +53,7 @@ const splitList = (text: string | undefined, separator: RegExp): string[] => [
     ...new Set((text ?? "").trim().split(separator).filter(Boolean)),
 ];
 
-export const listBalancerLabels = (labels: Labels): string[] =>
-    Object.keys(labels).filter((name) => /^HAPROXY_/i.test(name));
+const listBalancerLabels = (labels: Labels): string[] => Object.keys(labels).filter((name) => /^HAPROXY_/i.test(name));
 
 /** A port's own label replaces that of the app. */
 const groupsOf = (labels: Labels, index: number): string[] =>
@@ -65,10 +64,22 @@ export const listGroups = ({ labels, servicePorts }: LabelledApp): string[] => [
     ...new Set(servicePorts.flatMap((_, index) => groupsOf(labels, index))),
 ];
 
+/**
+ * marathon-lb compares the whole header Host, so apps list a name again with its port. These load balancers leave the port out. A name
+ * that is listed only with a port is not served, as it could take the requests of another app.
+ */
 function readHosts(reader: LabelReader): string[] {
-    const hosts = splitList(reader.text("VHOST")?.toLowerCase(), /[\s,]+/);
-    if (!hosts.every((host) => /^[a-z0-9]([\w.-]*[a-z0-9])?$/.test(host)))
+    const names = splitList(reader.text("VHOST")?.toLowerCase(), /[\s,]+/);
+    const hosts = names.filter((name) => !name.includes(":"));
+    const bare = [...new Set(names.map((name) => name.replace(/:\d{1,5}$/, "")))];
+    if (!bare.every((host) => /^[a-z0-9]([\w.-]*[a-z0-9])?$/.test(host))) {
         reader.reject("VHOST", "this is not a list of host names", { allowed: "e.g. example.org,www.example.org" });
+        return names;
+    }
+    if (bare.length > hosts.length)
+        reader.add("ignored", "VHOST", "a name with a port has no effect", {
+            fix: `write "${bare.join()}", which matches on every port`,
+        });
     return hosts;
 }
 

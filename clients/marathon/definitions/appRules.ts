@@ -15,6 +15,7 @@ import { checkHealth } from "./healthRules";
 import { checkAppNetworks, checkOldNetworks } from "./networkRules";
 import type { Rule, RuleInput } from "./rule";
 import { checkStrategies } from "./strategyRules";
+import { checkBlankCommand, checkFetchUri, checkLittleMemory, checkUnusedSecrets } from "./taskRules";
 import { checkVolumes } from "./volumeRules";
 
 const checkCommand: Rule = ({ read }, findings) => {
@@ -36,7 +37,7 @@ const checkCommand: Rule = ({ read }, findings) => {
             value: cmd,
             server: { path: "/", error: "must not be an empty string" },
         });
-    if (hasCmd && cmd.trim() === "") findings.refuse("APP_COMMAND_BLANK", "/cmd", "is blank");
+    checkBlankCommand(cmd, "/cmd", findings);
     if (user === "") findings.refuse("APP_USER_EMPTY", "/user", "must not be empty", { fix: "remove it" });
     if (typeof executor === "string" && !/^($|\/)/.test(executor))
         findings.refuse("APP_EXECUTOR", "/executor", "must be empty, //cmd or a path on the agent", {
@@ -52,8 +53,7 @@ const checkResources: Rule = ({ app }, findings) => {
             allowed: "0.001 or more",
         });
     if (mem === 0) findings.refuse("APP_MEM_ZERO", "/mem", "must be more than 0 MiB");
-    else if (typeof mem === "number" && mem < 4)
-        findings.warn("APP_MEM_SMALL", "/mem", "is in MiB: less than any program needs", { value: mem });
+    else checkLittleMemory(mem, "/mem", findings);
     for (const name of ["cpus", "mem"]) {
         const limit = asObject(app["resourceLimits"])[name];
         const request = app[name];
@@ -84,13 +84,10 @@ const checkGpus: Rule = ({ app, server }, findings) => {
 };
 
 const checkSecrets: Rule = ({ app, server }, findings) => {
-    const { env, secrets, container } = app;
+    const { env, secrets } = app;
     checkEnvironment(env, secrets, "/env", findings);
     checkSecretsFeature(secrets, server, findings);
-    const used = JSON.stringify([env, container]);
-    for (const name of Object.keys(asObject(secrets)))
-        if (!used.includes(`"secret":${JSON.stringify(name)}`))
-            findings.warn("APP_SECRET_UNUSED", `/secrets/${name}`, "is declared but not used");
+    checkUnusedSecrets(app, findings);
 };
 
 const checkFetch: Rule = ({ read, app }, findings) => {
@@ -102,10 +99,7 @@ const checkFetch: Rule = ({ read, app }, findings) => {
     objectsIn(app["fetch"]).forEach(({ uri }, index) => {
         const path = `/fetch(${index})/uri`;
         checkUri("APP", uri, path, findings);
-        if (typeof uri === "string" && uri.startsWith("$"))
-            findings.refuse("APP_TEMPLATE", path, "starts with a variable, which the fetcher does not replace", {
-                value: uri,
-            });
+        checkFetchUri(uri, path, findings);
     });
 };
 

@@ -4,6 +4,7 @@ import type { Findings } from "../../definitions/finding";
 import { isResident, rolesFor } from "./defaults";
 import type { App } from "./normalizeApp";
 import type { MarathonFacts } from "./server";
+import { checkVariableNames } from "./taskRules";
 
 /** Prefix of the finding codes. */
 export type Kind = "APP" | "POD";
@@ -136,9 +137,8 @@ export function checkEnvironment(
 ): void {
     const declared = Object.keys(asObject(secrets));
     const allowed = declared.slice(0, 20).join(", ") + (declared.length > 20 ? ", …" : "");
+    checkVariableNames(env, at, findings);
     for (const [name, value] of Object.entries(asObject(env))) {
-        if (!/^[A-Za-z_][A-Za-z0-9_.-]*$/.test(name))
-            findings.warn("APP_ENV_NAME", `${at}/${name}`, "is not a name that a shell can read");
         const { secret } = asObject(value);
         if (typeof secret === "string" && !Object.hasOwn(asObject(secrets), secret))
             findings.refuse("APP_SECRET_UNDEFINED", `${at}/${name}/secret`, "is not declared under secrets", {
@@ -172,7 +172,7 @@ export function checkSecretReference(
 export function checkSecretsFeature(secrets: Json | undefined, server: MarathonFacts, findings: Findings): void {
     if (Object.keys(asObject(secrets)).length > 0 && !server.features.includes("secrets"))
         findings.refuse("APP_SECRETS_OFF", "/secrets", "this Marathon does not support secrets", {
-            fix: "start Marathon with --enable_features secrets and a secrets plugin",
+            fix: "use ${secret:NAME} instead, or start Marathon with --enable_features secrets and a secrets plugin",
             server: { error: "Feature secrets is not enabled. Enable with --enable_features secrets)" },
         });
 }

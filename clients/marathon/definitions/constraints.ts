@@ -80,7 +80,7 @@ export function checkConstraints(constraints: Json | undefined, findings: Findin
     });
 }
 
-function checkConstraint(constraint: readonly string[], at: string, findings: Findings): void {
+export function checkConstraint(constraint: readonly string[], at: string, findings: Findings): void {
     const [field = "", operator = "", value] = constraint;
     const refuse = (message: string, error: string): void =>
         findings.refuse("APP_CONSTRAINT", at, message, { value: constraint, server: { path: "/constraints", error } });

@@ -1,11 +1,13 @@
 /** Upgrade and unreachable strategies: what the server refuses, and what it accepts although no update could ever finish. */
-import { asNumber, isObject, asObject } from "../../../common/json";
+import { asNumber, isObject, asObject, type JsonObject } from "../../../common/json";
 import type { Findings } from "../../definitions/finding";
+import { instancesOf } from "./change";
 import { checkUnreachable } from "./commonRules";
 import { hasExternalVolumes, isResident } from "./defaults";
 import { fixedPortsOf } from "./demand";
 import type { App } from "./normalizeApp";
 import type { Rule } from "./rule";
+import { checkKillGrace } from "./taskRules";
 import { canExceedCount, isHealthIgnored, upgradeLimitsOf } from "./upgrade";
 
 /** Some apps must never run twice at the same time. */
@@ -45,23 +47,22 @@ function checkResident(app: App, findings: Findings): void {
 }
 
 /** Strategies that leave no room for a new instance. */
-function checkDeadlock(app: App, findings: Findings): void {
-    const upgrade = asObject(app["upgradeStrategy"]);
-    const instances = asNumber(app["instances"]);
+export function checkDeadlock(app: App, upgrade: JsonObject, path: string, findings: Findings): void {
+    const instances = instancesOf(app);
     const { minHealthy, extra } = upgradeLimitsOf(app);
     if (extra !== 0 || instances === 0) return;
     const needsAll = minHealthy >= instances && !isResident(app);
     if (isHealthIgnored(app) && !(needsAll && canExceedCount(app)))
         findings.warn(
             "APP_UPGRADE_STUCK",
-            "/upgradeStrategy",
+            path,
             `Marathon 1.11 never starts an update with this strategy and these checks: up first stops ${Math.max(1, instances - minHealthy)} of ${instances} instances, and a restart in Marathon itself hangs`,
             { value: upgrade, fix: "use a health check that Mesos runs: MESOS_HTTP, MESOS_TCP or COMMAND" },
         );
     else if (needsAll && upgrade["maximumOverCapacity"] === 0)
         findings.warn(
             "APP_UPGRADE_TIGHT",
-            "/upgradeStrategy",
+            path,
             `all ${instances} instances must stay healthy and none may be added: an update starts an extra one anyway, and waits forever if no agent has room for it`,
             { value: upgrade, fix: "lower minimumHealthCapacity, or raise maximumOverCapacity" },
         );
@@ -94,11 +95,10 @@ export const checkStrategies: Rule = ({ read, app }, findings) => {
                 server: { path: "/", error: "unreachableStrategy must be disabled for resident tasks" },
             },
         );
-    checkDeadlock(app, findings);
+    checkDeadlock(app, asObject(app["upgradeStrategy"]), "/upgradeStrategy", findings);
     checkFixedPorts(app, findings);
     checkUnreachable(app["unreachableStrategy"], "/unreachableStrategy", findings);
     if (read["residency"] !== undefined && !isResident(app))
         findings.warn("APP_RESIDENCY", "/residency", "has no effect without a persistent volume: dropped");
-    if (app["taskKillGracePeriodSeconds"] === 0)
-        findings.warn("APP_KILL_GRACE", "/taskKillGracePeriodSeconds", "0: tasks are killed without a warning");
+    checkKillGrace(app["taskKillGracePeriodSeconds"], "/taskKillGracePeriodSeconds", findings);
 };

@@ -2,16 +2,13 @@
  * The labels of apps, as the site's load balancers will read them. All findings are warnings: Marathon runs such an app, and released
  * versions have accepted it.
  */
-import {
-    type BalancedPort,
-    listBalancerLabels,
-    portLabel,
-    readBalancerLabels,
-} from "../../../clients/marathon/balancer/labels";
+import type { Labels } from "../../../clients/marathon/balancer/labelReader";
+import { type BalancedPort, portLabel, readBalancerLabels } from "../../../clients/marathon/balancer/labels";
 import { readLabelledApp } from "../../../clients/marathon/balancer/ports";
+import { editDistance } from "../../../common/nearest";
 import { type BalancerTlsPlan, hasCertificateFor, listCertificateNames, planBalancerTls } from "../../plan/balancerTls";
 import { secretsIn } from "../../plan/secrets";
-import type { DeclaredWork, DefinitionReport } from "./work";
+import { type DeclaredWork, type DefinitionReport, listTexts } from "./work";
 
 function checkCertified(port: BalancedPort, tls: BalancerTlsPlan, source: string, report: DefinitionReport): void {
     if (!port.redirectsToHttps && !port.usesHsts && port.tls === undefined) return;
@@ -27,25 +24,45 @@ function checkCertified(port: BalancedPort, tls: BalancerTlsPlan, source: string
         );
 }
 
+/** Names such as internal and external, or edge1 and edge2, differ on purpose. */
+function isMisspelt(written: string, group: string): boolean {
+    const [name, wanted] = [written.toLowerCase().replace(/["']/g, ""), group.toLowerCase()];
+    if (name === wanted) return true;
+    const lettersOf = (word: string): string => word.split("").sort().join("");
+    const areWords = [name, wanted].every((word) => /^[a-z]{5,}$/.test(word));
+    return areWords && (editDistance(name, wanted) === 1 || lettersOf(name) === lettersOf(wanted));
+}
+
+function checkGroups(labels: Labels, group: string, source: string, report: DefinitionReport): void {
+    for (const [label, value] of Object.entries(labels)) {
+        if (!/^HAPROXY_(\d+_)?GROUP$/.test(label) || value.split(",").some((name) => name.trim() === group)) continue;
+        const meant = (value.match(/[^\s,;]+/g) ?? []).map((name) => (isMisspelt(name, group) ? group : name));
+        if (meant.includes(group))
+            report.warn(
+                "PORT_NOT_SERVED",
+                `${source}/labels/${label}`,
+                `the load balancers serve only the group ${group}`,
+                {
+                    value,
+                    fix: `did you mean ${JSON.stringify(meant.join())}?`,
+                },
+            );
+    }
+}
+
 /** A site without load balancers may run marathon-lb itself. */
-export function checkBalancerLabels({ site, items }: DeclaredWork, report: DefinitionReport): void {
+export function checkBalancerLabels({ site, items, jobs }: DeclaredWork, report: DefinitionReport): void {
     if (site.loadBalancer === undefined) return;
     const tls = planBalancerTls(site);
     const balancer = { group: site.loadBalancer.group, certificates: listCertificateNames(tls) };
-    for (const { kind, definition, source } of items) {
+    for (const { definition, source } of [...items.filter(({ kind }) => kind === "pod"), ...jobs])
+        for (const { path } of listTexts(definition, source).filter((one) => /\/labels\/HAPROXY_\w*$/i.test(one.path)))
+            report.warn("LABEL_IGNORED", path, "the label has no effect: pods are not served, nor are jobs", {
+                fix: "remove it, or declare an app",
+            });
+    for (const { definition, source } of items.filter(({ kind }) => kind === "app")) {
         const app = readLabelledApp(definition);
-        if (kind === "pod") {
-            for (const label of listBalancerLabels(app.labels))
-                report.warn(
-                    "LABEL_IGNORED",
-                    `${source}/labels/${label}`,
-                    "the label has no effect: pods are not served",
-                    {
-                        fix: "remove it, or declare an app",
-                    },
-                );
-            continue;
-        }
+        checkGroups(app.labels, balancer.group, source, report);
         const { ports, findings } = readBalancerLabels(app, balancer);
         for (const { kind: effect, label, message, isAboutValue, ...details } of findings) {
             // Only the load balancers will know the value of a secret.

@@ -1,12 +1,5 @@
 /** Definitions that come from DC/OS may rely on its services. Marathon accepts them, and the tasks fail later. */
-import { isObject, type Json } from "../../../common/json";
-import type { DeclaredWork, DefinitionReport } from "./work";
-
-function listTexts(value: Json | undefined, path: string): { path: string; text: string }[] {
-    if (Array.isArray(value)) return value.flatMap((item: Json, index) => listTexts(item, `${path}(${index})`));
-    if (isObject(value)) return Object.entries(value).flatMap(([key, item]) => listTexts(item, `${path}/${key}`));
-    return typeof value === "string" ? [{ path, text: value }] : [];
-}
+import { type DeclaredWork, type DefinitionReport, listTexts } from "./work";
 
 const REACH_OTHERWISE = "reach the app through the load balancer, or by the name that `discovery` gives it";
 

@@ -4,7 +4,9 @@ import { workloads } from "../../workloads/workload";
 import { checkBalancerLabels } from "./balancerLabels";
 import { checkDcosFeatures } from "./dcos";
 import { checkGpuAgents } from "./gpuAgents";
+import { checkPluginSecrets } from "./pluginSecrets";
 import { checkPodChecks } from "./podChecks";
+import { checkPodsAndJobs } from "./podsAndJobs";
 import { checkQuotaFit } from "./quotas";
 import { checkReach } from "./reach";
 import { checkRequiredPorts } from "./requiredPorts";
@@ -22,6 +24,8 @@ export function checkDefinitions(
     checkQuotaFit(work, report);
     checkBalancerLabels(work, report);
     checkPodChecks(work, report);
+    checkPodsAndJobs(work, report);
+    checkPluginSecrets(work, report);
     checkDcosFeatures(work, report);
     checkGpuAgents(work, report);
     checkReach(work, report);

@@ -1,9 +1,9 @@
 /** Compares `backup.data` with the data that apps, reservations and workloads keep. */
-import { demandOfApp, demandOfPod } from "../../../clients/marathon/definitions";
+import { demandOfApp, demandOfJob, demandOfPod } from "../../../clients/marathon/definitions";
 import { isResident, volumesOf } from "../../../clients/marathon/definitions/defaults";
 import { allowsAgent, type Capacity } from "../../../clients/marathon/definitions/placement";
 import { type Issue, makeIssue } from "../../../common/issue";
-import { asString, objectsIn } from "../../../common/json";
+import { asObject, asString, objectsIn } from "../../../common/json";
 import { suggestName } from "../../../common/nearest";
 import { formatPath } from "../../fieldPath";
 import { abbreviateList } from "../hosts";
@@ -11,18 +11,20 @@ import { type DataSource, listDataSets, listWorkloadData } from "../../plan/data
 import { isBelow } from "../../plan/makeHostSpec";
 import type { SitePlan } from "../../plan/types";
 import type { SiteConfig } from "../../schema";
-import type { DeclaredWork } from "./work";
+import type { DeclaredItem, DeclaredJob } from "./work";
 
-type Item = DeclaredWork["items"][number];
+type Item = DeclaredItem | (DeclaredJob & { readonly kind: "job" });
+
+const demandOf = { app: demandOfApp, pod: demandOfPod, job: (job: DeclaredJob["definition"]) => demandOfJob(job, "*") };
 
 /** Sockets, devices and shared software are mounted too, but are nobody's data. */
 const NOT_DATA = /^\/(cvmfs|dev|proc|run|sys|tmp|var\/run|var\/tmp)(\/|$)/;
 
 function listWrittenPaths({ kind, definition }: Item): string[] {
     const mounts = objectsIn(definition["containers"]).flatMap(({ volumeMounts }) => objectsIn(volumeMounts));
-    return volumesOf(definition)
+    return (kind === "job" ? objectsIn(asObject(definition["run"])["volumes"]) : volumesOf(definition))
         .filter(({ mode, name }) =>
-            kind === "app"
+            kind !== "pod"
                 ? mode === "RW"
                 : mounts.some((mount) => mount["name"] === name && mount["readOnly"] !== true),
         )
@@ -47,7 +49,7 @@ export function listUnsavedData(
     const describePath = (app: string, path: string, hosts: readonly string[]): string[] =>
         describe(`${path} of ${app}`, hosts, (source) => source.kind === "directory" && isBelow(path, source.path));
     const listHosts = ({ kind, definition, pools = [] }: Item): string[] => {
-        const { constraints } = (kind === "app" ? demandOfApp : demandOfPod)(definition);
+        const { constraints } = demandOf[kind](definition);
         const fitting = agents.filter((agent) => constraints.every((constraint) => allowsAgent(constraint, agent)));
         const hostnames = new Set(fitting.map(({ hostname }) => hostname));
         return plan.pools

@@ -2,14 +2,13 @@
 import { demandOfApp, demandOfPod } from "../../../clients/marathon/definitions";
 import { hasHealthCheck } from "../../../clients/marathon/definitions/upgrade";
 import { asObject } from "../../../common/json";
-import { expandRanges } from "../../hostRanges";
 import type { DeclaredWork, DefinitionReport } from "./work";
 
 const SPREADING: readonly string[] = ["UNIQUE", "GROUP_BY", "MAX_PER"];
 const PINNING: readonly string[] = ["CLUSTER", "IS"];
 
-export function checkSpread({ site, items }: DeclaredWork, report: DefinitionReport): void {
-    for (const { kind, definition, source, pools = [] } of items) {
+export function checkSpread({ items }: DeclaredWork, report: DefinitionReport): void {
+    for (const { kind, definition, source, pools = [], fitsWith } of items) {
         const { instances, constraints, hostPorts } = (kind === "app" ? demandOfApp : demandOfPod)(definition);
         const hasClients = hasHealthCheck(definition) || "HAPROXY_GROUP" in asObject(definition["labels"]);
         const isPlaced = constraints.some(
@@ -17,10 +16,10 @@ export function checkSpread({ site, items }: DeclaredWork, report: DefinitionRep
                 SPREADING.includes(operator) || (/^@?hostname$/.test(field) && PINNING.includes(operator)),
         );
         if (instances < 2 || !hasClients || isPlaced || hostPorts.length > 0) continue;
-        const agents = expandRanges(pools.flatMap((pool) => site.pools[pool]?.hosts ?? [])).length;
-        if (agents < 2) continue;
         // Two agents are enough for that. Unlike GROUP_BY, it also lets Marathon 1.11 add instances.
         const most = Math.ceil(instances / 2);
+        if (pools.length === 0 || !fitsWith?.({ field: "hostname", operator: "MAX_PER", value: String(most) }))
+            continue;
         report.warn(
             "NOT_SPREAD",
             `${source}${kind === "app" ? "" : "/scaling"}/instances`,

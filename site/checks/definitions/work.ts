@@ -1,21 +1,35 @@
 /** Declared apps, pods and jobs, and where checks report what does not fit the rest of the stack file. */
-import type { DeclaredApp } from "../../../clients/marathon/definitions";
+import type { DeclaredApp, Demand } from "../../../clients/marathon/definitions";
 import { type Issue, type IssueDetails, makeIssue } from "../../../common/issue";
-import type { JsonObject } from "../../../common/json";
+import { isObject, type Json, type JsonObject } from "../../../common/json";
 import type { SiteConfig } from "../../schema";
+
+export interface DeclaredItem extends DeclaredApp {
+    /** Those on which it fits. */
+    readonly pools?: readonly string[];
+    /** Whether it would also fit with one more constraint. @default - it has errors */
+    readonly fitsWith?: (constraint: Demand["constraints"][number]) => boolean;
+}
 
 export interface DeclaredJob {
     /** Normal form. */
     readonly definition: JsonObject & { readonly id: string };
     /** Where it is declared, for messages. */
     readonly source: string;
+    /** Those on which it fits. */
+    readonly pools?: readonly string[];
 }
 
 export interface DeclaredWork {
     readonly site: SiteConfig;
-    /** `pools`: those on which it fits. */
-    readonly items: readonly (DeclaredApp & { readonly pools?: readonly string[] })[];
+    readonly items: readonly DeclaredItem[];
     readonly jobs: readonly DeclaredJob[];
+}
+
+export function listTexts(value: Json | undefined, path: string): { path: string; text: string }[] {
+    if (Array.isArray(value)) return value.flatMap((item: Json, index) => listTexts(item, `${path}(${index})`));
+    if (isObject(value)) return Object.entries(value).flatMap(([key, item]) => listTexts(item, `${path}/${key}`));
+    return typeof value === "string" ? [{ path, text: value }] : [];
 }
 
 export class DefinitionReport {
@@ -30,6 +44,10 @@ export class DefinitionReport {
 
     /** For what the servers accept and somebody may want. */
     public warn(code: string, path: string, message: string, details?: IssueDetails): void {
-        this.warnings.push(makeIssue(code, path, message, details));
+        this.addWarning(makeIssue(code, path, message, details));
+    }
+
+    public addWarning(issue: Issue): void {
+        this.warnings.push(issue);
     }
 }

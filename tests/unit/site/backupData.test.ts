@@ -4,6 +4,7 @@ import { formatIssues } from "../../../common/issue";
 import type { JsonObject } from "../../../common/json";
 import { planSite, planSiteWork } from "../../../site";
 import { countReruns } from "../../../site/deployed/setupSteps";
+import { listUnsavedData } from "../../../site/checks/definitions/savedData";
 import { loadStack } from "../../../site/load";
 import { listServices } from "../../../site/plan/services";
 import { listAllWork } from "../../../site/plan/work";
@@ -65,6 +66,13 @@ test("check lists the data that no backup covers", () => {
     expect(planModelSite({ "backup data": undefined }).work.unsavedData).toEqual(
         expect.arrayContaining(["/build/jenkins of /jenkins/server", "/build/store of /builds/store"]),
     );
+});
+
+test("the data of jobs is listed too", () => {
+    const { site, plan } = planModelSite({});
+    const volumes = [{ containerPath: "/out", hostPath: "/srv/dumps", mode: "RW" }];
+    const job = { kind: "job" as const, source: "dump.json", definition: { id: "dump", run: { volumes } } };
+    expect(listUnsavedData(site, plan, [job], [])).toContain("/srv/dumps of dump");
 });
 
 test("in a rehearsal of the model site, nothing acts by itself, and nothing is protected", () => {

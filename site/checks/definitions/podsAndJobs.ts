@@ -1,0 +1,65 @@
+/**
+ * The rules about apps that hold for pods and jobs too, where their servers have none. All findings are warnings: released versions
+ * have accepted these definitions.
+ */
+import { Findings } from "../../../clients/definitions/finding";
+import {
+    checkBlankCommand,
+    checkFetchUri,
+    checkKillGrace,
+    checkLittleMemory,
+    checkUnusedSecrets,
+    checkVariableNames,
+} from "../../../clients/marathon/definitions/taskRules";
+import { checkConstraint } from "../../../clients/marathon/definitions/constraints";
+import type { App } from "../../../clients/marathon/definitions";
+import { checkDeadlock } from "../../../clients/marathon/definitions/strategyRules";
+import { checkUri } from "../../../clients/marathon/definitions/commonRules";
+import { asObject, type JsonObject, objectsIn } from "../../../common/json";
+import type { DeclaredWork, DefinitionReport } from "./work";
+
+function checkPod(pod: App, findings: Findings): void {
+    objectsIn(pod["containers"]).forEach(({ exec, resources, artifacts, lifecycle }, index) => {
+        const at = `/containers(${index})`;
+        checkBlankCommand(asObject(asObject(exec)["command"])["shell"], `${at}/exec/command/shell`, findings);
+        checkLittleMemory(asObject(resources)["mem"], `${at}/resources/mem`, findings);
+        checkKillGrace(
+            asObject(lifecycle)["killGracePeriodSeconds"],
+            `${at}/lifecycle/killGracePeriodSeconds`,
+            findings,
+        );
+        objectsIn(artifacts).forEach(({ uri }, number) =>
+            checkFetchUri(uri, `${at}/artifacts(${number})/uri`, findings),
+        );
+    });
+    const { placement, upgrade } = asObject(pod["scheduling"]);
+    objectsIn(asObject(placement)["constraints"]).forEach(({ fieldName, operator, value }, index) => {
+        const words = [fieldName, operator, value].filter((word) => typeof word === "string");
+        checkConstraint(words, `/scheduling/placement/constraints(${index})`, findings);
+    });
+    checkUnusedSecrets(pod, findings);
+    checkDeadlock(pod, asObject(upgrade), "/scheduling/upgrade", findings);
+}
+
+function checkRun({ cmd, env, artifacts, taskKillGracePeriodSeconds }: JsonObject, findings: Findings): void {
+    checkBlankCommand(cmd, "/run/cmd", findings);
+    checkVariableNames(env, "/run/env", findings);
+    checkKillGrace(taskKillGracePeriodSeconds, "/run/taskKillGracePeriodSeconds", findings);
+    objectsIn(artifacts).forEach(({ uri }, index) => {
+        checkUri("APP", uri, `/run/artifacts(${index})/uri`, findings);
+        checkFetchUri(uri, `/run/artifacts(${index})/uri`, findings);
+    });
+}
+
+export function checkPodsAndJobs({ items, jobs }: DeclaredWork, report: DefinitionReport): void {
+    const warn = (kind: "POD" | "JOB", source: string, check: (findings: Findings) => void): void => {
+        const findings = new Findings();
+        check(findings);
+        for (const { code, path, message, value, allowed, fix } of findings.all)
+            report.addWarning({ code: code.replace("APP", kind), path: source + path, message, value, allowed, fix });
+    };
+    for (const { kind, definition, source } of items)
+        if (kind === "pod") warn("POD", source, (findings) => checkPod(definition, findings));
+    for (const { definition, source } of jobs)
+        warn("JOB", source, (findings) => checkRun(asObject(definition["run"]), findings));
+}
