@@ -22,6 +22,7 @@ module.exports = [
     "unit/programs/discovery/running",
     "unit/workloads/workQueue/settings",
     "unit/workloads/workQueue/watchdogs",
+    "unit/components/releasedTypes",
     "unit/provider/certificates",
     "unit/provider/definitionTypes",
     "unit/provider/schema/packageReader",

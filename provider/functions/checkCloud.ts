@@ -68,6 +68,10 @@ export interface ServerSummary {
     readonly status: string;
     /** Its flavor's name. @default - the flavor is deleted, or could not be read */
     readonly flavor?: string;
+    /** The settings with which it was created, from its metadata; empty if that has none. */
+    readonly shape: string;
+    /** Id of its image, from its metadata; empty if that has none. */
+    readonly image: string;
     /** Id of the failed server that it replaces. */
     readonly instead: string;
 }
@@ -254,6 +258,8 @@ const summarizeServers = (servers: Servers, facts: Lookup<ComputeFacts>): Server
         id: server.id,
         status: server.status,
         flavor: facts.kind === "known" ? findFlavor(server, facts.value)?.name : undefined,
+        shape: server.metadata["pulumi-mesos-shape"] ?? "",
+        image: server.metadata["pulumi-mesos-image"] ?? "",
         instead: server.metadata["pulumi-mesos-instead"] ?? "",
     }));
 
