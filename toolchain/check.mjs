@@ -2,7 +2,7 @@
 import { ensurePackages, javaPackages } from "./debian.mjs";
 import { run, say, seconds } from "./steps.mjs";
 
-const scripts = ["typecheck", "lint", "lint:python", "lint:java", "format:check", "generated:check"];
+const scripts = ["typecheck", "lint", "lint:python", "lint:shell", "lint:java", "format:check", "generated:check"];
 
 await ensurePackages(javaPackages).catch(({ message }) => say(`lint:java cannot run: ${message}`));
 

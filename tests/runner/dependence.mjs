@@ -26,6 +26,8 @@ export const onlyChecked = [
     { path: "pyproject.toml", why: "rules of the checks of Python" },
     { path: "toolchain/lint/python.mjs", why: "the checks of Python" },
     { path: "toolchain/lint/requirements.txt", why: "the tools that check Python" },
+    { path: "toolchain/lint/shell.mjs", why: "the check of shell scripts" },
+    { path: "toolchain/lint/shell.txt", why: "the tool that checks shell scripts" },
     { path: ".ci/", why: "calls the test runner; no suite calls it" },
 ];
 

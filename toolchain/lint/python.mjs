@@ -1,4 +1,4 @@
-// `npm run lint:python`: linter, formatter and type checker for the Python files that pyproject.toml lists. With --write, it formats them.
+// `npm run lint:python`: linter, formatter and type checker for all Python files that pyproject.toml does not exempt. With --write, it formats them.
 import { join } from "node:path";
 import { cacheDir, projectDir } from "../places.mjs";
 import { ensureVenv } from "../python.mjs";
@@ -14,9 +14,11 @@ const commands = [
 await main(async () => {
   const pip = ["--only-binary", ":all:", "--require-hashes", "-r", requirements];
   const venv = await ensureVenv("python-lint", pip, { what: "ruff and mypy", inputs: [requirements] });
+  const listed = await run(join(venv, "bin", "ruff"), ["check", "--no-cache", "--show-files"], { cwd: projectDir });
+  const files = listed.stdout.trim().split("\n");
   let status = 0;
   for (const [program, ...args] of commands) {
-    const { code, stdout, stderr } = await run(join(venv, "bin", program), args, { cwd: projectDir, allowFailure: true });
+    const { code, stdout, stderr } = await run(join(venv, "bin", program), [...args, ...files], { cwd: projectDir, allowFailure: true });
     process.stdout.write(stdout);
     process.stderr.write(stderr);
     if (code !== 0) status = 1;
