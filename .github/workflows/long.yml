@@ -1,4 +1,4 @@
-# Once a week, runs the benchmark and the tiers that need root or take long. CONTRIBUTING.md describes them.
+# Once a week, runs the benchmark, all searches in full, and the tiers that need root or take long. CONTRIBUTING.md describes them.
 name: long
 on:
     schedule:
@@ -11,10 +11,14 @@ jobs:
         # A runner of your own: Debian 12, root, cgroup v1, micromamba, 24 GiB of memory. GitHub's runners have cgroup v2 only.
         runs-on: [self-hosted, mesos-lab]
         timeout-minutes: 300
+        env:
+            PULUMI_MESOS_RUNS: all
         strategy:
             fail-fast: false
             matrix:
                 part:
+                    - fast
+                    - engine
                     - processes python36 driver
                     - e2e
                     - long --share 1/4
@@ -36,7 +40,7 @@ jobs:
                   node-version: 24
             - run: npm ci --ignore-scripts
             # A repeated job continues after the suites that have passed. The limit is beyond the job's own, so none is left out.
-            - run: npm run test:all -- ${{ matrix.part }} --resume --limit 600
+            - run: npm run test:all -- ${{ matrix.part }} --no-repeat --resume --limit 600
     # No test runs the benchmark. This job fails when a part of it no longer works, but not for a missed goal.
     bench:
         runs-on: [self-hosted, mesos-lab]

@@ -5,6 +5,7 @@ import { listControllers } from "../../clients/mesos/cgroups";
 import { type FlagType, flagTypes, isolators, type MesosProgram } from "../../clients/mesos/flags";
 import { fieldsOf, sectionSchema, valuesOf, type Vocabulary } from "../support/schemaValues";
 import { changed, faultsOf, planOf, type Tree } from "../unit/site/sites";
+import { countRuns } from "../support/searches";
 import {
     AGENT_ADDRESS,
     AGENT_NAME,
@@ -19,7 +20,7 @@ import {
 
 /** A search for new faults sets other numbers. */
 const SEED = Number(process.env["PULUMI_MESOS_SEED"] ?? 1);
-const RUNS = Number(process.env["PULUMI_MESOS_RUNS"] ?? 12);
+const RUNS = countRuns(12, 100);
 
 /** Each step of shrinking starts Mesos, and may wait a minute for it. */
 const IS_SHRUNK = process.env["PULUMI_MESOS_SEED"] !== undefined;

@@ -11,12 +11,13 @@ import { Report } from "../../site/checks/report";
 import { checkSchedulerSettings } from "../../site/checks/schedulerSettings";
 import { must } from "../e2e/support/processes";
 import { changed, faultsOf } from "../unit/site/sites";
+import { countRuns } from "../support/searches";
 import { BUILD_DIR, SMALL_JVM } from "./cluster";
 
 type Kind = "marathon" | "metronome";
 
 const SEED = Number(process.env["PULUMI_MESOS_SEED"] ?? 1);
-const RUNS = Number(process.env["PULUMI_MESOS_RUNS"] ?? 200);
+const RUNS = countRuns(200, 2000);
 
 const values = [
     ...[true, false, "", "yes", -1, 0, 1, 5, 600, 1.5, 2 ** 31, 1e18, "30s", "7d", "a b", "-x", "a_b"],

@@ -13,12 +13,13 @@ import { join } from "node:path";
 import { createTree } from "../../cli/tree";
 import { Verb } from "../../cli/verb";
 import { writeLockSsh } from "../fakes/lockHosts";
+import { countRuns } from "../support/searches";
 import { Command, HOSTLESS_SITE, listen } from "./command";
 import { shared } from "./shared";
 import { Stack } from "./stack";
 
 const SEED = process.env["PULUMI_MESOS_SEED"] ?? "1";
-const RUNS = Number(process.env["PULUMI_MESOS_RUNS"] ?? 4);
+const RUNS = countRuns(4);
 const PAIRS_OF_ROUND = 6;
 const NOW = "--yes --skip-preview";
 

@@ -5,6 +5,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import fc from "fast-check";
 import { cancelWhen, findConsent, listUnsavedSecrets, Team } from "../support/team";
+import { countRuns } from "../support/searches";
 import type { Outcome } from "./command";
 import { AGENTS, type Declaration, TeamSite } from "./teamSite";
 
@@ -156,7 +157,7 @@ const anyEvent: fc.Arbitrary<TeamEvent> = fc.oneof(
 );
 const random = fc.sample(fc.noBias(fc.array(anyEvent, { minLength: 4, maxLength: 6 })), {
     seed: Number(process.env["PULUMI_MESOS_SEED"] ?? 1),
-    numRuns: Number(process.env["PULUMI_MESOS_RUNS"] ?? 3),
+    numRuns: countRuns(3, 20),
 });
 
 /** A few random ones would rarely have these. */

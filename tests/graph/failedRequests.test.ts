@@ -3,13 +3,14 @@
  * A seeded sample runs by default; a large PULUMI_MESOS_RUNS tries all.
  */
 import { createHash } from "node:crypto";
+import { countRuns } from "../support/searches";
 import type { RunOptions } from "./gate/engine";
 import { listFaults, Requests } from "./gate/requests";
 import { declareSite, type Outcome, type Shape, Simulation, useSimulatedTime } from "./gate/simulation";
 import { listServing, type World } from "./gate/world";
 
 const SEED = process.env["PULUMI_MESOS_SEED"] ?? "1";
-const RUNS = Number(process.env["PULUMI_MESOS_RUNS"] ?? 4);
+const RUNS = countRuns(4);
 
 interface Scenario {
     readonly change: Shape;

@@ -16,6 +16,7 @@ import {
     zookeeperSamples,
 } from "../support/fieldSamples";
 import { changed, openstackSection, type Tree } from "../unit/site/sites";
+import { countRuns } from "../support/searches";
 import { type Outcome, tryChange } from "./fieldChanges/trial";
 
 jest.mock("../../common/clock", () => {
@@ -102,7 +103,7 @@ function expectKeptPromise({ refusals, promised, reported, happened, harms }: Ou
     expect(refusals[0]).toBe(refusal);
 }
 
-const count = Math.min(Number(process.env["PULUMI_MESOS_RUNS"] ?? 8), changes.length);
+const count = Math.min(countRuns(8), changes.length);
 const [chosen = []] = fc.sample(fc.subarray(changes, { minLength: count, maxLength: count }), {
     seed: Number(process.env["PULUMI_MESOS_SEED"] ?? 1),
     numRuns: 1,

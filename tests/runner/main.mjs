@@ -11,7 +11,7 @@ import { identifyCode, readPassed, recordOf, takeShare } from "./parts.mjs";
 import { countResults, countSuites, describeGaps, describeResults, describeTier, largerCommand } from "./report.mjs";
 import { describeReason } from "./select.mjs";
 import { selectSince } from "./since.mjs";
-import { joinOutcomes, outcome, withVariables } from "./suites.mjs";
+import { allowRepeats, joinOutcomes, outcome, withVariables } from "./suites.mjs";
 import { removeTestLab, tiers as allTiers } from "./tiers.mjs";
 import { countUnsteady } from "./unsteady.mjs";
 
@@ -176,6 +176,7 @@ export async function runTests(args) {
     if (wish.clean) return (await removeTestLab(runWith())) ? 0 : 1;
     const tiers = Object.fromEntries(chooseTiers(wish, allTiers).map((name) => [name, allTiers[name]]));
     const limit = wish.limit ?? minutesFor(process.env);
+    allowRepeats(!wish["no-repeat"]);
     setLimit(limit, performance.timeOrigin);
     const since = wish.since === undefined ? undefined : await selectSince(wish.since, allTiers);
     if (since !== undefined) {

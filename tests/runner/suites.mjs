@@ -29,6 +29,13 @@ import { LEFT_OUT } from "./limitedRunner.js";
  * @property {(run: Run, suites: string[] | undefined) => Promise<Outcome>} start undefined: all of them
  */
 
+let mayRepeat = true;
+
+/** @param {boolean} isAllowed whether failed suites run once more, in the tiers that do so */
+export function allowRepeats(isAllowed) {
+    mayRepeat = isAllowed;
+}
+
 /** @param {Partial<Outcome>} [some] */
 export const outcome = (some) => ({ failed: [], leftOut: [], unsteady: [], skipped: [], ...some });
 
@@ -128,7 +135,7 @@ export function jestSuites({ config, args = [], repeats = false }) {
     const start = async (run, suites) => {
         const first = await runOnce(run, suites);
         const { failed, leftOut, skipped = [] } = first;
-        if (failed.length === 0 || !repeats) return outcome({ failed, leftOut, skipped });
+        if (failed.length === 0 || !repeats || !mayRepeat) return outcome({ failed, leftOut, skipped });
         if (isLimitOver()) {
             say(`not repeated, because the time limit has passed: ${first.failed.join(", ")}`);
             return outcome({ failed, leftOut, skipped });

@@ -7,6 +7,7 @@ import { isObject } from "../../../common/json";
 import { formatPath, parsePath } from "../../../site/fieldPath";
 import { validateSite } from "../../../site/validate";
 import { fieldsOf, sectionSchema, valuesOf } from "../../support/schemaValues";
+import { countRuns } from "../../support/searches";
 import { changed, faultsOf, type Tree } from "./sites";
 
 type Path = readonly (string | number)[];
@@ -189,7 +190,7 @@ test("every fix that names a value ends its fault", () => {
     });
     fc.assert(property, {
         seed: Number(process.env["PULUMI_MESOS_SEED"] ?? 1),
-        numRuns: Number(process.env["PULUMI_MESOS_RUNS"] ?? 400),
+        numRuns: countRuns(400, 10000),
         examples,
     });
     // The mistakes reach many kinds of fixes.

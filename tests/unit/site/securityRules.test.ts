@@ -4,11 +4,12 @@ import { join } from "node:path";
 import fc from "fast-check";
 import { formatIssues, type OpenStackPlan, placeSite, planSite } from "../../../site";
 import { loadStack } from "../../../site/load";
+import { countRuns } from "../../support/searches";
 import "../../../workloads";
 
 const search = {
     seed: Number(process.env["PULUMI_MESOS_SEED"] ?? 1),
-    numRuns: Number(process.env["PULUMI_MESOS_RUNS"] ?? 25),
+    numRuns: countRuns(25, 500),
 };
 const ID = "11111111-2222-4333-8444-555555555555";
 const HOSTS = Array.from({ length: 8 }, (_, index) => `h${index}`);

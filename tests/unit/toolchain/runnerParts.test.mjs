@@ -91,6 +91,20 @@ test("every tier is in a workflow", () => {
     assert.deepEqual(new Set(tiersOf(commands.join("\n"))), new Set(Object.keys(allTiers)));
 });
 
+test("the weekly workflow runs the tiers with searches in full, and nothing twice", () => {
+    const { env, strategy, steps } = parse(readFileSync(join(projectDir, ".github/workflows/long.yml"), "utf8")).jobs
+        .long;
+    const tiers = tiersOf(
+        strategy.matrix.part.map((part) => steps.at(-1).run.replace("${{ matrix.part }}", part)).join("\n"),
+    );
+    assert.deepEqual(
+        Object.keys(allTiers).filter((name) => !tiers.includes(name)),
+        ["check", "toolchain"],
+    );
+    assert.equal(env.PULUMI_MESOS_RUNS, "all");
+    assert.match(steps.at(-1).run, / --no-repeat /);
+});
+
 test("a run is incomplete without a tier or a suite, unless the changes do not affect it", async () => {
     const part = (name) => ({ list: async () => [name], start: async () => outcome({ leftOut: [name] }) });
     const tiers = {

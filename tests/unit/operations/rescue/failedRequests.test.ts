@@ -22,6 +22,7 @@ import { type Fault, FAULTS, FaultyNetwork } from "../../../fakes/restore/networ
 import { AGENTS, FakeHost, FakeSite, MARATHONS, SERVERS } from "../../../fakes/restore/site";
 import { FakeStack } from "../../../fakes/restore/stack";
 import { openstackSection } from "../../site/sites";
+import { countRuns } from "../../../support/searches";
 
 function mockOnly(path: string, name: string): object {
     return { ...jest.requireActual<object>(`../../../../${path}`), [name]: jest.fn() };
@@ -39,7 +40,7 @@ jest.mock("node:timers/promises", () => ({
 }));
 
 const SEED = Number(process.env["PULUMI_MESOS_SEED"] ?? 1);
-const RUNS = Number(process.env["PULUMI_MESOS_RUNS"] ?? 12);
+const RUNS = countRuns(12);
 
 const app = (id: string) => ({ id, cmd: "serve", instances: 1, cpus: 0.1, mem: 32, user: "nobody" });
 const database = (id: string) => ({
