@@ -33,7 +33,9 @@ function listUsedDirectories({ site, uses }: CheckInput, pool: PoolConfig): (rea
         ...[pool.dataDir, pool.workDir ?? pool.dataDir, pool.runtimeDir].map(
             (path) => [path, "the agent's own files"] as const,
         ),
-        ...(runs("zookeeper") ? zookeeperDirectories(site.zookeeper) : []).map((path) => [path, "ZooKeeper's data"] as const),
+        ...(runs("zookeeper") ? zookeeperDirectories(site.zookeeper) : []).map(
+            (path) => [path, "ZooKeeper's data"] as const,
+        ),
         ...(runs("mesosMaster") ? [[site.masters.workDir, "the masters' registry"] as const] : []),
     ];
 }

@@ -46,7 +46,16 @@ export function zookeeperBackupSettings(
 ): BackupPartSettings {
     const { dataDir, dataLogDir, clientPort } = zookeeper;
     const { classPath } = zookeeperInstall(zookeeper);
-    return { cluster, part: "zookeeper", dataDir, dataLogDir, clientPort, classPath, paths: statePaths, user: "zookeeper" };
+    return {
+        cluster,
+        part: "zookeeper",
+        dataDir,
+        dataLogDir,
+        clientPort,
+        classPath,
+        paths: statePaths,
+        user: "zookeeper",
+    };
 }
 
 export function registryBackupSettings(site: SiteConfig, host: Host): BackupPartSettings {

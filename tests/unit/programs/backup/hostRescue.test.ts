@@ -73,22 +73,25 @@ test("ZooKeeper's data is copied, verified and installed; other data is only eve
     expect(readdirSync(target.dataDir)).toEqual(["version-2", expect.stringMatching(/^version-2\.before-/)]);
 });
 
-test.each(["logs", "data/logs", "data/", undefined])("a copy with separate logs is installed with logs in %s", async (logs) => {
-    write("split/data/version-2/snapshot.0", "");
-    write("split/logs/version-2/log.1", "Zxid: 0x20\nNode count: 7\n");
-    const common = { part: "zookeeper", clientPort: 0, classPath: "", paths: [], survivor: true };
-    const source = { ...common, dataDir: join(dir, "split/data"), dataLogDir: join(dir, "split/logs") };
-    for (const verb of ["pack", "dump"]) {
-        const { stdout: archive } = await runVerb(verb, source);
-        const [id, logFolder] = [`${verb}${logs ?? ""}`.replace("/", "-"), `${logs ?? "data"}/version-2`];
-        const target = { ...common, id, dataDir: join(dir, id, "data"), dataLogDir: logs && join(dir, id, logs) };
-        write(`${id}/${logFolder}/log.ff`, "of another ensemble");
-        expect(await runVerb("install", target, archive)).toMatchObject({ code: 3 });
-        expect(await runVerb("install", { ...target, replace: true }, archive)).toMatchObject({ code: 0 });
-        const files = listTree(join(dir, id)).filter((file) => file.includes("version-2/"));
-        expect(new Set(files)).toEqual(new Set(["data/version-2/snapshot.0", join(logFolder, "log.1")]));
-    }
-});
+test.each(["logs", "data/logs", "data/", undefined])(
+    "a copy with separate logs is installed with logs in %s",
+    async (logs) => {
+        write("split/data/version-2/snapshot.0", "");
+        write("split/logs/version-2/log.1", "Zxid: 0x20\nNode count: 7\n");
+        const common = { part: "zookeeper", clientPort: 0, classPath: "", paths: [], survivor: true };
+        const source = { ...common, dataDir: join(dir, "split/data"), dataLogDir: join(dir, "split/logs") };
+        for (const verb of ["pack", "dump"]) {
+            const { stdout: archive } = await runVerb(verb, source);
+            const [id, logFolder] = [`${verb}${logs ?? ""}`.replace("/", "-"), `${logs ?? "data"}/version-2`];
+            const target = { ...common, id, dataDir: join(dir, id, "data"), dataLogDir: logs && join(dir, id, logs) };
+            write(`${id}/${logFolder}/log.ff`, "of another ensemble");
+            expect(await runVerb("install", target, archive)).toMatchObject({ code: 3 });
+            expect(await runVerb("install", { ...target, replace: true }, archive)).toMatchObject({ code: 0 });
+            const files = listTree(join(dir, id)).filter((file) => file.includes("version-2/"));
+            expect(new Set(files)).toEqual(new Set(["data/version-2/snapshot.0", join(logFolder, "log.1")]));
+        }
+    },
+);
 
 test("a copy of the registry must be what the leader has", async () => {
     const registry = { slaves: { slaves: [{ info: { id: { value: "a1" }, hostname: "bm4" } }] } };
