@@ -4,13 +4,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { hasOnlyDeferredDeletions } from "../../../stack/engine/results";
 import { PulumiStack } from "../../../stack/pulumiStack";
+import { startScript } from "../../support/engineScript";
 
 const root = mkdtempSync(join(tmpdir(), "pulumi-mesos-stack-"));
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 
 const standIn = `
 import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
-import { startScript } from "../../support/engineScript";
 const args = process.argv.slice(2);
 const input = args.includes("import") ? readFileSync(0, "utf8") : "";
 appendFileSync("calls", args.slice(0, 2).join(" ") + " " + input + "\\n");
