@@ -55,7 +55,7 @@ export class RestoredStack extends PulumiStack {
         return result;
     }
 
-    /** Decrypting is slow. It serves secrets, outputs and work, which a run for services leaves as the previous `up` wrote them. */
+    /** Keeps the slow, decrypted export where it can: after the first `up`, runs for services change no secret, output or app. */
     private forgetReads(args: readonly string[]): void {
         const targets = args.filter((_, index) => args[index - 1] === "--target");
         const isForServices = targets.length > 0 && targets.every((target) => target.includes(":HostConfig::"));
