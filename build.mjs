@@ -42,16 +42,28 @@ const common = {
 const lean = { minifySyntax: true, minifyWhitespace: true };
 const debian12 = { target: "node18" };
 
+/** Code that is loaded with V8's cache cannot use `import()`, so the one module that needs it stays outside. */
+const verb = {
+    ...lean,
+    supported: { "dynamic-import": false },
+    plugins: [
+        {
+            name: "import-module",
+            setup: ({ onResolve }) =>
+                onResolve({ filter: /\/importModule$/ }, () => ({ path: "./importModule.js", external: true })),
+        },
+    ],
+};
+
 /**
- * Turns each `import()` of the command tree into a `require` of that module's own bundle. In one file, Node.js would parse the code of
- * all verbs at every start.
+ * Turns each `import()` of the command tree into a `require` of that module's own bundle, with V8's code cache. In one file, Node.js
+ * would parse the code of all verbs at every start.
  * @type {import("esbuild").Plugin}
  */
 const lazyVerbs = {
     name: "lazy-verbs",
     setup({ onResolve, onLoad }) {
-        onResolve({ filter: /^\./ }, ({ kind, path, resolveDir, namespace }) => {
-            if (namespace === "verb") return { path, external: true };
+        onResolve({ filter: /^\./ }, ({ kind, path, resolveDir }) => {
             if (kind !== "dynamic-import") return undefined;
             const source = relative(root, join(resolveDir, `${path}.ts`));
             const bundle = Object.keys(bundles).find((file) => bundles[file].entry === source);
@@ -59,7 +71,8 @@ const lazyVerbs = {
             return { path: `./${relative("bin", bundle)}`, namespace: "verb" };
         });
         onLoad({ filter: /./, namespace: "verb" }, ({ path }) => ({
-            contents: `module.exports = require(${JSON.stringify(path)});`,
+            contents: `module.exports = require("./codeCache").requireCached(require("node:path").join(__dirname, ${JSON.stringify(path)}));`,
+            resolveDir: join(root, "toolchain", "start"),
         }));
     },
 };
@@ -79,30 +92,32 @@ export const bundles = {
         external: ["@pulumi/pulumi", "@pulumi/pulumi/*", "@pulumi/command", "@pulumi/openstack"],
     },
     "bin/pulumi-mesos.js": { entry: "cli/main.ts", ...lean, plugins: [lazyVerbs] },
-    "bin/verbs/autoscale.js": { entry: "cli/autoscale/cli.ts", ...lean },
-    "bin/verbs/build.js": { entry: "cli/build/cli.ts", ...lean },
-    "bin/verbs/capture.js": { entry: "cli/capture/command.ts", ...lean },
-    "bin/verbs/ci.js": { entry: "cli/ci/command.ts", ...lean },
-    "bin/verbs/comment.js": { entry: "cli/report/comment.ts", ...lean },
-    "bin/verbs/demo.js": { entry: "cli/demo/cli.ts", ...lean },
-    "bin/verbs/engine.js": { entry: "cli/passThrough.ts", ...lean },
-    "bin/verbs/exec.js": { entry: "cli/exec/command.ts", ...lean },
-    "bin/verbs/export.js": { entry: "cli/export/cli.ts", ...lean },
-    "bin/verbs/init.js": { entry: "cli/init/cli.ts", ...lean },
-    "bin/verbs/lock.js": { entry: "cli/lock/command.ts", ...lean },
-    "bin/verbs/logs.js": { entry: "cli/logs/command.ts", ...lean },
-    "bin/verbs/pin.js": { entry: "cli/pin/command.ts", ...lean },
-    "bin/verbs/pulumiProject.js": { entry: "clients/pulumiProject.ts", ...lean },
-    "bin/verbs/reboot.js": { entry: "cli/reboot/command.ts", ...lean },
-    "bin/verbs/report.js": { entry: "cli/report/cli.ts", ...lean },
-    "bin/verbs/rescue.js": { entry: "cli/rescue/cli.ts", ...lean },
-    "bin/verbs/restart.js": { entry: "cli/restart/command.ts", ...lean },
-    "bin/verbs/run.js": { entry: "cli/run/command.ts", ...lean },
-    "bin/verbs/site.js": { entry: "cli/site/cli.ts", ...lean },
-    "bin/verbs/ssh.js": { entry: "cli/ssh/command.ts", ...lean },
-    "bin/verbs/status.js": { entry: "cli/status/cli.ts", ...lean },
-    "bin/verbs/tasks.js": { entry: "cli/tasks/command.ts", ...lean },
-    "bin/verbs/why.js": { entry: "cli/why/command.ts", ...lean },
+    "bin/verbs/autoscale.js": { entry: "cli/autoscale/cli.ts", ...verb },
+    "bin/verbs/build.js": { entry: "cli/build/cli.ts", ...verb },
+    "bin/verbs/capture.js": { entry: "cli/capture/command.ts", ...verb },
+    "bin/verbs/ci.js": { entry: "cli/ci/command.ts", ...verb },
+    "bin/verbs/comment.js": { entry: "cli/report/comment.ts", ...verb },
+    "bin/verbs/demo.js": { entry: "cli/demo/cli.ts", ...verb },
+    "bin/verbs/engine.js": { entry: "cli/passThrough.ts", ...verb },
+    "bin/verbs/exec.js": { entry: "cli/exec/command.ts", ...verb },
+    "bin/verbs/export.js": { entry: "cli/export/cli.ts", ...verb },
+    "bin/verbs/headStart.js": { entry: "stack/headStart.ts", ...verb },
+    "bin/verbs/importModule.js": { entry: "common/importModule.ts", ...lean },
+    "bin/verbs/init.js": { entry: "cli/init/cli.ts", ...verb },
+    "bin/verbs/lock.js": { entry: "cli/lock/command.ts", ...verb },
+    "bin/verbs/logs.js": { entry: "cli/logs/command.ts", ...verb },
+    "bin/verbs/pin.js": { entry: "cli/pin/command.ts", ...verb },
+    "bin/verbs/pulumiProject.js": { entry: "clients/pulumiProject.ts", ...verb },
+    "bin/verbs/reboot.js": { entry: "cli/reboot/command.ts", ...verb },
+    "bin/verbs/report.js": { entry: "cli/report/cli.ts", ...verb },
+    "bin/verbs/rescue.js": { entry: "cli/rescue/cli.ts", ...verb },
+    "bin/verbs/restart.js": { entry: "cli/restart/command.ts", ...verb },
+    "bin/verbs/run.js": { entry: "cli/run/command.ts", ...verb },
+    "bin/verbs/site.js": { entry: "cli/site/cli.ts", ...verb },
+    "bin/verbs/ssh.js": { entry: "cli/ssh/command.ts", ...verb },
+    "bin/verbs/status.js": { entry: "cli/status/cli.ts", ...verb },
+    "bin/verbs/tasks.js": { entry: "cli/tasks/command.ts", ...verb },
+    "bin/verbs/why.js": { entry: "cli/why/command.ts", ...verb },
     "bin/engineRunner.js": { entry: "stack/engine/run.ts", ...lean },
     "bin/programRunner.js": { entry: "stack/program/runner.ts", ...lean },
     "bin/schema.js": { entry: "provider/schema/generate.ts", ...lean, external: ["typescript"] },
@@ -136,8 +151,8 @@ async function buildBundles(folder = "bin/") {
 }
 
 async function buildAll() {
-    mkdirSync(join(root, "bin", "plugin"), { recursive: true });
-    for (const dir of ["bin", join("bin", "plugin")]) {
+    for (const dir of ["bin", join("bin", "plugin"), join("bin", "verbs")]) {
+        mkdirSync(join(root, dir), { recursive: true });
         for (const name of readdirSync(join(root, dir))) {
             const isObsolete = name.endsWith(".js") && !Object.hasOwn(bundles, join(dir, name));
             if (isObsolete || name.includes(".cache")) rmSync(join(root, dir, name), { force: true });

@@ -161,6 +161,15 @@ function listWarnings({ respellings, slips, ignoredLine: line }: EngineReader, k
     return warnings;
 }
 
+let lastRead: { readonly text: string; readonly reader: EngineReader; readonly config: JsonObject } | undefined;
+
+/** Several steps of a command load the same file. */
+function readConfig(text: string): NonNullable<typeof lastRead> {
+    if (lastRead?.text === text) return lastRead;
+    const reader = new EngineReader(normalizeText(text));
+    return (lastRead = { text, reader, config: asObject(asObject(reader.readFile())["config"]) });
+}
+
 /**
  * Reads the text of a stack file as the engine does.
  * @param home replaces `~`
@@ -175,8 +184,7 @@ export function parseStack(
     root = ".",
     defaults: JsonObject = {},
 ): LoadedStack {
-    const reader = new EngineReader(normalizeText(text));
-    const config = asObject(asObject(reader.readFile())["config"]);
+    const { reader, config } = readConfig(text);
     const keyOfSite = listConfigKeys("site", project).find((key) => Object.hasOwn(config, key)) ?? siteKey;
     const positionOf = (path: string): Position | undefined =>
         reader.positions.find(config, [keyOfSite, ...parsePath(path)]);

@@ -152,6 +152,13 @@ const completeSite = (parsed: SiteConfig, declared: SiteDeclaration): SiteConfig
         .list()
         .reduceRight((site, { complete }) => complete?.(site, declared) ?? site, withTaskUsers(parsed, declared));
 
+/** The site with its defaults, unchecked. @returns undefined if its shape has errors */
+export function parseSite(value: unknown): SiteConfig | undefined {
+    const { config, issues } = correctSpellings(sortKeys(value));
+    const { data } = siteSchema().safeParse(config);
+    return data === undefined || issues.length > 0 ? undefined : completeSite(data, config as SiteDeclaration);
+}
+
 function validateConfig(config: unknown): ValidatedSite {
     const parsed = siteSchema().safeParse(config);
     if (parsed.success) {

@@ -26,8 +26,10 @@ export function planDeclaredWork(
     plan: SitePlan,
 ): WorkPlan | undefined {
     const { values } = existsSync(file) ? loadStack(file) : parseStack("");
+    // An outline may lack their agents.
+    const planned = plan.otherAgents === undefined ? site : { ...site, reservations: {}, maintenance: {} };
     // A program may have given secrets that the stack file lacks.
-    const result = planSiteWork(site, plan, folder, recorded ? { ...values, hasSecret: () => true } : values);
+    const result = planSiteWork(planned, plan, folder, recorded ? { ...values, hasSecret: () => true } : values);
     return "work" in result ? result.work : undefined;
 }
 

@@ -1,24 +1,18 @@
 /** A stack as the commands see it: its file and its outputs. */
-import { existsSync } from "node:fs";
-import { basename, resolve } from "node:path";
-import {
-    findPulumiProject,
-    findSelectedStack,
-    listStackFiles,
-    type PulumiProject,
-    stackFileOf,
-} from "../clients/pulumiProject";
 import type { RecordedResource } from "../clients/pulumiState";
-import { UsageError } from "../common/errors";
-import { PROJECT_DIR } from "../common/project";
 import type { Origins } from "../components/site/inspector";
 import { formatIssues, planSite, type PlanResult, type SitePlan } from "../site";
 import type { SiteRecord } from "../site/deployed/record";
 import type { ReadResources } from "../site/deployed/state";
 import { mergeHostFiles } from "../site/hostFiles/merge";
 import { expandHome, type LoadedStack, loadStack } from "../site/load";
+import { outlineSite } from "../site/outline";
+import type { Host } from "../site/plan/hosts";
 import type { SiteConfig } from "../site/schema";
 import "../workloads";
+import { locateStack, type StackFiles } from "./stackFiles";
+
+export { findProject, locateStack } from "./stackFiles";
 
 /** A site that a program declares: from the state, or from a run of the program. */
 export interface RecordedSite extends Omit<SiteRecord, "declaration"> {
@@ -33,50 +27,11 @@ export interface RecordedSite extends Omit<SiteRecord, "declaration"> {
     readonly origins?: Origins;
 }
 
-export interface StackLocation {
-    /** As Pulumi accepts it: `NAME`, `ORGANIZATION/NAME` or `ORGANIZATION/PROJECT/NAME`. */
-    readonly stack: string;
-    /** The folder of Pulumi.yaml. */
-    readonly folder: string;
-    /** The path of the stack file. */
-    readonly file: string;
+export interface StackLocation extends StackFiles {
     /** @default - the stack file declares the site */
     readonly recorded?: RecordedSite;
     /** For a stack whose file is not marked yet. @default - as declared */
     readonly rehearsal?: SiteConfig["rehearsal"];
-}
-
-/** The project of a folder; by default that of the current one, or of this package when that belongs to none. */
-export const findProject = (cwd: string | undefined): PulumiProject | undefined =>
-    findPulumiProject(resolve(process.cwd(), cwd ?? "")) ??
-    (cwd === undefined ? findPulumiProject(PROJECT_DIR) : undefined);
-
-/**
- * Finds the stack that a command is called for.
- *
- * @param options `stack`: by default the selected stack, or the only one that has a file; `cwd`: a folder of the project, by default
- *   the current one, or this checkout when that belongs to no project
- * @param needsFile false if the stack may be declared by a program alone. @default true
- * @throws {UsageError} when there is no such project, stack or file
- */
-export function locateStack(
-    { stack, cwd }: { readonly stack?: string; readonly cwd?: string },
-    needsFile = true,
-): StackLocation {
-    const start = resolve(process.cwd(), cwd ?? "");
-    const project = findProject(cwd);
-    if (project === undefined)
-        throw new UsageError(
-            `${start} has no Pulumi.yaml: run "pulumi-mesos init NAME" there, or give the folder with -C`,
-        );
-    const stacks = listStackFiles(project);
-    const name = stack ?? findSelectedStack(project) ?? (stacks.length === 1 ? stacks[0] : undefined);
-    const choice = stacks.length === 0 ? "there are none yet" : `there are ${stacks.join(", ")}`;
-    if (name === undefined) throw new UsageError(`say which stack: -s NAME; ${choice}`);
-    const file = stackFileOf(project, name);
-    if (needsFile && !existsSync(file))
-        throw new UsageError(`there is no stack file ${basename(file)} in ${project.stackFolder}; ${choice}`);
-    return { stack: name, folder: project.folder, file };
 }
 
 const withRehearsal = (config: unknown, rehearsal: StackLocation["rehearsal"]): unknown =>
@@ -120,6 +75,20 @@ export function requirePlan(
     const source = location.recorded === undefined ? location.file : "the site in the state";
     if ("issues" in result) throw new Error(`${source} has errors\n${formatIssues(result.issues)}`);
     return result;
+}
+
+/**
+ * Like {@link requirePlan}, for a query: see {@link outlineSite}.
+ *
+ * @param isWanted whether the query may be about this host
+ */
+export function requireOutline(
+    location: StackLocation,
+    isWanted: (host: Host) => boolean,
+): { readonly plan: SitePlan; readonly site: SiteConfig } {
+    const { file, folder, recorded } = location;
+    const { config, issues } = recorded === undefined ? loadStack(file) : mergeHostFiles(recorded.config, folder);
+    return (issues.length === 0 ? outlineSite(expandHome(config), isWanted) : undefined) ?? requirePlan(location);
 }
 
 /**

@@ -24,8 +24,12 @@ export function withPlace(planned: Planned, { recorded }: Location, resources: r
     return { site, plan: keepMembers(plan, new Set(planned.plan.instances.map(({ host }) => host))) };
 }
 
-export async function readPlacedSite(planned: Planned, location: Location): Promise<Planned> {
-    const state = await new ExcerptStack(location.folder, location.stack).exportState();
+export async function readPlacedSite(
+    planned: Planned,
+    location: Location,
+    stack = new ExcerptStack(location.folder, location.stack),
+): Promise<Planned> {
+    const state = await stack.exportState();
     return withPlace(planned, location, state?.resources ?? []);
 }
 
@@ -38,9 +42,9 @@ export function requireAddresses({ masters }: SitePlan, { stack }: Location): vo
 }
 
 /** For a verb that asks the running site. It reads the state only if OpenStack assigns addresses. */
-export async function completeAddresses(planned: Planned, location: Location): Promise<Planned> {
+export async function completeAddresses(planned: Planned, location: Location, stack?: ExcerptStack): Promise<Planned> {
     if (listAssigned(planned.plan.openstack).length === 0) return planned;
-    const placed = await readPlacedSite(planned, location);
+    const placed = await readPlacedSite(planned, location, stack);
     requireAddresses(placed.plan, location);
     return placed;
 }

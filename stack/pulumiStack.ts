@@ -17,7 +17,7 @@ import { composeMessage, findLastDeployment, type Update } from "./deploy/lastDe
 import { says } from "./engine/formats";
 import { areLocksStale } from "./engine/killedRuns";
 import { commandError, countChanges, hasOnlyDeferredDeletions, isUnknownStack, titleOf } from "./engine/results";
-import { type StartEngine, startEngine, type StartOptions } from "./engine/start";
+import { COMMAND_SEC, type StartEngine, startEngine, type StartOptions } from "./engine/start";
 import type { StackLocation } from "./location";
 import { askForPassphrase, isInTerminal } from "./passphrase";
 import { type EngineEvent, parseEvents } from "./preview/events";
@@ -48,7 +48,6 @@ export const UNATTENDED = ["--yes", "--non-interactive", "--skip-preview", "--su
 const READING_COMMANDS = ["pulumi stack export", "pulumi stack history", "pulumi config", "pulumi config get"];
 /** These runs change no app and remove no agent, so the check of persistent volumes is left to the last one. */
 const REPAIR: CommandOptions = { showOutput: true, context: { purpose: "repair" } };
-const COMMAND_SEC = 120;
 export const DEPLOYMENT_SEC = 4 * 3600;
 
 export const findResource = (

@@ -14,10 +14,12 @@ import { PulumiStack } from "./pulumiStack";
 export const declaresSite = (file: string): boolean =>
     existsSync(file) && !loadStack(file).issues.some(({ code }) => code === "SITE_MISSING");
 
-export async function readRecordedSites({ stack, folder }: StackLocation): Promise<RecordedSite[]> {
+export async function readRecordedSites(
+    { stack, folder }: StackLocation,
+    state = new PulumiStack(folder, stack).readOnly(),
+): Promise<RecordedSite[]> {
     // A mistyped stack must not start the engine.
     if (runsPackageProgram(folder)) return [];
-    const state = new PulumiStack(folder, stack).readOnly();
     if ((await state.exportState()) === undefined) return [];
     return listRecordedSites(await state.revealResources());
 }

@@ -136,7 +136,7 @@ export async function showLogs(name: string, service: string | undefined, option
     if (service !== undefined && kind !== undefined && kind !== "host")
         throw new UsageError(`"${service}" is a service of a host, but --kind is ${kind}`);
     const count = parseLines(lines);
-    const site = await openSite(where);
+    const site = await openSite(where, name);
     const request = {
         lines: count,
         follow: follow === true,

@@ -1,6 +1,7 @@
 import type { ParseOptionsResult } from "@commander-js/extra-typings";
 import { readArguments } from "../../stack/engine/arguments";
 import { exitWithReader } from "../closedPipes";
+import { type HeadStart, withHeadStart } from "../headStart";
 import { clusterOption, cwdOption, kindOption, type OptionsOf, stackOption, Verb } from "../verb";
 
 /** The subcommands of `pulumi logs`, with their aliases. They manage the engine's own log files. */
@@ -53,7 +54,7 @@ const declareLogs = (verb: Verb = createVerb()) =>
         .addOption(clusterOption())
         .option("--json", "print each line as a JSON object");
 
-export type LogsOptions = OptionsOf<typeof declareLogs>;
+export type LogsOptions = OptionsOf<typeof declareLogs> & HeadStart;
 
 export function logsVerb() {
     const verb = createVerb();
@@ -64,7 +65,8 @@ export function logsVerb() {
         }
         if (options.follow === true) exitWithReader();
         if (name === undefined) return verb.outputHelp();
+        const started = await withHeadStart(options);
         const { showLogs } = await import("./command");
-        process.exitCode = await showLogs(name, service, options);
+        process.exitCode = await showLogs(name, service, started);
     });
 }

@@ -3,7 +3,7 @@ import { renameSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { openSsh } from "../../clients/ssh/ssh";
 import { firstLine, UsageError } from "../../common/errors";
-import { readPasswords } from "../../operations/observe/connect";
+import { locateQueriedSite, readPasswords } from "../../operations/observe/connect";
 import { readAutoscalerStatus } from "../../operations/observe/pools/status";
 import { SiteServers } from "../../operations/observe/servers";
 import { secureUrls } from "../../operations/observe/status/expiries";
@@ -117,19 +117,17 @@ export async function showStatus({
     if (serve && (json || html !== undefined)) throw new UsageError("--serve excludes --json and --html");
     if (!serve && portOption !== undefined) throw new UsageError("--port needs --serve");
     const port = parsePort(portOption);
-    let location = await locateSite(options);
+    let location = await locateQueriedSite(options);
     const { stack, folder } = location;
-    let state = new ExcerptStack(folder, stack);
-    const readState = createStateReader(state);
-    // The engine decrypts while the site is planned. `readStackSecrets` reports a failure.
-    if (location.recorded === undefined) state.revealResources().catch(() => undefined);
+    let state = ExcerptStack.open(location, options);
+    const readState = createStateReader(ExcerptStack.open(location), state);
     const deployed = await readState();
     const { plan: declared, site } = requirePlan(
         location,
         () => deployed && selectSiteResources(location.recorded?.name, deployed),
     );
     requireAddresses(declared, location);
-    const plan = await connectBastion(declared, new PulumiStack(folder, stack));
+    const plan = await connectBastion(declared, state);
     let secrets = await readStackSecrets(location, plan, state);
     let connect = await prepareServers(location, site, secrets, state);
     const readBackups = createBackupReader({ ...location, site, plan }, openSsh);
@@ -138,7 +136,7 @@ export async function showStatus({
         // An `up` in the meantime may have replaced the credential.
         if (isRefused) {
             location = await locateSite(options);
-            state = new ExcerptStack(folder, stack);
+            state = ExcerptStack.open(location);
             secrets = await readStackSecrets(location, plan, state);
             connect = await prepareServers(location, site, secrets, state);
         }

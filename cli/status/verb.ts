@@ -1,5 +1,6 @@
 import { Option } from "@commander-js/extra-typings";
 import { exitWithReader } from "../closedPipes";
+import { type HeadStart, withHeadStart } from "../headStart";
 import { clusterOption, type OptionsOf, stackVerb } from "../verb";
 
 const declareStatus = () =>
@@ -23,11 +24,12 @@ const declareStatus = () =>
         .option("--port <N>", "the port of --serve; 0 is any free port; default: 4050")
         .option("--drift", "also look for drift, with a preview that refreshes the state");
 
-export type StatusOptions = OptionsOf<typeof declareStatus>;
+export type StatusOptions = OptionsOf<typeof declareStatus> & HeadStart;
 
 export const statusVerb = () =>
     declareStatus().action(async (options) => {
         if (options.watch !== undefined) exitWithReader();
+        const started = await withHeadStart(options);
         const { showStatus } = await import("./cli");
-        process.exitCode = await showStatus(options);
+        process.exitCode = await showStatus(started);
     });

@@ -12,7 +12,7 @@ export async function showTasks(
     { kind, all, json, ...options }: TasksOptions,
 ): Promise<number> {
     if (name === undefined && kind !== undefined) throw new UsageError(`--kind ${kind} needs a name`);
-    const servers = await connectServers(await openSite(options));
+    const servers = await connectServers(await openSite(options, name ?? ""));
     const list = await withProgressLine(() => readTaskList(servers, { name, kind, all }));
     process.stdout.write(`${json ? JSON.stringify(list, undefined, 2) : formatTaskTable(list)}\n`);
     for (const warning of list.warnings) process.stderr.write(`warning: ${warning}\n`);

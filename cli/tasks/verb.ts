@@ -1,3 +1,4 @@
+import { type HeadStart, withHeadStart } from "../headStart";
 import { clusterOption, kindOption, type OptionsOf, stackVerb } from "../verb";
 
 const declareTasks = () =>
@@ -22,10 +23,11 @@ const declareTasks = () =>
         .addOption(clusterOption())
         .option("--json", "print JSON");
 
-export type TasksOptions = OptionsOf<typeof declareTasks>;
+export type TasksOptions = OptionsOf<typeof declareTasks> & HeadStart;
 
 export const tasksVerb = () =>
     declareTasks().action(async (name, options) => {
+        const started = await withHeadStart(options);
         const { showTasks } = await import("./command");
-        process.exitCode = await showTasks(name, options);
+        process.exitCode = await showTasks(name, started);
     });

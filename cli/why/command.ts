@@ -9,7 +9,7 @@ import type { WhyOptions } from "./verb";
 /** @returns the exit status */
 export async function showAnswer(query: string, { kind, json, ...options }: WhyOptions): Promise<number> {
     const wantedKind = kind === "agent" ? "host" : kind;
-    const servers = await connectServers(await openSite(options));
+    const servers = await connectServers(await openSite(options, query));
     const answer = await withProgressLine(() => answerQuestion(servers, query, wantedKind, Date.now()));
     // If Marathon or Metronome could not be read, the answer says so where it matters.
     const mastersFailure = servers.failures.get("Mesos");

@@ -1,4 +1,5 @@
 import { Option } from "@commander-js/extra-typings";
+import { type HeadStart, withHeadStart } from "../headStart";
 import { clusterOption, type OptionsOf, stackVerb } from "../verb";
 
 const declareWhy = () =>
@@ -26,10 +27,11 @@ const declareWhy = () =>
         .addOption(clusterOption())
         .option("--json", "print JSON");
 
-export type WhyOptions = OptionsOf<typeof declareWhy>;
+export type WhyOptions = OptionsOf<typeof declareWhy> & HeadStart;
 
 export const whyVerb = () =>
     declareWhy().action(async (name, options) => {
+        const started = await withHeadStart(options);
         const { showAnswer } = await import("./command");
-        process.exitCode = await showAnswer(name, options);
+        process.exitCode = await showAnswer(name, started);
     });

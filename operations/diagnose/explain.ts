@@ -24,7 +24,7 @@ import { explainJob, findFailedTask } from "./reasons/job";
 import { readPod } from "./reasons/pod";
 import { explainService } from "./reasons/service";
 import type { TaskEnd } from "./reasons/taskEnd";
-import { explainWorkload } from "./reasons/workload";
+import { dependsOnMesos, explainWorkload } from "./reasons/workload";
 import { addCheckFailures, addOutputSize, findPodEnd, readJobEnds } from "./sandboxes";
 import { readUnits } from "./unitState";
 
@@ -80,11 +80,13 @@ const explainMissing = (kind: WorkKind, name: string): Answer =>
         ],
     });
 
+/** @param readMesos called only if the answer depends on it */
 export async function explainWork(
     servers: SiteServers,
     kind: "app" | "pod",
     id: string,
-    { mesos, nowMs }: Surroundings,
+    readMesos: () => Promise<MesosState | undefined>,
+    nowMs: number,
 ): Promise<Answer> {
     const { marathon, access } = servers;
     if (marathon === undefined || servers.failures.has("Marathon")) return explainUnreadable(servers, kind, id);
@@ -120,6 +122,7 @@ export async function explainWork(
     const dataName = listDataSets(access.site).find(
         ({ source }) => source.kind === "volumes" && source.app === id,
     )?.name;
+    const mesos = dependsOnMesos(workload) ? await readMesos() : undefined;
     const answer = explainWorkload({ ...workload, lastEnd, dataName }, mesos, nowMs);
     return hasMesosCheck(definition) ? addCheckFailures(servers, answer, nowMs) : answer;
 }

@@ -7,21 +7,18 @@ import type { SiteServers } from "../observe/servers";
 import { fullNameOf } from "../observe/work/item";
 import { readOtherWork } from "../observe/work/otherWork";
 import type { Answer } from "./answer";
-import {
-    explainAgent,
-    explainDeclaredHost,
-    explainScheduledJob,
-    explainScheduler,
-    explainWork,
-    type Surroundings,
-} from "./explain";
+import { explainAgent, explainDeclaredHost, explainScheduledJob, explainScheduler, explainWork } from "./explain";
 import { explainItem, toWorkTarget, type WorkTarget } from "./otherWork";
 
-async function explainTarget(servers: SiteServers, { kind, name }: Target, around: Surroundings): Promise<Answer> {
+async function explainTarget(
+    servers: SiteServers,
+    { kind, name }: Target,
+    readMesos: SiteServers["readMesos"],
+    nowMs: number,
+): Promise<Answer> {
+    if (kind === "app" || kind === "pod") return explainWork(servers, kind, name, readMesos, nowMs);
+    const around = { mesos: await readMesos(), nowMs };
     switch (kind) {
-        case "app":
-        case "pod":
-            return explainWork(servers, kind, name, around);
         case "job":
             return explainScheduledJob(servers, name, around);
         case "host": {
@@ -61,19 +58,23 @@ export async function answerQuestion(
     nowMs: number,
 ): Promise<Answer> {
     if (query === "") throw new UsageError("give a name, such as /shop/web");
+    // Only apps and pods have such names. The list of all agents, which is large, can then wait until it is needed.
+    const isId = query.startsWith("/");
+    let reading: ReturnType<SiteServers["readMesos"]> | undefined;
+    const readMesos = () => (reading ??= servers.readMesos());
     const [mesos, work, items] = await Promise.all([
-        servers.readMesos(),
+        isId ? undefined : readMesos(),
         readWorkNames(servers),
-        kind === undefined ? readOtherWork(servers, !query.startsWith("/")) : [],
+        kind === undefined ? readOtherWork(servers, !isId) : [],
     ]);
-    const known = [...work, ...listHosts(servers, mesos), ...listFrameworks(servers, mesos)];
+    const known = isId ? work : [...work, ...listHosts(servers, mesos), ...listFrameworks(servers, mesos)];
     const targets = known.filter((target) => kind === undefined || target.kind === kind);
     const others = items.map(toWorkTarget);
     const namesakes = others.filter((other) => isNamedBy(query, other));
     const target = chooseTarget(query, targets, others);
     if (target !== undefined && "item" in target) return explainItem(target.item);
     if (target !== undefined) {
-        const answer = await explainTarget(servers, target, { mesos, nowMs });
+        const answer = await explainTarget(servers, target, readMesos, nowMs);
         const notes = namesakes.map(
             ({ item }) => `There is also ${item.kind} ${item.name}: ask \`why ${fullNameOf(item)}\`.`,
         );

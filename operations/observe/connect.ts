@@ -12,16 +12,17 @@ import { hasPlaceholder } from "../../site/unknownValues";
 import { completeConnections, connectBastion } from "../../stack/connections";
 import { planDeclaredWork } from "../../stack/declaredWork";
 import { ExcerptStack } from "../../stack/excerptStack";
-import { requirePlan, type StackLocation } from "../../stack/location";
+import type { HeadStart } from "../../stack/headStart";
+import { requireOutline, requirePlan, type StackLocation } from "../../stack/location";
 import { readMembers } from "../../stack/members";
 import { completeAddresses } from "../../stack/placedSite";
-import { PulumiStack } from "../../stack/pulumiStack";
-import { locateSite } from "../../stack/recordedSite";
+import type { PulumiStack } from "../../stack/pulumiStack";
+import { locateSite, readRecordedSites } from "../../stack/recordedSite";
 import { readStackSecrets } from "../../stack/stackSecrets";
-import { findTarget, unknownTarget } from "./findTarget";
+import { findTarget, mayMeanHost, unknownTarget } from "./findTarget";
 import { SiteServers } from "./servers";
 
-export type SiteOptions = Parameters<typeof locateSite>[0];
+export type SiteOptions = Parameters<typeof locateSite>[0] & HeadStart;
 
 export interface SiteHost {
     readonly host: string;
@@ -30,6 +31,7 @@ export interface SiteHost {
 
 export interface OpenSite {
     readonly location: StackLocation;
+    readonly state: ExcerptStack;
     readonly site: SiteConfig;
     /** With every host that an elastic pool may have. */
     readonly declared: SitePlan;
@@ -39,15 +41,23 @@ export interface OpenSite {
     readonly listHosts: () => Promise<SiteHost[]>;
 }
 
+/** Like {@link locateSite}, with the state of the head start. */
+export const locateQueriedSite = (options: SiteOptions): Promise<StackLocation> =>
+    locateSite(options, (location) =>
+        readRecordedSites(location, options.exported && ExcerptStack.open(location, options)),
+    );
+
 /**
  * Finds and plans the site. It needs none of the stack's secrets, unless a program declares the site.
  *
+ * @param query the name that a query is about, or ""; the plan is then an outline. @default - the whole site is checked and planned
  * @throws {UsageError} when there is no such project, stack or site
  */
-export async function openSite(options: SiteOptions): Promise<OpenSite> {
-    const location = await locateSite(options);
-    const { plan: declared, site } = await completeAddresses(requirePlan(location), location);
-    const state = new PulumiStack(location.folder, location.stack);
+export async function openSite(options: SiteOptions, query?: string): Promise<OpenSite> {
+    const location = await locateQueriedSite(options);
+    const state = ExcerptStack.open(location, options);
+    const planned = query === undefined ? requirePlan(location) : requireOutline(location, mayMeanHost(query));
+    const { plan: declared, site } = await completeAddresses(planned, location, state);
     const present = keepMembers(declared, await readMembers(declared, state));
     const listHosts = async (): Promise<SiteHost[]> => {
         const absent = new Set(listServices(declared).map(({ host }) => host));
@@ -58,7 +68,7 @@ export async function openSite(options: SiteOptions): Promise<OpenSite> {
         if (present.instances.length === 0) return hosts;
         return completeConnections(hosts, (await state.exportState())?.resources ?? []);
     };
-    return { location, site, declared, plan: await connectBastion(present, state), listHosts };
+    return { location, state, site, declared, plan: await connectBastion(present, state), listHosts };
 }
 
 /**
@@ -95,13 +105,13 @@ export async function readPasswords(
 }
 
 /** Clients of the masters, the agents, Marathon and Metronome, with their routes, certificates and logins. */
-export async function connectServers({ location, site, declared, ...open }: OpenSite): Promise<SiteServers> {
-    const state = new ExcerptStack(location.folder, location.stack);
+export async function connectServers({ location, state, site, declared, ...open }: OpenSite): Promise<SiteServers> {
+    // First, because the engine may still be decrypting.
+    const work = planDeclaredWork(location, site, declared);
     const { plan, operator } = await readStackSecrets(location, open.plan, state);
     const marathon = site.marathon && schedulerServer("marathon", site, plan);
     const metronome = site.metronome && schedulerServer("metronome", site, plan);
     const passwords = await readPasswords(location, [marathon, metronome], state);
-    const work = planDeclaredWork(location, site, declared);
     const access = { plan, site, work, operator, passwords, ssh: openSsh };
     return new SiteServers(access, { marathon, metronome });
 }

@@ -2,6 +2,7 @@
 import { UsageError } from "../../common/errors";
 import { findNearest } from "../../common/nearest";
 import { compareNames } from "../../common/wording";
+import type { Host } from "../../site/plan/hosts";
 import { joinWords } from "./amounts";
 
 export type TargetKind = "app" | "pod" | "job" | "agent" | "host" | "framework";
@@ -39,8 +40,18 @@ export function matchTargets<T extends Target<string>>(query: string, targets: r
     const wanted = normalize(query);
     const isId = query.startsWith("/");
     const candidates = targets.filter(({ kind }) => !isId || kind === "app" || kind === "pod");
-    const matches = tests.map((test) => candidates.filter((one) => namesOf(one).some((name) => test(name, wanted))));
-    return matches.find(({ length }) => length > 0) ?? [];
+    for (const test of tests) {
+        const matches = candidates.filter((one) => namesOf(one).some((name) => test(name, wanted)));
+        if (matches.length > 0) return matches;
+    }
+    return [];
+}
+
+/** @returns a test that passes every host that {@link matchTargets} can find for the query */
+export function mayMeanHost(query: string): (host: Pick<Host, "name" | "hostname" | "address">) => boolean {
+    const wanted = normalize(query);
+    if (query === "" || query.startsWith("/")) return () => false;
+    return ({ name, hostname, address }) => normalize(`${name}/${hostname}/${address}`).includes(wanted);
 }
 
 /**

@@ -52,14 +52,13 @@ export async function findWorkToChange<Kind extends "app" | "pod" | "job">(
 
 /** The site's hosts, and agents on others. */
 export function listHosts(
-    { access: { plan } }: SiteServers,
+    { access: { plan }, agents }: SiteServers,
     mesos: { readonly agents: readonly Pick<AgentState, "hostname">[] } | undefined,
 ): Target[] {
-    const agents = new Map(plan.pools.flatMap((pool) => pool.agents.map(({ host, service }) => [host, service])));
-    const hosts = new Map(listServices(plan).map((spec) => [spec.host, spec]));
+    const hosts = new Map([...listServices(plan), ...(plan.otherAgents ?? [])].map((spec) => [spec.host, spec]));
     const declared = Array.from(hosts.values(), ({ host, connection }): Target => {
         const agent = agents.get(host);
-        const hostname = agent?.kind === "mesosAgent" ? [agent.hostname] : [];
+        const hostname = agent === undefined ? [] : [agent.hostname];
         return { kind: "host", name: host, aliases: [connection.address, ...hostname] };
     });
     const known = new Set(declared.flatMap(({ name, aliases = [] }) => [name, ...aliases]));

@@ -8,11 +8,11 @@ import { HttpMesosClient } from "../../clients/mesos/client";
 import { MetronomeClient } from "../../clients/metronome/client";
 import type { Ssh } from "../../clients/ssh/ssh";
 import { firstLine } from "../../common/errors";
-import { groupBy } from "../../common/groupBy";
 import { asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import type { SitePlan, WorkPlan } from "../../site";
 import { routeTo, routeToScheduler } from "../../site/plan/routes";
-import type { HostSpec, SchedulerPlan, ServerPlan } from "../../site/plan/types";
+import { listAgents } from "../../site/plan/services";
+import type { NamedAgent, SchedulerPlan, ServerPlan } from "../../site/plan/types";
 import type { SiteConfig } from "../../site/schema";
 import { parseMesosState, type MesosState } from "./mesosState";
 
@@ -50,7 +50,8 @@ export class SiteServers {
     /** Why servers could not be read. */
     public readonly failures = new Map<ServerName, string>();
     public readonly masters: HttpMesosClient;
-    private readonly agentsByHost: ReadonlyMap<string, readonly HostSpec[]>;
+    /** The declared ones, by host. */
+    public readonly agents: ReadonlyMap<string, NamedAgent>;
 
     public constructor(
         public readonly access: SiteAccess,
@@ -63,10 +64,7 @@ export class SiteServers {
         const { plan, operator } = access;
         const { endpoints, members, tls } = plan.masters;
         this.masters = new HttpMesosClient(endpoints, operator, { route: routeTo(access, members), tls });
-        this.agentsByHost = groupBy(
-            plan.pools.flatMap(({ agents }) => agents),
-            ({ host }) => host,
-        );
+        this.agents = new Map(listAgents(plan).map((agent) => [agent.host, agent]));
         this.marathon =
             servers.marathon && new MarathonClient(endpointOf(servers.marathon, "marathon", access), timeouts);
         this.metronome =
@@ -75,7 +73,7 @@ export class SiteServers {
 
     /** Whether lists of all tasks are worth avoiding. */
     public get isLarge(): boolean {
-        return this.agentsByHost.size > MAX_AGENTS_OF_SMALL_SITE;
+        return this.agents.size > MAX_AGENTS_OF_SMALL_SITE;
     }
 
     /** For a verb that follows a change: its clients outlast the election of a new leader. */
@@ -85,8 +83,9 @@ export class SiteServers {
 
     public connectAgent(agent: AgentAddress): AgentClient {
         const { plan, operator } = this.access;
-        const specs = this.agentsByHost.get(agent.host) ?? [];
-        return new AgentClient(agent, operator, { route: routeTo(this.access, specs), tls: plan.masters.tls });
+        const declared = this.agents.get(agent.host);
+        const route = routeTo(this.access, declared === undefined ? [] : [declared]);
+        return new AgentClient(agent, operator, { route, tls: plan.masters.tls });
     }
 
     /** @returns undefined, and records the reason, when the server cannot be read */
@@ -100,11 +99,7 @@ export class SiteServers {
     }
 
     public readMesos(): Promise<MesosState | undefined> {
-        const pools = new Map(
-            this.access.plan.pools.flatMap(({ name, agents }) =>
-                agents.flatMap(({ service }) => (service.kind === "mesosAgent" ? [[service.hostname, name]] : [])),
-            ) as [string, string][],
-        );
+        const pools = new Map(Array.from(this.agents.values(), ({ hostname, pool }) => [hostname, pool]));
         return this.tryRead("Mesos", async () => {
             const [slaves, roles, frameworks, schedule, maintenance] = await Promise.all([
                 this.masters.readPath("/slaves"),

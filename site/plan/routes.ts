@@ -26,7 +26,7 @@ export function routeToOthers({ site, plan }: PlannedSite): Route {
 }
 
 /** @param members none for `existing` servers */
-export function routeTo(site: PlannedSite, members: readonly HostSpec[]): Route {
+export function routeTo(site: PlannedSite, members: Parameters<typeof routeToMembers>[0]): Route {
     if (members.length === 0) return routeToOthers(site);
     const route = routeToMembers(members);
     if (route.tryDirect !== true) return route;

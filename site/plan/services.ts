@@ -1,5 +1,5 @@
 import { listParts } from "../workloads/workload";
-import type { HostSpec, SitePlan } from "./types";
+import type { HostSpec, NamedAgent, SitePlan } from "./types";
 
 /** The parts of a plan that run on hosts. */
 export type ServicesPlan = Pick<
@@ -25,4 +25,16 @@ export function listServices(plan: ServicesPlan): HostSpec[] {
         ...(plan.monitoring?.nodes ?? []),
         ...(plan.monitoring?.monitors ?? []),
     ];
+}
+
+/** All agents, also of an outline. */
+export function listAgents({ pools, otherAgents = [] }: Pick<SitePlan, "pools" | "otherAgents">): NamedAgent[] {
+    const planned = pools.flatMap(({ name: pool, agents }) =>
+        agents.flatMap(({ host, connection, service }) =>
+            service.kind === "mesosAgent"
+                ? { host, connection, hostname: service.hostname, port: service.port, pool }
+                : [],
+        ),
+    );
+    return [...planned, ...otherAgents];
 }

@@ -288,4 +288,14 @@ export interface SitePlan {
     readonly warnings: readonly Issue[];
     /** The cluster's name, if the stack file repeats it to allow changes that lose data. */
     readonly confirm?: string;
+    /** Those that the outline for a query leaves out of its pools. @default - the plan is whole */
+    readonly otherAgents?: readonly NamedAgent[];
+}
+
+/** What it takes to name an agent and to ask it. */
+export interface NamedAgent extends Pick<HostSpec, "host" | "connection"> {
+    /** Under which it registers. */
+    readonly hostname: string;
+    readonly port: number;
+    readonly pool: string;
 }

@@ -271,7 +271,8 @@ export function planWork(
     ];
     const { reservations, issues: reservationIssues } = planReservations(site, plan, expand);
     report.issues.push(...reservationIssues);
-    const agents = agentCapacities(site, plan, reservations);
+    // An outline has too few agents to tell what fits.
+    const agents = plan.otherAgents === undefined ? agentCapacities(site, plan, reservations) : [];
     const items = checkItems(
         definitions,
         marathonFlags(site, groups),

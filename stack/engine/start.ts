@@ -11,6 +11,9 @@ import { ABORT_SIGNAL, endOnAbort } from "./signals";
 import { explainSyntax } from "./stackFileFaults";
 import { findExcerpt } from "./stateExcerpt";
 
+/** For a command that deploys nothing. */
+export const COMMAND_SEC = 120;
+
 export interface StartOptions extends ProcessOptions {
     /** An export may lack most hosts' resources. @default false */
     readonly isExcerpt?: boolean;
@@ -29,7 +32,10 @@ export const startPrepared =
         runProcess(pulumi, args, {
             ...options,
             env: { ...process.env, ...env, ...runContextEnv(), ...selectOwn(options.env) },
-            onStart: (child) => endOnAbort(child, "SIGKILL"),
+            onStart(child) {
+                endOnAbort(child, "SIGKILL");
+                options.onStart?.(child);
+            },
         });
 
 const startDirectly: StartEngine = async (args, options) => {

@@ -103,11 +103,18 @@ function describeEarlierEnd({ id, demand }: Workload, end: TaskEnd): string[] {
     return end.outputMiB === undefined || fix === undefined ? [text] : [text, `To prevent that, ${fix}.`];
 }
 
+const hasAllInstances = ({ demand, instances }: Workload): boolean =>
+    instances.filter((one) => one.isNewest && isReady(one)).length >= demand.instances;
+
+/** Whether the masters' agents, roles and frameworks can change the answer. */
+export const dependsOnMesos = (workload: Workload): boolean =>
+    !hasAllInstances(workload) || (workload.queue?.waiting ?? 0) > 0;
+
 /** @param nowMs milliseconds since 1970 */
 export function explainWorkload(workload: Workload, mesos: MesosState | undefined, nowMs: number): Answer {
     const { kind, id, demand, instances, differences, lastEnd } = workload;
     const newest = instances.filter(({ isNewest }) => isNewest);
-    const isComplete = newest.filter(isReady).length >= demand.instances;
+    const isComplete = hasAllInstances(workload);
     const lost = isComplete ? [] : instances.filter((one) => hasLostVolumes(one, mesos?.agents ?? []));
     const reasons = [
         ...explainLostVolumes(lost, workload.dataName),

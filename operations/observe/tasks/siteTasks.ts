@@ -38,9 +38,8 @@ export class TaskReader {
     private marathonId: Promise<string | undefined> | undefined;
 
     public constructor(public readonly servers: SiteServers) {
-        for (const { host, connection, service } of servers.access.plan.pools.flatMap(({ agents }) => agents))
-            if (service.kind === "mesosAgent")
-                this.declared.set(service.hostname, { host, address: connection.address, port: service.port });
+        for (const { host, hostname, connection, port } of servers.agents.values())
+            this.declared.set(hostname, { host, address: connection.address, port });
     }
 
     private async readMarathonId(): Promise<string | undefined> {

@@ -62,7 +62,8 @@ const KINDS: readonly SubjectKind[] = ["app", "pod", "job", "host", "framework",
 const RECENT_ENDS = 5;
 const MAX_MEASURED_AGENTS = 100;
 const MAX_SINGLE_APPS = 100;
-const MEASURE_MS = 1000;
+/** Two periods of a CPU quota. The kernel counts in steps of 10 ms, so the result is good to about 0.05 CPUs. */
+const MEASURE_MS = 200;
 
 export const formatTaskState = ({ state }: Pick<SiteTask, "state">): string =>
     state.replace(/^TASK_/, "").toLowerCase();
