@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { projectDir } from "../../toolchain/places.mjs";
-import { best, measure, ratio, scratch } from "./lib.mjs";
+import { judge, measure, openRelease, ratio, RELEASE, scratch, takeTurns } from "./lib.mjs";
 import { largeSite } from "./scale.mjs";
 
 const SIZES = [
@@ -40,11 +40,14 @@ export function writeSite(dir, { hosts, apps }) {
 
 export async function check() {
     const runs = [];
+    const release = await openRelease();
     for (const size of SIZES) {
         const cwd = scratch("check");
-        const args = [join(projectDir, "bin", "pulumi-mesos.js"), "check", "-s", writeSite(cwd, size)];
-        const { cpu, wall, peakMiB } = await best(RUNS, () => measure("node", args, { cwd }));
-        runs.push({ ...size, cpu, wall, peakMiB });
+        const file = writeSite(cwd, size);
+        const side = (root) => () =>
+            measure("node", [join(root, "bin", "pulumi-mesos.js"), "check", "-s", file], { cwd });
+        const { now, before } = await takeTurns(RUNS, { now: side(projectDir), before: side(release.projectDir) });
+        runs.push({ ...size, cpu: now.cpu, wall: now.wall, peakMiB: now.peakMiB, cpuBefore: before.cpu });
     }
     const value = ratio(runs[1].cpu, runs[0].cpu);
     return {
@@ -52,11 +55,14 @@ export async function check() {
         tables: [
             {
                 title: `\`check\`, best of ${RUNS}; each app has two constraints and a host name at the load balancer`,
-                head: ["hosts", "apps", "CPU s", "wall s", "peak MiB"],
+                head: ["hosts", "apps", "CPU s", "wall s", "peak MiB", `${RELEASE}: CPU s`],
                 rows: runs.map((run) => Object.values(run)),
             },
         ],
         goals: [
+            ...runs.map(({ hosts, cpu, cpuBefore }) =>
+                judge(`${hosts} hosts: CPU time against ${RELEASE}`, cpu, cpuBefore, 1),
+            ),
             {
                 what: "ten times the hosts and apps: CPU time",
                 value: `${value} ×`,

@@ -12,8 +12,9 @@ const { Struct, Value } = require("google-protobuf/google/protobuf/struct_pb");
 
 const kind = process.argv[2];
 const manifests = { mesos: "../..", openstack: "@pulumi/openstack", command: "@pulumi/command" };
-const version = kind === "trivial" ? "1.0.0" : require(`${manifests[kind]}/package.json`).version;
+const version = require(`${manifests[kind]}/package.json`).version;
 let made = 0;
+let assigned = 0;
 
 const typeOf = (request) => request.getUrn().split("::")[2].split("$").pop();
 
@@ -35,8 +36,8 @@ function answered(type, inputs) {
     switch (type) {
         case "openstack:networking/port:Port":
         case "openstack:networking:Port": {
-            const fixedIps = inputs.fixedIps.map((ip) => ({ subnetId: "", ...ip }));
-            const ips = fixedIps.map(({ ipAddress }) => ipAddress);
+            const fixedIps = (inputs.fixedIps ?? []).map((ip) => ({ subnetId: "", ...ip }));
+            const ips = [fixedIps[0]?.ipAddress ?? `198.51.100.${100 + ++assigned}`];
             return {
                 adminStateUp: true,
                 allFixedIps: ips,
@@ -109,7 +110,6 @@ function created(request) {
     const text = (value) => Value.fromJavaScript(value);
     const response = new rpc.CreateResponse();
     let id = `00000000-0000-4000-8000-${String(++made).padStart(12, "0")}`;
-    if (kind === "trivial") return response.setId(id);
     if (/:(GeneratedSecret|Certificate|CertificateAuthority|CloudProject)$/.test(type))
         return askReal("create", request);
     if (type === "mesos:index:HostConfig") {

@@ -55,17 +55,17 @@ function planOf(text, dir) {
 }
 
 /** What was made once for the default lab need not be fetched again. */
-export function seed() {
+export function seed(dir = settings.dir) {
     const other = readSettings({}).dir;
-    if (other === settings.dir) throw new Error("the benchmark's lab must not be the default one");
-    mkdirSync(settings.dir, { recursive: true, mode: 0o700 });
+    if (other === dir) throw new Error("the benchmark's lab must not be the default one");
+    mkdirSync(dir, { recursive: true, mode: 0o700 });
     for (const kind of ["base", "packages"]) {
-        if (existsSync(join(settings.dir, kind)) || !existsSync(join(other, kind))) continue;
-        mkdirSync(join(settings.dir, kind));
+        if (existsSync(join(dir, kind)) || !existsSync(join(other, kind))) continue;
+        mkdirSync(join(dir, kind));
         for (const name of readdirSync(join(other, kind)))
             if (/^[0-9a-f]{16}$/.test(name))
                 // Node's own copy knows no device nodes, and a base system has some.
-                execFileSync("cp", ["-a", join(other, kind, name), join(settings.dir, kind, name)]);
+                execFileSync("cp", ["-a", join(other, kind, name), join(dir, kind, name)]);
     }
 }
 
@@ -269,8 +269,8 @@ export async function lab() {
     const goals = [
         ["nothing to do", "cpu", "no-op `up --refresh`: CPU of controller and hosts", 2],
         ["first converge", "cpu", "first converge: CPU of controller and hosts", 1.5],
-        ["first converge", "wall", "first converge: wall time", 1.3],
-        ["one flag of ZooKeeper", "wall", "one flag of ZooKeeper: wall time", 1.5],
+        ["first converge", "wall", "first converge: wall time", 1],
+        ["one flag of ZooKeeper", "wall", "one flag of ZooKeeper: wall time", 1],
     ].map(([what, figure, title, goal]) => {
         const value = ratio(bestOf(runs[what].ours)[figure], bestOf(runs[what].ssh)[figure]);
         return { what: `${title} against plain SSH`, value: `${value} ×`, goal: `≤ ${goal} ×`, met: value <= goal };

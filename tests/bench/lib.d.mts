@@ -28,6 +28,8 @@ export interface PartResult {
 }
 
 export const projectDir: string;
+export const RELEASE: string;
+export function openRelease(): Promise<{ readonly projectDir: string }>;
 export function scratch(name: string): string;
 export function bundle(entry: string, outfile: string): string;
 export function measure(file: string, args: readonly string[], options?: MeasureOptions): Promise<Measured>;

@@ -1,7 +1,7 @@
 // Measuring, and a place to measure in: a copy of what the engine runs, so that neither an edit nor a rebuild of the
 // checkout disturbs a run, with a state of its own.
 import { buildSync } from "esbuild";
-import { spawn } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import {
     cpSync,
     existsSync,
@@ -35,7 +35,24 @@ export function scratch(name) {
     return dir;
 }
 
+export const RELEASE = process.env.BENCH_AGAINST ?? "d138a8f";
+const releases = [];
+
+/** Builds the commit to compare with. @returns its own version of this module */
+export async function openRelease() {
+    const dir = scratch("release");
+    execFileSync("git", ["archive", "--output", join(dir, "tree.tar"), RELEASE], { cwd: projectDir });
+    execFileSync("tar", ["xf", "tree.tar"], { cwd: dir });
+    symlinkSync(join(projectDir, "node_modules"), join(dir, "node_modules"));
+    // Otherwise it would install its own packages into the shared folder.
+    cpSync(join(projectDir, "package-lock.json"), join(dir, "package-lock.json"), { preserveTimestamps: true });
+    execFileSync(process.execPath, ["build.mjs"], { cwd: dir });
+    releases.push(await import(pathToFileURL(join(dir, "tests", "bench", "lib.mjs")).href));
+    return releases.at(-1);
+}
+
 export function cleanUp() {
+    for (const release of releases.splice(0)) release.cleanUp();
     for (const child of children) {
         try {
             process.kill(-child.pid, "SIGKILL");
@@ -131,28 +148,14 @@ export function bundle(entry, outfile) {
 /** As in index.ts. */
 const NO_STACK_TRACES = "Error.stackTraceLimit = 0;\ndelete Error.prepareStackTrace;\n";
 
-/** The floor's plugin starts as ours does: one bundle, with V8's code cache and the same flags. */
-function placeTrivialPlugin(dir) {
-    const ours = join(projectDir, "bin", "plugin");
-    cpSync(join(ours, "plugin.js"), join(dir, "plugin.js"));
-    const launcher = readFileSync(join(ours, "pulumi-resource-mesos"), "utf8").replace('"$@"', 'trivial "$@"');
-    writeFileSync(join(dir, "pulumi-resource-trivial"), launcher, { mode: 0o755 });
-    bundle(join(here, "fake-plugin.cjs"), join(dir, "provider.js"));
-}
-
 let prepared;
 export const engine = async () => (prepared ??= await preparePulumi());
 
 /**
  * A project beside the checkout: `stackFiles` is {name: text}. Its program is ours, or `main`: that starts with our loader and
- * our settings too, and has plugins only with `plugins`. With `isOffline`, its commands have no network but the loopback.
- * Its previews get the memory settings of the project `sizedLike`, if one is given.
+ * our settings too, and has no plugins. With `isOffline`, its commands have no network but the loopback.
  */
-export async function project(
-    name,
-    stackFiles,
-    { main: program, plugins = program === undefined, isOffline = false, sizedLike } = {},
-) {
+export async function project(name, stackFiles, { main: program, isOffline = false } = {}) {
     const { pulumi, env } = await engine();
     const dir = scratch(name);
     const state = join(dir, "state");
@@ -171,12 +174,10 @@ export async function project(
     const withoutPlugins = real.replace(/^plugins:[\s\S]*/m, "");
     const withFakes = (names) =>
         `${withoutPlugins}plugins:\n  providers:\n${names.map((p) => `    - {name: ${p}, path: ./fake-${p}}\n`).join("")}`;
-    const fakes = ["mesos", "openstack", "command", "trivial"];
+    const fakes = ["mesos", "openstack", "command"];
     const place = (isPretended) => {
-        let text = program === undefined ? real : withoutPlugins;
-        if (plugins && isPretended) text = withFakes(fakes);
-        else if (plugins && program !== undefined) text = withFakes(["trivial"]);
-        writeFileSync(join(dir, "Pulumi.yaml"), text);
+        const text = isPretended ? withFakes(fakes) : real;
+        writeFileSync(join(dir, "Pulumi.yaml"), program === undefined ? text : withoutPlugins);
     };
     for (const plugin of fakes) {
         const at = join(dir, `fake-${plugin}`);
@@ -187,7 +188,6 @@ export async function project(
             { mode: 0o755 },
         );
     }
-    if (plugins && program !== undefined) placeTrivialPlugin(join(dir, "fake-trivial"));
     place(false);
     const own = {
         ...env,
@@ -213,14 +213,13 @@ export async function project(
     const stateBytes = (stack) => statSync(join(state, ".pulumi", "stacks", "pulumi-mesos", `${stack}.json`)).size;
     return {
         dir,
-        stateBytes,
         env: own,
         /** Measured `pulumi preview`, with the settings that toolchain/pulumi.mjs gives every preview. */
         preview: (stack, args = [], options = {}) =>
             run(["preview", "-s", stack, "--non-interactive", "--suppress-progress", ...args], {
                 ...options,
                 more: {
-                    ...previewEnv(["preview"], process.env, (sizedLike?.stateBytes ?? stateBytes)(stack)),
+                    ...previewEnv(["preview"], process.env, stateBytes(stack)),
                     ...options.more,
                 },
             }),
@@ -250,6 +249,14 @@ export async function project(
             }
         },
     };
+}
+
+/** @throws if the preview finds something to do */
+export async function previewUnchanged(site, stack) {
+    const result = await site.preview(stack);
+    if (/ to (create|update|replace|delete)/.test(result.output))
+        throw new Error(`not a no-op preview:\n${result.output.slice(-2000)}`);
+    return result;
 }
 
 export const round = (x, digits = 2) => Number(x.toFixed(digits));

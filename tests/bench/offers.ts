@@ -1,15 +1,15 @@
 /** What an offer costs the Work Queue framework, in turns with an earlier commit: the speed of a machine varies more than the code's. */
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
-import { existsSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import {
     bundle,
     judge,
     measure,
     type Measured,
+    openRelease,
     type PartResult,
     projectDir,
+    RELEASE,
     round,
     scratch,
     takeTurns,
@@ -17,20 +17,9 @@ import {
 
 const AGENTS = 10_000;
 const ROUNDS = 3;
-/** Any commit; by default the one with the best recorded result. */
-const BASELINE = process.env["BENCH_AGAINST"] ?? "408e9c7b";
-
-function checkOut(commit: string): string {
-    const dir = scratch("baseline");
-    execFileSync("git", ["archive", "--output", join(dir, "tree.tar"), commit], { cwd: projectDir });
-    execFileSync("tar", ["xf", "tree.tar"], { cwd: dir });
-    symlinkSync(join(projectDir, "node_modules"), join(dir, "node_modules"));
-    return dir;
-}
 
 function prepareSide(root: string): () => Promise<Measured> {
-    const folder = existsSync(join(root, "tests", "bench")) ? "tests/bench" : "bench";
-    const program = bundle(join(root, folder, "simulated.ts"), join(scratch("offers"), "simulated.js"));
+    const program = bundle(join(root, "tests", "bench", "simulated.ts"), join(scratch("offers"), "simulated.js"));
     return async () => {
         const run = await measure(process.execPath, [program, String(AGENTS)]);
         const { firstCpuMs, launched } = JSON.parse(run.output) as { firstCpuMs: number; launched: number };
@@ -42,7 +31,7 @@ function prepareSide(root: string): () => Promise<Measured> {
 export async function measurePart(): Promise<PartResult> {
     const { now, before } = await takeTurns(ROUNDS, {
         now: prepareSide(projectDir),
-        before: prepareSide(checkOut(BASELINE)),
+        before: prepareSide((await openRelease()).projectDir),
     });
     const toRow = (name: string, { cpu }: Measured): (string | number)[] => [
         name,
@@ -50,12 +39,12 @@ export async function measurePart(): Promise<PartResult> {
         Math.floor(AGENTS / cpu),
     ];
     return {
-        goals: [judge(`Work Queue's CPU for each offer, against commit ${BASELINE}`, now.cpu, before.cpu, 1.2)],
+        goals: [judge(`Work Queue's CPU for each offer, against commit ${RELEASE}`, now.cpu, before.cpu, 1)],
         tables: [
             {
                 title: `${AGENTS} offers, and as many workers launched (in turns, best of ${ROUNDS})`,
                 head: ["commit", "CPU s", "offers a CPU second"],
-                rows: [toRow("this one", now), toRow(BASELINE, before)],
+                rows: [toRow("this one", now), toRow(RELEASE, before)],
             },
         ],
         notes: [],

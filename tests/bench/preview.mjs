@@ -1,12 +1,11 @@
-// A no-op preview of Pulumi.prod.yaml against its floor, and what the difference is made of.
+// A no-op preview of Pulumi.prod.yaml against that of the last release, and where its time goes.
 import { readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { projectDir } from "../../toolchain/places.mjs";
-import { makeFloor, previewUnchanged } from "./floor.mjs";
-import { project, ratio, round, scratch, takeTurns } from "./lib.mjs";
+import { judge, openRelease, previewUnchanged, project, RELEASE, round, scratch, takeTurns } from "./lib.mjs";
 
 const RUNS = Number(process.env.BENCH_ROUNDS ?? 3);
-const GOAL = 1.25;
+const GOAL = 0.5;
 
 /** Where a program's own time goes, from V8's profile: seconds by the package whose code ran. */
 function byPackage(file) {
@@ -62,29 +61,30 @@ async function profileProgram(prod) {
         .sort((a, b) => total(b) - total(a))[0];
 }
 
-export async function preview() {
-    const prod = await project(
-        "prod",
-        { prod: readFileSync(join(projectDir, "Pulumi.prod.yaml"), "utf8") },
-        { isOffline: true },
-    );
-    await prod.pretendUp("prod");
-    const floor = await makeFloor(prod, "prod", { withCloud: true });
+async function deployModel(commit) {
+    const text = readFileSync(join(commit.projectDir, "Pulumi.prod.yaml"), "utf8");
+    const site = await commit.project("prod", { prod: text }, { isOffline: true });
+    await site.pretendUp("prod");
     // This run also fills the plugin's code cache. Deploying has filled the others.
+    const { output } = await previewUnchanged(site, "prod");
+    return { ...site, resources: /(\d+) unchanged/.exec(output)[1] };
+}
+
+export async function preview() {
+    const prod = await deployModel({ project, projectDir });
+    const release = await deployModel(await openRelease());
     const profile = await profileProgram(prod);
-    let resources;
-    const result = await takeTurns(RUNS, {
-        prod: async () => {
-            const run = await previewUnchanged(prod, "prod");
-            resources = /(\d+) unchanged/.exec(run.output)[1];
-            return run;
-        },
-        floor: () => previewUnchanged(floor, "prod"),
-    });
-    const titles = { prod: `Pulumi.prod.yaml, ${resources} resources`, floor: "floor" };
+    const result = await takeTurns(
+        RUNS,
+        { prod: () => previewUnchanged(prod, "prod"), release: () => previewUnchanged(release, "prod") },
+        "wall",
+    );
+    const titles = {
+        prod: `this commit, ${prod.resources} resources`,
+        release: `${RELEASE}, ${release.resources} resources`,
+    };
     const names = Object.keys(titles);
     const kinds = [...new Set(Object.values(result).flatMap((run) => Object.keys(run.kinds)))];
-    const value = ratio(result.prod.cpu, result.floor.cpu);
     return {
         data: { ...result, profile },
         tables: [
@@ -105,15 +105,13 @@ export async function preview() {
             },
         ],
         goals: [
-            {
-                what: "no-op preview of Pulumi.prod.yaml: CPU against the floor",
-                value: `${value} ×`,
-                goal: `≤ ${GOAL} ×`,
-                met: value <= GOAL,
-            },
+            judge(
+                `no-op preview of Pulumi.prod.yaml: wall time against ${RELEASE}`,
+                result.prod.wall,
+                result.release.wall,
+                GOAL,
+            ),
         ],
-        notes: [
-            "The floor registers as many resources, with our loader and our settings for V8 and stack traces. Those of OpenStack keep their inputs and their plugin; the others have one short input and a plugin that only answers.",
-        ],
+        notes: ["Each commit previews its own file, with the real engine and plugins, and without a network."],
     };
 }

@@ -24,6 +24,7 @@ async function runTyped(file) {
 }
 
 const parts = {
+    daily: () => runTyped("daily.ts"),
     preview: async () => (await import("./preview.mjs")).preview(),
     scale: async () => (await import("./scale.mjs")).scale(),
     queries: async () => {

@@ -1,6 +1,5 @@
 // Previews of large sites against their floor.
-import { makeFloor, previewUnchanged } from "./floor.mjs";
-import { judge, note, project, round, takeTurns } from "./lib.mjs";
+import { judge, note, openRelease, previewUnchanged, project, RELEASE, round, takeTurns } from "./lib.mjs";
 
 const SIZES = (process.env.BENCH_SIZES ?? "1000,10000").split(",").map(Number);
 const ROUNDS = Number(process.env.BENCH_ROUNDS ?? 2);
@@ -35,12 +34,7 @@ ${groups.map(({ hosts, address }) => `      "${hosts}": {kind: bareMetal, addres
 `;
 }
 
-const titles = {
-    noop: "no-op preview",
-    floor: "floor",
-    agent: "floor with an agent's inputs",
-    compactAgent: "… most of them in one text",
-};
+const titles = { noop: "this commit", before: RELEASE };
 /** At this size, more floors show what the inputs cost. */
 const EXPLAINED = SIZES[0];
 const kinds = { program: ["program"], plugin: ["plugin mesos", "node, other"], engine: ["engine"] };
@@ -52,19 +46,19 @@ function describeKind(run, names) {
 
 export async function scale() {
     const runs = {};
+    const release = await openRelease();
     for (const n of SIZES) {
-        const site = await project(`scale${n}`, { large: largeSite(n) }, { isOffline: true });
-        await site.pretendUp("large", { timeoutSec: 1800 });
-        const sides = { noop: () => previewUnchanged(site, "large") };
-        for (const name of n === EXPLAINED ? ["floor", "agent", "compactAgent"] : ["floor"]) {
-            const floor = await makeFloor(site, "large", { inputs: name === "floor" ? "none" : name });
-            sides[name] = () => previewUnchanged(floor, "large");
+        const sides = {};
+        for (const [name, create] of Object.entries({ noop: project, before: release.project })) {
+            const site = await create(`scale${n}`, { large: largeSite(n) }, { isOffline: true });
+            await site.pretendUp("large", { timeoutSec: 1800 });
+            sides[name] = () => previewUnchanged(site, "large");
         }
         note(`scale: ${n} agents`);
         runs[n] = await takeTurns(n === EXPLAINED ? ROUNDS : 1, sides);
     }
     const [first, last] = [SIZES[0], SIZES.at(-1)];
-    const { noop, floor } = runs[last];
+    const { noop, before } = runs[last];
     const subject = `no-op preview of ${last} agents`;
     return {
         data: runs,
@@ -84,17 +78,14 @@ export async function scale() {
             },
         ],
         goals: [
-            judge(`${subject}: CPU against the floor`, noop.cpu, floor.cpu, 2),
-            judge(`${subject}: peak memory against the floor`, noop.peakMiB, floor.peakMiB, 1.2),
+            judge(`${subject}: CPU against ${RELEASE}`, noop.cpu, before.cpu, 1),
+            judge(`${subject}: peak memory against ${RELEASE}`, noop.peakMiB, before.peakMiB, 1),
             judge(
                 `${subject}: CPU for each host, against ${first} agents`,
                 noop.cpu / last,
                 runs[first].noop.cpu / first,
                 1.05,
             ),
-        ],
-        notes: [
-            "The floor is a no-op preview of a program that registers as many resources with our loader and settings, each with one short input, with a plugin that only answers.",
         ],
     };
 }

@@ -46,17 +46,14 @@ export class Laptop {
     }
 
     /** Runs `pulumi-mesos` on the stack `large`. Its standard output goes into the project's file `output`. */
-    public runVerb({ dir, env }: Project, args: readonly string[], more: NodeJS.ProcessEnv = {}): Promise<Measured> {
+    public runVerb(
+        { dir, env }: Project,
+        args: readonly string[],
+        more: NodeJS.ProcessEnv = {},
+        root = projectDir,
+    ): Promise<Measured> {
         const script = '"$@" -s large > output || { tail -n 40 output; false; }';
-        const command = [
-            "sh",
-            "-c",
-            script,
-            "-",
-            process.execPath,
-            join(projectDir, "bin", "pulumi-mesos.js"),
-            ...args,
-        ];
+        const command = ["sh", "-c", script, "-", process.execPath, join(root, "bin", "pulumi-mesos.js"), ...args];
         return this.run(command, { cwd: dir, env: { ...env, ...more } });
     }
 }

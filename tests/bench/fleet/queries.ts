@@ -1,4 +1,4 @@
-/** `status`, `tasks` and `why` on a simulated fleet, against curl for the same answers. */
+/** `status`, `tasks` and `why` on a simulated fleet, against the last release. */
 import assert from "node:assert/strict";
 import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -10,9 +10,11 @@ import {
     judge,
     type Measured,
     note,
+    openRelease,
     type PartResult,
-    type Project,
     project,
+    type Project,
+    RELEASE,
     round,
     scratch,
     takeTurns,
@@ -23,8 +25,8 @@ import { Laptop } from "./network";
 import type { LoggedRequest } from "./servers";
 
 const AGENTS = Number(process.env["BENCH_FLEET"] ?? 10_000);
-const ROUNDS = Number(process.env["BENCH_ROUNDS"] ?? 2);
-const GOAL = 2;
+const ROUNDS = Number(process.env["BENCH_ROUNDS"] ?? 3);
+const GOALS: Readonly<Record<string, number | undefined>> = { "tasks r00n007": 0.33, "why /app7": 0.33 };
 
 type Bastion = Record<"proxyJump" | "privateKeyFile" | "knownHostsFile", string>;
 
@@ -74,28 +76,10 @@ function multiplyAgent({ dir }: Project): number {
     return statSync(file).size;
 }
 
-/** With as many connections at a time as the verbs. Through the bastion, the login counts too. */
-function runCurl(
-    laptop: Laptop,
-    cwd: string,
-    requests: readonly LoggedRequest[],
-    bastion?: Bastion,
-): Promise<Measured> {
-    const common = `compressed\nfail\nsilent\nshow-error\nnoproxy = ""\nproxy = "${bastion ? "socks5://127.0.0.1:1080" : ""}"\nheader = "Connection: close"\noutput = /dev/null\n`;
-    const entries = requests.map(
-        ({ url, body }) => `${common}url = "${url}"\n${body && `data = ${JSON.stringify(body)}\n`}`,
-    );
-    writeFileSync(join(cwd, "curlrc"), entries.join("next\n"));
-    const curl = `curl -q --fail-early --parallel --parallel-immediate --parallel-max ${bastion ? 64 : 192} -K curlrc`;
-    const ssh =
-        bastion &&
-        `ssh -F none -S control -i ${bastion.privateKeyFile} -o UserKnownHostsFile=${bastion.knownHostsFile} ssh://${bastion.proxyJump}`;
-    return laptop.run(["sh", "-ec", ssh ? `${ssh} -MNf -D 1080; trap '${ssh} -O exit' EXIT; ${curl}` : curl], { cwd });
-}
-
 export async function measurePart(): Promise<PartResult> {
     const site = await project("queries", { large: declareSite(1) }, { isOffline: true });
     await site.pretendUp("large");
+    const release = await openRelease();
     const stateBytes = multiplyAgent(site);
     const stackFile = join(site.dir, "Pulumi.large.yaml");
     const salt = /^encryptionsalt:.*\n/m.exec(readFileSync(stackFile, "utf8"))?.[0] ?? "";
@@ -125,23 +109,25 @@ export async function measurePart(): Promise<PartResult> {
             for (const [command, verify] of Object.entries(COMMANDS)) {
                 const title = `\`${command}\`, ${bastion ? "through a bastion" : "direct"}`;
                 note(title);
-                const runVerb = async (): Promise<Measured> => {
+                const runVerb = async (root?: string): Promise<Measured> => {
                     writeFileSync(log, "");
-                    const run = await laptop.runVerb(site, [...command.split(" "), "--json"]);
+                    const run = await laptop.runVerb(site, [...command.split(" "), "--json"], {}, root);
                     assert.equal(run.output, "");
                     verify(JSON.parse(readFileSync(join(site.dir, "output"), "utf8")));
                     first ??= run;
                     return run;
                 };
-                const { ours, curl } = await takeTurns(
+                const { before, ours } = await takeTurns(
                     ROUNDS,
-                    { ours: runVerb, curl: () => runCurl(laptop, folder, readLog(), bastion) },
+                    { before: () => runVerb(release.projectDir), ours: runVerb },
                     "wall",
                 );
                 const requests = readLog();
                 const sumMB = (key: "plainBytes" | "sentBytes"): number =>
                     round(requests.reduce((sum, one) => sum + one[key], 0) / 1e6);
-                goals.push(judge(`${title}: wall time against curl`, ours.wall, curl.wall, GOAL));
+                goals.push(
+                    judge(`${title}: wall time against ${RELEASE}`, ours.wall, before.wall, GOALS[command] ?? 1),
+                );
                 rows.push([
                     title,
                     requests.length,
@@ -150,8 +136,8 @@ export async function measurePart(): Promise<PartResult> {
                     ours.wall,
                     ours.cpu,
                     ours.peakMiB,
-                    curl.wall,
-                    curl.cpu,
+                    before.wall,
+                    before.cpu,
                 ]);
             }
         }
@@ -170,14 +156,14 @@ export async function measurePart(): Promise<PartResult> {
                     "wall s",
                     "CPU s",
                     "peak MiB",
-                    "curl: wall s",
-                    "curl: CPU s",
+                    `${RELEASE}: wall s`,
+                    `${RELEASE}: CPU s`,
                 ],
                 rows,
             },
         ],
         notes: [
-            "The result of every run was checked. curl sends each distinct HTTP request of the verb once, in parallel, and discards the answers. The link adds no latency.",
+            "The result of every run was checked. Both commits read the same stack. The link adds no latency.",
             `The state is a file of ${round(stateBytes / 1e6, 0)} MB. The first \`status\`, which makes the excerpt of a large one, took ${first?.cpu ?? 0} CPU s.`,
         ],
     };
