@@ -175,6 +175,9 @@ const handlers = {
     cancel: () => new Empty(),
     check: (request) => {
         if (/:(Marathon|Metronome|Mesos|HostConfig)/.test(typeOf(request))) return askReal("check", request);
+        // As Keystone would name it.
+        if (typeOf(request).endsWith(":CloudProject"))
+            request.getNews().getFieldsMap().set("region", Value.fromJavaScript("bench"));
         const response = new rpc.CheckResponse();
         response.setInputs(request.getNews());
         return response;

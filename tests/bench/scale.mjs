@@ -1,4 +1,4 @@
-// Previews of large sites against their floor.
+// Previews of large sites against the last release.
 import { judge, note, openRelease, previewUnchanged, project, RELEASE, round, takeTurns } from "./lib.mjs";
 
 const SIZES = (process.env.BENCH_SIZES ?? "1000,10000").split(",").map(Number);
@@ -35,8 +35,8 @@ ${groups.map(({ hosts, address }) => `      "${hosts}": {kind: bareMetal, addres
 }
 
 const titles = { noop: "this commit", before: RELEASE };
-/** At this size, more floors show what the inputs cost. */
-const EXPLAINED = SIZES[0];
+/** Larger sites run once. */
+const REPEATED = SIZES[0];
 const kinds = { program: ["program"], plugin: ["plugin mesos", "node, other"], engine: ["engine"] };
 
 function describeKind(run, names) {
@@ -55,7 +55,7 @@ export async function scale() {
             sides[name] = () => previewUnchanged(site, "large");
         }
         note(`scale: ${n} agents`);
-        runs[n] = await takeTurns(n === EXPLAINED ? ROUNDS : 1, sides);
+        runs[n] = await takeTurns(n === REPEATED ? ROUNDS : 1, sides);
     }
     const [first, last] = [SIZES[0], SIZES.at(-1)];
     const { noop, before } = runs[last];
@@ -64,7 +64,7 @@ export async function scale() {
         data: runs,
         tables: [
             {
-                title: `Previews of n registered agents (in turns, best of ${ROUNDS} for ${EXPLAINED}, one run for more; memory is the sum over all processes at one moment)`,
+                title: `Previews of n registered agents (in turns, best of ${ROUNDS} for ${REPEATED}, one run for more; memory is the sum over all processes at one moment)`,
                 head: [
                     ...["n", "what", "CPU s", "wall s", "CPU ms/host", "peak MiB"],
                     ...Object.keys(kinds).map((kind) => `${kind}: CPU s (peak MiB)`),
