@@ -152,15 +152,18 @@ const completeSite = (parsed: SiteConfig, declared: SiteDeclaration): SiteConfig
         .list()
         .reduceRight((site, { complete }) => complete?.(site, declared) ?? site, withTaskUsers(parsed, declared));
 
+/** For one use, generating code costs more than it saves. */
+const parseShape = (config: unknown) => siteSchema().safeParse(config, { jitless: true });
+
 /** The site with its defaults, unchecked. @returns undefined if its shape has errors */
 export function parseSite(value: unknown): SiteConfig | undefined {
     const { config, issues } = correctSpellings(sortKeys(value));
-    const { data } = siteSchema().safeParse(config);
+    const { data } = parseShape(config);
     return data === undefined || issues.length > 0 ? undefined : completeSite(data, config as SiteDeclaration);
 }
 
 function validateConfig(config: unknown): ValidatedSite {
-    const parsed = siteSchema().safeParse(config);
+    const parsed = parseShape(config);
     if (parsed.success) {
         const site = completeSite(parsed.data, config as SiteDeclaration);
         const { hosts, report } = checkSite(site);

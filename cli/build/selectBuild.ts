@@ -1,5 +1,5 @@
 /** Selects the job for the build that a command line names. Pure. */
-import { z } from "zod";
+import * as z from "zod";
 import { UsageError } from "../../common/errors";
 import type { JsonObject } from "../../common/json";
 import { findNearest } from "../../common/nearest";

@@ -5,7 +5,7 @@ import type { Connection } from "../ssh/connection";
 import type { BackupStore } from "./backupStore";
 import { FolderStore } from "./folderStore";
 import { storeKindOf } from "./location";
-import { type S3Access, S3Store } from "./s3Store";
+import type { S3Access } from "./s3Store";
 
 export interface StoreOptions {
     /** Ways to the machine of `ssh://…`, besides the administrator's own SSH configuration. @default - none */
@@ -21,7 +21,12 @@ export interface StoreOptions {
 export function openStore(location: string, root: string, s3?: S3Access, options: StoreOptions = {}): BackupStore {
     const { connections = [], timeoutSec = 1800 } = options;
     const kind = storeKindOf(location);
-    if (kind === "s3" && s3 !== undefined) return new S3Store(location, s3, timeoutSec);
+    if (kind === "s3" && s3 !== undefined) {
+        // Loaded only when it is needed: the SDK would slow down every `status` and `up`.
+        // eslint-disable-next-line @typescript-eslint/no-require-imports
+        const { S3Store } = require("./s3Store") as typeof import("./s3Store");
+        return new S3Store(location, s3, timeoutSec);
+    }
     const place = kind === "ssh" ? location : resolve(root, location.replace(/^~(?=\/)/, homedir()));
     return new FolderStore(place, connections, timeoutSec);
 }

@@ -1,5 +1,5 @@
 /** https://docs.github.com/rest/pulls and https://docs.github.com/rest/commits/statuses */
-import { z } from "zod";
+import * as z from "zod";
 import { commitSchema, fitDescription, hasLogin, type PullRequest, type Repository } from "./pulls";
 import { connectToGithub, readList, send, type Server } from "./request";
 

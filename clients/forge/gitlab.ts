@@ -1,5 +1,5 @@
 /** https://docs.gitlab.com/api/merge_requests, and for statuses GitLab's app/services/ci/create_commit_status_service.rb. */
-import { z } from "zod";
+import * as z from "zod";
 import { commitSchema, fitDescription, hasLogin, type PullRequest, type Repository } from "./pulls";
 import { type Connection, connectToGitlab, readList, RequestError, send, type Server } from "./request";
 

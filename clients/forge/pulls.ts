@@ -1,5 +1,5 @@
 /** Pull requests on GitHub and merge requests on GitLab, in one form. */
-import { z } from "zod";
+import * as z from "zod";
 
 /** A commit's id becomes part of URLs and of git's arguments. */
 export const commitSchema = z.string().regex(/^[0-9a-f]{40,64}$/);

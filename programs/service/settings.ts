@@ -1,6 +1,6 @@
 /** Parts of the programs' configurations, and the parser that reports all faults of one at once. */
 import { parse } from "yaml";
-import { z } from "zod";
+import * as z from "zod";
 import { firstLine } from "../../common/errors";
 
 export const nameSchema = z.string().regex(/^[A-Za-z0-9][A-Za-z0-9_-]*$/, "must be letters, digits, - and _");

@@ -44,7 +44,9 @@ const startDirectly: StartEngine = async (args, options) => {
     const { env, stack } = await chooseBackend(args, { ...engine, cwd });
     const file = options.isExcerpt && args[1] === "export" && stack && findStateFile(stack.backend, stack);
     const excerpt = file && findExcerpt(file, (await importPlaces()).cacheDir());
-    const start = startPrepared({ ...engine, env: excerpt ? { ...env, PULUMI_BACKEND_URL: excerpt } : env });
+    // A state this small needs little memory, and collecting it takes a third of the engine's start.
+    const small = { ...env, GOGC: "400", PULUMI_BACKEND_URL: excerpt || env["PULUMI_BACKEND_URL"] };
+    const start = startPrepared({ ...engine, env: file && file.endsWith(".json") ? small : env });
     const result = await start(args, options);
     return result.code === 0 || !stack ? result : { ...result, stderr: result.stderr + explainSyntax(stack.file) };
 };

@@ -1,6 +1,6 @@
 /** What pulumi_mesos_dask sends. Requests are signed with the user's token, which is itself never sent. */
 import { createHmac, timingSafeEqual } from "node:crypto";
-import { z } from "zod";
+import * as z from "zod";
 import type { HttpRequest } from "../../../programs/service/httpServer";
 import { sizeFields } from "./settings";
 

@@ -1,5 +1,5 @@
 /** The configuration of mesos-analysis. The stack file uses parts of it as they are. */
-import { z } from "zod";
+import * as z from "zod";
 import {
     checkCredential,
     faultsTo,

@@ -1,5 +1,5 @@
 /** Answers the signed requests of builders: `/mirror` for a source, and `/checks` for a pull request to check. */
-import { z } from "zod";
+import * as z from "zod";
 import type { Answer, HttpRequest } from "../../../programs/service/httpServer";
 import { findSigner, SIGNATURE_HEADER } from "./logins";
 import { CHECK_LOGIN, nameSchema } from "./settings";

@@ -8,7 +8,7 @@
  */
 import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { z } from "zod";
+import * as z from "zod";
 import { MetronomeClient } from "../../../clients/metronome/client";
 import { exitWith, logLine, messageOf, VERSION } from "../../../programs/service/process";
 import { buildRelease, checkNextPull } from "./build";

@@ -1,5 +1,5 @@
 /** What a builder reports about its run, and what the store keeps of it. */
-import { z } from "zod";
+import * as z from "zod";
 import { architectureSchema, nameSchema } from "./settings";
 
 export const packageSchema = z.strictObject({

@@ -1,5 +1,5 @@
 /** Settings of release builds and of their store, for stack files and programs. They name files with credentials, but contain none. */
-import { z } from "zod";
+import * as z from "zod";
 import { plainPathSchema, variableSchema } from "../../../programs/service/settings";
 
 /** aliBuild's name of a system and a processor. It becomes part of paths and of aliBuild's regular expressions. */

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { z } from "zod";
+import * as z from "zod";
 import { ConcurrencyLimit } from "../../../common/concurrencyLimit";
 import type { CommandResult } from "../../../programs/service/command";
 import { writeText } from "../../../programs/service/files";

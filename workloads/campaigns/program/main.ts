@@ -5,7 +5,7 @@
  *     mesos-campaign --check /etc/mesos-campaign/NAME.json
  */
 import { readFileSync } from "node:fs";
-import { z } from "zod";
+import * as z from "zod";
 import { startHttpServer } from "../../../programs/service/httpServer";
 import { exitWith, logLine, messageOf, VERSION } from "../../../programs/service/process";
 import { answerStatus, type StatusPages } from "../../../programs/service/statusServer";

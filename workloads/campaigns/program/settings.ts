@@ -3,7 +3,7 @@
  * list of inputs through several stages.
  */
 import { basename } from "node:path";
-import { z } from "zod";
+import * as z from "zod";
 import { plainPathSchema, variableSchema } from "../../../programs/service/settings";
 
 /** The limit of generators such as Pythia 8 (`Random:seed`). */

@@ -1,6 +1,6 @@
 /** The framework's configuration, as YAML or JSON. Stack files declare sessions by the same schema. */
 import { isIP } from "node:net";
-import { z } from "zod";
+import * as z from "zod";
 import {
     checkCredential,
     checkEnvironment,

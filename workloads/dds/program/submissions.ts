@@ -1,5 +1,5 @@
 /** The interface of the ALICE plug-in of 2016: its file of seven lines, and the body of its REST calls. */
-import { z } from "zod";
+import * as z from "zod";
 import { type SessionSpec, specOf } from "./settings";
 
 /** Lines 2 to 7. The first one names a master, and is ignored. */

@@ -1,5 +1,5 @@
 /** The framework's configuration, as YAML or JSON. It names files with secrets, but contains none. */
-import { z } from "zod";
+import * as z from "zod";
 import {
     checkCredential,
     checkEnvironment,

@@ -1,6 +1,6 @@
 /** A release as it is delivered, and the interface of the places to which it is delivered. */
 import { readFileSync } from "node:fs";
-import { z } from "zod";
+import * as z from "zod";
 import { messageOf } from "../../../../programs/service/process";
 
 /** Becomes part of paths, scripts and package headers without quotes. */

@@ -1,5 +1,5 @@
 /** Settings of a delivery, which takes published releases from the store to their users. For stack files and the program. */
-import { z } from "zod";
+import * as z from "zod";
 
 /** Becomes part of RPM macros and shell commands. */
 export const folderSchema = z

@@ -3,7 +3,7 @@ import { createWriteStream, renameSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
 import { basename } from "node:path";
 import { pipeline } from "node:stream/promises";
-import { z } from "zod";
+import * as z from "zod";
 import { readText, sendRequest } from "../../../../clients/http/request";
 import { encodeUrlPath } from "../../../../common/formats/url";
 import { sha256OfFile } from "../../../../programs/service/files";

@@ -1,5 +1,5 @@
 /** Lets the store show the problems of its deliveries. */
-import { z } from "zod";
+import * as z from "zod";
 import { readText, sendRequest } from "../../../../clients/http/request";
 import { messageOf } from "../../../../programs/service/process";
 
