@@ -7,6 +7,8 @@ export interface RecordedResource {
     readonly id?: string;
     /** Errors of a creation or update that has not finished. */
     readonly initErrors?: readonly string[];
+    /** The next run reads it before it compares. */
+    readonly refreshBeforeUpdate?: boolean;
     readonly parent?: string;
     /** `URN::ID`. */
     readonly provider?: string;

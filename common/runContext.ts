@@ -1,6 +1,16 @@
 /** What a command tells the engine's program and plugins about a run. It travels in one private variable. */
 import type { JsonObject } from "./json";
 
+/** A run that updates many hosts, and writes the state only at its end. */
+export interface BulkRun {
+    /** The tiers whose hosts it has recorded as unfinished beforehand. */
+    readonly tiers: readonly string[];
+    /** The reason in these records, which no other run has. */
+    readonly mark: string;
+    /** It was asked to read all hosts. */
+    readonly isRefreshed: boolean;
+}
+
 export interface RunContext {
     /**
      * - `repair`: a restore updates single resources. Other differences from the state are not applied, so not checked.
@@ -22,6 +32,7 @@ export interface RunContext {
     readonly consents?: readonly string[];
     /** URNs of the resources that a killed run was changing. */
     readonly interrupted?: readonly string[];
+    readonly bulk?: BulkRun;
 }
 
 const VARIABLE = "PULUMI_MESOS_RUN";

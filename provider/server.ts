@@ -13,6 +13,7 @@ import type { Struct } from "google-protobuf/google/protobuf/struct_pb";
 import { ChangeTracker } from "../common/changeTracker";
 import { UnreachableError, UserError } from "../common/errors";
 import { isRunFor, readRunContext, wasInterrupted } from "../common/runContext";
+import { isOwnMark, requireMarked } from "./bulkRun";
 import { type Call, describeError, handleCall } from "./calls";
 import { unpackInputs } from "./packedInputs";
 import { appliedPaths, findAppliedInputs, findPending, withPending } from "./pending";
@@ -271,6 +272,7 @@ export class ProviderServer {
     }
 
     private async create(request: rpc.CreateRequest, log: ResourceLog): Promise<rpc.CreateResponse> {
+        requireMarked(request.getUrn());
         const { value, secrets } = decodeStruct(request.getProperties());
         const state = await this.typeOf(request)
             .create(value, request.getPreview(), createContext(request, log))
@@ -289,27 +291,30 @@ export class ProviderServer {
         const properties = decodeStruct(request.getProperties());
         const inputs = findAppliedInputs(decodeStruct(request.getInputs()), properties);
         const interruption = isRunFor("recover") && wasInterrupted(request.getUrn()) ? "its run was killed" : undefined;
-        const { outputs, reason = interruption } = splitRecorded(properties.value);
+        const { outputs, reason: recorded = interruption } = splitRecorded(properties.value);
+        const reason = isOwnMark(recorded) ? undefined : recorded;
         const pending = findPending(outputs);
         // An empty id tells the engine that the resource does not exist.
         if (pending?.isNew === true && !(await this.typeOf(request).isPresent?.(inputs.value)))
             return new rpc.ReadResponse();
         const context = createContext(request, log);
         const id = request.getId();
-        const found = await this.typeOf(request)
-            .read(id, inputs.value, outputs, context)
-            .catch((error: unknown): State => {
-                // A preview in a pipeline may have no way to some hosts. The next update reads an unfinished resource again. An import
-                // has no state to keep.
-                const isKept =
-                    error instanceof UnreachableError ||
-                    reason !== undefined ||
-                    pending !== undefined ||
-                    readRunContext().unreachable === "keep";
-                if (!isKept || Object.keys(inputs.value).length === 0) throw error;
-                warnKeptAsRecorded(context, error);
-                return { id, outputs, inputs: inputs.value };
-            });
+        const isCurrent = isOwnMark(recorded) && readRunContext().bulk?.isRefreshed === false;
+        const reading = isCurrent
+            ? Promise.resolve<State>({ id, outputs })
+            : this.typeOf(request).read(id, inputs.value, outputs, context);
+        const found = await reading.catch((error: unknown): State => {
+            // A preview in a pipeline may have no way to some hosts. The next update reads an unfinished resource again. An import
+            // has no state to keep.
+            const isKept =
+                error instanceof UnreachableError ||
+                reason !== undefined ||
+                pending !== undefined ||
+                readRunContext().unreachable === "keep";
+            if (!isKept || Object.keys(inputs.value).length === 0) throw error;
+            warnKeptAsRecorded(context, error);
+            return { id, outputs, inputs: inputs.value };
+        });
         const response = new rpc.ReadResponse();
         if (found === undefined) return response;
         const state = { ...found, pending: pending && { reason: pending.reason } };
@@ -332,6 +337,7 @@ export class ProviderServer {
     }
 
     private async update(request: rpc.UpdateRequest, log: ResourceLog): Promise<rpc.UpdateResponse> {
+        requireMarked(request.getUrn(), request.getId());
         const after = decodeStruct(request.getNews());
         const context = createContext(request, log, request.getOlds());
         const olds = decodeStruct(request.getOlds());
@@ -354,6 +360,7 @@ export class ProviderServer {
     }
 
     private async delete(request: rpc.DeleteRequest, log: ResourceLog): Promise<Empty> {
+        requireMarked(request.getUrn());
         const outputs = decodeStruct(request.getProperties());
         const inputs = findAppliedInputs(decodeStruct(request.getOldInputs()), outputs);
         if (findPending(outputs.value)?.isNew !== true)

@@ -154,6 +154,7 @@ export async function deployCheckout(options: StepOptions & { readonly accept?: 
         consents,
         context: { unreachable: "keep" },
         recordsEachStep: true,
+        changes: { steps: plan.preview.steps, isRefreshed: args.includes("--refresh") },
         isLockStale: (message) => isOfEarlierJob(message) || accepted.includes(identifyLocks(message)),
         backUp: (deployed) =>
             backUpDeployed(deployed, true).catch((error: unknown) => {

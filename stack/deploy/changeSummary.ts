@@ -9,7 +9,7 @@ import { groupBy } from "../../common/groupBy";
 import { formatNames } from "../../common/wording";
 import { findPending } from "../../provider/pending";
 import { nameOf, typeOf } from "../../provider/urn";
-import { parseEvents } from "../preview/events";
+import { type EngineEvent, parseEvents } from "../preview/events";
 
 type Resources = ReadonlyMap<string, RecordedResource>;
 
@@ -72,6 +72,9 @@ export function describeChanges(
     return lines.length === 0 ? "" : `Changes:\n${lines.join("")}`;
 }
 
+/** Needs `PULUMI_DEBUG_COMMANDS`. */
+export const EVENT_FILE_OPTION = "--event-log=/dev/fd/3";
+
 /** A file for the engine's events. They contain secrets, so it has no name, and ends with this process. */
 export function openEventFile(): number {
     const path = join(tmpdir(), `pulumi-mesos-events-${randomUUID()}`);
@@ -80,11 +83,16 @@ export function openEventFile(): number {
     return file;
 }
 
+/** The events of one kind. Closes the file. */
+export async function* readEvents(fd: number, kind: keyof EngineEvent): AsyncGenerator<EngineEvent> {
+    for await (const line of createInterface({ input: createReadStream("", { fd, start: 0 }) }))
+        if (line.includes(`"${kind}"`)) yield* parseEvents(line);
+}
+
 /** Closes the file. @returns the URNs of the updates that have succeeded */
 export async function readUpdates(fd: number): Promise<Set<string>> {
     const urns = new Set<string>();
-    for await (const line of createInterface({ input: createReadStream("", { fd, start: 0 }) })) {
-        const done = line.includes('"resOutputsEvent"') ? parseEvents(line)[0]?.resOutputsEvent : undefined;
+    for await (const { resOutputsEvent: done } of readEvents(fd, "resOutputsEvent")) {
         if (done?.metadata.op === "update" && done.planning !== true) urns.add(done.metadata.urn);
     }
     return urns;

@@ -1,5 +1,4 @@
 /** `pulumi up` with this process's terminal, as the work of a `deploy()`. */
-import type { ExportedState } from "../../clients/pulumiState";
 import { firstLine } from "../../common/errors";
 import { type RunContext, runContextEnv } from "../../common/runContext";
 import { formatNames } from "../../common/wording";
@@ -8,18 +7,22 @@ import { type EngineArguments, hasFlag, readArguments } from "../engine/argument
 import { says } from "../engine/formats";
 import type { ForegroundResult, StackRun } from "../engine/run";
 import { warn } from "../lock/hold";
-import { PulumiStack } from "../pulumiStack";
-import { describeChanges, openEventFile, readUpdates } from "./changeSummary";
+import { PulumiStack, type StackState } from "../pulumiStack";
+import type { Changes } from "./bulk";
+import { describeChanges, EVENT_FILE_OPTION, openEventFile, readUpdates } from "./changeSummary";
 import type { Outcome } from "./deploy";
 import { clearCreations, listLeftovers, listPendingCreations, recordInterrupted } from "./interrupted";
+import { prepareLargeUp } from "./largeUp";
 import { composeMessage } from "./lastDeployment";
 
 export interface UpOptions {
     readonly context?: RunContext;
     /** Whether the state's lock in this message of the engine may be removed. @default - that of a killed run on this machine */
     readonly isLockStale?: (message: string) => boolean;
-    /** The run is often killed, so the engine must record each step, however many resources there are. @default false */
+    /** The run is often killed, so even a stack without hosts must record each step. @default false */
     readonly recordsEachStep?: boolean;
+    /** What the caller's own preview has found. */
+    readonly changes?: Changes;
 }
 
 interface UpRun extends UpOptions, Pick<StackRun, "run"> {
@@ -43,7 +46,7 @@ export async function runUp(
     const isRefreshed = hasFlag(given, "--refresh", "r");
     // The engine itself reports a state that cannot be read.
     const before = await stack.exportState().then(
-        (state): ExportedState => state ?? { resources: [] },
+        (state): StackState => state ?? { resources: [], text: "" },
         () => undefined,
     );
     const recovery = await stack.passStaleLock(
@@ -58,20 +61,28 @@ export async function runUp(
             `an interrupted run was creating ${formatNames(leftovers)}; this run removes those that are no longer declared`,
         );
 
-    const env = runContextEnv({ ...options.context, interrupted: listPendingCreations(before).map(({ urn }) => urn) });
-    const count = before?.resources.length ?? 0;
-    if (options.recordsEachStep === true || (count > 0 && count < FEW_RESOURCES))
-        env["PULUMI_SKIP_CHECKPOINTS"] = process.env["PULUMI_SKIP_CHECKPOINTS"];
+    const context = { ...options.context, interrupted: listPendingCreations(before).map(({ urn }) => urn) };
     // Of a repeated option the last one counts, so the user's own stay.
-    const added = [`--message=${await composeMessage(stack.folder)}`, ...(isPiped ? ["--suppress-outputs"] : [])];
+    const own = isPiped ? args.toSpliced(1, 0, "--suppress-outputs") : args;
+    const prepared =
+        before &&
+        (await prepareLargeUp(own, { ...options, stack, run, isLockLost, state: before, env: runContextEnv(context) }));
+    if (prepared?.kind === "ended") return { ...prepared.result, hasSucceeded: false };
+    const bulk = prepared?.bulk;
+    const env = runContextEnv({ ...context, bulk });
+    const count = before?.resources.length ?? 0;
+    if (bulk !== undefined) env["PULUMI_SKIP_CHECKPOINTS"] = "true";
+    else if (options.recordsEachStep === true || (count > 0 && count < FEW_RESOURCES))
+        env["PULUMI_SKIP_CHECKPOINTS"] = process.env["PULUMI_SKIP_CHECKPOINTS"];
+    const added = [`--message=${await composeMessage(stack.folder)}`, ...(prepared?.added ?? [])];
     const hasOwnLog = given.options.some((option) => option.startsWith("--event-log"));
-    const file = isPiped && isRefreshed && !hasOwnLog ? openEventFile() : undefined;
+    const file = isPiped && (isRefreshed || bulk !== undefined) && !hasOwnLog ? openEventFile() : undefined;
     if (file !== undefined) {
-        added.push("--event-log=/dev/fd/3");
+        added.push(EVENT_FILE_OPTION);
         env["PULUMI_DEBUG_COMMANDS"] = "true";
     }
     const result = await stack.passStaleLock(
-        () => run(args.toSpliced(1, 0, ...added), { env, file, keepsErrors: true }),
+        () => run(own.toSpliced(1, 0, ...added), { env, file, keepsErrors: true }),
         options.isLockStale,
     );
     const updated = file === undefined ? undefined : await readUpdates(file);

@@ -18,18 +18,6 @@ export function previewEnv(args: readonly string[], env = process.env, stateByte
     return { ...skipping, GOMEMLIMIT: env["GOMEMLIMIT"] || "2200MiB", GOGC: env["GOGC"] || "400" };
 }
 
-/** Only the user knows whether a run creates something that could not be found again. @returns a note for an `up` of a large stack */
-export function explainCheckpoints(
-    args: readonly string[],
-    env: NodeJS.ProcessEnv,
-    stateBytes: number,
-): string | undefined {
-    const isLarge = Number.isFinite(stateBytes) && stateBytes >= LARGE_STATE_BYTES;
-    const isUp = ["up", "update"].includes(readArguments(args).command);
-    if (!isUp || !isLarge || env["PULUMI_SKIP_CHECKPOINTS"] !== undefined) return undefined;
-    return `Pulumi writes the whole state, ${Math.round(stateBytes / 1e6)} MB, twice for each changed resource. To change many hosts faster, see docs/large-sites.md`;
-}
-
 /**
  * The engine writes the whole state at every step: with many apps that is most of the time of an `up`, and it grows with the square of
  * their number. A stack with only apps, jobs and quotas can do without, because a killed run's objects are found again by their names.

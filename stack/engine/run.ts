@@ -7,7 +7,7 @@ import { UserError } from "../../common/errors";
 import { importModule, importSteps } from "../../common/importModule";
 import { DEPLOYING_COMMANDS, readArguments, WRITING_COMMANDS } from "./arguments";
 import { checkBackend, type CommandStack, findStateFile, type QueryEngine, writeRecord } from "./backends";
-import { checkpointEnv, explainCheckpoints, previewEnv } from "./checkpoints";
+import { checkpointEnv, previewEnv } from "./checkpoints";
 import {
     acquisitionEnv,
     type FindBackend,
@@ -187,8 +187,6 @@ export async function runPulumi(args: readonly string[], { runOnStack }: RunOpti
         ...previewEnv(args, process.env, stateBytes),
         ...checkpointEnv(args),
     };
-    const advice = explainCheckpoints(args, commandEnv, stateBytes);
-    if (advice !== undefined) say(advice);
     const run: StackRun["run"] = (all, options) => runInForeground({ ...engine, env: commandEnv }, all, options);
     const code =
         stack && runOnStack

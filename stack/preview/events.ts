@@ -8,6 +8,8 @@ export interface ResourceState {
     readonly type: string;
     readonly urn: string;
     readonly id?: string;
+    /** It is not a component. */
+    readonly custom?: boolean;
     readonly protect?: boolean;
     readonly retainOnDelete?: boolean;
     /** Why the last change is unfinished. */

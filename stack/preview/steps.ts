@@ -3,6 +3,7 @@ import { groupBy } from "../../common/groupBy";
 import { asObject } from "../../common/json";
 import type { LoggedFact } from "../../provider/facts";
 import { findPending } from "../../provider/pending";
+import { splitRecorded } from "../../provider/unfinishedReason";
 import { nameOf } from "../../provider/urn";
 import {
     type Diagnostic,
@@ -167,7 +168,9 @@ function findFacts(entries: readonly LogEntry[]): (LogEntry & { readonly fact: L
 
 /** The engine refreshes resources whose last change is unfinished or pending, even when the others are not checked. */
 const isAlwaysRefreshed = ({ before }: RefreshedResource): boolean =>
-    (before?.initErrors ?? []).length > 0 || wasPending(before);
+    (before?.initErrors ?? []).length > 0 ||
+    splitRecorded(asObject(before?.outputs)).reason !== undefined ||
+    wasPending(before);
 
 export const wasPending = (state: ResourceState | undefined): boolean =>
     findPending(asObject(state?.outputs)) !== undefined;

@@ -1,6 +1,7 @@
 /** Suites of the tier `engine-long`, which `npm run test:all` leaves out (`node tests/run.mjs engine-long`), each with its reason. */
 module.exports = {
     acceptedPlans: "rare in a pipeline: a colleague's lock, and a change of several runs",
+    bulk: "a site of a hundred agents",
     capture: "a site is brought in once, with hundreds of apps",
     components: "several whole sites; the graph tests have the same components without an engine",
     deadHosts: "dozens of runs; `life` has a dead agent on real hosts",

@@ -159,6 +159,9 @@ const clients: Clients = {
     changer: {
         runJobs(jobs) {
             jobs.forEach(converge);
+            // Holds the run at this point, for a test that kills it.
+            if (jobs.some(({ config }) => existsSync(`${fileOf(config.host)}.hangs`)))
+                return new Promise(() => undefined);
             return Promise.resolve(jobs.map(() => ({ changes: ["converged"] })));
         },
     },

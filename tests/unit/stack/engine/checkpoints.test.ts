@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { checkpointEnv, explainCheckpoints, previewEnv } from "../../../../stack/engine/checkpoints";
+import { checkpointEnv, previewEnv } from "../../../../stack/engine/checkpoints";
 
 const folder = mkdtempSync(join(tmpdir(), "pulumi-mesos-stack-"));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -9,13 +9,6 @@ afterAll(() => rmSync(folder, { recursive: true }));
 test("only a state that is known to be small gets a memory limit", () => {
     const limits = [1e6, 1e8, Infinity].map((bytes) => previewEnv(["preview"], {}, bytes)["GOMEMLIMIT"]);
     expect(limits).toEqual(["2200MiB", undefined, undefined]);
-});
-
-test("an up of a large stack names the cost of its checkpoints, unless the user has chosen", () => {
-    expect(explainCheckpoints(["up"], {}, 4e7)).toContain("40 MB");
-    expect(explainCheckpoints(["up"], { PULUMI_SKIP_CHECKPOINTS: "false" }, 4e7)).toBeUndefined();
-    expect(explainCheckpoints(["stack", "export"], {}, 4e7)).toBeUndefined();
-    for (const bytes of [1e6, Infinity]) expect(explainCheckpoints(["up"], {}, bytes)).toBeUndefined();
 });
 
 test("previews skip checkpoints, but an up needs them to recover from a kill", () => {
