@@ -1,6 +1,6 @@
 /** The inventory and the playbook of an export. */
 import { loginUser, sshOptions } from "../../clients/ssh/arguments";
-import type { Connection } from "../../clients/ssh/connection";
+import { type Connection, sshAddressOf } from "../../clients/ssh/connection";
 import { quoteForShell } from "../../common/formats/shell";
 import { groupBy } from "../../common/groupBy";
 import { compareNames } from "../../common/wording";
@@ -21,7 +21,7 @@ function groupsOf(config: HostConfigInputs): string[] {
 function connectionVariables(connection: Connection): object {
     const user = loginUser(connection);
     return {
-        ansible_host: connection.address,
+        ansible_host: sshAddressOf(connection),
         ansible_port: connection.port ?? 22,
         ansible_user: user,
         ansible_become: user !== "root",

@@ -1,5 +1,6 @@
 /** `pulumi-mesos ssh`: a shell or a command on a host. */
 import { loginUser } from "../../clients/ssh/arguments";
+import { sshAddressOf } from "../../clients/ssh/connection";
 import { findBastion } from "../../clients/ssh/route";
 import { loginArguments } from "../../clients/ssh/ssh";
 import { UsageError } from "../../common/errors";
@@ -8,7 +9,8 @@ import { runSession } from "../sshSession";
 import type { SshOptions } from "./verb";
 
 async function describeLogin({ host, connection }: SiteHost): Promise<object> {
-    const { address, port = 22 } = connection;
+    const { port = 22 } = connection;
+    const address = sshAddressOf(connection);
     const bastion = (await findBastion(connection))?.bastion.name;
     return { version: 1, host, address, port, user: loginUser(connection), bastion };
 }

@@ -3,7 +3,7 @@ import { firstLine, UserError } from "../../common/errors";
 import { failureReason, runProcess } from "../../common/process";
 import { CONNECT_TIMEOUT_SEC } from "../ssh/arguments";
 import { BastionError } from "../ssh/bastion";
-import type { Connection, SshFailure } from "../ssh/connection";
+import { type Connection, sshAddressOf, type SshFailure } from "../ssh/connection";
 import { diagnoseFailure, loginOptions } from "../ssh/login";
 
 /** The exit status of ssh when it has failed itself. */
@@ -12,11 +12,15 @@ const SSH_FAILED = 255;
 type Login = { readonly args: readonly string[] } | SshFailure;
 
 /** What is undefined is left to the administrator's ssh_config. */
-const targetArguments = ({ address, port, user }: Connection): string[] => [
-    ...(port === undefined ? [] : ["-p", String(port)]),
-    "--",
-    user === undefined ? address : `${user}@${address}`,
-];
+function targetArguments(connection: Connection): string[] {
+    const { port, user } = connection;
+    const address = sshAddressOf(connection);
+    return [
+        ...(port === undefined ? [] : ["-p", String(port)]),
+        "--",
+        user === undefined ? address : `${user}@${address}`,
+    ];
+}
 
 /** @throws {UserError} when the location is not `ssh://[user@]host[:port]/folder` */
 export function parseSshLocation(location: string): Pick<Connection, "address" | "port" | "user"> & { folder: string } {

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { quoteForShell } from "../../common/formats/shell";
 import { escapeSshTokens, quoteForSsh } from "../../common/formats/sshConfig";
 import { UNKNOWN } from "../../common/json";
-import type { Connection, Route } from "./connection";
+import { type Connection, type Route, sshAddressOf } from "./connection";
 import { privateFolder } from "./privateFolder";
 
 /** Without a limit, a connection to a dead host takes over a minute. */
@@ -47,8 +47,8 @@ export const loginUser = ({ user = "root" }: Connection): string => user;
 
 /** All arguments to reach a host. */
 export function sshArguments(connection: Connection, options: readonly string[] = sshOptions(connection)): string[] {
-    const { port = 22, address } = connection;
-    return [...options, "-p", String(port), "-l", loginUser(connection), address];
+    const { port = 22 } = connection;
+    return [...options, "-p", String(port), "-l", loginUser(connection), sshAddressOf(connection)];
 }
 
 /**

@@ -4,6 +4,8 @@ import { omitUndefined } from "../../common/json";
 export interface Connection {
     /** Address or name. */
     readonly address: string;
+    /** Where SSH connects. The ports of services are still reached at `address`. @default - `address` */
+    readonly sshAddress?: string;
     /** @default 22 */
     readonly port?: number;
     /** Must be root or have passwordless sudo. @default "root" */
@@ -27,6 +29,8 @@ export interface Route extends Pick<Connection, "proxyJump" | "jump" | "privateK
     /** The bastion is only for ports that cannot be reached without it. @default false */
     readonly tryDirect?: boolean;
 }
+
+export const sshAddressOf = ({ address, sshAddress }: Connection): string => sshAddress ?? address;
 
 export const hasBastion = ({ jump, proxyJump }: Route): boolean => jump !== undefined || proxyJump !== undefined;
 

@@ -1,7 +1,7 @@
 /** Explains why OpenSSH's client could not connect. */
 import { loginUser } from "./arguments";
 import { BastionError, findLastMessage, type ForwardResult, NO_MESSAGE, PROXY_COMMAND_END } from "./bastion";
-import type { Connection, SshFailure } from "./connection";
+import { type Connection, sshAddressOf, type SshFailure } from "./connection";
 import { explainKeyFailure } from "./keyFailure";
 
 const UNREACHABLE =
@@ -16,7 +16,7 @@ const CHECK_HOST = "check power, network and sshd of the host, then run again";
 export const isHostUnreachable = ({ fix }: SshFailure): boolean => fix === CHECK_HOST;
 
 const formatTarget = (connection: Connection): string =>
-    `${loginUser(connection)}@${connection.address}:${connection.port ?? 22}`;
+    `${loginUser(connection)}@${sshAddressOf(connection)}:${connection.port ?? 22}`;
 
 /** Explains why a bastion, which is up, did not connect to a host. */
 export function explainForwardFailure(connection: Connection, bastion: string, result: ForwardResult): SshFailure {
@@ -69,7 +69,9 @@ export function explainFailure(connection: Connection, stderr: string): SshFailu
     return { reason: lastLine };
 }
 
-function explainUnknownHost({ address, port = 22, knownHostsFile = "~/.ssh/known_hosts" }: Connection): SshFailure {
+function explainUnknownHost(connection: Connection): SshFailure {
+    const { port = 22, knownHostsFile = "~/.ssh/known_hosts" } = connection;
+    const address = sshAddressOf(connection);
     const scan = `ssh-keyscan -t ed25519${port === 22 ? "" : ` -p ${port}`} ${address}`;
     return {
         reason: `${knownHostsFile} has no key of ${address}`,
@@ -78,7 +80,9 @@ function explainUnknownHost({ address, port = 22, knownHostsFile = "~/.ssh/known
     };
 }
 
-function explainHostKey({ address, hostKeys = [], knownHostsFile = "~/.ssh/known_hosts" }: Connection): SshFailure {
+function explainHostKey(connection: Connection): SshFailure {
+    const { hostKeys = [], knownHostsFile = "~/.ssh/known_hosts" } = connection;
+    const address = sshAddressOf(connection);
     const reason = `the host key of ${address} is not the one in`;
     if (hostKeys.length === 0)
         return {

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { BastionError, shareLogin, testForward } from "./bastion";
-import type { Connection } from "./connection";
+import { type Connection, sshAddressOf } from "./connection";
 import { SILENT_HOST } from "./failure";
 import { listWays, prepareWays, type Way } from "./route";
 
@@ -61,8 +61,7 @@ async function testWay(way: Way, address: string, port: number): Promise<Reach> 
     return { kind: "blocked", reason: `the bastion ${bastion.name} does not forward port ${port} (${result.reason})` };
 }
 
-async function testPort(connection: Connection, port: number): Promise<Reach> {
-    const { address } = connection;
+async function testPort(connection: Connection, address: string, port: number): Promise<Reach> {
     const ways = listWays(address, port, connection);
     const results = await Promise.all(ways.map((way) => testWay(way, address, port)));
     // Where the SSH configuration has a bastion, it is the way that should work.
@@ -71,11 +70,15 @@ async function testPort(connection: Connection, port: number): Promise<Reach> {
 
 /** Finds out how far a connection to a service's port gets. */
 export async function testReach(connection: Connection, port: number): Promise<Reach> {
-    await prepareWays(connection.address, connection);
+    const { address } = connection;
+    const sshAddress = sshAddressOf(connection);
+    await Promise.all([prepareWays(address, connection), prepareWays(sshAddress, connection)]);
     const [service, sshd] = await tests.run(() =>
-        Promise.all([testPort(connection, port), testPort(connection, connection.port ?? 22)]),
+        Promise.all([testPort(connection, address, port), testPort(connection, sshAddress, connection.port ?? 22)]),
     );
     if (service.kind !== "silent" || sshd.kind !== "reached") return service;
+    if (sshAddress !== address)
+        return { kind: "blocked", reason: `the host answers at ${sshAddress}, but not at ${address}:${port}` };
     // A host that is up refuses connections to a closed port.
     return { kind: "blocked", reason: `the host answers, but a firewall on the way drops connections to port ${port}` };
 }

@@ -1,6 +1,6 @@
 /** Decides how a host is reached: through the bastion of the stack file, as the user's SSH configuration says, or directly. */
 import { type Bastion, configuredBastion, declaredBastion, UNATTENDED_OPTIONS } from "./arguments";
-import { type Connection, hasBastion, type Route, routeOf } from "./connection";
+import { type Connection, hasBastion, type Route, routeOf, sshAddressOf } from "./connection";
 import { type ConfiguredProxy, expandTokens, readProxy, readProxySync } from "./userConfig";
 
 /** One way to a port. */
@@ -32,10 +32,11 @@ function findConfiguredBastion(proxy: ConfiguredProxy, port: number): Bastion | 
 
 /** The bastion on the way to a host's sshd; undefined if there is none, or only a `ProxyCommand` that ssh runs itself. */
 export async function findBastion(connection: Connection): Promise<{ bastion: Bastion; host: string } | undefined> {
-    const { address, port = 22 } = connection;
+    const { port = 22 } = connection;
+    const address = sshAddressOf(connection);
     const declared = declaredBastion(connection);
     if (declared !== undefined) return { bastion: declared, host: address };
-    const proxy = await readProxy(connection);
+    const proxy = await readProxy({ ...connection, address });
     const bastion = proxy && findConfiguredBastion(proxy, port);
     return proxy && bastion && { bastion, host: proxy.hostname };
 }

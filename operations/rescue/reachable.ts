@@ -1,6 +1,6 @@
 /** Finds the services whose hosts can be reached. A refresh would wait for the others and then fail. */
 import { once } from "node:events";
-import type { Connection } from "../../clients/ssh/connection";
+import { type Connection, sshAddressOf } from "../../clients/ssh/connection";
 import { dialPort, prepareWays, timeoutVia } from "../../clients/ssh/dial";
 import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { nameOf } from "../../provider/urn";
@@ -18,7 +18,8 @@ const MAX_CONNECTIONS = 64;
 
 /** Whether the host's sshd answers. */
 async function isReachable(connection: Connection): Promise<boolean> {
-    const { address, port = 22 } = connection;
+    const { port = 22 } = connection;
+    const address = sshAddressOf(connection);
     await prepareWays(address, connection);
     const stream = dialPort(address, port, connection);
     const signal = AbortSignal.timeout(timeoutVia(address, port, connection, GREETING_MS));

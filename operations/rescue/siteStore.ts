@@ -30,7 +30,13 @@ function findConnection({ site, plan }: PlannedSite, address: string): Connectio
         const connection = machines.get(name) ?? hosts.get(name)?.connection;
         return connection && { ...connection, host: name };
     };
-    const namesOf = (host: Host) => [host.name, host.hostname, host.address, machines.get(host.name)?.address];
+    const namesOf = (host: Host) => [
+        host.name,
+        host.hostname,
+        host.address,
+        host.connection.sshAddress,
+        machines.get(host.name)?.address,
+    ];
     const host = [...hosts.values()].find((candidate) => namesOf(candidate).includes(address));
     if (host !== undefined) return machines.get(host.name) ?? { ...host.connection, jump: jumpThrough(host.bastion) };
     const { user = "root", port, privateKeyFile, knownHostsFile, proxyJump, bastion } = site.ssh;

@@ -1,4 +1,5 @@
 /** What a tier's rollout must know about the service that it changes. One implementation per kind of service. */
+import { sshAddressOf } from "../../clients/ssh/connection";
 import type { Agent } from "../../clients/mesos/client";
 import { type Clock, realClock } from "../../common/clock";
 import { HostError } from "../../common/errors";
@@ -157,5 +158,5 @@ export const healthError = ({ host, connection, units }: HostConfigInputs, reaso
         host,
         "health",
         reason,
-        `look at its log: ssh ${connection.address} journalctl -u ${Object.keys(units).join(" -u ")}`,
+        `look at its log: ssh ${sshAddressOf(connection)} journalctl -u ${Object.keys(units).join(" -u ")}`,
     );

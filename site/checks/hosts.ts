@@ -1,9 +1,11 @@
 /** `hosts` and `ssh`: names, addresses and bastions. */
-import { isIPv4 } from "node:net";
+import { isIP, isIPv4 } from "node:net";
+import { sshAddressOf } from "../../clients/ssh/connection";
 import { abbreviateList } from "../../common/wording";
 import { formatPath, parsePath } from "../fieldPath";
 import { expandRanges } from "../hostRanges";
 import { isDnsName } from "../plan/addresses";
+import type { Host } from "../plan/hosts";
 import { sshSections } from "./hostUses";
 import type { CheckInput, Report } from "./report";
 import { formatList, splitList } from "./typeFixes";
@@ -23,7 +25,7 @@ function findAddressFault(address: string): string | undefined {
     return isHostname(address) ? undefined : "is neither an IPv4 address nor a host name";
 }
 
-function suggestAddress(address: string): string {
+function suggestAddress(address: string): string | undefined {
     const extra = /^\w+:\/\/|\/[\d.]*$|\.$/.exec(address)?.[0];
     if (extra !== undefined) return `write it without ${extra === "." ? "the last dot" : extra}`;
     if (/^[^:]+:\d+$/.test(address)) return "write it without the port; that of SSH is `ssh.port`";
@@ -31,7 +33,7 @@ function suggestAddress(address: string): string {
     if (/\s/.test(address)) return "write one address, without spaces";
     if (/^[\d.]+$/.test(address) && /\b0\d/.test(address)) return "write its numbers without leading zeros";
     if (/[A-Z]/.test(address) && isHostname(address.toLowerCase())) return "write it in lower case";
-    return "use the address of the host's network interface: ZooKeeper and Mesos announce it to each other";
+    return undefined;
 }
 
 function checkZoneList(path: string, zone: unknown, report: Report): void {
@@ -52,7 +54,9 @@ function checkAddresses({ hosts }: CheckInput, report: Report): void {
             report.addError("ADDRESS_UNUSABLE", `${path}.address`, `the address of ${name} ${fault}`, {
                 value: address,
                 allowed: "an address at which the other hosts and this machine reach the host",
-                fix: suggestAddress(address),
+                fix:
+                    suggestAddress(address) ??
+                    "use the address of the host's network interface: ZooKeeper and Mesos announce it to each other",
             });
         const owner = owners.get(address);
         if (owner !== undefined)
@@ -60,6 +64,37 @@ function checkAddresses({ hosts }: CheckInput, report: Report): void {
                 value: address,
             });
         owners.set(address, name);
+    }
+}
+
+/** Only this machine uses it, so it may be a forwarded local port, or a `Host` of the SSH configuration. */
+const isSshAddress = (address: string): boolean => isIP(address) !== 0 || /^(?![\d.]+$)\w[\w.-]*$/.test(address);
+
+function checkSshAddresses({ hosts }: CheckInput, report: Report): void {
+    const all = [...hosts.values()];
+    const separate = all.filter(({ connection }) => connection.sshAddress !== undefined);
+    if (separate.length === 0) return;
+    const loginOf = ({ connection, bastion }: Host): string =>
+        JSON.stringify([sshAddressOf(connection), connection.port, bastion ?? connection.proxyJump]);
+    const owners = new Map(
+        all.filter(({ connection }) => connection.sshAddress === undefined).map((host) => [loginOf(host), host.name]),
+    );
+    for (const host of separate) {
+        const path = `${host.path}.ssh.address`;
+        const value = sshAddressOf(host.connection);
+        if (!isSshAddress(value))
+            report.addError("ADDRESS_UNUSABLE", path, `SSH cannot connect to this address of ${host.name}`, {
+                value,
+                allowed: "an IP address, a DNS name, or a Host of your SSH configuration",
+                fix: suggestAddress(value) ?? "correct it, or remove it to connect to `address`",
+            });
+        const owner = owners.get(loginOf(host));
+        if (owner !== undefined)
+            report.addError("ADDRESS_TWICE", path, `SSH would reach the same machine for ${owner} and ${host.name}`, {
+                value,
+                fix: "give each host its own `ssh.address` or `ssh.port`",
+            });
+        owners.set(loginOf(host), host.name);
     }
 }
 
@@ -90,6 +125,7 @@ export function checkHosts(input: CheckInput, report: Report): void {
                 fix: isHostname(respell(name)) ? `"${respell(String(parsePath(path).at(-1)))}"` : undefined,
             });
     checkAddresses(input, report);
+    checkSshAddresses(input, report);
     checkNamesInGroups(input, report);
     const usedHosts = new Set(uses.map(({ host }) => host));
     for (const [key, { region, kind, setup, zone }] of Object.entries(site.hosts)) {

@@ -68,18 +68,21 @@ function describeHost(
     sources: HostSources,
 ): ListedHost {
     const origins = new Map<unknown, Origin>();
-    const readFields = (names: Readonly<Record<string, string | readonly string[]>>): Record<string, Json> => {
+    const readFields = (
+        names: Readonly<Record<string, string | readonly string[]>>,
+        prefix = "",
+    ): Record<string, Json> => {
         const fields: Record<string, Json> = {};
         for (const [field, candidates] of Object.entries(names)) {
             const variable = findVariable(layers, [candidates].flat());
             if (variable === undefined) continue;
             const { value, origin } = variable;
             if (typeof value === "string" && (/\{[{%]/.test(value) || isEncrypted(value)))
-                sources.refuse(origin, `the value for \`${field}\` is a template, or encrypted`, {
+                sources.refuse(origin, `the value for \`${prefix}${field}\` is a template, or encrypted`, {
                     fix: "write the value itself",
                 });
             fields[field] = convertValue(field, variable);
-            origins.set(field, origin);
+            origins.set(prefix + field, origin);
         }
         return fields;
     };
@@ -90,19 +93,22 @@ function describeHost(
                 fix: "name the key and any bastion under `ssh` in the stack file",
             });
     }
+    const { sshAddress, ...named } = variables;
+    const sshVariables = sshAddress === "ansible_host" ? ADDRESS_VARIABLES : (sshAddress ?? []);
     const entry = {
         kind: "bareMetal",
         address: host.name,
-        ...readFields({ address: ADDRESS_VARIABLES, ...variables }),
+        // A host with only one of its two addresses uses it for both.
+        ...readFields({ ...named, address: [named.address ?? ADDRESS_VARIABLES, sshVariables].flat() }),
     };
-    const ssh = readFields(SSH_VARIABLES);
+    const ssh = readFields({ ...SSH_VARIABLES, address: sshVariables }, "ssh.");
     return {
         entry: Object.keys(ssh).length === 0 ? entry : { ...entry, ssh },
-        findPlace: ([field, inner]) => origins.get(field === "ssh" ? inner : field) ?? host.origin,
+        findPlace: ([field, inner]) => origins.get(field === "ssh" ? `ssh.${inner}` : field) ?? host.origin,
     };
 }
 
-/** A host has one address, for the cluster and for SSH. Ansible may reach it at another. */
+/** `ansible_host` is not the default of `sshAddress`: deployed sites have recorded their host keys under `address`. */
 function checkAddresses(hosts: ReadonlyMap<string, readonly Variables[]>, name: string, sources: HostSources): void {
     const differing = [...hosts].flatMap(([host, layers]) => {
         const [own, ansible] = [findVariable(layers, [name]), findVariable(layers, ADDRESS_VARIABLES)];
@@ -117,9 +123,13 @@ function checkAddresses(hosts: ReadonlyMap<string, readonly Variables[]>, name: 
     warn(
         true,
         `ansible_host is not used: SSH connects to the address in ${name}`,
-        "if this machine cannot reach that address, set ssh.proxyJump to the ansible_host of a host that can",
+        `add sshAddress: ansible_host to this inventory's variables in hostFiles; or sshAddress: ${name}, to keep it so`,
     );
-    warn(false, `without ${name}, a host's address is its name, not its ansible_host`, `set ${name} for these hosts`);
+    warn(
+        false,
+        `without ${name}, a host's address is its name, not its ansible_host`,
+        `set ${name} for these hosts, or add sshAddress: ansible_host to this inventory's variables in hostFiles`,
+    );
 }
 
 /**
@@ -209,9 +219,11 @@ export function readAnsibleHosts(
         layersByHost.set(host.name, layers);
         hosts.set(host.name, describeHost(host, layers, settings, sources));
     }
-    if (variables.address !== undefined) checkAddresses(layersByHost, variables.address, sources);
+    if (variables.address !== undefined && variables.sshAddress === undefined)
+        checkAddresses(layersByHost, variables.address, sources);
     const allLayers = new Set([...layersByHost.values()].flat());
     const present = new Set([...allLayers].flatMap((layer) => [...layer.keys()]));
+    if (variables.sshAddress === "ansible_host" && present.has("ansible_ssh_host")) present.add("ansible_host");
     for (const [field, name] of Object.entries(variables))
         // Usually no host is offline.
         if (!present.has(name) && field !== "offline")

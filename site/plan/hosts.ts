@@ -136,6 +136,7 @@ export function expandHosts(site: SiteConfig): ExpandedHosts {
             else hosts.set(item.text, makeHost(item, addressOf(item), entry, site, path));
     }
     assignHostnames(site, hosts);
+    assignSshAddresses(site, hosts);
     assignDistributions(site, hosts);
     const bastions = new Set(Array.from(hosts.values(), ({ bastion }) => bastion));
     const connect = (host: Host): Host => addJump(bastions.has(host.name) ? markBastion(host) : host, hosts);
@@ -156,6 +157,22 @@ function assignHostnames(site: SiteConfig, hosts: Map<string, Host>): void {
     }
 }
 
+const declaredSshAddress = (entry: HostConfigEntry): string | undefined =>
+    entry.kind === "bareMetal" ? entry.ssh?.address : undefined;
+
+function assignSshAddresses(site: SiteConfig, hosts: Map<string, Host>): void {
+    for (const [range, entry] of Object.entries(site.hosts)) {
+        const declared = declaredSshAddress(entry);
+        if (declared === undefined) continue;
+        const addresses = new Map(expandRange(declared).items.map(({ offset, text }) => [offset, text]));
+        for (const host of resolveHosts([range], hosts)) {
+            const sshAddress = addresses.get(host.offset) ?? host.address;
+            if (sshAddress !== host.address)
+                hosts.set(host.name, { ...host, connection: { ...host.connection, sshAddress } });
+        }
+    }
+}
+
 function assignDistributions(site: SiteConfig, hosts: Map<string, Host>): void {
     for (const { hosts: members, distribution } of Object.values(site.pools))
         for (const host of distribution === undefined ? [] : resolveHosts(members, hosts))
@@ -173,9 +190,9 @@ export function sampleAgentNames(site: SiteConfig, hosts: ReadonlyMap<string, Ho
     return [...byDomain.values()].sort();
 }
 
-function checkRanges(range: string, { address, protect, offline }: HostConfigEntry, path: string): Issue[] {
+function checkRanges(range: string, entry: HostConfigEntry, path: string): Issue[] {
+    const { protect, offline } = entry;
     const names = expandRange(range);
-    const addresses = address === undefined ? names : expandRange(address);
     if (names.fault !== undefined)
         return [
             makeIssue("RANGE_SYNTAX", path, `the range cannot be read: ${names.fault}`, {
@@ -184,20 +201,27 @@ function checkRanges(range: string, { address, protect, offline }: HostConfigEnt
             }),
         ];
     const issues: Issue[] = [];
-    if (addresses.fault !== undefined)
-        issues.push(
-            makeIssue("RANGE_SYNTAX", `${path}.address`, `the range cannot be read: ${addresses.fault}`, {
-                value: address,
-                allowed: "e.g. 10.1.2.[101-120]",
-            }),
-        );
-    else if (names.span !== addresses.span)
-        issues.push(
-            makeIssue("RANGE_LENGTH", `${path}.address`, "hosts and addresses do not pair up", {
-                value: address,
-                allowed: `a range over ${names.span} number${names.span === 1 ? "" : "s"}, as in "${range}"; this one spans ${addresses.span}`,
-            }),
-        );
+    for (const [field, address] of Object.entries({
+        address: entry.address,
+        "ssh.address": declaredSshAddress(entry),
+    })) {
+        if (address === undefined) continue;
+        const addresses = expandRange(address);
+        if (addresses.fault !== undefined)
+            issues.push(
+                makeIssue("RANGE_SYNTAX", `${path}.${field}`, `the range cannot be read: ${addresses.fault}`, {
+                    value: address,
+                    allowed: "e.g. 10.1.2.[101-120]",
+                }),
+            );
+        else if (names.span !== addresses.span)
+            issues.push(
+                makeIssue("RANGE_LENGTH", `${path}.${field}`, "hosts and addresses do not pair up", {
+                    value: address,
+                    allowed: `a range over ${names.span} number${names.span === 1 ? "" : "s"}, as in "${range}"; this one spans ${addresses.span}`,
+                }),
+            );
+    }
     const known = new Set(names.items.map((item) => item.text));
     const checkNames = (field: string, mark: typeof offline, code: string, subject: string): void => {
         for (const [index, name] of (Array.isArray(mark) ? mark : []).entries())

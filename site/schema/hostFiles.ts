@@ -30,6 +30,7 @@ const hostFileSchema = z
             variables: z
                 .strictObject({
                     address: variable("address", "`ansible_host`, or else the host's name"),
+                    sshAddress: variable("ssh.address", "none, so SSH connects to `address`"),
                     zone: variable("zone"),
                     region: variable("region"),
                     hostname: variable("hostname"),

@@ -71,6 +71,14 @@ export const hostSchema = z
                 .literal("bareMetal")
                 .describe("A machine that already exists. Its services are set up and removed; it is never wiped."),
             ...hostFields,
+            ssh: sshSchema
+                .extend({
+                    address: nonEmptyText(
+                        "Address or name that SSH connects to; a range of hosts needs a range. The ports of services are still reached at the host's `address`, directly or through a bastion. Default: the host's `address`.",
+                    ).optional(),
+                })
+                .optional()
+                .describe("Differences from the site's `ssh`."),
         }),
         z.strictObject({
             kind: z.literal("openstack").describe("A virtual machine that is created and deleted."),

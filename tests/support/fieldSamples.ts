@@ -99,7 +99,12 @@ const ofEveryHost = [
     ...setup,
 ];
 
-const ofRegisteredHost = [...ofEveryHost, sample("zone", "b"), sample("zone", "b", withDomain)];
+const ofRegisteredHost = [
+    ...ofEveryHost,
+    sample("ssh address", "10.9.0.99"),
+    sample("zone", "b"),
+    sample("zone", "b", withDomain),
+];
 
 export const agentHostSamples = [
     ...ofRegisteredHost,

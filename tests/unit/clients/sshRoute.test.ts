@@ -138,6 +138,16 @@ withSshd("a bastion in the stack file", () => {
         expect(gate.countConnections()).toBe(1);
     });
 
+    test("is reached at its SSH address, as are the hosts behind it", async () => {
+        const [gate, host, port] = [await startHost(), await startHost(), await startApi()];
+        const addresses = { address: "cluster.invalid", sshAddress: "127.0.0.1" };
+        const jump = { ...gate.connection, ...addresses, host: "gate" };
+        expect(await logIn(jump)).toBe("in\n");
+        expect(await logIn({ ...host.connection, ...addresses, jump })).toBe("in\n");
+        expect(await echo("127.0.0.1", port, { jump })).toBe("hello");
+        await expect(logIn({ ...jump, knownHostsFile: "/dev/null" })).rejects.toThrow("has no key of 127.0.0.1");
+    });
+
     test("carries megabytes in both directions, unchanged", async () => {
         const [gate, port] = [
             await startBastion(),

@@ -9,6 +9,7 @@ import { asObject } from "../../../common/json";
 import { renderStackSchema } from "../../../site/generate/stackSchema";
 import { HostSources } from "../../../site/hostFiles/sources";
 import { loadStack } from "../../../site/load";
+import { listServices } from "../../../site/plan/services";
 import { explainSyntax } from "../../../stack/engine/stackFileFaults";
 import { planLocation, planStackFile, type RecordedSite } from "../../../stack/location";
 
@@ -222,6 +223,62 @@ test("addresses that differ from Ansible's are named", () => {
         { line: 2, value: '"w1"' },
         { line: 3, value: '"w2"' },
     ]);
+});
+
+describe("another address for SSH", () => {
+    const hostFiles = [{ ...inventory, variables: { address: "ip", sshAddress: "ansible_host" } }];
+    const writeRange = (address: string): string =>
+        writeProject(
+            {},
+            {
+                hosts: { m1, "w[1-2]": { kind: "bareMetal", address: "b[1-2]", ssh: { address } } },
+                pools: poolOf("w[1-2]"),
+            },
+        );
+    function listAddresses(file: string): unknown {
+        const { result } = planStackFile(file);
+        if ("issues" in result) return result.issues;
+        return listServices(result.plan)
+            .filter(({ host }) => host !== "m1")
+            .map(({ connection }) => [connection.address, connection.sshAddress]);
+    }
+
+    test("comes from the inventory, where one address serves as both", () => {
+        const text = "[work]\nw1 ansible_host=a1 ip=b1\nw2 ansible_ssh_host=a2\nw3 ip=b3";
+        const file = writeProject({ "inv/hosts": text }, { hostFiles });
+        expect(loadStack(file).warnings).toEqual([]);
+        expect(listAddresses(file)).toEqual([
+            ["b1", "a1"],
+            ["a2", undefined],
+            ["b3", undefined],
+        ]);
+    });
+
+    test("pairs with a range of hosts", () => {
+        expect(listAddresses(writeRange("a[5-6]"))).toEqual([
+            ["b1", "a5"],
+            ["b2", "a6"],
+        ]);
+        expect(findIssues(writeRange("a5"))).toMatchObject([{ code: "RANGE_LENGTH", value: '"a5"' }]);
+    });
+
+    test.each([
+        ["-oProxyCommand", "ADDRESS_UNUSABLE"],
+        ["ops@a1", "ADDRESS_UNUSABLE"],
+        ["a1:22", "ADDRESS_UNUSABLE"],
+        ["192.0.2.300", "ADDRESS_UNUSABLE"],
+        [m1.address, "ADDRESS_TWICE"],
+    ])("cannot be %s", (address, code) => {
+        const files = { "inv/hosts": "[work]\nw1 ip=b1", "inv/host_vars/w1": `ansible_host: "${address}"` };
+        expect(findIssues(writeProject(files, { hostFiles }))).toMatchObject([
+            { code, file: "inv/host_vars/w1", line: 1 },
+        ]);
+    });
+
+    test("can be shared by hosts with forwarded ports", () => {
+        const text = "[work]\nw1:2201 ip=b1\nw2:2202 ip=b2\n[work:vars]\nansible_host=127.0.0.1";
+        expect(findIssues(writeProject({ "inv/hosts": text }, { hostFiles }))).toEqual([]);
+    });
 });
 
 test("variables beside ansible.cfg are named, and read with the suggested setting", () => {
