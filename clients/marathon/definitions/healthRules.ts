@@ -67,8 +67,7 @@ function checkHealthCheck(
         checkPort(check, ports, at, findings);
         warnIgnored("command");
         if (protocol.endsWith("TCP")) warnIgnored("path");
-        else if (typeof given["path"] === "string" && !given["path"].startsWith("/"))
-            findings.warn("APP_CHECK_PATH", `${at}/path`, "does not start with a slash", { value: given["path"] });
+        else checkHttpPath(given["path"], `${at}/path`, findings);
     }
     if (check["ipProtocol"] === "IPv6" && !(isDocker && protocol.startsWith("MESOS_")))
         findings.refuse("APP_CHECK_IPV6", `${at}/ipProtocol`, "only MESOS_… checks of Docker containers can use IPv6", {
@@ -79,6 +78,18 @@ function checkHealthCheck(
     const { timeoutSeconds: timeoutSec, intervalSeconds: intervalSec } = check;
     if (typeof timeoutSec === "number" && typeof intervalSec === "number" && timeoutSec > intervalSec)
         findings.warn("APP_CHECK_TIMEOUT", at, `may take ${timeoutSec} s but runs every ${intervalSec} s`);
+    checkFailureLimit(check, at, findings);
+}
+
+export function checkHttpPath(path: unknown, at: string, findings: Findings): void {
+    if (typeof path === "string" && !path.startsWith("/"))
+        findings.warn("APP_CHECK_PATH", at, "does not start with a slash", {
+            value: path,
+            fix: `write ${JSON.stringify(`/${path}`)}`,
+        });
+}
+
+export function checkFailureLimit(check: JsonObject, at: string, findings: Findings): void {
     if (check["maxConsecutiveFailures"] === 0)
         findings.warn("APP_CHECK_NEVER_KILLS", `${at}/maxConsecutiveFailures`, "0: unhealthy tasks are never killed");
 }

@@ -68,15 +68,20 @@ export function checkDeadlock(app: App, upgrade: JsonObject, path: string, findi
         );
 }
 
-function checkFixedPorts(app: App, findings: Findings): void {
-    const ports = fixedPortsOf(app);
-    if (ports.length === 0 || asObject(app["upgradeStrategy"])["minimumHealthCapacity"] !== 1 || app["instances"] === 0)
-        return;
+export function checkFixedPorts(
+    app: App,
+    ports: readonly number[],
+    upgrade: JsonObject,
+    path: string,
+    findings: Findings,
+): void {
+    if (ports.length === 0 || upgrade["minimumHealthCapacity"] !== 1 || instancesOf(app) === 0) return;
+    const field = path.slice(1).replaceAll("/", ".");
     findings.warn(
         "APP_FIXED_PORT",
-        "/upgradeStrategy",
+        path,
         `old instances keep host port ${ports.join(", ")} while new ones start: an update needs a spare agent`,
-        { fix: "without one, set upgradeStrategy: { minimumHealthCapacity: 0, maximumOverCapacity: 0 }" },
+        { fix: `without one, set ${field}: { minimumHealthCapacity: 0, maximumOverCapacity: 0 }` },
     );
 }
 
@@ -96,7 +101,7 @@ export const checkStrategies: Rule = ({ read, app }, findings) => {
             },
         );
     checkDeadlock(app, asObject(app["upgradeStrategy"]), "/upgradeStrategy", findings);
-    checkFixedPorts(app, findings);
+    checkFixedPorts(app, fixedPortsOf(app), asObject(app["upgradeStrategy"]), "/upgradeStrategy", findings);
     checkUnreachable(app["unreachableStrategy"], "/unreachableStrategy", findings);
     if (read["residency"] !== undefined && !isResident(app))
         findings.warn("APP_RESIDENCY", "/residency", "has no effect without a persistent volume: dropped");

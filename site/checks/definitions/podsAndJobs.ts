@@ -12,16 +12,34 @@ import {
     checkVariableNames,
 } from "../../../clients/marathon/definitions/taskRules";
 import { checkConstraint } from "../../../clients/marathon/definitions/constraints";
-import type { App } from "../../../clients/marathon/definitions";
-import { checkDeadlock } from "../../../clients/marathon/definitions/strategyRules";
+import { type App, demandOfPod } from "../../../clients/marathon/definitions";
+import { checkFailureLimit, checkHttpPath } from "../../../clients/marathon/definitions/healthRules";
+import { checkDeadlock, checkFixedPorts } from "../../../clients/marathon/definitions/strategyRules";
 import { checkUri } from "../../../clients/marathon/definitions/commonRules";
 import { asObject, type JsonObject, objectsIn } from "../../../common/json";
 import type { DeclaredWork, DefinitionReport } from "./work";
 
+function checkHealth(check: JsonObject, endpoints: readonly JsonObject[], at: string, findings: Findings): void {
+    checkHttpPath(asObject(check["http"])["path"], `${at}/http/path`, findings);
+    checkFailureLimit(check, at, findings);
+    for (const kind of ["http", "tcp"]) {
+        const { endpoint } = asObject(check[kind]);
+        const protocols = endpoints.find(({ name }) => name === endpoint)?.["protocol"];
+        if (Array.isArray(protocols) && protocols.includes("udp") && !protocols.includes("tcp"))
+            findings.warn("POD_CHECK_UDP", `${at}/${kind}/endpoint`, "is a UDP port, but the check connects by TCP", {
+                value: endpoint,
+                fix: "check another endpoint, or set protocol: [udp, tcp] if this one serves both",
+            });
+    }
+}
+
 function checkPod(pod: App, findings: Findings): void {
-    objectsIn(pod["containers"]).forEach(({ exec, resources, artifacts, lifecycle }, index) => {
+    objectsIn(pod["containers"]).forEach((container, index) => {
+        const { exec, resources, artifacts, lifecycle, endpoints } = container;
         const at = `/containers(${index})`;
         checkBlankCommand(asObject(asObject(exec)["command"])["shell"], `${at}/exec/command/shell`, findings);
+        for (const name of ["healthCheck", "check"])
+            checkHealth(asObject(container[name]), objectsIn(endpoints), `${at}/${name}`, findings);
         checkLittleMemory(asObject(resources)["mem"], `${at}/resources/mem`, findings);
         checkKillGrace(
             asObject(lifecycle)["killGracePeriodSeconds"],
@@ -38,6 +56,7 @@ function checkPod(pod: App, findings: Findings): void {
         checkConstraint(words, `/scheduling/placement/constraints(${index})`, findings);
     });
     checkUnusedSecrets(pod, findings);
+    checkFixedPorts(pod, demandOfPod(pod).hostPorts, asObject(upgrade), "/scheduling/upgrade", findings);
     checkDeadlock(pod, asObject(upgrade), "/scheduling/upgrade", findings);
 }
 

@@ -224,3 +224,23 @@ test("a forwarded port gets a warning where Mesos-DNS answers with the container
     expect(check("container/bridge")).toBe("");
     expect(check("container", {})).toBe("");
 });
+
+describe("a pod gets the warnings of an app, which their fixes remove", () => {
+    const web = (endpoint: object, healthCheck: object = { tcp: { endpoint: "web" } }): object =>
+        pod({ endpoints: [{ name: "web", hostPort: 0, ...endpoint }], healthCheck });
+    const http = (path: string): object => ({ http: { endpoint: "web", path } });
+    const upgrade = { minimumHealthCapacity: 0, maximumOverCapacity: 0 };
+    test.each([
+        ["POD_CHECK_PATH apps/a.json/containers(0)/healthCheck/http/path", web({}, http("up")), web({}, http("/up"))],
+        ["POD_CHECK_NEVER_KILLS", web({}, { ...http("/"), maxConsecutiveFailures: 0 }), web({}, http("/"))],
+        ["POD_CHECK_UDP", web({ protocol: ["udp"] }), web({ protocol: ["udp", "tcp"] })],
+        [
+            "POD_FIXED_PORT apps/a.json/scheduling/upgrade",
+            web({ hostPort: 31500 }),
+            { ...web({ hostPort: 31500 }), scheduling: { upgrade } },
+        ],
+    ])("%s", (warning, faulty, fixed) => {
+        expect(said({ "apps/a.json": faulty })).toEqual([expect.stringContaining(`warned: ${warning}`)]);
+        expect(said({ "apps/a.json": fixed })).toEqual([]);
+    });
+});
