@@ -30,16 +30,14 @@ export const listConfigKeys = (name: string, project: string): readonly string[]
     ...new Set([`${project}:${name}`, name, `${PACKAGE}:${name}`]),
 ];
 
-const homePaths = ["privateKeyFile", "knownHostsFile", "publicKeyFile"];
-
-/** Replaces a leading `~` in the paths of SSH files. */
+/** Replaces a leading `~` in the paths of public keys. Those of other SSH files go into the state, which other users share. */
 export function expandHome(config: unknown, home = homedir()): unknown {
     if (Array.isArray(config)) return config.map((item) => expandHome(item, home));
     if (typeof config !== "object" || config === null) return config;
     return Object.fromEntries(
         Object.entries(config).map(([key, value]) => [
             key,
-            homePaths.includes(key) && typeof value === "string"
+            key === "publicKeyFile" && typeof value === "string"
                 ? value.replace(/^~(?=\/)/, home)
                 : expandHome(value, home),
         ]),

@@ -1,10 +1,10 @@
 /** Explains why OpenSSH's client could not use the private key. It then tries without one, and reports that the host refuses it. */
 import { readFileSync } from "node:fs";
-import type { SshFailure } from "./connection";
+import { resolveHome, type SshFailure } from "./connection";
 
 function readKey(file: string): string {
     try {
-        return readFileSync(file, "latin1");
+        return readFileSync(resolveHome(file), "latin1");
     } catch {
         return "";
     }

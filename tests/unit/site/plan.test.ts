@@ -1,3 +1,5 @@
+import { homedir } from "node:os";
+import { sshArguments } from "../../../clients/ssh/arguments";
 import type { HostSpec } from "../../../site";
 import { expandHome, parseStack } from "../../../site/load";
 import { drawSite } from "../../../site/picture";
@@ -300,11 +302,12 @@ test("the picture shows quorum hosts by zone and the pools", () => {
     expect(picture).toContain('subgraph pool_work["pool work: 12 CPUs"]');
 });
 
-test("~ is expanded only in the paths of SSH files", () => {
-    expect(expandHome({ ssh: { privateKeyFile: "~/.ssh/k" }, a: ["~/b"] }, "/home/me")).toEqual({
-        ssh: { privateKeyFile: "/home/me/.ssh/k" },
-        a: ["~/b"],
-    });
+test("~ stays in the paths that go into the state, and is the home of whoever connects", () => {
+    const ssh = { privateKeyFile: "~/k", knownHostsFile: "~/h" };
+    expect(expandHome({ ssh, publicKeyFile: "~/k.pub" }, "/home/me")).toEqual({ ssh, publicKeyFile: "/home/me/k.pub" });
+    expect(sshArguments({ address: "a", ...ssh })).toEqual(
+        expect.arrayContaining([`${homedir()}/k`, expect.stringContaining(`${homedir()}/h`)]),
+    );
 });
 
 test("finds the line of an issue in the file", () => {
