@@ -14,7 +14,15 @@ import hostProgram from "../program.json";
 import type { BuildsConfig } from "../schema";
 import type { BuildsPlan } from "../types";
 import { builderLogin, loginsFile } from "./agents";
-import { checkBuildName, checkCopiesDir, checkJobId, checkPasswordFile, checksSettings, hasChecks } from "./pullChecks";
+import {
+    checkBuildName,
+    checkCopiesDir,
+    checkJobId,
+    checkPasswordFile,
+    checksSettings,
+    metronomeSettings,
+    hasChecks,
+} from "./pullChecks";
 import { checkUser, storeUserOf } from "./users";
 
 type ReleaseConfig = BuildsConfig["releases"][string];
@@ -194,9 +202,9 @@ function jobDefinition(config: BuildsConfig, site: SiteConfig, build: Build, add
     });
 }
 
-/** The scheduled builds, whose runs the store watches; undefined if Metronome requires a login. */
+/** The scheduled builds, whose runs the store watches. */
 function patrolSettings({ releases }: BuildsConfig, site: SiteConfig, plan: BuildsContext): StoreText["patrol"] {
-    const { urls, ca, user } = schedulerServer("metronome", site, plan);
+    const metronome = metronomeSettings(schedulerServer("metronome", site, plan));
     const jobs = Object.entries(releases).flatMap(([release, { builders, schedule }]) =>
         schedule === undefined
             ? []
@@ -206,7 +214,7 @@ function patrolSettings({ releases }: BuildsConfig, site: SiteConfig, plan: Buil
                   startWithinSec: schedule.startWithinSec,
               })),
     );
-    return jobs.length === 0 || urls.length === 0 || user !== undefined ? undefined : { urls: [...urls], ca, jobs };
+    return jobs.length === 0 || metronome.urls.length === 0 ? undefined : { ...metronome, jobs };
 }
 
 function storeDefinition(config: BuildsConfig, site: SiteConfig, plan: BuildsContext): JsonObject {

@@ -25,12 +25,30 @@ export const listCheckPools = ({ checks, builders }: BuildsConfig): string[] => 
 export function listGivenSecrets({ workloads: { builds }, metronome }: SiteConfig): string[] {
     const tokens = Object.values(builds?.checks ?? {}).map(({ tokenSecret }) => tokenSecret);
     const password = metronome?.existing?.passwordSecret;
-    return [...new Set(tokens.length === 0 || password === undefined ? tokens : [...tokens, password])];
+    const asksMetronome =
+        tokens.length > 0 || Object.values(builds?.releases ?? {}).some(({ schedule }) => schedule !== undefined);
+    return [...new Set(asksMetronome && password !== undefined ? [...tokens, password] : tokens)];
 }
 
 export function checkSecrets(site: SiteConfig): SecretPlan[] {
     const given = listGivenSecrets(site).map((name) => ({ name, length: 0, given: true }));
-    return given.length === 0 ? [] : [{ name: checkPasswordSecret, length: 32 }, ...given];
+    const { builds } = site.workloads;
+    return builds !== undefined && hasChecks(builds) ? [{ name: checkPasswordSecret, length: 32 }, ...given] : given;
+}
+
+/** How the store reaches Metronome. */
+export function metronomeSettings({
+    urls,
+    ca,
+    user,
+    passwordSecret,
+}: ServerPlan): NonNullable<StoreText["checks"]>["metronome"] {
+    const hasLogin = user !== undefined && passwordSecret !== undefined;
+    return {
+        urls: [...urls],
+        ca,
+        login: hasLogin ? { user, passwordFile: givenSecretFile(passwordSecret) } : undefined,
+    };
 }
 
 /** @returns undefined if neither the check nor the URL of its source says where the repository is */
@@ -50,11 +68,7 @@ export function locateRepository(
 }
 
 /** @param storeUrl the store's page, as builders reach it */
-export function checksSettings(
-    config: BuildsConfig,
-    { urls, ca, user, passwordSecret }: ServerPlan,
-    storeUrl: string,
-): StoreText["checks"] {
+export function checksSettings(config: BuildsConfig, metronome: ServerPlan, storeUrl: string): StoreText["checks"] {
     if (!hasChecks(config)) return undefined;
     const repositories = Object.entries(config.checks).flatMap(([name, check]) => {
         const location = locateRepository(check, config.mirror.sources[check.source] ?? "");
@@ -68,13 +82,8 @@ export function checksSettings(
         const tokenFile = givenSecretFile(check.tokenSecret);
         return [{ name, forge, ...location, tokenFile, branches, trustedUsers, parallel, everySec, retrySec, builds }];
     });
-    const hasLogin = user !== undefined && passwordSecret !== undefined;
     return {
-        metronome: {
-            urls: [...urls],
-            ca,
-            login: hasLogin ? { user, passwordFile: givenSecretFile(passwordSecret) } : undefined,
-        },
+        metronome: metronomeSettings(metronome),
         url: (config.store.publicUrl ?? storeUrl).replace(/\/+$/, ""),
         repositories,
     };

@@ -55,10 +55,15 @@ async function repeatForever(intervalMs: number, action: () => Promise<void>): P
     }
 }
 
-function patrolRuns(store: Store, { jobs, everySec, urls, ca }: PatrolConfig): Promise<never> {
+/** Reads the password each time: a new one does not restart the store. */
+function connectToMetronome({ urls, ca, login }: ChecksConfig["metronome"]): MetronomeClient {
+    const password = login && readFileSync(login.passwordFile, "utf8");
+    return new MetronomeClient({ urls, ca, username: login?.user, password }, METRONOME_PATIENCE);
+}
+
+function patrolRuns(store: Store, { jobs, everySec, ...metronome }: PatrolConfig): Promise<never> {
     const findRecord = store.findMetronomeRun.bind(store);
-    const metronome = new MetronomeClient({ urls, ca }, METRONOME_PATIENCE);
-    const patrol = new Patrol(jobs, metronome, findRecord, logLine);
+    const patrol = new Patrol(jobs, () => connectToMetronome(metronome), findRecord, logLine);
     let lastError = "";
     return repeatForever(everySec * 1000, async () => {
         const error = await patrol.checkRuns(Date.now()).then(() => "", messageOf);
@@ -67,11 +72,8 @@ function patrolRuns(store: Store, { jobs, everySec, urls, ca }: PatrolConfig): P
     });
 }
 
-function checkPulls({ checkers }: Store, { metronome: { urls, ca, login } }: ChecksConfig): Promise<unknown> {
-    const connect = (): MetronomeClient => {
-        const password = login && readFileSync(login.passwordFile, "utf8");
-        return new MetronomeClient({ urls, ca, username: login?.user, password }, METRONOME_PATIENCE);
-    };
+function checkPulls({ checkers }: Store, { metronome }: ChecksConfig): Promise<unknown> {
+    const connect = (): MetronomeClient => connectToMetronome(metronome);
     return Promise.all(checkers.map((checker) => repeatForever(CHECKS_INTERVAL_MS, () => checker.advance(connect))));
 }
 

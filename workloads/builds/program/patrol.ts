@@ -47,7 +47,7 @@ export class Patrol {
     /** @param findRecord the store's record of a run, by Metronome's id */
     public constructor(
         private readonly jobs: PatrolConfig["jobs"],
-        private readonly metronome: Pick<MetronomeClient, "listRuns" | "startRun" | "stopRun">,
+        private readonly connect: () => Pick<MetronomeClient, "listRuns" | "startRun" | "stopRun">,
         private readonly findRecord: (build: string, run: string) => Pick<RunRecord, "state"> | undefined,
         private readonly log: (line: string) => void,
     ) {}
@@ -56,7 +56,7 @@ export class Patrol {
     public async checkRuns(nowMs: number): Promise<void> {
         const unreachableSince = new Map<string, number>();
         for (const job of this.jobs) {
-            const runs = ((await this.metronome.listRuns(job.job)) as unknown as ActiveRun[]).filter(isUnreachable);
+            const runs = ((await this.connect().listRuns(job.job)) as unknown as ActiveRun[]).filter(isUnreachable);
             for (const run of runs) {
                 const sinceMs = this.unreachableSince.get(run.id) ?? nowMs;
                 const isLeft = nowMs - sinceMs < PATIENCE_MS || !(await this.handleRun(job, run, nowMs));
@@ -75,11 +75,11 @@ export class Patrol {
         const firstMs = this.firstStartMs.get(id) ?? Date.parse(createdAt);
         const decision = decideOnRun(this.findRecord(build, id), firstMs, nowMs, startWithinSec);
         if (decision === "leave") return false;
-        await this.metronome.stopRun(job, id);
+        await this.connect().stopRun(job, id);
         this.firstStartMs.delete(id);
         this.log(`run ${id} of ${job} stopped: its host is lost`);
         if (decision === "replace") {
-            const replacement = await this.metronome.startRun(job);
+            const replacement = await this.connect().startRun(job);
             this.firstStartMs.set(replacement, firstMs);
             this.log(`run ${replacement} of ${job} started as a replacement`);
         }

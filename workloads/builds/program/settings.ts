@@ -140,6 +140,7 @@ const patrolSchema = z.strictObject({
     urls: z.array(z.string()).min(1),
     /** Certificates of the authorities for Metronome's servers, PEM. */
     ca: z.string().optional(),
+    login: z.strictObject({ user: z.string(), passwordFile: plainPathSchema }).optional(),
     jobs: z.array(z.strictObject({ job: z.string(), build: nameSchema, startWithinSec: z.int().min(1) })),
     everySec: z.number().min(0.1).default(10),
 });
@@ -183,9 +184,7 @@ const checkSchema = z.strictObject({
 });
 
 const checksSchema = z.strictObject({
-    metronome: patrolSchema.pick({ urls: true, ca: true }).extend({
-        login: z.strictObject({ user: z.string(), passwordFile: plainPathSchema }).optional(),
-    }),
+    metronome: patrolSchema.pick({ urls: true, ca: true, login: true }),
     /** The store's page, for links in statuses. */
     url: z.string(),
     repositories: z.array(checkSchema),

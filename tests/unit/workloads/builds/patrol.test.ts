@@ -36,12 +36,10 @@ beforeEach(async () => {
     });
     metronome.createJob(normalizeJob({ id: JOB, run: { cmd: "build", cpus: 1, mem: 32, disk: 0 } }), []);
     otherServer = createServer((_request, response) => response.writeHead(503).end());
+    const urls = [await startServer(otherServer), await fake.start()];
     patrol = new Patrol(
         [{ job: JOB, build: "daily.el9", startWithinSec: 3600 }],
-        new MetronomeClient(
-            { urls: [await startServer(otherServer), await fake.start()] },
-            { answerMs: 5000, failoverMs: 2000, retryMs: 1 },
-        ),
+        () => new MetronomeClient({ urls }, { answerMs: 5000, failoverMs: 2000, retryMs: 1 }),
         () => recordState && { state: recordState },
         (line) => lines.push(line),
     );

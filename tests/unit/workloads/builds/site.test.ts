@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { parse } from "yaml";
 import { planSite, planSiteWork, type WorkPlan } from "../../../../site";
 import { parseStack } from "../../../../site/load";
+import { listServices } from "../../../../site/plan/services";
 import { distinguishingAttribute } from "../../../../workloads/builds/plan/definitions";
 import { locateRepository, type PullCheckConfig } from "../../../../workloads/builds/plan/pullChecks";
 import { formatStoreMetrics } from "../../../../workloads/builds/program/report";
@@ -59,7 +60,7 @@ test("a job's settings are valid for its program and contain no secret", () => {
     expect(run.env.MESOS_BUILD).not.toContain("@@secret");
 });
 
-test("the store watches scheduled builds if it can query Metronome", () => {
+test("the store watches scheduled builds, with Metronome's password if there is one", () => {
     const patrol = (changes: Readonly<Record<string, unknown>>): unknown => {
         const { env } = planned(changed(changes, example())).store.definition as {
             env: { MESOS_BUILDS_STORE: string };
@@ -75,7 +76,14 @@ test("the store watches scheduled builds if it can query Metronome", () => {
         metronome: { existing: { urls: ["https://m1:9443"], ...existing } },
     });
     expect(patrol(metronome({}))).toMatchObject({ urls: ["https://m1:9443"], jobs: [{ startWithinSec: 7200 }, {}] });
-    expect(patrol(metronome({ user: "admin", passwordSecret: "word" }))).toBeUndefined();
+    const withLogin = { ...metronome({ user: "admin", passwordSecret: "word" }), "workloads builds checks": {} };
+    const { login } = patrol(withLogin) as { login: { user: string; passwordFile: string } };
+    const plan = planOf(changed(withLogin, example()));
+    expect(login.user).toBe("admin");
+    expect(plan.secrets).toContainEqual({ name: "word", length: 0, given: true });
+    expect(listServices(plan).flatMap(({ files }) => files[login.passwordFile] ?? [])).toMatchObject([
+        { mode: "0600", secrets: ["word"] },
+    ]);
 });
 
 test("a build runs only in its builder's pool, follows its schedule, and never runs twice at once", () => {
