@@ -163,6 +163,7 @@ export class SiteCloud {
         const turns = new Turns(
             accepted.then((state) => listParticipants(instances, state, machines, conditions)),
             new Set(conditions.keys()),
+            pulumi.runtime.isDryRun(),
         );
         const elastic = new Set(listElasticPools({ pools }).flatMap(listPoolHosts));
         const hosts = new Map<string, VirtualMachine>();

@@ -11,7 +11,6 @@ import type { CloudState } from "./clouds";
  *
  * @param machines those of the state, by host
  * @param conditions the hosts that have services in the state
- * @returns nothing in a preview, where no machine has to wait
  */
 export function listParticipants(
     instances: readonly InstancePlan[],
@@ -47,5 +46,5 @@ export function listParticipants(
             // A preview keeps the order on the screen; during an update it is a status line.
             !pulumi.runtime.isDryRun(),
         );
-    return pulumi.runtime.isDryRun() ? [] : participants;
+    return participants;
 }

@@ -63,17 +63,17 @@ export class Turns {
     private readonly resourcesByHost = new Map<string, HostResources>();
     private readonly hostByResource = new WeakMap<pulumi.Resource, string>();
     private readonly turns: Promise<ReadonlyMap<string, Turn>>;
-    /** Hosts of the quorum that have got a new machine so far. */
-    private readonly renewed = new Set<string>();
     private readonly pools = new Map<string, Promise<unknown>>();
 
     /**
      * @param participants must not resolve before the program has declared the services of all machines
      * @param deployed the hosts, virtual or not, that had services before this run
+     * @param isPreview no machine waits then, but dependencies are those of the update: a saved plan allows no others
      */
     public constructor(
         participants: Promise<readonly Participant[]>,
         private readonly deployed: ReadonlySet<string>,
+        private readonly isPreview = false,
     ) {
         this.turns = participants.then((machines) => this.assignTurns(sortByTurn(machines)));
     }
@@ -116,13 +116,23 @@ export class Turns {
             return [...dependencies];
         }
         if (!turn.isAwaited) return [...dependencies];
-        if (!isDown(turn)) this.renewed.add(host);
+        const renewed = await this.listRenewedUpTo(turn, turns);
         return dependencies.filter((resource) => {
             const other = turns.get(this.hostByResource.get(resource) ?? "");
             if (other?.isAwaited !== true) return false;
             // Members that are down may only be able to form a quorum together.
-            return isDown(other) || (!isDown(turn) && this.renewed.has(other.host));
+            return isDown(other) || (!isDown(turn) && renewed.has(other.host));
         });
+    }
+
+    /** The awaited hosts that have a new machine when this turn ends. */
+    private async listRenewedUpTo(last: Turn, turns: ReadonlyMap<string, Turn>): Promise<Set<string>> {
+        const renewed = new Set<string>();
+        for (const turn of turns.values()) {
+            if (turn.isAwaited && (await this.isRenewed(turn))) renewed.add(turn.host);
+            if (turn === last) break;
+        }
+        return renewed;
     }
 
     private assignTurns(machines: readonly Participant[]): Map<string, Turn> {
@@ -176,7 +186,7 @@ export class Turns {
         machine: Participant,
         part: "all" | "agents" = machine.tier === QUORUM ? "all" : "agents",
     ): Promise<void> {
-        if ((await this.isRenewed(machine)) && !machine.isIdle)
+        if (!this.isPreview && (await this.isRenewed(machine)) && !machine.isIdle)
             await Promise.all(this.resourcesOf(machine.host)[part].map(waitForRegistration));
     }
 

@@ -44,6 +44,17 @@ describe("turns", () => {
         expect(listDeleted(outcome).sort().join(" ")).toBe(hosts);
     });
 
+    test.each([
+        ["all machines", declareSite({ heads: large, workers: large }), {}],
+        ["the quorum", declareSite({ heads: large }), {}],
+        ["one member", site, instancesOf("m2")],
+    ])("a preview has the dependencies of the run that replaces %s", async (_, declared, options) => {
+        const preview = await deployed.fork().up(declared, { ...options, isPreview: true });
+        const update = await simulation.up(declared, options);
+        expect([preview.errors, update.errors]).toEqual([[], []]);
+        expect(preview.dependencies).toEqual(update.dependencies);
+    });
+
     test("a budget that is raised in the same run counts", async () => {
         const outcome = await simulation.up(declareSite({ workers: large, pool: { maxUnavailable: 2 } }));
         expect(outcome).toMatchObject({ errors: [], fewest: { mesosAgent: 1 } });

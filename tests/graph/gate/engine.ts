@@ -40,6 +40,8 @@ export class Engine {
     public readonly facts: Fact[] = [];
     /** What has changed, e.g. "delete agent-w1". */
     public readonly steps: string[] = [];
+    /** By the names of resources. A saved plan has them too. */
+    public readonly dependencies: Record<string, string[]> = {};
     public running = 0;
     private readonly declared = new Set<string>();
 
@@ -92,6 +94,7 @@ export class Engine {
         };
         request.getPropertydependenciesMap().forEach((urns, key) => (goal.sources[key] = urns.getUrnsList()));
         this.declared.add(urn);
+        this.dependencies[nameOf(urn)] = request.getDependenciesList().map(nameOf).sort();
         const type = this.plugins.findType(goal.type);
         const old = this.state.get(urn)?.pendingReplacement ? undefined : this.state.get(urn);
         const ignored = Object.entries(old?.inputs ?? {}).filter(([key]) =>

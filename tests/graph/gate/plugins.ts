@@ -87,6 +87,10 @@ export function startPlugins(world: World, requests: Requests): Plugins {
     const types: Record<string, ResourceType> = {
         "mesos:index:HostConfig": hostConfigType(hostDependencies(clients)),
         "mesos:index:Machine": machineType({ ssh, openstack }),
+        "mesos:index:CloudProject": {
+            ...constant,
+            create: () => Promise.resolve({ id: "project", outputs: { projectId: "", region: "" } }),
+        },
         "mesos:index:Lookup": lookupType(openstack),
         "openstack:networking/port:Port": portType(world),
         "openstack:compute/instance:Instance": instanceType(world, requests),

@@ -74,7 +74,7 @@ export const declareSite = ({ heads, workers, pool, site }: Shape = {}) => ({
 
 type Fewest = Record<"zookeeper" | "mesosMaster" | "mesosAgent", number>;
 
-export interface Outcome extends Pick<Engine, "errors" | "steps" | "facts"> {
+export interface Outcome extends Pick<Engine, "errors" | "steps" | "facts" | "dependencies"> {
     /** The lowest number of each kind of service that served at any moment. */
     readonly fewest: Fewest;
 }
@@ -173,6 +173,7 @@ export class Simulation {
         // The plugin ends with the run, and the next run comes later.
         for (let turn = 0; turn < 3; turn++) await setImmediate();
         jest.advanceTimersByTime(60_000);
-        return { errors: engine.errors, steps: engine.steps, facts: engine.facts, fewest };
+        const { errors, steps, facts, dependencies } = engine;
+        return { errors, steps, facts, dependencies, fewest };
     }
 }
