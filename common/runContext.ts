@@ -18,6 +18,8 @@ export interface RunContext {
     readonly resize?: { readonly add: readonly string[]; readonly remove: readonly string[] };
     /** A refresh is to `keep` the state of all that cannot be read, or to `fail` even for hosts that `up` would leave pending. */
     readonly unreachable?: "keep" | "fail";
+    /** The hosts that the stack file marks as offline. A refresh has only the marks of the last run in its inputs. */
+    readonly offline?: { readonly cluster: string; readonly hosts: readonly string[] };
     /** Those of the declaration, for steps that the program has no part in. */
     readonly consents?: readonly string[];
     /** URNs of the resources that a killed run was changing. */

@@ -40,7 +40,7 @@ import { isRemedy } from "../rollout/remedy";
 import { describeRestarts, joinPreview, type ObservedService, type Strategy } from "../rollout/strategy";
 import type { Tier } from "../rollout/tier";
 import { describeTurn } from "../rollout/turn";
-import { describePending, mayBeCreatedLater } from "../rollout/unreachable";
+import { describePending, mayBeCreatedLater, withDeclaredOffline } from "../rollout/unreachable";
 import { type Difference, findDifferences, type Path, type Properties } from "../wire";
 import { checkChange } from "./hostChecks";
 import { previewDocker, previewFlavour } from "./hostPreview";
@@ -355,7 +355,7 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
         async read(id, inputs, outputs, context): Promise<State> {
             const config = parseHostConfig(inputs);
             const { warn } = createRequest(config, context);
-            const seen = await refreshHost(config, context);
+            const seen = await refreshHost(withDeclaredOffline(config), context);
             if (seen === undefined) return { id, inputs, outputs };
             const { service, drift } = await observeService(config, context);
             for (const line of [...findDrift(config, seen), ...drift, ...findPreflightFaults(config, seen)]) warn(line);

@@ -1,6 +1,6 @@
 /** The hosts that a run cannot reach, and how many of them it tolerates. */
 import { HostError, type HostUnreachableError } from "../../common/errors";
-import { isRunFor } from "../../common/runContext";
+import { isRunFor, readRunContext } from "../../common/runContext";
 import { majority } from "../../site/plan/quorum";
 import { serviceKinds } from "../../site/serviceKinds";
 import type { HostConfigInputs } from "../host/config";
@@ -37,6 +37,13 @@ function limitError(config: HostConfigInputs, error: HostUnreachableError, other
         `${error.reason}\n  ${rollout.tier}: ${count}maxUnreachable is ${limitOf(config)}`,
         `${error.fix ?? "bring the host back"}; or mark hosts that stay down with \`offline\`${error.step === "refresh" && !isRunFor("review") ? ", then run up once without --refresh" : ""}`,
     );
+}
+
+/** Adds an `offline` mark that the state does not have yet. */
+export function withDeclaredOffline(config: HostConfigInputs): HostConfigInputs {
+    const { offline } = readRunContext();
+    const isMarked = offline !== undefined && offline.cluster === config.cluster && offline.hosts.includes(config.host);
+    return isMarked ? { ...config, offline: true } : config;
 }
 
 /** Those of one tier. */

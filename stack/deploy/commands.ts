@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { hasOwnKey } from "../../clients/pulumiProject";
 import { confirms, CONSENT_VARIABLE, consentTo } from "../../common/consent";
 import { UserError } from "../../common/errors";
-import { runContextEnv } from "../../common/runContext";
+import { runContextEnv, updateRunContext } from "../../common/runContext";
 import {
     DEPLOYING_COMMANDS,
     type EngineArguments,
@@ -19,6 +19,7 @@ import { askForPassphrase, isInTerminal } from "../passphrase";
 import { PulumiStack } from "../pulumiStack";
 import { checkCheckout, deploy, DeploymentRefused, type DeployRequest } from "./deploy";
 import { checkDestroy } from "./destroyCheck";
+import { readOfflineHosts } from "./offlineHosts";
 import { isTargeted, runUp, type UpOptions } from "./up";
 
 const UP_COMMANDS = ["up", "update"];
@@ -70,6 +71,8 @@ async function runOnStack(
     const env = await requirePassphrase(given, prepared);
     const run: StackRun["run"] = (all, more) =>
         prepared.run(all, { ...more, env: { ...env, ...runContextEnv(), ...more?.env } });
+    if (command === "refresh" || hasFlag(given, "--refresh", "r"))
+        updateRunContext({ offline: readOfflineHosts(file) });
     // Of a part of the stack, the plugin checks each step.
     if (command === "destroy" && !isTargeted(given)) Object.assign(env, await checkDestroy(stack, location));
     if (PREVIEW_COMMANDS.includes(command)) await checkCheckout(location, stack, "warn");

@@ -111,6 +111,10 @@ test("more agents than maxUnreachable fail the run, until they are declared offl
         expect(ok).toBe(false);
     }
     markOffline(["bm4", "bm5"]);
+    expect(stack.tool("preview", "--refresh")).toMatchObject({
+        status: 0,
+        stdout: expect.stringContaining("it is declared offline") as string,
+    });
     expect(stack.up()).toEqual(succeeded);
     expect(stack.up("--refresh").text).toContain("bm4: the change of pool/build stays pending: it is declared offline");
 
