@@ -356,7 +356,7 @@ export class ProviderServer {
     private async delete(request: rpc.DeleteRequest, log: ResourceLog): Promise<Empty> {
         const outputs = decodeStruct(request.getProperties());
         const inputs = findAppliedInputs(decodeStruct(request.getOldInputs()), outputs);
-        if (findPending(outputs.value)?.isNew !== true)
+        if (findPending(outputs.value)?.isNew !== true || (await this.typeOf(request).isPresent?.(inputs.value)))
             await this.typeOf(request).delete(
                 request.getId(),
                 inputs.value,

@@ -18,13 +18,15 @@ const outputs = { token: "geheim", version: 1 };
 /** What the type under test does in the current test. */
 let act: () => Promise<State>;
 
+const deleted: string[] = [];
 const type: ResourceType = {
     check: () => [],
     diff: () => ({ changes: [] }),
     create: () => act(),
     read: () => act(),
     update: () => act(),
-    delete: () => Promise.resolve(),
+    isPresent: ({ role }) => Promise.resolve(role === "adopted"),
+    delete: (id) => Promise.resolve(void deleted.push(id)),
 };
 
 let server: ProviderServer;
@@ -208,4 +210,16 @@ test("a function's result may have optional fields that are undefined", async ()
         ),
     );
     expect(result).toEqual({ servers: [{ id: "1" }] });
+});
+
+test("a resource whose creation is pending is deleted only if an earlier state has made it", async () => {
+    for (const role of ["new", "adopted"]) {
+        const request = new rpc.DeleteRequest();
+        request.setId(role);
+        request.setUrn(URN);
+        request.setOldInputs(structOf({ role }));
+        request.setProperties(structOf({ __pending: { reason: "down", isNew: true } }));
+        expect(await new Promise((resolve) => client.delete(request, resolve))).toBeNull();
+    }
+    expect(deleted).toEqual(["adopted"]);
 });
