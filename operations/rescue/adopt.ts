@@ -6,6 +6,7 @@ import { HttpOpenStack } from "../../clients/openstack/client";
 import { UsageError, UserError } from "../../common/errors";
 import { ownConfigKey } from "../../site/deployed/record";
 import { adoptedCertificatesKey, formerAuthoritiesKey } from "../../site/plan/certificates";
+import { executorKeySecret } from "../../site/plan/principals";
 import { listServices } from "../../site/plan/services";
 import { holdMachines } from "../../stack/lock/hold";
 import type { StackState } from "../../stack/pulumiStack";
@@ -138,6 +139,8 @@ async function adoptSecrets(context: RescueContext, preferredHosts: readonly str
     );
     if (outdatedHosts.length > 0)
         progress.log(`these hosts have other secrets, which the next up replaces: ${outdatedHosts.join(", ")}`);
+    if (found.get(executorKeySecret)?.some(({ value }) => value !== secrets.get(executorKeySecret)))
+        progress.log(`the next up drains the agents that have another ${executorKeySecret}`);
     await adoptCertificates(context, found);
 }
 

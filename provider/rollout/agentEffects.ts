@@ -1,10 +1,12 @@
 /** What a change does to an agent's id and tasks. The preview and the rollout ask the same rules. */
+import { contentDigest } from "../../common/programMark";
 import { classifyAgentUpdate } from "../../site/change/agentChange";
 import { isRefusedByMasters } from "../../site/change/secretChange";
+import { agentPaths } from "../../site/plan/paths";
 import type { AgentService } from "../../site/plan/types";
 import type { HostConfigInputs } from "../host/config";
 import type { Observation } from "../host/inspect";
-import { describeRestarts, joinPreview } from "./strategy";
+import { describeRestarts, joinPreview, type PreparedHost } from "./strategy";
 
 export const serviceOf = (config: HostConfigInputs): AgentService => config.service as AgentService;
 
@@ -22,6 +24,13 @@ export function findStrandedExecutors(
 ): string | undefined {
     const { kind, reasons } = classifyAgentUpdate(before, config, seen?.tcpExecutors);
     return kind === "drains" ? reasons.join("; ") : undefined;
+}
+
+/** After `adopt`, only the host shows that the key changes. An agent that the masters do not list as active cannot be drained. */
+export function findReplacedKey({ config, seen, role }: PreparedHost): string | undefined {
+    const [present, planned] = [seen.files[agentPaths.executorKey], config.files[agentPaths.executorKey]];
+    const isReplaced = role === "serving" && present && planned && present.sha256 !== contentDigest(planned.content);
+    return isReplaced ? "running executors know only the previous key" : undefined;
 }
 
 export function previewAgentChange(config: HostConfigInputs, before: HostConfigInputs): string {

@@ -13,7 +13,7 @@ import type { Gate } from "../gate/gate";
 import { unknownError } from "../gate/unknown";
 import type { HostConfigInputs } from "../host/config";
 import { agentIdentityPaths } from "../host/inspect";
-import { findStrandedExecutors, newIdReason, previewAgentChange, serviceOf } from "./agentEffects";
+import { findReplacedKey, findStrandedExecutors, newIdReason, previewAgentChange, serviceOf } from "./agentEffects";
 import type { AgentTester } from "./agentTest";
 import { findUnfitReservations, refuseAgentLoss } from "./agentVolumes";
 import { drainError, isForgotten, removalError } from "./drainErrors";
@@ -175,7 +175,7 @@ export class AgentStrategy implements Strategy {
         const reason = before && newIdReason(before, config);
         const unfit = reason === undefined ? [] : await this.prepareVolumes(host, reason);
         if (host.restarts || reason !== undefined) await this.admitRestart(host);
-        const stranded = before && findStrandedExecutors(before, config, host.seen);
+        const stranded = before ? findStrandedExecutors(before, config, host.seen) : findReplacedKey(host);
         if (stranded !== undefined) {
             host.info(stranded);
             await this.drainAgent(underOldName(host));

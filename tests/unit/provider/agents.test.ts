@@ -162,6 +162,18 @@ test("an agent is drained before the key of its executors changes, and keeps its
     expect(master.calls).toEqual(["drain S0 30", "reactivate S0"]);
 });
 
+test.each([
+    ["old", "serving", ["drain S0 30"]],
+    ["new", "serving", []],
+    ["old", "down", []],
+] as const)("an adopted agent that has the %s key of executors and is %s gets %j", async (key, role, calls) => {
+    const { master, strategy } = setUp((polled) => polled.change({ drain: "DRAINED" }));
+    const path = "/etc/mesos/executor-key";
+    const seen = observation(hostConfig("a1", agentService, secret(path, key)));
+    await strategy.prepareChange({ ...renewed(path), before: undefined, seen, role });
+    expect(master.calls).toEqual(calls);
+});
+
 test("the preview describes the effect of new secrets", () => {
     const { strategy } = setUp();
     const foretold = (path: string): string => {
