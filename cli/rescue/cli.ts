@@ -31,6 +31,7 @@ import { beginRehearsal } from "../../operations/rescue/rehearsal/begin";
 import { restoreSite } from "../../operations/rescue/restore";
 import { RestoredStack } from "../../operations/rescue/restoredStack";
 import type { RestoreOptions } from "../../operations/rescue/restorePlan";
+import { warnOfRotatedSecrets } from "../../operations/rescue/rotatedSecrets";
 import {
     readSite,
     requireBackup,
@@ -259,6 +260,7 @@ async function restoreState(call: Call): Promise<void> {
     if (!call.options.check) await restoreInto(call, () => opened).importState(pulumi.state);
     printLine(`${sources.get("pulumi") ?? ""}: ${describeFacts(pulumi.facts)}`);
     if (call.options.check) call.progress.log("nothing was changed: --check. A restore imports this state");
+    else await warnOfRotatedSecrets(call);
 }
 
 async function runBackup(call: Call): Promise<void> {

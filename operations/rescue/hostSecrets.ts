@@ -80,7 +80,10 @@ export interface FoundSecret {
 export type FoundSecrets = ReadonlyMap<string, readonly FoundSecret[]>;
 
 /** @returns all secrets on reachable hosts, and why the others are unreachable */
-export async function readHostSecrets(plan: SitePlan): Promise<{ found: FoundSecrets; errors: readonly string[] }> {
+export async function readHostSecrets(
+    plan: SitePlan,
+    services: readonly HostSpec[] = listServices(plan),
+): Promise<{ found: FoundSecrets; errors: readonly string[] }> {
     const errors: string[] = [];
     const readService = async (spec: HostSpec): Promise<(FoundSecret & { name: string })[]> => {
         const files = Object.entries(spec.files).filter(
@@ -105,7 +108,7 @@ export async function readHostSecrets(plan: SitePlan): Promise<{ found: FoundSec
         );
     };
     const found = new Map<string, FoundSecret[]>();
-    for (const { name, ...secret } of (await Promise.all(listServices(plan).map(readService))).flat())
+    for (const { name, ...secret } of (await Promise.all(services.map(readService))).flat())
         found.set(name, [...(found.get(name) ?? []), secret]);
     return { found, errors };
 }
