@@ -1,6 +1,5 @@
 /** Replaces passwords by references. A value that is secret anywhere is replaced everywhere, and becomes one secret. */
 import { unescape } from "node:querystring";
-import { groupBy } from "../../common/groupBy";
 import type { JsonObject } from "../../common/json";
 import { type Field, findPasswords, FREE_MAPS, mapTexts, type Span } from "./findPasswords";
 
@@ -56,8 +55,9 @@ function mergeSpans(spans: readonly Span[]): Span[] {
 }
 
 export class Passwords {
-    /** By their first characters: a large site has thousands of passwords, and many more texts. */
-    private readonly values: ReadonlyMap<string, readonly string[]>;
+    private readonly values: ReadonlySet<string>;
+    /** Of the values, by their first characters. Thousands of passwords may begin alike, as URLs do, but they have few lengths. */
+    private readonly lengths = new Map<string, Set<number>>();
     /** Of the secrets that definitions share, by value. */
     private readonly names = new Map<string, string>();
     private readonly added = new Set<string>();
@@ -78,17 +78,23 @@ export class Passwords {
             return field.text;
         });
         const isShared = (value: string): boolean => value.length >= MIN_SHARED_CHARS;
-        const spellings = [...new Set([...found].filter(isShared).flatMap(listSpellings))].filter(isShared);
-        this.values = groupBy(spellings, (value) => value.slice(0, MIN_SHARED_CHARS));
+        const spellings = [...found].filter(isShared).flatMap(listSpellings).filter(isShared);
+        this.values = new Set(spellings);
+        for (const value of this.values) {
+            const start = value.slice(0, MIN_SHARED_CHARS);
+            this.lengths.set(start, (this.lengths.get(start) ?? new Set<number>()).add(value.length));
+        }
         for (const [name, value] of stored) if (isShared(value)) this.names.set(value, name);
     }
 
     private findKnown(text: string): Span[] {
-        const candidates = new Set<readonly string[] | undefined>();
-        for (let at = 0; at < text.length; at++) candidates.add(this.values.get(text.slice(at, at + MIN_SHARED_CHARS)));
-        return [...candidates]
-            .flatMap((values = []) => values.filter((value) => text.includes(value)))
-            .flatMap((value) => findValue(text, value));
+        const found = new Set<string>();
+        for (let at = 0; at < text.length; at++)
+            for (const length of this.lengths.get(text.slice(at, at + MIN_SHARED_CHARS)) ?? []) {
+                const part = text.slice(at, at + length);
+                if (this.values.has(part)) found.add(part);
+            }
+        return [...found].flatMap((value) => findValue(text, value));
     }
 
     private addName(title: string, value: string): string {

@@ -152,3 +152,12 @@ test("a weak password replaces neither names nor parts of words, and is reported
     const app = { ...kept, env: { PASSWORD: "mysql", USE_AUTH: "1" } };
     expect(new Passwords([app], () => false).extract(app, "a")).toMatchObject({ definition: kept, isExposed: true });
 });
+
+test("passwords that begin alike are told apart", () => {
+    const stored = new Map(["1", "2", "12"].map((end) => [`s${end}`, `password-${end}`]));
+    const { definition } = new Passwords([], () => false, stored).extract(
+        { cmd: "a password-12 password-3 password-2" },
+        "a",
+    );
+    expect(definition).toEqual({ cmd: "a ${secret:s12:raw} password-3 ${secret:s2:raw}" });
+});
