@@ -6,7 +6,7 @@ import type { WithInputs } from "../site/inputs";
 
 type Entry = Extract<NonNullable<SiteDeclaration["hosts"]>[string], { kind: "bareMetal" }>;
 
-/** The fields of an entry under [`hosts`](../../docs/reference.md#hosts). */
+/** The fields of an entry under [`hosts`](../../docs/reference.md#hostsname-kind-baremetal). */
 export interface BareMetalHostArgs extends WithInputs<Omit<Entry, "kind" | "protect">> {
     /** Needed only if no component has the host, e.g. when `workloads` names it. */
     readonly site?: ComponentSite;

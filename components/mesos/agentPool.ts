@@ -2,7 +2,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { SiteDeclaration } from "../../site/schema";
 import { type PartArgs, SitePart } from "../site/part";
 
-/** The fields of an entry under [`pools`](../../docs/reference.md#pools). */
+/** The fields of an entry under [`pools`](../../docs/reference.md#poolsname). */
 export type PoolSettings = PartArgs<NonNullable<SiteDeclaration["pools"]>[string], "autoscale">;
 
 /** Agents with the same settings. An agent that leaves the pool is drained before its host is removed. */

@@ -14,7 +14,7 @@ type Entry = Extract<NonNullable<SiteDeclaration["hosts"]>[string], { kind: "ope
 /** The section [`openstack`](../../docs/reference.md#openstack): projects, networks, failure domains, images and key pairs. */
 export type OpenStackDeclaration = WithInputs<NonNullable<SiteDeclaration["openstack"]>>;
 
-/** The fields of an entry under [`hosts`](../../docs/reference.md#hosts). */
+/** The fields of an entry under [`hosts`](../../docs/reference.md#hostsname-kind-openstack). */
 export interface OpenStackHostArgs extends WithInputs<Omit<Entry, "kind" | "protect" | "address">> {
     /** With it, the host's project uses the OpenStack provider of the options, if they have one. */
     readonly site?: ComponentSite;

@@ -133,6 +133,29 @@ test("what documents name is there", () => {
     expect(documents.flatMap(faultsIn)).toEqual([]);
 });
 
+/** Comments and messages name pages by their path from the project's folder, or by a relative link. A bare `docs/NAME.md` may be Mesos' own. */
+function deadReferences({ path, text }: Document): string[] {
+    return [...text.matchAll(/(?<![\w/.])((?:\.\.\/)*)docs\/[\w/-]+\.md(#[\w-]+)?/g)]
+        .filter(([link]) => /^\.|#|runbooks/.test(link))
+        .flatMap(([link, up]) => deadLinks({ path: up ? path : "README.md", text: `[](${link})` }))
+        .map((link) => `${path}: ${link}`);
+}
+
+test("the pages and headings that the sources name are there", () => {
+    const { include } = JSON.parse(readFileSync("tsconfig.json", "utf8")) as { include: string[] };
+    const sources = include
+        .filter((name) => name !== "tests")
+        .flatMap((name) =>
+            name.includes(".")
+                ? name
+                : readdirSync(name, { recursive: true, encoding: "utf8" }).map((file) => join(name, file)),
+        )
+        .filter((path) => /\.(ts|mjs)$/.test(path));
+    expect(sources.flatMap((path) => deadReferences({ path, text: readFileSync(path, "utf8") }))).toEqual([]);
+    const text = "[a](../docs/reference.md#none), docs/runbooks/none.md, docs/reference.md#masters";
+    expect(deadReferences({ path: "cli/a.ts", text })).toHaveLength(2);
+});
+
 test("what is not there is found", () => {
     const text = `# Here
 [no file](none.md), [no heading](#there), [a heading](#here)
