@@ -7,7 +7,8 @@ import { checkDefinitions, factsOf, validateApp, specOf, addParentGroups } from 
 import { validatePod } from "./apiPods";
 import { appBody, podBody } from "./bodies";
 import { type ApiResponse, isTrue, parseJson, type ApiRequest, refuse } from "./http";
-import { actionBody, type Draft, type Marathon } from "./marathon";
+import type { Draft, Marathon } from "./marathon";
+import { actionBody } from "./plan";
 import { keepAssignedPorts } from "../../clients/marathon/definitions/assignedPorts";
 import { targetOf, withTarget } from "./model";
 

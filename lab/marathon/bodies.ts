@@ -1,6 +1,7 @@
 /** Response bodies in the format of the real Marathon. */
 import { isObject, type JsonObject, objectsIn } from "../../common/json";
-import { actionBody, type Marathon } from "./marathon";
+import type { Marathon } from "./marathon";
+import { actionBody } from "./plan";
 import { scalarsOf } from "./matching";
 import { type Deployment, type Instance, isHealthy, isRunning, type Spec } from "./model";
 import { portDefinitionsOf } from "./taskInfo";

@@ -16,7 +16,7 @@ import {
     type TaskFailure,
     Versions,
 } from "./model";
-import { type Change, kindOf, stepsOf } from "./plan";
+import { actionBody, type Change, kindOf, planOf, stepsOf } from "./plan";
 import { checkResidentChange } from "./residents";
 import type { Store } from "./store";
 
@@ -393,11 +393,3 @@ function servicePorts({ portDefinitions, container }: JsonObject): number[] {
         ...objectsIn(mappings).map(({ servicePort }) => servicePort),
     ].filter((port): port is number => typeof port === "number" && port > 0);
 }
-
-export const actionBody = ({ action, id, kind }: Action): JsonObject => ({ action: kind === "app" ? action : action.replace("Application", "Pod"), [kind]: id });
-
-const planOf = ({ id, steps, version }: Deployment): JsonObject => ({
-    id,
-    version,
-    steps: steps.map((actions) => ({ actions: actions.map(actionBody) })),
-});

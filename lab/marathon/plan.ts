@@ -1,7 +1,8 @@
 /** The steps of a deployment: dependencies first. */
 import { classifyChange } from "../../clients/marathon/definitions/change";
 import { dependenciesOf } from "../../clients/marathon/definitions/paths";
-import { type Action, type Spec, targetOf } from "./model";
+import type { JsonObject } from "../../common/json";
+import { type Action, type Deployment, type Spec, targetOf } from "./model";
 
 export interface Change {
     readonly before: Spec | undefined;
@@ -76,3 +77,11 @@ export function stepsOf(
         ...levels.map((level) => later.filter(({ id }) => (depth.get(id) ?? 0) === level)),
     ].filter((step) => step.length > 0);
 }
+
+export const actionBody = ({ action, id, kind }: Action): JsonObject => ({ action: kind === "app" ? action : action.replace("Application", "Pod"), [kind]: id });
+
+export const planOf = ({ id, steps, version }: Deployment): JsonObject => ({
+    id,
+    version,
+    steps: steps.map((actions) => ({ actions: actions.map(actionBody) })),
+});
