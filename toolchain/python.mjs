@@ -21,7 +21,9 @@ export function venvDir(name, pipArguments, inputs) {
 
 /**
  * A virtual environment with exactly these pip arguments installed (requirements, or -r FILE).
- * @param inputs the files among them
+ * @param {string} name
+ * @param {string[]} pipArguments
+ * @param {{what?: string, log?: (line: string) => void, inputs?: string[]}} [options] `inputs`: the files among the arguments
  * @returns its directory
  */
 export async function ensureVenv(name, pipArguments, { what = `Python environment ${name}`, log = say, inputs = [] } = {}) {

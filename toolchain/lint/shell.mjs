@@ -1,4 +1,5 @@
 // `npm run lint:shell`: ShellCheck on the scripts outside the tests, including the templates of those for hosts.
+// @ts-check
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -8,14 +9,20 @@ import { main, run } from "../steps.mjs";
 
 const requirements = join(projectDir, "toolchain", "lint", "shell.txt");
 
-/** Older files, and the findings that they keep. A changed launcher would restart its service. */
+/**
+ * Older files, and the findings that they keep. A changed launcher would restart its service.
+ * @type {Readonly<Record<string, string>>}
+ */
 const exempt = {
     "lab/repository.sh": "SC2164",
     "ansible-templates/templates/address-launch.j2": "SC2043",
     "ansible-templates/templates/masked-launch.j2": "SC1007",
 };
 
-/** Keeps all branches, and the numbers of the lines. */
+/**
+ * Keeps all branches, and the numbers of the lines.
+ * @param {string} text
+ */
 const fillTemplate = (text) =>
     text.replace(/\{%.*?%\}/g, "").replace(/\{\{ "(.*?)" \}\}|\{\{.*?\}\}/g, (_, literal) => literal ?? "value");
 
