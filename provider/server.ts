@@ -363,7 +363,7 @@ export class ProviderServer {
         requireMarked(request.getUrn());
         const outputs = decodeStruct(request.getProperties());
         const inputs = findAppliedInputs(decodeStruct(request.getOldInputs()), outputs);
-        if (findPending(outputs.value)?.isNew !== true)
+        if (findPending(outputs.value)?.isNew !== true || (await this.typeOf(request).isPresent?.(inputs.value)))
             await this.typeOf(request).delete(
                 request.getId(),
                 inputs.value,
