@@ -215,7 +215,10 @@ async function withEngine(run, work) {
 const workflowDir = join(projectDir, ".github", "workflows");
 const workflows = readdirSync(workflowDir).map((name) => join(workflowDir, name));
 
-const runGo = async (run, args) => run(await ensureGo({ log: say }), args, { env: goEnvironment() });
+/** For a command without time limits, beside suites that have them. */
+const runOnSpareTime = (run, command, args, options) => run("nice", ["-n", "19", command, ...args], options);
+
+const runGo = async (run, args) => runOnSpareTime(run, await ensureGo({ log: say }), args, { env: goEnvironment() });
 
 const needsLinux = () => (process.platform === "linux" ? undefined : `needs Linux, this is ${process.platform}`);
 const needsRoot = (why) => needsLinux() ?? (process.getuid() === 0 ? undefined : `needs root, ${why}`);
@@ -237,7 +240,8 @@ export const tiers = {
     check: {
         what: "types, lint, format, generated files",
         always: true,
-        parts: [commandSuite("npm run check", [], (run) => run("npm", ["run", "-s", "check"]))],
+        parts: [commandSuite("npm run check", [], (run) => runOnSpareTime(run, "npm", ["run", "-s", "check"]))],
+        beside: "e2e",
     },
     fast: {
         what: "unit, golden, graph and contract tests",
@@ -276,6 +280,7 @@ export const tiers = {
                 runGo(run, ["-C", "toolchain/lint", "tool", "actionlint", ...workflows]),
             ),
         ],
+        beside: "e2e",
     },
     driver: {
         what: "the Java scheduler driver and generated settings against the lab's Mesos, no hosts",
