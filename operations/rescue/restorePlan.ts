@@ -8,6 +8,7 @@ import { findHoldFaults, type HoldSurvey, surveyHolds } from "./catchUp/holds";
 import type { DataRequest } from "./data/choose";
 import { decideRestore, type Decision } from "./decide";
 import { replacesCluster } from "./emptyCluster";
+import { finishAll } from "./finishAll";
 import { inspectMembers, packPart } from "./hosts";
 import { describeFacts, type HostPart, hostParts, type Part, partTitles, sha256 } from "./manifest";
 import type { Copy, OpenParts } from "./openBackup";
@@ -78,11 +79,14 @@ export async function planRestore(
         () => stack.exportState(),
         (found) => (found === undefined ? "none" : `${found.resources.length} resources`),
     );
-    await requireGivenSecrets(context);
     const usedParts = hostParts.filter((part) => site.members[part].length > 0);
     const inspectPart = async (part: HostPart) => [part, await inspectMembers(site.members[part])] as const;
-    const states = new Map(await progress.runStep("hosts inspected", () => Promise.all(usedParts.map(inspectPart))));
-    const holds = await surveyHolds(site.plan);
+    const [, inspected, holds] = await finishAll([
+        requireGivenSecrets(context),
+        progress.runStep("hosts inspected", () => Promise.all(usedParts.map(inspectPart))),
+        surveyHolds(site.plan),
+    ]);
+    const states = new Map(inspected);
     const ensemble = states.get("zookeeper");
     const request = { copy: "", survivor, replace, cluster };
     const isResumed =

@@ -10,6 +10,7 @@ import { isOwnFramework } from "./catchUp/frameworks";
 import { controlHolds } from "./catchUp/holds";
 import { removeSettings, settingTypes } from "./catchUp/registry";
 import type { DataRestore } from "./data/dataRestore";
+import { finishAll } from "./finishAll";
 import { connectToMasters, endFrameworks, forgetMasters, removeLostAgents } from "./masters";
 import { reclaimPaths } from "./owners";
 import { describeChanges, listNewSecrets } from "./prepareHosts";
@@ -27,12 +28,6 @@ export interface Start {
     readonly state: StackState;
     readonly services: ReachableServices;
     readonly data: DataRestore;
-}
-
-/** A failure is reported only when all work has ended, so that none goes on without the site's lock. */
-async function finishAll(work: readonly Promise<void>[]): Promise<void> {
-    await Promise.allSettled(work);
-    await Promise.all(work);
 }
 
 const selectKind = ({ site }: RescueContext, { services }: Start, kind: string): string[] =>

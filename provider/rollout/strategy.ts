@@ -119,7 +119,7 @@ export const joinPreview = (lines: readonly string[]): string =>
     lines.length === 0 ? "no service restarts" : lines.join("; ");
 
 /** Most services are healthy within seconds, so the pause starts short and grows. */
-const POLL_MS = { first: 100, longest: 500, growth: 1.15 };
+const POLL_MS = { first: 100, longest: 500, growth: 1.05 };
 
 /** Polls until `probe` returns a value. @throws the result of `createError` after the time-out */
 export async function waitFor<T>(

@@ -6,16 +6,17 @@ import { PREVIEW_COMMANDS, readArguments, WRITING_COMMANDS } from "./arguments";
 import { LARGE_STATE_BYTES } from "./stateExcerpt";
 
 /**
- * By default the engine writes the whole state at every step, even in a preview, which keeps nothing. On a small site, memory is cheaper
- * than collecting it. A large one gets Go's defaults: near a limit, the engine would collect all the time.
+ * On a small site, memory is cheaper than collecting it. A large one gets Go's defaults: near a limit, the engine would collect all the time.
  *
  * @param stateBytes Infinity if it is not known
  */
+export const memoryEnv = (stateBytes: number, env = process.env): NodeJS.ProcessEnv =>
+    stateBytes >= LARGE_STATE_BYTES ? {} : { GOMEMLIMIT: env["GOMEMLIMIT"] || "2200MiB", GOGC: env["GOGC"] || "400" };
+
+/** By default the engine writes the whole state at every step, even in a preview, which keeps nothing. */
 export function previewEnv(args: readonly string[], env = process.env, stateBytes = 0): NodeJS.ProcessEnv {
     if (!PREVIEW_COMMANDS.includes(readArguments(args).command)) return {};
-    const skipping = { PULUMI_EXPERIMENTAL: "true", PULUMI_SKIP_CHECKPOINTS: "true" };
-    if (stateBytes >= LARGE_STATE_BYTES) return skipping;
-    return { ...skipping, GOMEMLIMIT: env["GOMEMLIMIT"] || "2200MiB", GOGC: env["GOGC"] || "400" };
+    return { PULUMI_EXPERIMENTAL: "true", PULUMI_SKIP_CHECKPOINTS: "true", ...memoryEnv(stateBytes, env) };
 }
 
 /**

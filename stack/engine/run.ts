@@ -7,7 +7,7 @@ import { UserError } from "../../common/errors";
 import { importModule, importSteps } from "../../common/importModule";
 import { DEPLOYING_COMMANDS, readArguments, WRITING_COMMANDS } from "./arguments";
 import { checkBackend, type CommandStack, findStateFile, type QueryEngine, writeRecord } from "./backends";
-import { checkpointEnv, previewEnv } from "./checkpoints";
+import { checkpointEnv, memoryEnv, previewEnv } from "./checkpoints";
 import {
     acquisitionEnv,
     type FindBackend,
@@ -134,8 +134,10 @@ export async function chooseBackend(
     return { env: { ...env, ...chosen, PATH: env["PATH"] }, stack: { ...stack, backend: choice.backend } };
 }
 
+const EMPTY_STATE_BYTES = 10_000;
+
 /** @returns bytes; Infinity for a remote or compressed state */
-function measureState(stack: CommandStack): number {
+export function measureState(stack: CommandStack): number {
     if (!stack.backend.startsWith("file://")) return Infinity;
     const file = findStateFile(stack.backend, stack);
     if (file === undefined) return 0;
@@ -184,6 +186,8 @@ export async function runPulumi(args: readonly string[], { runOnStack }: RunOpti
     const stateBytes = stack === undefined ? 0 : measureState(stack);
     const commandEnv = {
         ...env,
+        // A first deployment may grow to any size.
+        ...memoryEnv(stateBytes < EMPTY_STATE_BYTES ? Infinity : stateBytes),
         ...previewEnv(args, process.env, stateBytes),
         ...checkpointEnv(args),
     };

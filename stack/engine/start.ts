@@ -6,7 +6,8 @@ import { PROJECT_DIR } from "../../common/project";
 import { runContextEnv } from "../../common/runContext";
 import { DEPLOYING_COMMANDS, readArguments } from "./arguments";
 import { findStateFile } from "./backends";
-import { chooseBackend, importPlaces, type PreparedEngine, preparePulumi } from "./run";
+import { memoryEnv } from "./checkpoints";
+import { chooseBackend, importPlaces, measureState, type PreparedEngine, preparePulumi } from "./run";
 import { ABORT_SIGNAL, endOnAbort } from "./signals";
 import { explainSyntax } from "./stackFileFaults";
 import { findExcerpt } from "./stateExcerpt";
@@ -44,9 +45,10 @@ const startDirectly: StartEngine = async (args, options) => {
     const { env, stack } = await chooseBackend(args, { ...engine, cwd });
     const file = options.isExcerpt && args[1] === "export" && stack && findStateFile(stack.backend, stack);
     const excerpt = file && findExcerpt(file, (await importPlaces()).cacheDir());
-    // A state this small needs little memory, and collecting it takes a third of the engine's start.
-    const small = { ...env, GOGC: "400", PULUMI_BACKEND_URL: excerpt || env["PULUMI_BACKEND_URL"] };
-    const start = startPrepared({ ...engine, env: file && file.endsWith(".json") ? small : env });
+    const own = excerpt
+        ? { ...memoryEnv(0), PULUMI_BACKEND_URL: excerpt }
+        : memoryEnv(stack && !options.input ? measureState(stack) : Infinity);
+    const start = startPrepared({ ...engine, env: { ...env, ...own } });
     const result = await start(args, options);
     return result.code === 0 || !stack ? result : { ...result, stderr: result.stderr + explainSyntax(stack.file) };
 };

@@ -6,6 +6,8 @@ export interface Measured {
     readonly cpu: number;
     readonly peakMiB: number;
     readonly output: string;
+    /** By the names in measure.py. */
+    readonly kinds: Readonly<Record<string, { readonly peakMiB: number } | undefined>>;
 }
 
 export interface MeasureOptions {

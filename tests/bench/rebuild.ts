@@ -13,6 +13,10 @@ const FILES = "/etc/pulumi-mesos/data-backup/bulk";
 const on = (host: number, command: string): Promise<Measured> =>
     measure("ssh", ["-F", settings.sshConfig, `${settings.prefix}${host}`, command]);
 
+/** The peaks of the command, the program and the plugin. */
+const ownMiB = ({ kinds }: Measured): number =>
+    ["node, other", "program", "plugin mesos"].reduce((sum, kind) => sum + (kinds[kind]?.peakMiB ?? NaN), 0);
+
 async function declareSite(recipient: string): Promise<string> {
     const to = `ssh://root@${settings.net}.${10 + STORE}/srv/store`;
     const hostKeys = [(await on(STORE, "cut -d' ' -f1,2 /etc/ssh/ssh_host_ed25519_key.pub")).output.trim()];
@@ -71,21 +75,32 @@ async function measureRebuilds(): Promise<PartResult> {
             ),
             judge(
                 `our memory with ${LARGE_MIB} MiB against ${SMALL_MIB} MiB`,
-                large.ours.peakMiB,
-                small.ours.peakMiB,
+                ownMiB(large.ours),
+                ownMiB(small.ours),
                 1.1,
             ),
         ],
         tables: [
             {
                 title: "Five empty hosts, and no state",
-                head: ["data, MiB", "first `up`, s", "`restic restore`, s", "`restore`, s", "its peak, MiB"],
+                head: [
+                    "data, MiB",
+                    "first `up`, s",
+                    "`restic restore`, s",
+                    "`restore`, s",
+                    "our MiB",
+                    "all processes, MiB",
+                ],
                 rows: [small, large].map(({ sizeMiB, plain, ours }) =>
-                    [sizeMiB, first.wall, plain.wall, ours.wall, ours.peakMiB].map((value) => round(value, 0)),
+                    [sizeMiB, first.wall, plain.wall, ours.wall, ownMiB(ours), ours.peakMiB].map((value) =>
+                        round(value, 0),
+                    ),
                 ),
             },
         ],
-        notes: ["Single runs. Memory is that of the command with the engine and its plugins; restic runs on the host."],
+        notes: [
+            "Single runs. Our memory is the sum of the peaks of command, program and plugin. All processes include the engine and SSH, at one moment; restic runs on the host.",
+        ],
     };
 }
 
