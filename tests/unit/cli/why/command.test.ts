@@ -117,6 +117,17 @@ test("the same as data", async () => {
     expect(status).toBe(1);
 });
 
+test("an app that runs is explained without the list of all agents", async () => {
+    servers.marathon.answers = {
+        ...marathonAnswers,
+        "/v2/apps/shop/web": { app: app({ instances: 1, tasks: [task("bm4")] }) },
+        "/v2/queue": { queue: [] },
+    };
+    servers.master.requests.length = 0;
+    expect((await runWhy("/shop/web")).stdout).toContain("runs 1 of 1 instance, as declared");
+    expect(servers.master.requests).not.toContain("/slaves");
+});
+
 test("a job whose last run was out of memory", async () => {
     const { status, stdout } = await runWhy("nightly");
     expect(stdout).toContain(
