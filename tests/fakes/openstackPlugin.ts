@@ -13,6 +13,7 @@ let assigned = 0;
 /** What OpenStack itself says of a thing that is made: without it the real plugin would find all of them changed. */
 const told: Readonly<Record<string, (inputs: Properties) => Properties>> = {
     "openstack:blockstorage/volume:Volume": () => ({ attachments: [], metadata: {}, volumeRetypePolicy: "never" }),
+    "openstack:compute/volumeAttach:VolumeAttach": () => ({ device: "/dev/vdb" }),
     "openstack:networking/secGroup:SecGroup": () => ({ allTags: [] }),
     "openstack:compute/serverGroup:ServerGroup": () => ({ members: [] }),
     "openstack:networking/port:Port": ({ fixedIps, securityGroupIds = [] }) => ({
