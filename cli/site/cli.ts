@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, readFileSync, realpathSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { findPulumiProject } from "../../clients/pulumiProject";
+import { resolveHome } from "../../clients/ssh/connection";
 import { PROJECT_DIR } from "../../common/project";
 import { formatIssues, type HostSetupPlan, planSiteWork, type Issue, type SitePlan } from "../../site";
 import { mergePlaceholders } from "../../site/checks/placeholders";
@@ -38,7 +39,10 @@ function printText(text: string): void {
     process.stdout.write(hidePlaceholders(text.endsWith("\n") ? text : `${text}\n`));
 }
 
-const printJson = (value: unknown): void => printText(JSON.stringify(value, undefined, 2));
+/** The plan keeps a `~` for the sake of the state, but scripts expect whole paths. */
+const expandKeyFile = (key: string, value: unknown): unknown =>
+    ["privateKeyFile", "knownHostsFile"].includes(key) && typeof value === "string" ? resolveHome(value) : value;
+const printJson = (value: unknown): void => printText(JSON.stringify(value, expandKeyFile, 2));
 
 function printIssues(file: string, issues: readonly Issue[], isJson: boolean): void {
     if (isJson) printJson({ file, issues });
