@@ -1,6 +1,7 @@
 /** Python programs on a host share one login and one interpreter: starting those takes longer than most programs do. */
 import type { ChildProcessWithoutNullStreams } from "node:child_process";
 import { readFileSync } from "node:fs";
+import type { Socket } from "node:net";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { endGroup } from "../../common/process";
@@ -55,6 +56,9 @@ class Session {
             this.exitCode = code;
             this.onChange();
         });
+        // Only a running program keeps this process alive, through its timer. The session ends with its input.
+        this.child.unref();
+        for (const pipe of this.child.stdio) (pipe as Socket | null)?.unref();
         this.send(readFileSync(join(TEMPLATES_DIR, "library", "host_session.py"), "utf8"));
     }
 
@@ -122,12 +126,9 @@ function takeIdle(key: string): Session | undefined {
     return session && removeIdle(session);
 }
 
-async function runInSession(
-    host: string,
-    connection: Connection,
-    args: readonly string[],
-    program: PythonProgram,
-): Promise<string> {
+/** @throws {HostError} when the host's bastion cannot be used */
+export async function runInSession(host: string, connection: Connection, program: PythonProgram): Promise<SshResult> {
+    const args = await commandArguments(host, connection, `${pythonCommand} ${RUN_FIRST_LINE}`, program.step);
     // The arguments name the accepted host keys, so a machine that has been replaced gets a new session.
     const key = JSON.stringify(args);
     let session = takeIdle(key);
@@ -137,17 +138,19 @@ async function runInSession(
         session = new Session(args);
         result = await session.run(program);
     }
-    if (result.code !== 0) throw await explainResult(host, connection, result, program);
-    keepIdle(session, key);
-    return result.stdout;
+    if (result.code === 0) keepIdle(session, key);
+    return result;
 }
 
 /** By host, the end of the brief program that was started last. */
 const lastBrief = new Map<string, Promise<unknown>>();
 
 async function runPython(host: string, connection: Connection, program: PythonProgram): Promise<string> {
-    const args = await commandArguments(host, connection, `${pythonCommand} ${RUN_FIRST_LINE}`, program.step);
-    const run = (): Promise<string> => runInSession(host, connection, args, program);
+    const run = async (): Promise<string> => {
+        const result = await runInSession(host, connection, program);
+        if (result.code !== 0) throw await explainResult(host, connection, result, program);
+        return result.stdout;
+    };
     if (program.isBrief !== true) return run();
     const result = Promise.race([lastBrief.get(host), sleep(MAX_TURN_MS, undefined, { ref: false })]).then(run);
     lastBrief.set(
@@ -157,5 +160,5 @@ async function runPython(host: string, connection: Connection, program: PythonPr
     return result;
 }
 
-/** For the plugin, which runs many programs on each host. Its sessions keep this process alive until `endSshCommands`. */
+/** For the plugin, which runs many programs on each host. */
 export const sessionSsh: Ssh = { ...openSsh, runPython };

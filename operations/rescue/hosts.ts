@@ -3,11 +3,12 @@ import { deflateSync } from "node:zlib";
 import { loginUser } from "../../clients/ssh/arguments";
 import { diagnoseFailure } from "../../clients/ssh/login";
 import { pythonCommand } from "../../clients/ssh/python";
+import { runInSession } from "../../clients/ssh/pythonSession";
 import { loginArguments } from "../../clients/ssh/ssh";
 import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { UserError } from "../../common/errors";
 import { askTwice } from "../../common/lookup";
-import { failureReason, runProcess } from "../../common/process";
+import { failureReason, type ProcessResult, runProcess } from "../../common/process";
 import copies from "../../programs/backup/mesos_copies.py";
 import holds from "../../programs/backup/mesos_holds.py";
 import program from "../../programs/backup/mesos_rescue.py";
@@ -53,15 +54,25 @@ interface CallOptions {
     readonly timeoutSec?: number;
 }
 
+/** They send or receive an archive, which a shared session cannot carry. */
+const ARCHIVE_VERBS: readonly Verb[] = ["pack", "dump", "install"];
+
 /** @returns what the program writes to standard output */
-export function runOnHost(
+export async function runOnHost(
     target: Pick<Member, "host" | "connection">,
     verb: Verb,
     settings: object,
     options: CallOptions = {},
 ): Promise<Buffer> {
     const argument = Buffer.from(JSON.stringify(settings)).toString("base64");
-    return runPython(target, verb, `-c '${starter}' ${packedModules} ${verb} ${argument}`, options);
+    if (ARCHIVE_VERBS.includes(verb))
+        return runPython(target, verb, `-c '${starter}' ${packedModules} ${verb} ${argument}`, options);
+    const { timeoutSec = QUICK_SEC } = options;
+    const code = `import sys\nsys.argv[1:] = ${JSON.stringify([packedModules, verb, argument])}\n${starter}`;
+    const result = await runInSession(target.host, target.connection, { modules: [], code, step: verb, timeoutSec });
+    if (result.startError !== undefined) throw new UserError(`cannot start ssh: ${result.startError.message}`);
+    if (result.isOverdue) throw new UserError(`${target.host}: ${verb}: not finished within ${timeoutSec} s`);
+    return readAnswer(target, verb, { ...result, code: result.code ?? 1, stdout: Buffer.from(result.stdout) });
 }
 
 /** Runs Python as root. @param verb names the action in messages */
@@ -75,6 +86,14 @@ export async function runPython(
     const command = `${sudo}${pythonCommand} ${pythonArguments}`;
     const args = [...(await loginArguments(host, connection, verb)), command];
     const result = await runProcess("ssh", args, { title: `${host}: ${verb}`, timeoutSec, input });
+    return readAnswer({ host, connection }, verb, result);
+}
+
+async function readAnswer(
+    { host, connection }: Pick<Member, "host" | "connection">,
+    verb: string,
+    result: ProcessResult,
+): Promise<Buffer> {
     if (result.code === 0) return result.stdout;
     // ssh itself has failed.
     if (result.code === 255) {

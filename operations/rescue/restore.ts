@@ -24,7 +24,7 @@ import { findReachableServices } from "./reachable";
 import { hasCopies, needsHolds, planRestore, type RestoreOptions, type RestorePlan } from "./restorePlan";
 import { hasUnknowns, parseOwnState, type RescueContext } from "./site";
 import { type Start, startServices } from "./startServices";
-import { verifySite } from "./verify";
+import { completeSite } from "./verify";
 
 /** @returns false when the site is back, but has the problems that were logged */
 export async function restoreSite(
@@ -129,14 +129,20 @@ async function bringBack(
     comparison: Comparison | undefined,
 ): Promise<boolean> {
     const { site, progress } = context;
-    const { plan } = start;
+    const { plan, state, services } = start;
     const members = hostParts.flatMap((part) => site.members[part]);
     // The marks of an earlier restore would make this cluster's data pass for the copy.
     if (plan.isOtherCluster) await Promise.all(members.map(finishRestore));
     if (needsHolds(plan))
         await progress.runStep("schedulers stopped", () => controlHolds(plan.holds.reachable, "hold"));
     if (hasCopies(plan)) await installCopies(context, plan, options.replace);
-    const problems = [...(await startServices(context, start, comparison)), ...(await verifySite(context))];
+    const problems = await startServices(context, start, comparison);
+    // Only schedulers that were held are sure to run by now, and a reservation can be read only when its agent is back.
+    const isReadable =
+        comparison !== undefined &&
+        services.silentHosts.length === 0 &&
+        !state.resources.some(({ type }) => type === "mesos:index:MesosReservation");
+    problems.push(...(await completeSite(context, isReadable)));
     for (const problem of problems) progress.log(`PROBLEM: ${problem}`);
     if (problems.length > 0) return false;
     const warn = (error: unknown): void =>

@@ -1,4 +1,4 @@
-/** Starts ZooKeeper, the masters, the schedulers and then everything else, and corrects old data before it is used. */
+/** Starts ZooKeeper, the masters and the schedulers, and corrects old data before it is used. */
 import { UserError } from "../../common/errors";
 import { qualifyName } from "../../site/deployed/record";
 import type { StackState } from "../../stack/pulumiStack";
@@ -15,7 +15,7 @@ import { connectToMasters, endFrameworks, forgetMasters, removeLostAgents } from
 import { reclaimPaths } from "./owners";
 import { describeChanges, listNewSecrets } from "./prepareHosts";
 import { type ReachableServices, selectTargets } from "./reachable";
-import { forgetOriginal, limitRehearsal } from "./rehearsal/copy";
+import { forgetOriginal } from "./rehearsal/copy";
 import { hasCopies, type RestorePlan } from "./restorePlan";
 import { parseOwnState, type RescueContext } from "./site";
 import { findMissingSettings } from "./verify";
@@ -164,10 +164,5 @@ export async function startServices(
         if (work.length > 0)
             await progress.runStep("apps, jobs and quotas refreshed", () => stack.refreshResources(work));
     }
-    await progress.runStep(
-        "everything else",
-        () => stack.deploy(limitRehearsal(site), { showOutput: true }),
-        describeChanges,
-    );
     return problems;
 }

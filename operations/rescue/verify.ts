@@ -1,4 +1,4 @@
-/** Verifies a restored site: agents, apps, the settings of the backup, and the declaration. */
+/** Completes and verifies a restored site: agents, apps, the settings of the backup, and the declaration. */
 import type { HttpGroup } from "../../clients/http/group";
 import { MarathonClient } from "../../clients/marathon/client";
 import type { HttpMesosClient } from "../../clients/mesos/client";
@@ -7,11 +7,13 @@ import { routeToMembers } from "../../site/plan/routes";
 import type { RegistryFacts } from "./manifest";
 import { addAuthorities, connectToMasters, readAgents, type RegisteredAgents } from "./masters";
 import { pollUntil } from "./poll";
+import { describeChanges } from "./prepareHosts";
 import { limitRehearsal } from "./rehearsal/copy";
 import type { RescueContext } from "./site";
 
 const AGENTS_SEC = 120;
 const APPS_SEC = 180;
+const AS_DECLARED = "everything is as declared";
 
 /** Waits until all agents of the registry have registered again. */
 async function waitForAgents(mesos: HttpMesosClient): Promise<RegisteredAgents> {
@@ -87,8 +89,8 @@ export async function findMissingSettings(mesos: HttpMesosClient, backup: Regist
 }
 
 /** @returns the problems that remain */
-export async function verifySite(context: RescueContext): Promise<string[]> {
-    const { stack, progress } = context;
+async function verifySite(context: RescueContext): Promise<string[]> {
+    const { progress } = context;
     const mesos = await connectToMasters(context);
     const problems: string[] = [];
     const { missing, activeCount: agentCount } = await progress.runStep(
@@ -109,11 +111,30 @@ export async function verifySite(context: RescueContext): Promise<string[]> {
         progress.conclude(`tasks of apps: ${apps.taskCount} running`);
         problems.push(...apps.problems);
     }
+    return problems;
+}
+
+/**
+ * Deploys everything else, and compares the whole site with its declaration.
+ *
+ * @param isReadable every resource can be read already, so one run does both
+ * @returns the problems that remain
+ */
+export async function completeSite(context: RescueContext, isReadable: boolean): Promise<string[]> {
+    const { site, stack, progress } = context;
+    const comparing = ["--refresh", ...limitRehearsal(site)];
+    await progress.runStep(
+        "everything else",
+        () => stack.deploy(isReadable ? comparing : limitRehearsal(site), { showOutput: true }),
+        (changes) => (isReadable ? `${describeChanges(changes)}; ${AS_DECLARED}` : describeChanges(changes)),
+    );
+    const problems = await verifySite(context);
+    if (isReadable) return problems;
     try {
         await progress.runStep(
             "compared with the declaration",
-            () => stack.deploy(["--refresh", ...limitRehearsal(context.site)], { showOutput: false }),
-            (changes) => (changes === 0 ? "everything is as declared" : `${changes} resources corrected`),
+            () => stack.deploy(comparing, { showOutput: false }),
+            (changes) => (changes === 0 ? AS_DECLARED : `${changes} resources corrected`),
         );
     } catch (error) {
         problems.push((error as Error).message);

@@ -5,6 +5,7 @@ import { PassThrough } from "node:stream";
 import { RequestError, requestText } from "../../../clients/http/request";
 import { requestMesos } from "../../../clients/mesos/request";
 import { dialPort, timeoutVia } from "../../../clients/ssh/dial";
+import { runInSession } from "../../../clients/ssh/pythonSession";
 import { loginArguments } from "../../../clients/ssh/ssh";
 import { ERROR_CODE, ZooKeeperError } from "../../../clients/zookeeper/errors";
 import { ZooKeeperSession } from "../../../clients/zookeeper/session";
@@ -125,6 +126,11 @@ export class FaultyNetwork {
                 (error: unknown) => stream.emit("error", error),
             );
             return stream;
+        });
+        jest.mocked(runInSession).mockImplementation(async (host, _, { code }) => {
+            const args = JSON.parse(/ = (\[.*)/.exec(code)?.[1] ?? "") as string[];
+            const result = await runProcess("ssh", [host, args.join(" ")], { timeoutSec: 1 });
+            return { ...result, stdout: result.stdout.toString(), isOverdue: false, startError: undefined };
         });
         jest.mocked(runProcess).mockImplementation((_, [host = "", command = ""], { input }) => {
             const [verb = "", argument = ""] = command.split(" ").slice(-2);

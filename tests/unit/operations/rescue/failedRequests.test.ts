@@ -33,6 +33,7 @@ jest.mock("../../../../operations/rescue/site", () => mockOnly("operations/rescu
 jest.mock("../../../../clients/http/request", () => mockOnly("clients/http/request", "requestText"));
 jest.mock("../../../../clients/mesos/request", () => mockOnly("clients/mesos/request", "requestMesos"));
 jest.mock("../../../../clients/ssh/dial");
+jest.mock("../../../../clients/ssh/pythonSession");
 jest.mock("../../../../clients/ssh/ssh", () => mockOnly("clients/ssh/ssh", "loginArguments"));
 jest.mock("../../../../common/process", () => mockOnly("common/process", "runProcess"));
 jest.mock("node:timers/promises", () => ({
