@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { writeLockSsh } from "../fakes/lockHosts";
 import { hostTest } from "../support/hostTest";
 import { Team } from "../support/team";
 import { Command, COMMAND_FILE, type Outcome } from "./command";
@@ -44,6 +45,7 @@ async function upInTerminal(answer: () => string): Promise<Outcome> {
     return { status: child.exitCode, text };
 }
 
+beforeAll(() => writeLockSsh(stack.tools));
 beforeAll(() =>
     new Command(["up", "--skip-preview"], stack.dir, { ...stack.env(), PULUMI_SKIP_CHECKPOINTS: "true" }).succeed(),
 );
@@ -117,7 +119,7 @@ hostTest("script")("a host that is declared after the preview is not created wit
 
 test("a pipeline updates in bulk too, and still repairs a host that was changed by hand", async () => {
     stack.declare(siteWith(0.15));
-    stack.editFile("w7", "/etc/systemd/system/mesos-agent.service.d/reconnect.conf", "by hand");
+    stack.editFile("w7", "/etc/systemd/system/mesos-agent.service.d/reconnect.conf", "tampered");
     const team = new Team({ folder: stack.dir, stack: "test", env: stack.env() });
     await team.start();
     try {
@@ -126,7 +128,7 @@ test("a pipeline updates in bulk too, and still repairs a host that was changed 
         await team.stop();
     }
     expect(listHostsWith(0.15)).toEqual(AGENTS);
-    expect(readFileSync(join(stack.hosts, "w7.json"), "utf8")).not.toContain("by hand");
+    expect(readFileSync(join(stack.hosts, "w7.json"), "utf8")).not.toContain("tampered");
     const { text } = stack.pulumi("stack", "history", "-s", "test", "--json", "--page-size=1");
     expect(text).toContain('PULUMI_SKIP_CHECKPOINTS": "true"');
     expect(countMarks()).toBe(0);
