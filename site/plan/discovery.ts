@@ -10,6 +10,7 @@ import { enabledUnit, jsonFile, managedDirectory, managedFile, programFile } fro
 import { resolveHosts, resolveMembers } from "./hosts";
 import { makeHostSpec } from "./makeHostSpec";
 import { planMesosDns } from "./mesosDns";
+import { planDelayedStop } from "./nameServerStop";
 import { HAPROXY_DIR } from "./paths";
 import { schedulerServer } from "./schedulers";
 import { secretMark, valueMark } from "./secrets";
@@ -211,6 +212,7 @@ export function planNameServers(context: PlanContext, schedulers: readonly Sched
     const { domain, port, ttlSec, pollSec, healthTimeoutSec } = config;
     const members = resolveMembers(config.hosts, hosts);
     const user = "pulumi-mesos";
+    const stop = planDelayedStop(followerPaths("names").unit, members.length);
     const lastTaskPorts = Object.values(site.pools).flatMap(({ resources }) =>
         resources.ports.slice(-1).map((range) => parseRange(range)[1]),
     );
@@ -240,8 +242,8 @@ export function planNameServers(context: PlanContext, schedulers: readonly Sched
             rollout: { tier: "discovery", healthTimeoutSec },
             packages: [{ name: "nodejs" }],
             users: [{ name: user }],
-            directories: { ...directories, [NAMES_DIR]: managedDirectory(user, "0700") },
-            files,
+            directories: { ...directories, [NAMES_DIR]: managedDirectory(user, "0700"), ...stop.directories },
+            files: { ...files, ...stop.files },
             units: { [followerPaths("names").unit]: enabledUnit(Object.keys(files)) },
             service: { kind: "nameServer", port, domain, members },
         });

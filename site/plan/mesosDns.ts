@@ -8,6 +8,7 @@ import { resolveHosts, resolveMembers } from "./hosts";
 import { launcherPath, maskingLauncher } from "./launchers";
 import { makeHostSpec } from "./makeHostSpec";
 import { mesosClientTls } from "./mesosTls";
+import { planDelayedStop } from "./nameServerStop";
 import { mesosCredential, mesosDnsPrincipal, principalSecret } from "./principals";
 import type { HostSpec } from "./types";
 import { zookeeperUrl } from "./zookeeper";
@@ -71,6 +72,7 @@ export function planMesosDns(
     const tls = mesosClientTls(site);
     const secrets = site.authentication.http ? [principalSecret(mesosDnsPrincipal)] : [];
     const launcher = maskingLauncher("mesos-dns", systemUser, secrets);
+    const stop = planDelayedStop("mesos-dns.service", members.length);
     const unit = renderTemplate("program.service", {
         after: " haproxy.service",
         description: `Names of Mesos' tasks, below ${domain}`,
@@ -90,8 +92,8 @@ export function planMesosDns(
             rollout: { tier: "discovery", healthTimeoutSec },
             packages: [mesosDns.package],
             users: [{ name: systemUser }],
-            directories: { [paths.dir]: managedDirectory(), ...launcher.directories },
-            files,
+            directories: { [paths.dir]: managedDirectory(), ...launcher.directories, ...stop.directories },
+            files: { ...files, ...stop.files },
             units: { "mesos-dns.service": enabledUnit(Object.keys(files)) },
             service: { kind: "nameServer", port, domain, members },
         });

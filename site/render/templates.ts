@@ -21,6 +21,7 @@ import maskedLaunch from "../../ansible-templates/templates/masked-launch.j2";
 import agentSocket from "../../ansible-templates/templates/mesos-agent.socket.j2";
 import launch from "../../ansible-templates/templates/mesos-launch.j2";
 import mesosUnit from "../../ansible-templates/templates/mesos.service.j2";
+import nameServerStop from "../../ansible-templates/templates/name-server-stop.conf.j2";
 import nodeExporterLaunch from "../../ansible-templates/templates/node-exporter-launch.j2";
 import nodeExporterUnit from "../../ansible-templates/templates/node-exporter.service.j2";
 import programLaunch from "../../ansible-templates/templates/program-launch.j2";
@@ -65,6 +66,7 @@ const templates = {
     "mesos-agent.socket": agentSocket,
     "mesos-launch": launch,
     "mesos.service": mesosUnit,
+    "name-server-stop.conf": nameServerStop,
     "node-exporter-launch": nodeExporterLaunch,
     "node-exporter.service": nodeExporterUnit,
     "program-launch": programLaunch,

@@ -31,6 +31,14 @@ test("a load balancer follows the site's Marathon with a password that only it c
     expect(textOf(nameServers, "/etc/systemd/system/pulumi-mesos-names.service")).toContain("CAP_NET_BIND_SERVICE");
 });
 
+test("one of several name servers delays its stop, and does not restart for that", () => {
+    const path = "/etc/systemd/system/pulumi-mesos-names.service.d/stop.conf";
+    const { nameServers } = planOf(changed({ ...both, discovery: { hosts: ["bm[2-3]"] } }));
+    expect(textOf(nameServers, path)).toMatch(/^ExecStop=.*sleep 6/m);
+    expect(nameServers[0]?.units["pulumi-mesos-names.service"]?.restartOn).not.toContain(path);
+    expect(planOf(changed(both)).nameServers[0]?.files[path]).toBeUndefined();
+});
+
 test("only a change of its unit restarts HAProxy; all other changes reload it", () => {
     const [first] = planOf(changed(both)).loadBalancers;
     expect(first?.units["haproxy.service"]?.restartOn).toEqual(["/etc/systemd/system/haproxy.service"]);
