@@ -3,11 +3,14 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import { schedulerSource } from "../../lab/schedulers";
-import { AGENTS, HOSTS, lab, on, QUORUM } from "../e2e/support/hosts";
+import { Clients } from "../e2e/support/clients";
+import { addressOf, AGENTS, HOSTS, lab, on, QUORUM } from "../e2e/support/hosts";
+import { BALANCERS, defineApp, NAME_SERVERS } from "../e2e/support/redundantSite";
 import { baseSite } from "../e2e/support/stack";
-import { canMakeHosts, makeFolder, mesos, pack, root, run } from "./support/installed";
+import { eventually, tell } from "../e2e/support/steps";
+import { canMakeHosts, makeFolder, mesos, pack, root, run, startMesos } from "./support/installed";
 
-const RELEASES = ["a66aec9", "52f782f"];
+const OLDER_RELEASES = ["a66aec9", "52f782f"];
 const UP = ["up", "--yes", "--skip-preview", "--non-interactive"];
 
 const web = {
@@ -24,46 +27,114 @@ const web = {
 };
 
 const listProcesses = (): Promise<string[]> =>
-    Promise.all(AGENTS.map((host) => on(host, "pgrep -f '^python3 -m http.server'")));
+    Promise.all(AGENTS.map((host) => on(host, "pgrep -f '^python3 (-m http.server|-c .*ThreadingHTTPServer)'")));
 
-(canMakeHosts ? describe : describe.skip).each(RELEASES)("a site of %s", (release) => {
+const describeOnHosts = canMakeHosts ? describe : describe.skip;
+const marathon = { members: [QUORUM[0], QUORUM[1]], ...schedulerSource("marathon") };
+// The releases need /leader.
+const metronome = { members: [QUORUM[2]], ...schedulerSource("metronome"), javaOptions: [], principal: "marathon" };
+
+function declareSite(site: string, sections: object): void {
+    const quotas = { services: { limits: { cpus: 2 } } };
+    const declaration = { ...baseSite(), marathon, metronome, apps: ["work"], quotas, ...sections };
+    const file = join(site, "Pulumi.live.yaml");
+    const [salt = ""] = /^encryptionsalt: .*\n/m.exec(readFileSync(file, "utf8")) ?? [];
+    writeFileSync(file, salt + stringify({ config: { "pulumi-mesos:site": declaration } }));
+}
+
+const writeApp = (site: string, name: string, app: object): void =>
+    writeFileSync(join(site, "work", `${name}.json`), JSON.stringify(app));
+
+/** Before the tests, the release deploys the site, and today's package is installed. @returns the site's folder */
+function useSiteOf(release: string, sections: object, apps: Readonly<Record<string, object>>): string {
     const site = makeFolder(`upgraded-${release}`);
-    beforeAll(() => lab("up", String(HOSTS.length)));
+    beforeAll(async () => {
+        await lab("up", String(HOSTS.length));
+        run(site, "npm", "install", `git+file://${root}#${release}`);
+        mesos(site, "init", "live");
+        declareSite(site, sections);
+        run(site, "mkdir", "work");
+        for (const [name, app] of Object.entries(apps)) writeApp(site, name, app);
+        mesos(site, "stack", "select", "--create", "live");
+        mesos(site, ...UP);
+        run(site, "npm", "install", pack());
+    });
     afterAll(() => {
         mesos(site, "stack", "rm", "live", "--force", "--yes");
         run(root, process.execPath, "lab/hosts.mjs", "down", "--purge");
     });
+    return site;
+}
+
+function expectSettled(site: string): void {
+    mesos(site, "preview", "--refresh", "--expect-no-changes");
+    expect(mesos(site, "status")).toMatch(/^app +\/web +ok /m);
+}
+
+/** The release has no shared address, so each load balancer gets clients of its own. */
+async function expectUnnoticed(servedVersion: string, work: () => Promise<unknown>): Promise<void> {
+    const all = BALANCERS.map((host) => new Clients(addressOf(host), NAME_SERVERS.map(addressOf)));
+    try {
+        await work();
+        for (const clients of all)
+            await eventually(`version ${servedVersion} is served`, async () => {
+                const tasks = await clients.listServing("web");
+                return (tasks.length === 3 && tasks.every((task) => task.startsWith(`${servedVersion} `))) || undefined;
+            });
+    } finally {
+        await Promise.all(all.map((clients) => clients.stop()));
+    }
+    for (const { attempts, failures, endedStreams } of all) {
+        tell(`${failures.length} of ${attempts} failed, ${endedStreams.length} streams ended`);
+        expect({ failures, endedStreams }).toEqual({ failures: [], endedStreams: [] });
+    }
+}
+
+describeOnHosts("clients of a site of d138a8f do not notice", () => {
+    const sections = { loadBalancer: { hosts: BALANCERS }, discovery: { hosts: NAME_SERVERS } };
+    const site = useSiteOf("d138a8f", sections, { web: defineApp("web", "1"), steady: defineApp("steady", "1") });
+
+    test("the upgrade, which restarts no task", async () => {
+        const before = await listProcesses();
+        await expectUnnoticed("1", () => startMesos(site, "up", "--yes", "--refresh"));
+        expect(await listProcesses()).toEqual(before);
+        expectSettled(site);
+    });
+
+    test("the move to today's defaults, which restarts no task", async () => {
+        const before = await listProcesses();
+        declareSite(site, {
+            ...sections,
+            masters: { ...baseSite().masters, recoveryAgentRemovalLimitPercent: 100, registryFetchTimeoutSec: 60 },
+            marathon: {
+                ...marathon,
+                onFailure: "rollBack",
+                crashLoopSec: 60,
+                taskKilling: true,
+                logDefinitions: false,
+                settings: { ...marathon.settings, scale_apps_interval: 15_000 },
+            },
+            metronome: { ...metronome, logDefinitions: false },
+            loadBalancer: { hosts: BALANCERS, drainSec: 0 },
+        });
+        await expectUnnoticed("1", async () => expect(await startMesos(site, ...UP)).not.toContain("DEFAULT_KEPT"));
+        expect(await listProcesses()).toEqual(before);
+    });
+
+    test("the first update of an app that the release has started", async () => {
+        writeApp(site, "web", defineApp("web", "2"));
+        await expectUnnoticed("2", () => startMesos(site, ...UP));
+        expectSettled(site);
+    });
+});
+
+describeOnHosts.each(OLDER_RELEASES)("a site of %s", (release) => {
+    const site = useSiteOf(release, { loadBalancer: { hosts: [QUORUM[2]] } }, { web });
 
     test("is upgraded without a restart of a task", async () => {
-        run(site, "npm", "install", `git+file://${root}#${release}`);
-        mesos(site, "init", "live");
-        const declaration = {
-            ...baseSite(),
-            marathon: { members: [QUORUM[0], QUORUM[1]], ...schedulerSource("marathon") },
-            // Those releases need /leader.
-            metronome: {
-                members: [QUORUM[2]],
-                ...schedulerSource("metronome"),
-                javaOptions: [],
-                principal: "marathon",
-            },
-            loadBalancer: { hosts: [QUORUM[2]] },
-            apps: ["work"],
-            quotas: { services: { limits: { cpus: 2 } } },
-        };
-        const file = join(site, "Pulumi.live.yaml");
-        const [salt = ""] = /^encryptionsalt: .*\n/m.exec(readFileSync(file, "utf8")) ?? [];
-        writeFileSync(file, salt + stringify({ config: { "pulumi-mesos:site": declaration } }));
-        run(site, "mkdir", "work");
-        writeFileSync(join(site, "work", "web.json"), JSON.stringify(web));
-        mesos(site, "stack", "select", "--create", "live");
-        mesos(site, ...UP);
         const before = await listProcesses();
-
-        run(site, "npm", "install", pack());
         mesos(site, ...UP);
         expect(await listProcesses()).toEqual(before);
-        mesos(site, "preview", "--refresh", "--expect-no-changes");
-        expect(mesos(site, "status")).toMatch(/^app +\/web +ok /m);
+        expectSettled(site);
     });
 });

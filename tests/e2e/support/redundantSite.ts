@@ -17,8 +17,8 @@ export const JOBS = 150;
 /** The production lasts for the whole suite, and hurries once the agents have this file. */
 export const HURRY = "/var/tmp/e2e-hurry";
 
-export function writeApp(name: string, version: string, fields: object = {}, warmSec = 0): void {
-    write("apps", name, {
+export function defineApp(name: string, version: string, fields: object = {}, warmSec = 0): object {
+    return {
         id: `/${name}`,
         cmd: 'exec python3 -c "$CODE"',
         env: {
@@ -46,8 +46,11 @@ export function writeApp(name: string, version: string, fields: object = {}, war
         ],
         readinessChecks: [{ portName: "http", path: "/", intervalSeconds: 3, timeoutSeconds: 2 }],
         ...fields,
-    });
+    };
 }
+
+export const writeApp = (name: string, version: string, fields?: object, warmSec?: number): void =>
+    write("apps", name, defineApp(name, version, fields, warmSec));
 
 export function declareRedundantSite(changes: readonly ((site: Site) => unknown)[]): void {
     write("jobs", "tick", {

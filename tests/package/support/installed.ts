@@ -1,5 +1,5 @@
 /** Folders outside the checkout, in which the package is installed and used. */
-import { spawnSync } from "node:child_process";
+import { execFile, spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -22,6 +22,14 @@ export function run(cwd: string, program: string, ...args: readonly string[]): s
 }
 
 export const mesos = (cwd: string, ...args: readonly string[]): string => run(cwd, "npx", "pulumi-mesos", ...args);
+
+/** The same, while this process goes on with other work. */
+export const startMesos = (cwd: string, ...args: readonly string[]): Promise<string> =>
+    new Promise((resolve, reject) => {
+        execFile("npx", ["pulumi-mesos", ...args], { cwd, env, maxBuffer: 1 << 28 }, (error, stdout) =>
+            error === null ? resolve(stdout) : reject(new Error(`${error.message}\n${stdout}`)),
+        );
+    });
 
 export function makeFolder(name: string): string {
     const path = join(folder, name);
