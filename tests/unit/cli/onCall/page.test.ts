@@ -80,7 +80,10 @@ withBrowser.each([
     const { violations } = await page.evaluate<AxeResults>("axe.run(document)");
     expect(violations.map(({ id, help, nodes }) => `${id}: ${help}: ${nodes[0]?.html ?? ""}`)).toEqual([]);
     expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(width);
-    // As served: axe keeps the open page from refreshing, so that one may rightly call itself old by now.
+});
+
+// Not in the browser: axe keeps an open page from refreshing, so that one may rightly call itself old.
+test.each(["", "tasks?all=1", `logs?task=${WEB}`, "why?name=web"])("the page %p reports no failure", async (path) => {
     expect(await (await fetch(`${served.keyUrl}${path}`)).text()).toContain('<p id="notice" role="status"></p>');
 });
 
