@@ -9,7 +9,7 @@ import { localizeText, readSettings } from "../../lab/settings.mjs";
 import { readStatus } from "../../lab/status.mjs";
 import { projectDir } from "../../toolchain/places.mjs";
 import { ensureAnsible } from "../../toolchain/python.mjs";
-import { best, engine, measure, note, project, ratio, round, scratch } from "./lib.mjs";
+import { best, engine, judge, measure, note, openRelease, project, ratio, RELEASE, round, scratch } from "./lib.mjs";
 import { ansibleSite, makeSecrets, sshScripts } from "./plain.mjs";
 
 export const settings = readSettings({
@@ -19,8 +19,8 @@ export const settings = readSettings({
     PULUMI_MESOS_LAB_PREFIX: "mb",
     PULUMI_MESOS_LAB_PORT: process.env.BENCH_LAB_PORT ?? "8217",
 });
-const FIRST = Number(process.env.BENCH_FIRST ?? 2);
-const NOOPS = 5;
+const FIRST = Number(process.env.BENCH_FIRST ?? 3);
+const NOOPS = 3;
 const HOSTS = 6;
 /** Seconds for what a change started to come to rest: a JVM that has answered still compiles. */
 const REST_SEC = 5;
@@ -145,8 +145,8 @@ async function emptyProgram() {
 }
 
 /** The tools to compare: each with its own way to set a syncLimit, to do nothing, and to tell who may look. */
-async function ours() {
-    const p = await project("lab", { lab: stackText(10) });
+async function ours(create = project) {
+    const p = await create("lab", { lab: stackText(10) });
     const file = join(p.dir, "Pulumi.lab.yaml");
     const salt = /^encryptionsalt:.*$/m.exec(readFileSync(file, "utf8"))?.[0] ?? "";
     const { pulumi } = await engine();
@@ -208,16 +208,23 @@ async function plain(kind) {
     };
 }
 
-const tools = { ssh: () => plain("ssh"), ours, ansible: () => plain("ansible") };
 const names = {
     ssh: "a shell script per host over SSH",
     ours: "pulumi-mesos",
+    before: RELEASE,
     ansible: "Ansible, default settings",
     empty: "for comparison: Pulumi with an empty program, no hosts",
 };
 
 export async function lab() {
     seed();
+    const release = await openRelease();
+    const tools = {
+        ssh: () => plain("ssh"),
+        ours,
+        before: () => ours(release.project),
+        ansible: () => plain("ansible"),
+    };
     const runs = {};
     const keep = (tool, what, result) => {
         ((runs[what] ??= {})[tool] ??= []).push({ ...result, output: undefined });
@@ -229,14 +236,15 @@ export async function lab() {
     try {
         for (let round_ = 0; round_ < FIRST; round_++) {
             for (const [name, make] of Object.entries(tools)) {
+                // No goal depends on Ansible, which takes longest.
+                const isOnce = name === "ansible";
+                if (isOnce && round_ > 0) continue;
                 await freshHosts();
                 const tool = await make();
                 keep(name, "first converge", await cost(() => tool.converge(10), tool.site));
-                if (round_ > 0) continue;
-                for (let i = 0; i < (name === "ansible" ? 2 : NOOPS); i++)
-                    keep(name, "nothing to do", await cost(() => tool.noop(), tool.site));
-                for (const limit of [12, 10])
-                    keep(name, "one flag of ZooKeeper", await cost(() => tool.converge(limit), tool.site));
+                keep(name, "nothing to do", await cost(() => tool.noop(), tool.site));
+                keep(name, "one flag of ZooKeeper", await cost(() => tool.converge(12), tool.site));
+                if (!isOnce) continue;
                 const before = hostsCpu();
                 await sleep(10_000);
                 idle = (hostsCpu() - before) / 10;
@@ -246,7 +254,7 @@ export async function lab() {
         await removeLab();
     }
     keep("empty", "nothing to do", await emptyProgram());
-    const bestOf = (list) => list.reduce((a, b) => (b.cpu < a.cpu ? b : a));
+    const bestOf = (list) => list.reduce((a, b) => (b.wall < a.wall ? b : a));
     const rows = Object.entries(runs).flatMap(([what, by]) =>
         Object.keys(names)
             .filter((name) => by[name])
@@ -275,11 +283,13 @@ export async function lab() {
         const value = ratio(bestOf(runs[what].ours)[figure], bestOf(runs[what].ssh)[figure]);
         return { what: `${title} against plain SSH`, value: `${value} ×`, goal: `≤ ${goal} ×`, met: value <= goal };
     });
+    for (const [what, by] of Object.entries(runs))
+        goals.push(judge(`${what}: wall time against ${RELEASE}`, bestOf(by.ours).wall, bestOf(by.before).wall, 1));
     return {
         data: { runs, idle },
         tables: [
             {
-                title: "Six hosts: 3 × ZooKeeper and master, 3 agents (best by CPU; ratios against plain SSH)",
+                title: "Six hosts: 3 × ZooKeeper and master, 3 agents (in turns, best by wall time; ratios against plain SSH)",
                 head: ["what", "by", "runs", "controller CPU s", "hosts' CPU s", "sum", "wall s", "CPU ×", "wall ×"],
                 rows,
             },
