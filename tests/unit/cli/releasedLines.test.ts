@@ -36,6 +36,7 @@ jest.mock("../../../cli/site/cli", () => mockModule());
 jest.mock("../../../cli/ssh/command", () => mockModule());
 jest.mock("../../../cli/status/cli", () => mockModule());
 jest.mock("../../../cli/why/command", () => mockModule());
+jest.mock("../../../stack/headStart");
 jest.mock("../../../common/importModule", () => ({
     importModule: (file: string) => Promise.resolve(mockModule(`${/(\w+)\.mjs$/.exec(file)?.[1] ?? ""}.`)),
     importSteps: () => Promise.resolve({ main: (work: () => Promise<unknown>) => work() }),
