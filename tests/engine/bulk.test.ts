@@ -22,7 +22,14 @@ const siteWith = (gcDiskHeadroom: number, agents = AGENTS.length): Site => ({
     },
     zookeeper: { members: { m1: 1, m2: 2, m3: 3 } },
     masters: { members: ["m[1-3]"] },
-    pools: { all: { hosts: [`w[1-${agents}]`], resources: { cpus: 4, memMiB: 8000, diskMiB: 50_000 }, maxUnavailable: 20, gcDiskHeadroom } },
+    pools: {
+        all: {
+            hosts: [`w[1-${agents}]`],
+            resources: { cpus: 4, memMiB: 8000, diskMiB: 50_000 },
+            maxUnavailable: 20,
+            gcDiskHeadroom,
+        },
+    },
 });
 
 const stack = new Stack(siteWith(0.11), { hasOwnProcesses: true });
