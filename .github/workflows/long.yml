@@ -48,7 +48,7 @@ jobs:
         steps:
             - uses: actions/checkout@v7
               with:
-                  # One part compares with an earlier commit.
+                  # Most parts compare with the last release.
                   fetch-depth: 0
                   persist-credentials: false
             - uses: actions/setup-node@v7
