@@ -5,6 +5,7 @@ import type { BackupStore } from "../../clients/backups/backupStore";
 import { manifestName } from "../../clients/backups/location";
 import { UserError } from "../../common/errors";
 import { readFacts } from "./archive";
+import { finishAll } from "./finishAll";
 import {
     backupParts,
     type Facts,
@@ -78,18 +79,17 @@ export async function readEncrypted(
     const path = `${store.location}/${name}`;
     const text = (await store.readFile(name, manifestName)).toString();
     const manifest = parseManifest(text, `${path}/${manifestName}`);
-    const files = new Map<Part, Buffer>();
-    for (const part of backupParts) {
+    const readPart = async (part: Part): Promise<[Part, Buffer][]> => {
         const expected = manifest.parts[part];
-        if (expected === undefined) continue;
+        if (expected === undefined) return [];
         const file = await store.readFile(name, partFile(part));
         if (sha256(file) !== expected.sha256)
             throw new UserError(
                 `${path}/${partFile(part)} is damaged: its checksum is wrong; it has ${file.length} bytes, ${expected.bytes} were written`,
             );
-        files.set(part, file);
-    }
-    return { manifest, files };
+        return [[part, file]];
+    };
+    return { manifest, files: new Map((await finishAll(backupParts.map(readPart))).flat()) };
 }
 
 /** @throws {UserError} with all reasons not to use a backup */

@@ -318,6 +318,12 @@ export function requiresRestart(config: HostConfigInputs, seen: Observation): bo
     });
 }
 
+/** Whether none of the service's units runs, starts at boot or has a file of ours. */
+export const lacksService = ({ units }: HostConfigInputs, seen: Observation): boolean =>
+    Object.keys(units).every(
+        (name) => !seen.units[name]?.active && !seen.units[name]?.enabled && !seen.files[`/etc/systemd/system/${name}`],
+    );
+
 /**
  * The state of a host after its change.
  * @throws {HostError} when a unit is in a crash loop, or a server still uses its previous certificate

@@ -12,6 +12,8 @@ export interface Candidate {
     readonly drains?: boolean;
     /** The host was not part of the tier before. */
     readonly isNew: boolean;
+    /** Nothing is left of its service, as on a reinstalled host. @default false */
+    readonly isBlank?: boolean;
 }
 
 export interface QuorumState {
@@ -68,10 +70,11 @@ export function moveLeaderLast<T extends Candidate>(waves: readonly T[][], roles
     return waves.map((wave) => (isRolling(wave) ? (ordered.shift() ?? wave) : wave));
 }
 
-/** Waves of a pool: new hosts and those that stay in service at once, the others `maxUnavailable` at a time. */
+/** Waves of a pool: new hosts, blank ones and those that stay in service at once, the others `maxUnavailable` at a time. */
 export function planPoolWaves<T extends Candidate>(candidates: readonly T[], maxUnavailable: number): T[][] {
     const sorted = [...candidates].sort(compareHosts);
-    const takesTurn = ({ restarts, drains = false, isNew }: T): boolean => (restarts || drains) && !isNew;
+    const takesTurn = ({ restarts, drains = false, isNew, isBlank = false }: T): boolean =>
+        (restarts || drains) && !isNew && !isBlank;
     const atOnce = sorted.filter((candidate) => !takesTurn(candidate));
     const rolling = sorted.filter(takesTurn).sort(compareRoles);
     const waves = atOnce.length > 0 ? [atOnce] : [];

@@ -278,3 +278,20 @@ describe("a port that this machine cannot reach", () => {
         );
     });
 });
+
+test("reinstalled hosts of a pool change at once, but stopped ones take turns", async () => {
+    const world = new World(false);
+    const hosts = ["a1", "a2", "a3", "a4", "a5", "a6"];
+    const names = Object.keys(hostConfig("a1", agentService).units);
+    for (const [index, host] of hosts.entries()) {
+        const unit = { active: false, enabled: index < 3, stale: false, state: "inactive" };
+        world.roles.set(host, "down");
+        world.seen.set(host, { files: {}, units: Object.fromEntries(names.map((name) => [name, unit])) });
+    }
+    await world.roll("converge", hosts);
+    expect(world.events.filter((event) => event.startsWith("change"))).toEqual([
+        "change a4 a5 a6",
+        "change a1 a2",
+        "change a3",
+    ]);
+});
