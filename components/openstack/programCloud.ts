@@ -3,12 +3,11 @@ import type * as openstack from "@pulumi/openstack";
 import * as pulumi from "@pulumi/pulumi";
 import { asString } from "../../common/json";
 import { checkCloud } from "../../provider/sdk";
-import { nameOf } from "../../provider/urn";
 import { siteMark } from "../../site/plan/cloudNames";
 import type { SiteDeclaration } from "../../site/schema";
 import type { DeclaredHost } from "../shared/host";
 import { resolveOutput } from "../shared/outputs";
-import { hasEngine, readOwnResources } from "../shared/ownState";
+import { hasEngine, oncePerRun, readOwnResources } from "../shared/ownState";
 import { scopedName } from "../shared/scope";
 import type { WithInputs } from "../site/inputs";
 
@@ -69,29 +68,34 @@ async function findAssignedAddress({ component }: DeclaredHost): Promise<string 
     return asString(recorded?.outputs?.["assignedAddress"]) || undefined;
 }
 
-/** A lost port gets its address back, except in another project's network, where Neutron refuses that. */
-async function findAddressToKeep(
-    host: DeclaredHost,
-    provider: openstack.Provider,
-    network: pulumi.Input<string>,
-): Promise<string | undefined> {
-    const [address, id, resources] = [await findAssignedAddress(host), await readText(network), readOwnResources()];
-    const name = scopedName(host.component, `${host.name}-port`);
-    if (
-        address === undefined ||
-        id === undefined ||
-        resources instanceof Error ||
-        resources.some(({ urn }) => nameOf(urn) === name)
-    )
-        return address;
+async function isForeign(provider: openstack.Provider, networkId: string): Promise<boolean> {
     const { foreignNetworks = [] } = await checkCloud({
         project: DEFAULT_PROJECT,
         cloud: (await resolveOutput(pulumi.output(await describeProject(provider)))) ?? {},
         machines: [],
         surroundings: { networks: [], subnets: [], routers: [], securityGroups: [] },
-        networks: [id],
+        networks: [networkId],
     });
-    return foreignNetworks.length === 0 ? address : undefined;
+    return foreignNetworks.length > 0;
+}
+
+/** The answers of {@link isForeign}, by provider and network. */
+const foreignAnswers = oncePerRun(() => new Map<string, boolean>());
+
+/**
+ * A lost port gets its address back, except in another project's network, where Neutron refuses that. The state cannot tell whether
+ * the port is lost: the engine saves the result of `--refresh` only with the first change.
+ */
+async function findAddressToKeep(
+    host: DeclaredHost,
+    provider: openstack.Provider,
+    network: pulumi.Input<string>,
+): Promise<string | undefined> {
+    const [address, id] = [await findAssignedAddress(host), await readText(network)];
+    if (address === undefined || id === undefined) return address;
+    const [answers, key] = [foreignAnswers(), [await readText(provider.urn), id].join(" ")];
+    if (!answers.has(key)) answers.set(key, await isForeign(provider, id));
+    return answers.get(key) === true ? undefined : address;
 }
 
 /**

@@ -150,8 +150,9 @@ export class Simulation {
         const { stackTraceLimit } = Error;
         Error.stackTraceLimit = 0;
         const run = async (): Promise<void> => {
-            await engine.attempt(() => engine.refresh());
+            // The real engine saves the result of a refresh only with the first change.
             mockState = [...this.state.values()];
+            await engine.attempt(() => engine.refresh());
             await withLocalStorage(() => runProgram(site, engine, plugins, isPreview));
             await engine.attempt(() => engine.deleteUndeclared());
             progress.isDone = true;
