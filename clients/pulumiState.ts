@@ -1,5 +1,5 @@
 /** The output of `pulumi stack export`. */
-import { isObject, type JsonObject } from "../common/json";
+import { isObject, type JsonObject, UNKNOWN } from "../common/json";
 
 export interface RecordedResource {
     readonly urn: string;
@@ -39,10 +39,12 @@ const SIGNATURE = "4dabf18193072939515e22adb298388d";
 
 export const isEncrypted = (value: unknown): boolean => isObject(value) && SIGNATURE in value && "ciphertext" in value;
 
-const revealSecret = (_key: string, value: unknown): unknown =>
-    isObject(value) && SIGNATURE in value && typeof value["plaintext"] === "string"
-        ? JSON.parse(value["plaintext"], revealSecret)
+function decodeValue(this: unknown, _key: string, value: unknown): unknown {
+    if (value === UNKNOWN && !Array.isArray(this)) return undefined;
+    return isObject(value) && SIGNATURE in value && typeof value["plaintext"] === "string"
+        ? JSON.parse(value["plaintext"], decodeValue)
         : value;
+}
 
 /** A step that a run has begun and not ended. The next run forgets all but creations. */
 export interface PendingOperation {
@@ -60,10 +62,14 @@ interface Export {
     readonly deployment?: { readonly resources?: RecordedResource[]; readonly pending_operations?: PendingOperation[] };
 }
 
-/** Secrets of an export with `--show-secrets` become their values. Encrypted ones stay objects. */
+/**
+ * Secrets of an export with `--show-secrets` become their values. Encrypted ones stay objects. Fields with unknown values are left out:
+ * the engine records them for outputs that depend on a resource that it has skipped, or failed to create.
+ */
 export function parseState(text: string): ExportedState {
     // A reviver makes parsing several times slower.
-    const { deployment } = JSON.parse(text, text.includes('"plaintext"') ? revealSecret : undefined) as Export;
+    const needsDecoding = text.includes('"plaintext"') || text.includes(UNKNOWN);
+    const { deployment } = JSON.parse(text, needsDecoding ? decodeValue : undefined) as Export;
     return { resources: deployment?.resources ?? [], pending: deployment?.pending_operations };
 }
 

@@ -18,6 +18,7 @@ import { repeatsSecrets } from "../../site/plan/launchers";
 import { markPattern } from "../../site/plan/secrets";
 import { listServices } from "../../site/plan/services";
 import type { HostSpec, SitePlan } from "../../site/plan/types";
+import { hasPlaceholder } from "../../site/unknownValues";
 import { readFiles } from "./hosts";
 
 /** Characters around a mark that must be the same on the host. The rest of the file may have changed since. */
@@ -89,7 +90,8 @@ export async function readHostSecrets(
         const files = Object.entries(spec.files).filter(
             ([path, { secrets, values = [] }]) => secrets.length + values.length > 0 && !repeatsSecrets(path),
         );
-        if (files.length === 0) return [];
+        // A machine without an address does not exist.
+        if (files.length === 0 || hasPlaceholder(spec.connection.address)) return [];
         const paths = files.map(([path]) => path);
         const texts = await askTwice(() => readFiles(spec, paths)).catch(
             (error: unknown): Readonly<Record<string, string>> => {

@@ -1,6 +1,6 @@
 /** What the state keeps of a site that a program declares. Verbs read it in place of a stack file. */
 import type { RecordedResource } from "../../clients/pulumiState";
-import { isObject } from "../../common/json";
+import { asString, isObject } from "../../common/json";
 
 /** Name of the component's output. */
 export const SITE_RECORD = "siteRecord";
@@ -63,6 +63,10 @@ export function listSiteRecords(resources: readonly RecordedResource[]): SiteRec
         if (!type.startsWith("pulumi-mesos:") || !isObject(record) || typeof record["declaration"] !== "string")
             return [];
         // Earlier versions recorded no name: it was that of the component.
-        return { name: names.find((name) => name === nameOf(urn)), ...(record as unknown as SiteRecord) };
+        return {
+            name: names.find((name) => name === nameOf(urn)),
+            ...(record as unknown as SiteRecord),
+            authorities: asString(record["authorities"]),
+        };
     });
 }
