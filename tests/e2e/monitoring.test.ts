@@ -5,6 +5,7 @@ import { addressOf, AGENTS, HOSTS, invocations, on, QUORUM, tryOn } from "./supp
 import { healthy, restore } from "./support/site";
 import { type Site, up } from "./support/stack";
 import { eventually, tell } from "./support/steps";
+import { balanced, balancersServe, writeWeb } from "./support/web";
 import {
     changeMarathon,
     declareServices,
@@ -24,7 +25,7 @@ const RECIPIENT = "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8
 
 let framework: Framework | undefined;
 
-// The second test goes on from the first.
+// Each test goes on from the one before.
 beforeAll(async () => {
     await restore();
     // No backup must be known from an earlier suite, and the timer must not make up for one.
@@ -45,7 +46,7 @@ afterAll(async () => {
 function declareSite(alerts: object = {}): void {
     declareServices({}, (site: Site) =>
         Object.assign(site, {
-            loadBalancer: { hosts: [...SERVERS], httpPort: 8088 },
+            ...balanced,
             discovery: { hosts: [M3] },
             backup: { recipients: [RECIPIENT], timer: { at: ["02:30"], to: BACKUPS } },
             // An agent is given up after 25 s, not 75.
@@ -153,7 +154,7 @@ test("a healthy site is quiet; what fails is told, all of it; what is mended fal
         ...["MarathonDown", "MarathonWithoutLeader", "FrameworkLost", "MetronomeDown", "MetronomeWithoutLeader"],
         ...["LoadBalancerDown", "NameServerDown", "BackupOld"],
     );
-    await fires("TasksLost");
+    await fires("TasksLost", "DiscoveryOutdated");
     await systemctl("stop", [M3, "pulumi-mesos-exporter"]);
     await fires("ExporterDown");
     await systemctl("start", [M3, "pulumi-mesos-exporter"]);
@@ -179,6 +180,17 @@ test("a healthy site is quiet; what fails is told, all of it; what is mended fal
     await healthy();
     await Promise.all(QUORUM.map((host) => on(host, "systemctl start mesos-backup.service")));
     await quiet();
+});
+
+test("an app that is healthy, but answers with server errors, raises an alert", async () => {
+    writeWeb(1);
+    await up();
+    await balancersServe();
+    await quiet();
+    // Its server answers every POST with 501.
+    const url = `http://${addressOf(M1)}:${balanced.loadBalancer.httpPort}/[1-50]`;
+    await on(M1, `curl -s --rate 5/s -X POST -H 'Host: web.example.org' '${url}'`);
+    await fires("AppAnswersErrors");
 });
 
 test("thresholds are the site's: Prometheus alone begins anew, and every rule that there is has fired", async () => {
