@@ -11,6 +11,7 @@ import {
     listRuns,
     listSleepers,
     readVolumes,
+    removeStateBackups,
     setUpBackups,
     stopRuns,
     writeAfterBackup,
@@ -198,6 +199,7 @@ test(
         declareSite({ services: 3 }, { newcomer: { roles: ["tests"], users: ["nobody"] } });
         await lose(...QUORUM);
         await forgetStack();
+        removeStateBackups();
         await lab("power-cut", LATE_HOST);
         expect(await refused(...restoreArguments())).toContain(
             `app /e2e/late: may have volumes that are newer than the backup on ${LATE_HOST}`,

@@ -286,7 +286,7 @@ test("Pulumi's state lost: the secrets are read back from the hosts, and nothing
     expect(await refused("restore", "-i", key(), "--backup", firstFile(kept()))).toMatch(
         /rotated since the backup: .*principal-agent.*pulumi-mesos adopt/s,
     );
-    expect(await succeeds("state", "-i", key())).toMatch(/^lab-\d{8}T\d{6}Z: stack lab, \d+ resources$/m);
+    expect(await succeeds("state", "-i", key())).toMatch(/^lab-\d{8}T\d{6}Z-pulumi: stack lab, \d+ resources$/m);
     expect(await refused("state", "-i", key())).toMatch(/has a state: nothing was changed/);
     await forgetStack();
     const told = await succeeds("adopt");

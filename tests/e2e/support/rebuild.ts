@@ -1,19 +1,26 @@
 /** Work that changes between a backup and the loss of the masters. */
-import { readFileSync, rmSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { AGENTS, on } from "./hosts";
 import { copyDir } from "./places";
 import { must } from "./processes";
 import { askMarathon, askMetronome, removeDefinition, write } from "./work";
 
+const STORE = "rebuild-backups";
+
 export const keyFile = (): string => join(copyDir(), "rebuild.key");
 
 /** @returns the section `backup` of the stack file, with a new key */
 export async function setUpBackups(): Promise<object> {
-    const to = "rebuild-backups";
-    for (const path of [keyFile(), join(copyDir(), to)]) rmSync(path, { recursive: true, force: true });
+    for (const path of [keyFile(), join(copyDir(), STORE)]) rmSync(path, { recursive: true, force: true });
     await must("age-keygen", ["-o", keyFile()]);
-    return { recipients: [/age1\w+/.exec(readFileSync(keyFile(), "utf8"))?.[0]], to };
+    return { recipients: [/age1\w+/.exec(readFileSync(keyFile(), "utf8"))?.[0]], to: STORE };
+}
+
+/** Leaves only the state in the full backup, as if plain `pulumi` had made all later changes. */
+export function removeStateBackups(): void {
+    const store = join(copyDir(), STORE);
+    for (const name of readdirSync(store)) if (name.endsWith("-pulumi")) rmSync(join(store, name), { recursive: true });
 }
 
 const small = { cpus: 0.05, mem: 32, user: "nobody" };
