@@ -133,7 +133,7 @@ test("a failed campaign is a problem, why has its cause, and the fix works", asy
     const { work = [] } = await untilProblems((problems) => problems === "");
     expect(work.map(({ kind, name, text }) => `${kind} ${name}: ${text}`)).toEqual(
         expect.arrayContaining([
-            "app /e2e/web: 2 of 2 instances healthy",
+            expect.stringMatching(/^app \/e2e\/web: 2 of 2 instances healthy(, but all on \w+)?$/),
             "pod /e2e/pair: 1 of 1 instance healthy",
             "job e2e.report: no result yet",
             expect.stringMatching(/^quota services: 0\.\d+ of 2 CPUs$/),
