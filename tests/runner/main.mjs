@@ -120,6 +120,21 @@ async function runTier(name, tier, choice, log) {
     return result;
 }
 
+/** `setUp` resolves when the suites start, or when the tier ends without them. @param {Tier} tier */
+function startTier(name, tier, choice) {
+    let markStarted;
+    const started = new Promise((resolve) => (markStarted = resolve));
+    const parts = tier.parts.map((part) => ({
+        ...part,
+        start: (run, suites) => {
+            markStarted();
+            return part.start(run, suites);
+        },
+    }));
+    const result = runTier(name, { ...tier, parts }, choice);
+    return { setUp: Promise.race([started, result]), result };
+}
+
 /** Two tiers cannot share the terminal: this one writes to a log file, and the end of it is shown if the tier fails. */
 async function runBeside(name, tier, choice) {
     const file = join(cacheDir(), "logs", `tests-${name}.log`);
@@ -144,7 +159,10 @@ export async function runTiers(tiers, choice = {}) {
     const names = Object.keys(tiers);
     for (const name of names.filter((one) => !names.includes(tiers[one].beside))) {
         const beside = names.filter((one) => tiers[one].beside === name);
-        const all = [runTier(name, tiers[name], choice), ...beside.map((one) => runBeside(one, tiers[one], choice))];
+        const { setUp, result } = startTier(name, tiers[name], choice);
+        // A lab's set-up needs every core, and `nice` does not yield to hosts, which have their own cgroup.
+        await setUp;
+        const all = [result, ...beside.map((one) => runBeside(one, tiers[one], choice))];
         results.push(...(await Promise.all(all)));
     }
     return results;

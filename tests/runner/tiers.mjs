@@ -24,7 +24,7 @@ import { commandSuite, jestSuites, nodeSuites, outcome, withVariables } from "./
  * @property {boolean} [always] with `--since`, runs after any change
  * @property {() => string | undefined} [skip] the reason if it cannot run here
  * @property {(run: Run, work: (variables?: NodeJS.ProcessEnv) => Promise<Outcome>) => Promise<Outcome>} [around] sets up and removes what the suites need
- * @property {string} [beside] another tier to run at the same time; the output of this one goes to a log file
+ * @property {string} [beside] another tier to run at the same time, once that is set up; the output of this one goes to a log file
  */
 
 /** The tests' own lab. It shares the Debian tree and its packages with the user's, but no host, network, stack or stack file. */
@@ -287,6 +287,8 @@ export const tiers = {
         skip: skipDriver,
         parts: [jestSuites({ config: "tests/driver/jest.config.js", repeats: true })],
         around: withDriverPackages,
+        // Its suites mostly wait for Mesos.
+        beside: "python36",
     },
     engine: {
         what: "the real Pulumi engine and plugin, no hosts",

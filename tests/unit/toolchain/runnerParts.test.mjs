@@ -5,6 +5,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
+import { setTimeout as delay } from "node:timers/promises";
 import { parse } from "yaml";
 import { linkOf } from "../../../lab/hosts/inventory.mjs";
 import { readSettings } from "../../../lab/settings.mjs";
@@ -117,6 +118,22 @@ test("a run is incomplete without a tier or a suite, unless the changes do not a
         "INCOMPLETE: hosts has not run: needs root; to do without it, add --except hosts",
     ]);
 });
+
+for (const works of [true, false]) {
+    test(`a tier beside another starts after that one's set-up has ${works ? "succeeded" : "failed"}`, async () => {
+        const events = [];
+        const endLater = (name) => delay(20).then(() => events.push(name));
+        const around = async (_, work) => {
+            await endLater("set-up");
+            return works ? work() : outcome({ failed: ["the lab"] });
+        };
+        await runTiers({
+            side: { parts: [commandSuite("side", [], async () => events.push("side"))], beside: "main" },
+            main: { parts: [commandSuite("main", [], () => endLater("main"))], around },
+        });
+        assert.deepEqual(events, works ? ["set-up", "side", "main"] : ["set-up", "side"]);
+    });
+}
 
 test("a tier's set-up sets and unsets variables of its suites", async () => {
     const parts = [commandSuite("variables", [], (run) => run("sh", ["-c", '[ "$OWN$PULUMI_MESOS_CACHE" = yes ]']))];
