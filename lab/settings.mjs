@@ -13,7 +13,7 @@ const basePackages = [
 /** Packages that hosts may install later, besides their dependencies. */
 const repositoryPackages = [
   "libzookeeper-java", "openjdk-17-jre-headless", "zookeeper", "haproxy", "prometheus", "prometheus-node-exporter", "chrony", "rsync",
-  "libsvn1", "libapr1", "libcurl4", "libsasl2-2", "libsasl2-modules", "zlib1g", "nodejs", "coop-computing-tools", "age", "git", "python3-boto3",
+  "libsvn1", "libapr1", "libcurl4", "libsasl2-2", "libsasl2-modules", "zlib1g", "nodejs", "coop-computing-tools", "python3-workqueue", "age", "git", "python3-boto3",
   "nftables", "keepalived", "python3-venv", "restic",
   // The database of the suites that restore data.
   "postgresql-15",

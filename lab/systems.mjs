@@ -13,8 +13,8 @@ const alma = (version) => `PRETTY_NAME="AlmaLinux ${version} (lab)"\nNAME="AlmaL
  * @type {Record<string, {release?: string, suite?: string, renamed?: Record<string, string>, hasDnf?: boolean}>}
  */
 const systems = {
-  debian13: { suite: "trixie", renamed: { "openjdk-17-jre-headless": "openjdk-21-jre-headless", "coop-computing-tools": "", zookeeper: "", "postgresql-15": "" } },
-  ubuntu20: { release: ubuntu("20.04"), suite: "bullseye", renamed: { "coop-computing-tools": "", zookeeper: "", "postgresql-15": "" } },
+  debian13: { suite: "trixie", renamed: { "openjdk-17-jre-headless": "openjdk-21-jre-headless", "coop-computing-tools": "", "python3-workqueue": "", zookeeper: "", "postgresql-15": "" } },
+  ubuntu20: { release: ubuntu("20.04"), suite: "bullseye", renamed: { "coop-computing-tools": "", "python3-workqueue": "", zookeeper: "", "postgresql-15": "" } },
   ubuntu22: { release: ubuntu("22.04") },
   ubuntu24: { release: ubuntu("24.04") },
   el8: { release: alma("8.10"), hasDnf: true },

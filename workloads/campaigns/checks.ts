@@ -5,7 +5,8 @@ import { formatPath } from "../../site/fieldPath";
 import type { SiteConfig } from "../../site/schema";
 import { configFaults, projectPattern, sizeFor } from "../workQueue/program/settings";
 import { campaignProjectName, campaignWork, type DeclaredCampaign, listCampaigns } from "./plan";
-import { type Resources, seedsOf, type Work, workFaults } from "./program/settings";
+import { type Resources, seedsOf, type Work } from "./program/settings";
+import { workFaults } from "./program/faults";
 
 /** Resources of each kind of task, with the path that declares them. */
 function listTaskResources(path: string, work: Work): { readonly path: string; readonly resources: Resources }[] {

@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { statfs } from "node:fs/promises";
-import { isXrootdUrl, type Work } from "./settings";
+import { isStorageUrl, type Work } from "./settings";
 
 const MIB = 1024 * 1024;
 const DAY_MS = 86_400_000;
@@ -41,7 +41,7 @@ export async function checkRequirements(
     const { paths, freeMiB, freeInodes, credential } = work.requires;
     const required = [...paths, ...work.files, ...(work.kind === "validation" ? work.inputs : [])];
     const missing = required
-        .filter((path) => !isXrootdUrl(path) && !existsSync(path))
+        .filter((path) => !isStorageUrl(path) && !existsSync(path))
         .map((path) => `${path} does not exist`);
     const faults: string[] = [];
     const { bavail, bsize, ffree, files } = await statfs(dir);

@@ -56,7 +56,7 @@ export class CredentialCopies {
 
     /** An unusable file, such as one that is being rewritten, does not replace the last copy. @returns the trouble with it */
     private copy(credential: TaskCredential, nowMs: number): string | undefined {
-        const { file, hours, variable } = credential;
+        const { file, hours = 1, variable } = credential;
         try {
             const text = readFileSync(file, "utf8");
             const remaining = remainingHours(text, nowMs);

@@ -25,7 +25,7 @@ import {
     parseMakeflowLog,
 } from "./makeflow";
 import type { Chunk, Plan } from "./plan";
-import { isXrootdUrl, type Work } from "./settings";
+import { isStorageUrl, type Work } from "./settings";
 
 /** Lines of a failed task's output that the summary shows. */
 const LAST_LINES = 20;
@@ -60,7 +60,7 @@ export class RunFolder {
         }
         // Links, because inputs may be large.
         for (const [name, input] of Object.entries(this.plan.inputs)) {
-            if (isXrootdUrl(input)) {
+            if (isStorageUrl(input)) {
                 writeText(this.pathTo(`${name}${URL_SUFFIX}`), input);
             } else if (!existsSync(this.pathTo(name))) {
                 rmSync(this.pathTo(name), { force: true });
@@ -81,7 +81,7 @@ export class RunFolder {
         return {
             credentials: (work.credentials ?? []).map(credentialName),
             downloads: new Set(
-                Object.entries(plan.inputs).flatMap(([name, input]) => (isXrootdUrl(input) ? name : [])),
+                Object.entries(plan.inputs).flatMap(([name, input]) => (isStorageUrl(input) ? name : [])),
             ),
             uploads: new Set(work.upload === undefined ? [] : plan.results),
         };

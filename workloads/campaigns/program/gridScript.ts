@@ -1,7 +1,7 @@
 /** The script around `task.sh` for campaigns with credentials, XRootD or `requires.onWorkers`. */
 import { quoteForShell } from "../../../common/formats/shell";
 import { credentialName } from "./credentials";
-import { isXrootdUrl, type Work } from "./settings";
+import { isStorageUrl, type Work } from "./settings";
 import { formatTaskWait } from "./workerPaths";
 
 export const GRID_SCRIPT = "_grid.sh";
@@ -14,7 +14,7 @@ export const needsGridScript = (work: Work): boolean =>
     (work.credentials ?? []).length > 0 ||
     work.upload !== undefined ||
     work.requires.onWorkers !== undefined ||
-    (work.kind === "validation" && work.inputs.some(isXrootdUrl));
+    (work.kind === "validation" && work.inputs.some(isStorageUrl));
 
 /**
  * Usage: `_grid.sh keep|upload ARGUMENTS_OF_TASK_SH`. A failed transfer fails the task. With `--posc`, the server discards incomplete files.

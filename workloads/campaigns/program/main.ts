@@ -11,7 +11,8 @@ import { exitWith, logLine, messageOf, VERSION } from "../../../programs/service
 import { answerStatus, type StatusPages } from "../../../programs/service/statusServer";
 import { formatCampaignMetrics, formatCampaignPage, type Status } from "./report";
 import { CampaignRun } from "./run";
-import { type Campaign, campaignSchema, workFaults } from "./settings";
+import { type Campaign, campaignSchema } from "./settings";
+import { workFaults } from "./faults";
 
 export const campaignPages = (status: () => Status): StatusPages => ({
     page: () => formatCampaignPage(status()),

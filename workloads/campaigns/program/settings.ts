@@ -2,12 +2,11 @@
  * Settings of campaigns, for stack files and the program. A *production* runs jobs that differ only in their seed. A *validation* runs a
  * list of inputs through several stages.
  */
-import { basename } from "node:path";
 import * as z from "zod";
 import { plainPathSchema, variableSchema } from "../../../programs/service/settings";
 
 /** The limit of generators such as Pythia 8 (`Random:seed`). */
-const MAX_SEED = 900_000_000;
+export const MAX_SEED = 900_000_000;
 
 const resources = z
     .strictObject({
@@ -68,22 +67,40 @@ const taskCredential = z
         hours: z
             .number()
             .min(0)
-            .default(1)
-            .describe("Minimum remaining validity, at least the duration of a task; hours."),
+            .optional()
+            .describe(
+                "No task starts with less validity than this; hours. Default: 1 hour for a proxy, 5 minutes for a token.",
+            ),
     })
     .describe("A credential that is sent with each task.");
 
 /** Without a login or a query, which could carry secrets into logs. */
 const XROOTD_URL = /^x?roots?:\/\/(?:[\w.-]+|\[[\da-fA-F:]+\])(?::\d{1,5})?\/\/[^\s'"?\\]*$/;
-const XROOTD_FORM = "like root://HOST[:PORT]//PATH, with two slashes before the path and no login or query";
+const HTTPS_URL = /^https:\/\/(?:[\w.-]+|\[[\da-fA-F:]+\])(?::\d{1,5})?\/[^\s'"?#\\]*$/;
+const STORAGE_URL = new RegExp(`${XROOTD_URL.source}|${HTTPS_URL.source}`);
+const URL_FORM =
+    "like root://HOST[:PORT]//PATH (with two slashes before the path) or https://HOST[:PORT]/PATH, with no login or query";
+export const INPUT_FORM = `a file's absolute path without spaces or quotes, or ${URL_FORM}`;
 
-export const isXrootdUrl = (text: string): boolean => XROOTD_URL.test(text);
+export const isStorageUrl = (text: string): boolean => STORAGE_URL.test(text);
 
-const input = z
-    .string()
-    .refine((text) => plainPathSchema.safeParse(text).success || (isXrootdUrl(text) && !text.endsWith("/")), {
-        error: `must be a file's absolute path without spaces or quotes, or ${XROOTD_FORM}`,
-    });
+export const isInput = (text: string): boolean =>
+    isStorageUrl(text) ? !text.endsWith("/") : plainPathSchema.safeParse(text).success;
+
+const extension = z.string().regex(/^[A-Za-z0-9.]+$/, { error: "must be letters, digits and dots" });
+const timeLimitSec = z.int().min(1).optional();
+const fanIn = z.int().min(2).default(10).describe("Maximum number of files that one task merges.");
+
+const outputs = z
+    .array(
+        z.string().regex(/^(?:\{output\}[._+-]|[A-Za-z0-9])[A-Za-z0-9._+-]*$/, {
+            error: "must be a file name of letters, digits and . _ + -, which may begin with {output}",
+        }),
+    )
+    .optional()
+    .describe(
+        "Further files that each task must write: `xsec.txt` is kept as `results/TASK.xsec.txt`, and `{output}.idx` under its own name. Default: none.",
+    );
 
 const common = {
     files: z
@@ -98,18 +115,43 @@ const common = {
         .describe("Credentials for the tasks. Renewing one does not start a new run. Default: none."),
     upload: z
         .string()
-        .regex(XROOTD_URL, { error: `must be ${XROOTD_FORM}` })
+        .regex(STORAGE_URL, { error: `must be ${URL_FORM}` })
         .optional()
         .describe(
-            "XRootD folder to which tasks upload the campaign's results: `root://HOST//PATH`. Default: results are kept on the host.",
+            "Folder to which tasks upload the campaign's results: `root://HOST//PATH` or `https://HOST/PATH`. Default: results are kept on the host.",
         ),
     retries: z
         .int()
         .min(0)
         .max(100)
         .default(3)
-        .describe("How often a failed task is retried. Lost workers do not count."),
+        .describe("How often a failed task is retried, on another host if there is one. Lost workers do not count."),
+    timeLimitSec: timeLimitSec.describe(
+        "Time on a worker after which a task is ended and counts as failed; seconds. Default: no limit.",
+    ),
 };
+
+const stageLimits = {
+    resources: resources.optional().describe("Resources of one task. Default: those of the campaign."),
+    timeLimitSec: timeLimitSec.describe("Time limit of one task; seconds. Default: that of the campaign."),
+};
+
+const merge = z
+    .strictObject({
+        command: z
+            .string()
+            .min(1)
+            .describe(
+                "Shell command with the placeholders `{inputs}` and `{output}`. It must also accept its own results as inputs.",
+            ),
+        extension: extension.optional().describe("File name extension of the merged files. Default: that of the jobs."),
+        outputs,
+        fanIn,
+        ...stageLimits,
+    })
+    .describe(
+        "Combines the jobs' results into one, in steps of `fanIn`. Changing it repeats no job. Default: no merge.",
+    );
 
 export const productionFields = {
     ...common,
@@ -126,12 +168,21 @@ export const productionFields = {
         .string()
         .min(1)
         .describe("Shell command of a job, with the placeholders `{seed}`, `{events}`, `{job}` and `{output}`."),
-    extension: z
-        .string()
-        .regex(/^[A-Za-z0-9.]+$/, { error: "must be letters, digits and dots" })
-        .default("out")
-        .describe("File name extension of the results: `job-000001.EXTENSION`."),
-    chunk: z.int().min(1).max(10_000).default(1000).describe("Number of jobs that are handed to Work Queue together."),
+    extension: extension.default("out").describe("File name extension of the results: `job-000001.EXTENSION`."),
+    chunk: z
+        .int()
+        .min(1)
+        .max(10_000)
+        .default(1000)
+        .describe("Maximum number of jobs that Work Queue has at a time, running or queued."),
+    outputs,
+    maxFailedPercent: z
+        .number()
+        .min(0)
+        .lt(100)
+        .optional()
+        .describe("Share of the jobs that may fail in a production that passes; percent. Default: 0."),
+    merge: merge.optional(),
 };
 
 const stage = z
@@ -151,22 +202,27 @@ const stage = z
             .describe(
                 "Shell command of a task, with the placeholders `{input}` (in a merge: `{inputs}`) and `{output}`.",
             ),
-        extension: z
-            .string()
-            .regex(/^[A-Za-z0-9.]+$/, { error: "must be letters, digits and dots" })
-            .default("out")
-            .describe("File name extension of the stage's results."),
-        fanIn: z.int().min(2).default(10).describe("Maximum number of files that one task merges."),
-        resources: resources.optional().describe("Resources of one task. Default: those of the validation."),
+        extension: extension.default("out").describe("File name extension of the stage's results."),
+        outputs,
+        verdict: z
+            .boolean()
+            .optional()
+            .describe(
+                "Exit status 1 means that the input differs from the reference: the task keeps its files and is not retried, and the validation does not pass. Default: false.",
+            ),
+        fanIn,
+        ...stageLimits,
     })
     .describe("A stage. Its inputs are the results of the previous stage, or the validation's inputs.");
 
 export const validationFields = {
     ...common,
     inputs: z
-        .array(input)
-        .min(1)
-        .describe("Files on the host or `root://` URLs, each for one task of the first stage."),
+        .array(z.string().refine(isInput, { error: `must be ${INPUT_FORM}` }))
+        .default([])
+        .describe("Files on the host, or `root://` or `https://` URLs, each for one task of the first stage."),
+    inputList: plainPathSchema.optional().describe("File on the host with one input on each line."),
+    inputsFrom: plainPathSchema.optional().describe("Folder of the production whose results are the inputs."),
     stages: z.array(stage).min(1).describe("Stages, in order."),
 };
 
@@ -181,6 +237,12 @@ export const campaignSchema = z.strictObject({
     catalogs: z.array(z.string()).min(1),
     /** File with the password for the manager's workers. */
     passwordFile: plainPathSchema.optional(),
+    /** File with the owner's token. Without it, the page only shows the status. */
+    tokenFile: plainPathSchema.optional(),
+    /** A Python that has Work Queue's library. @default - the first that has it, of the PATH's and the system's */
+    python: plainPathSchema.optional(),
+    /** How long it can take until an idle worker is replaced by one on another host. */
+    replaceWorkerSec: z.number().positive().default(10),
     /** Port of the manager. */
     port: z.int(),
     statusPort: z.int(),
@@ -200,107 +262,5 @@ export const seedsOf = ({ seed, jobs }: Pick<Production, "seed" | "jobs">): read
     seed + jobs - 1,
 ];
 
-export interface WorkFault {
-    /** E.g. `stages[0].command`. */
-    readonly path: string;
-    readonly message: string;
-    readonly value?: unknown;
-    readonly allowed?: string;
-}
-
-/** @param required placeholders that the command must use, out of all that are `allowed` */
-function commandFaults(
-    path: string,
-    command: string,
-    required: readonly string[],
-    allowed: readonly string[],
-): WorkFault[] {
-    const used = new Set(Array.from(command.matchAll(/\{([a-z]+)\}/g), ([, name = ""]) => name));
-    const missing = required.filter((name) => !used.has(name));
-    const unknown = [...used].filter((name) => !allowed.includes(name));
-    return [
-        ...missing.map((name) => ({ path, message: `the command does not use {${name}}`, value: command })),
-        ...unknown.map((name) => ({
-            path,
-            message: `{${name}} is not a placeholder of this command`,
-            value: command,
-            allowed: allowed.map((placeholder) => `{${placeholder}}`).join(", "),
-        })),
-    ];
-}
-
-/** The shell and makeflow need no quotes for these names. */
-const PLAIN_NAME = /^[A-Za-z0-9][A-Za-z0-9._+-]*$/;
-/** Names that the campaign itself uses in a run's folder. */
-const RESERVED_NAMES = ["in", "results", "logs", "task.sh", "summary.json", "summary.html", "summary.svg", "check"];
-
-function fileFaults(files: readonly string[]): WorkFault[] {
-    const names = files.map((file) => basename(file));
-    return names.flatMap((name, index): WorkFault[] => {
-        const path = `files[${index}]`;
-        if (!PLAIN_NAME.test(name)) {
-            const allowed = "letters, digits, . _ + -";
-            return [{ path, message: "tasks cannot use a file with this name", value: name, allowed }];
-        }
-        if (names.indexOf(name) !== index) {
-            return [{ path, message: "another file has the same name", value: name }];
-        }
-        const isReserved = RESERVED_NAMES.includes(name) || name.startsWith("chunk-");
-        return isReserved ? [{ path, message: "this name is reserved for the campaign's own files", value: name }] : [];
-    });
-}
-
-function credentialFaults({ credentials = [], files }: Work): WorkFault[] {
-    return credentials.flatMap(({ file, variable }, index): WorkFault[] => {
-        if (files.includes(file)) {
-            const message = "remove this file from `files`, where each renewal would start a new run";
-            return [{ path: `credentials[${index}].file`, message, value: file }];
-        }
-        if (credentials.findIndex((other) => other.variable === variable) === index) return [];
-        return [
-            {
-                path: `credentials[${index}].variable`,
-                message: "another credential uses this variable",
-                value: variable,
-            },
-        ];
-    });
-}
-
-function productionFaults(work: Production): WorkFault[] {
-    const faults = commandFaults("command", work.command, ["seed", "output"], ["seed", "events", "job", "output"]);
-    const [, lastSeed] = seedsOf(work);
-    if (lastSeed > MAX_SEED) {
-        const message = `the seed of the last job is ${lastSeed}`;
-        faults.push({ path: "seed", message, value: work.seed, allowed: `at most ${MAX_SEED}` });
-    }
-    return faults;
-}
-
-function validationFaults({ stages, inputs }: Validation): WorkFault[] {
-    const faults = stages.flatMap(({ name, kind, command }, index) => {
-        const placeholders = [kind === "each" ? "input" : "inputs", "output"];
-        const stageFaults = commandFaults(`stages[${index}].command`, command, placeholders, placeholders);
-        if (stages.findIndex((stage) => stage.name === name) !== index) {
-            stageFaults.push({
-                path: `stages[${index}].name`,
-                message: "another stage has the same name",
-                value: name,
-            });
-        }
-        return stageFaults;
-    });
-    inputs.forEach((path, index) => {
-        if (inputs.indexOf(path) !== index) {
-            faults.push({ path: `inputs[${index}]`, message: "this input is listed twice", value: path });
-        }
-    });
-    return faults;
-}
-
-/** Finds the faults that the schema cannot express. */
-export const workFaults = (work: Work): WorkFault[] => [
-    ...fileFaults(work.files),
-    ...credentialFaults(work),
-    ...(work.kind === "production" ? productionFaults(work) : validationFaults(work)),
-];
+/** Name of the campaign's Work Queue project. */
+export const projectOf = ({ name, work }: Pick<Campaign, "name" | "work">): string => `${work.kind}-${name}`;

@@ -1,0 +1,147 @@
+/**
+ * What a campaign's server answers. Everybody may read `/`, `/status.json`, `/metrics` and `/health`. The rest needs the campaign's token,
+ * as `Authorization: Bearer TOKEN` or as the password of HTTP's basic authentication:
+ *
+ *     GET  /tasks.json?state=STATE&after=TASK   a TaskList; both parameters are optional
+ *     GET  /logs/TASK.log                       the output of its running or last attempt, as text
+ *     GET  /results/NAME, /failed/NAME, /results.sha256, /summary.json
+ *     POST /ACTION?task=TASK                    one sentence; only `retry` and `cancel` take a task
+ *
+ * Errors are one sentence too: 401 for a wrong token, 404 for an unknown task or file, 409 for an action that does not apply.
+ */
+
+export const STATES = ["checking", "running", "paused", "cancelled", "passed", "failed"] as const;
+export type State = (typeof STATES)[number];
+
+/**
+ * - `pause`: starts no further task; running ones finish.
+ * - `resume`: continues a paused or cancelled campaign.
+ * - `cancel`: also ends the running tasks. With a task: ends only that one, as failed.
+ * - `retry`: checks the requirements again, and queues the failed tasks. With a task: only that one, even if it is running.
+ * - `verify`: reads all results, and makes the missing and damaged ones again.
+ */
+export const ACTIONS = ["pause", "resume", "cancel", "retry", "verify"] as const;
+export type Action = (typeof ACTIONS)[number];
+
+export const TASK_STATES = ["waiting", "running", "done", "failed"] as const;
+
+export interface Counts {
+    readonly total: number;
+    readonly done: number;
+    /** Failed after all retries. */
+    readonly failed: number;
+    /** On a worker. */
+    readonly running: number;
+    /** Queued, or waiting for the results of other tasks. */
+    readonly waiting: number;
+    /** Done after a failure. */
+    readonly retried: number;
+}
+
+export interface TaskReport {
+    /** E.g. `job-000017`, `reconstruction-00003`, `merge-1-00001`. */
+    readonly task: string;
+    readonly state: (typeof TASK_STATES)[number];
+    /** Of the running or last attempt. */
+    readonly host?: string;
+    /** Duration of that attempt so far. */
+    readonly sec?: number;
+    /** Attempts that have failed. */
+    readonly failures: number;
+    /** Of the last failure, unless the task is done. */
+    readonly cause?: string;
+    /** Its results, or what a failed task has left: paths on the server without the first slash, or URLs. */
+    readonly files: readonly string[];
+}
+
+export interface TaskList {
+    readonly tasks: readonly TaskReport[];
+    /** The parameter `after` for the next page, if there is one. */
+    readonly next?: string;
+}
+
+/** Tasks whose last attempt has failed for the same reason. */
+export interface FailureGroup {
+    /** E.g. "exit status 9: no field map". */
+    readonly cause: string;
+    readonly count: number;
+    /** Those of them that have no retry left. */
+    readonly failed: number;
+    /** The first few. */
+    readonly tasks: readonly string[];
+    readonly hosts: readonly string[];
+}
+
+export interface ResultFile {
+    /** Below the run's folder. */
+    readonly path: string;
+    readonly bytes: number;
+    readonly sha256: string;
+    /** Where an uploaded result is. The run's folder then has only its receipt. */
+    readonly url?: string;
+}
+
+export interface StageSummary extends Counts {
+    readonly name: string;
+    /** Sum of the tasks' durations on their workers. */
+    readonly taskSec: number;
+    /** From the start of the first task to the end of the last one. */
+    readonly wallSec: number;
+    /** Ends of tasks in order, in seconds since the campaign's start. */
+    readonly ends: readonly number[];
+}
+
+/** Written to `summary.json`. */
+export interface Summary {
+    readonly passed: boolean;
+    /** Of a validation that has a stage with `verdict`. Failed tasks can leave it without one. */
+    readonly verdict?: "agrees" | "differs";
+    /** Tasks with a negative verdict, and their reports. */
+    readonly differences?: readonly Pick<TaskReport, "task" | "files">[];
+    readonly tasks: Counts;
+    readonly stages: readonly StageSummary[];
+    readonly wallSec: number;
+    /** Number of finished tasks by host. */
+    readonly hosts: Readonly<Record<string, number>>;
+    readonly failures: readonly { readonly task: string; readonly log: string; readonly lastLines: string }[];
+    /** Always empty: a task whose result is lost runs again. */
+    readonly lost: readonly string[];
+    /** Files in `results` that no task has made. */
+    readonly strays: readonly string[];
+    /** Of a production's jobs, or of a validation's last stage. */
+    readonly results: readonly ResultFile[];
+    /** Of the last step of a production's merge. */
+    readonly merged?: readonly ResultFile[];
+    readonly production?: {
+        readonly jobs: number;
+        readonly eventsAsked: number;
+        readonly eventsMade: number;
+        readonly seeds: readonly [first: number, last: number];
+    };
+}
+
+/** Served as `/status.json`. Versions up to 1.2 lack `warnings`, `running`, `failures`, `avoided` and `expectedEnd`. */
+export interface Status {
+    readonly name: string;
+    readonly kind: string;
+    readonly version: string;
+    /** A negative verdict is `failed`. A production with tolerated failures is `passed`. */
+    readonly state: State;
+    /** Folder of the run. */
+    readonly run: string;
+    /** Problems that need attention, such as tasks that cannot start, a task that seems to hang, or a pause because all tasks fail. */
+    readonly troubles: readonly string[];
+    /** What the campaign copes with, such as an avoided host, tolerated failures or identical results. */
+    readonly warnings: readonly string[];
+    readonly tasks: Counts;
+    readonly stages: readonly (Counts & { readonly name: string })[];
+    /** All running tasks, the oldest first. */
+    readonly running: readonly TaskReport[];
+    /** The most frequent causes first. */
+    readonly failures: readonly FailureGroup[];
+    readonly avoided: readonly { readonly host: string; readonly reason: string }[];
+    /** ISO 8601. Undefined until some tasks have finished. */
+    readonly expectedEnd?: string | undefined;
+    /** Undefined until the campaign has ended. Its lists are cut to 10,000 entries, and `ends` is thinned out to as many. */
+    readonly summary?: Summary | undefined;
+}
