@@ -23,6 +23,8 @@ const otherNames = new Map<string, RequestedPackage["otherNames"]>([
     // Not by Debian's name: EL always has a package `rpm`, without these tools.
     ["rpm-build", { apt: ["rpm"] }],
     ["rpm-sign", { apt: ["rpm"] }],
+    // EL has no CCTools. A site's own package of it includes the Python library.
+    ["python3-workqueue", { dnf: ["coop-computing-tools"] }],
     ["prometheus", { dnf: ["golang-github-prometheus"] }],
     ["prometheus-node-exporter", { dnf: ["node-exporter", "golang-github-prometheus-node-exporter"] }],
 ]);

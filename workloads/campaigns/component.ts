@@ -49,5 +49,11 @@ export const createCampaigns: CreateWorkload = ({
             const Campaign = kind === "validation" ? ReleaseValidation : MonteCarlo;
             new Campaign(scoped(name), { member, queue, after: [...pools, ...settings], site }, options);
         }
-    return { campaigns: Object.fromEntries(campaigns.map(({ kind, name, url }) => [`${kind}/${name}`, url])) };
+    if (campaigns.length === 0) return { campaigns: {} };
+    const byName = <T>(read: (campaign: CampaignPlan) => T): Record<string, T> =>
+        Object.fromEntries(campaigns.map((campaign) => [`${campaign.kind}/${campaign.name}`, read(campaign)]));
+    return {
+        campaigns: byName(({ url }) => url),
+        campaignTokens: byName(({ tokenSecret }) => site.secrets.value(tokenSecret)),
+    };
 };

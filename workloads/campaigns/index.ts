@@ -7,7 +7,7 @@ import type { SiteConfig } from "../../site/schema";
 import type { Needs } from "../../site/workloads/needs";
 import type { Parts, Workload } from "../../site/workloads/workload";
 import { checkCampaigns } from "./checks";
-import { listCampaigns, planCampaigns } from "./plan";
+import { campaignTokenSecret, listCampaigns, planCampaigns } from "./plan";
 import { campaignFields } from "./schema";
 import { reportCampaign } from "./status";
 
@@ -34,7 +34,11 @@ function listNeeds(site: SiteConfig): Partial<Needs> {
             isAbsolute(file) ? [] : [{ file, path: `${formatPath(["workloads", kind, name])}.files[${index}]` }],
         ),
     );
-    return { placements, siteFiles };
+    const secrets = listCampaigns(site).map(({ kind, name }) => ({
+        name: campaignTokenSecret(kind, name),
+        length: 32,
+    }));
+    return { placements, secrets, siteFiles };
 }
 
 const listParts = (plan: WorkloadsPlan): Partial<Parts> => ({

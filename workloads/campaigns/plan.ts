@@ -9,7 +9,8 @@ import { renderTemplate } from "../../site/render/templates";
 import type { SiteConfig } from "../../site/schema";
 import { planProgram } from "../../site/workloads/hostProgram";
 import { catalogAddresses, cctoolsPackage, type WorkQueueConfig, workQueuePasswordSecret } from "../workQueue/plan";
-import type { CampaignText, Work } from "./program/settings";
+import { identifyService } from "./program/identity";
+import type { Campaign, Work } from "./program/settings";
 import hostProgram from "./program.json";
 import type { CampaignPlan } from "./types";
 
@@ -19,6 +20,11 @@ type CampaignConfig = SiteConfig["workloads"]["validations"][string] | SiteConfi
 const campaignKinds = ["validations", "productions"] as const;
 const singular = { validations: "validation", productions: "production" } as const;
 const titles = { validations: "Release validation", productions: "Monte Carlo production" } as const;
+
+/** Debian's package of Work Queue's manager library. */
+const libraryPackage = "python3-workqueue";
+/** Time for the framework to notice that a worker has left, get an offer and start another. */
+const WORKER_START_SEC = 15;
 
 export interface DeclaredCampaign {
     readonly kind: CampaignKind;
@@ -41,6 +47,10 @@ export function campaignWork(kind: CampaignKind, config: CampaignConfig): Work {
 /** The campaign's name in the catalog. */
 export const campaignProjectName = (kind: CampaignKind, name: string): string => `${singular[kind]}-${name}`;
 
+/** The secret with which a campaign's owner reads and controls it. */
+export const campaignTokenSecret = (kind: CampaignKind, name: string): string =>
+    `campaign-${campaignProjectName(kind, name)}-token`;
+
 function planCampaign(
     { kind, name, config }: DeclaredCampaign,
     workQueue: WorkQueueConfig,
@@ -50,7 +60,13 @@ function planCampaign(
     if (host === undefined) return [];
     const project = campaignProjectName(kind, name);
     const etc = "/etc/mesos-campaign";
-    const paths = { settings: `${etc}/${project}.json`, password: `${etc}/${project}-password` };
+    const paths = {
+        settings: `${etc}/${project}.json`,
+        password: `${etc}/${project}-password`,
+        token: `${etc}/${project}.token`,
+        identity: `${etc}/${project}.identity`,
+    };
+    const tokenSecret = campaignTokenSecret(kind, name);
     const dir = config.dir ?? `/var/lib/mesos-campaign/${project}`;
     const { authentication, systemUser } = workQueue;
     const { port, statusPort } = config;
@@ -63,21 +79,23 @@ function planCampaign(
             ? []
             : [[pathOnHost(file), managedFile(text, text.startsWith("#!") ? "0755" : "0644")] as const];
     });
-    const settings: CampaignText = {
+    const settings: Campaign = {
         name,
         dir,
         catalogs: catalogAddresses(workQueue, hosts),
         passwordFile: authentication ? paths.password : undefined,
+        tokenFile: paths.token,
+        replaceWorkerSec: workQueue.idleSec + WORKER_START_SEC,
         port,
         statusPort,
         work: { ...campaignWork(kind, config), files: config.files.map(pathOnHost) },
     };
     const unitName = `mesos-campaign-${project}`;
     const software = planProgram(hostProgram);
-    const files = {
+    const readAtStart = {
         ...software.files,
         ...Object.fromEntries(copied),
-        [paths.settings]: jsonFile(settings),
+        [paths.identity]: managedFile(`# Digest of the settings that need a restart.\n${identifyService(settings)}\n`),
         ...(authentication && {
             [paths.password]: managedFile(secretMark(workQueuePasswordSecret), "0600", systemUser),
         }),
@@ -91,18 +109,22 @@ function planCampaign(
     };
     const member = makeHostSpec(host, {
         rollout: { tier: `${singular[kind]}/${name}`, healthTimeoutSec: 60 },
-        packages: [...software.packages, { name: cctoolsPackage }],
+        packages: [...software.packages, { name: cctoolsPackage }, { name: libraryPackage }],
         users: [{ name: systemUser }],
         directories: {
             [etc]: managedDirectory(),
             ...(copied.length > 0 && { [copies]: managedDirectory() }),
             [dir]: managedDirectory(systemUser),
         },
-        files,
-        units: { [`${unitName}.service`]: enabledUnit(Object.keys(files)) },
+        files: {
+            ...readAtStart,
+            [paths.settings]: jsonFile(settings),
+            [paths.token]: managedFile(secretMark(tokenSecret), "0600", systemUser),
+        },
+        units: { [`${unitName}.service`]: enabledUnit(Object.keys(readAtStart)) },
         service: { kind: "campaign", port: statusPort, members: resolveMembers([host.name], hosts) },
     });
-    return [{ name, kind: singular[kind], member, url: `http://${host.address}:${statusPort}/` }];
+    return [{ name, kind: singular[kind], member, tokenSecret, url: `http://${host.address}:${statusPort}/` }];
 }
 
 export function planCampaigns(context: PlanContext): CampaignPlan[] {

@@ -14,4 +14,14 @@ export const campaignTraits: WorkloadTraits = {
         },
     },
     program: "mesos-campaign",
+    secrets: [
+        {
+            name: /^campaign-(?:production|validation)-.+-token$/,
+            isOneLine: true,
+            renewal:
+                "the campaign refuses the old token at once, and its jobs keep running; give its owner the new one from the stack's outputs",
+            findFault: (value) =>
+                /^[\x21-\x7e]{24,}$/.test(value) ? undefined : "is not 24 or more ASCII characters without spaces",
+        },
+    ],
 };

@@ -1,4 +1,5 @@
 /** The types that validations and productions add to those of a site. */
+import type * as pulumi from "@pulumi/pulumi";
 import type { HostSpec } from "../../site/plan/types";
 import type { campaignFields } from "./schema";
 
@@ -8,6 +9,8 @@ export interface CampaignPlan {
     readonly member: HostSpec;
     /** Its status page. */
     readonly url: string;
+    /** Name of the secret with its owner's token. */
+    readonly tokenSecret: string;
 }
 
 declare module "../../site/schema" {
@@ -33,5 +36,7 @@ declare module "../../components/workload" {
     interface WorkloadOutputs {
         /** URLs of the campaigns' pages, by `KIND/NAME`. */
         readonly campaigns: Readonly<Record<string, string>>;
+        /** Tokens of the campaigns' owners, by `KIND/NAME`. @default - the site has no campaigns */
+        readonly campaignTokens?: Readonly<Record<string, pulumi.Output<string>>>;
     }
 }

@@ -2,8 +2,8 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseStack } from "../../../../site/load";
-import { projectOf } from "../../../../workloads/campaigns/program/run";
-import { campaignSchema, workFaults } from "../../../../workloads/campaigns/program/settings";
+import { workFaults } from "../../../../workloads/campaigns/program/faults";
+import { campaignSchema, projectOf } from "../../../../workloads/campaigns/program/settings";
 import { readConfig } from "../../../../workloads/workQueue/program/settings";
 import { changed, faultsOf, openstackSection, planOf, textOf, type Tree, warningsOf } from "../../site/sites";
 
@@ -172,8 +172,8 @@ test.each<[string, Record<string, unknown>, string]>([
         "CAMPAIGN_WORK workloads.productions.pilot.command",
     ],
     [
-        "what means nothing",
-        { [`${pilot} command`]: "sim {seed} {out} {output}" },
+        "a placeholder of another kind of task",
+        { [`${pilot} command`]: "sim {seed} {input} {output}" },
         "CAMPAIGN_WORK workloads.productions.pilot.command",
     ],
     ["seeds beyond the last", { [`${pilot} seed`]: 899_999_999 }, "CAMPAIGN_WORK workloads.productions.pilot.seed"],
