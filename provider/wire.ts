@@ -7,6 +7,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { isObject, type Json } from "../common/json";
+import { abridgePackedFile } from "../common/packedFile";
 
 const SIGNATURE = "4dabf18193072939515e22adb298388d";
 const SECRET = "1b47061264138c4ac30d75fd1eb44270";
@@ -117,5 +118,11 @@ export function findDifferences(before: Json | undefined, after: Json | undefine
         const keys = [...new Set([...Object.keys(before), ...Object.keys(after)])].sort();
         return keys.flatMap((key) => findDifferences(before[key], after[key], [...path, key]));
     }
+    if (
+        typeof before === "string" &&
+        typeof after === "string" &&
+        abridgePackedFile(before) === abridgePackedFile(after)
+    )
+        return [];
     return [{ path, kind: "update" }];
 }

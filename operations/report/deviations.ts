@@ -1,5 +1,6 @@
 /** What has changed since a preview was reviewed: two previews of one stack, compared. */
 import { UNKNOWN } from "../../common/json";
+import { abridgePackedFile } from "../../common/packedFile";
 import { sortNames } from "../../common/wording";
 import { secretText } from "../../stack/preview/events";
 import type { Preview, Step } from "../../stack/preview/steps";
@@ -28,7 +29,7 @@ function flattenProperties(value: unknown, path = ""): [string, string][] {
         return Object.entries(value).flatMap(([key, item]) =>
             flattenProperties(item, path === "" ? key : `${path}.${key}`),
         );
-    return [[path, typeof value === "string" ? value : JSON.stringify(value)]];
+    return [[path, typeof value === "string" ? abridgePackedFile(value) : JSON.stringify(value)]];
 }
 
 /** The inputs that do not depend on the machine that runs Pulumi, as paths and values. */

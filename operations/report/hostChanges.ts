@@ -1,5 +1,6 @@
 /** What changes for a service on a host, from the inputs of its HostConfig before and after. */
 import { UNKNOWN } from "../../common/json";
+import { parsePackedFile } from "../../common/packedFile";
 import { contentDigest, parseProgramMark } from "../../common/programMark";
 import { type HostConfigInputs, isControlOnly, planRestarts, withInstalledVersions } from "../../provider/host/config";
 import type { Role } from "../../provider/rollout/order";
@@ -100,9 +101,11 @@ function contentChanges(before: string, after: string): string[] {
     if (after === UNKNOWN) return ["(the new content is known after up)"];
     const isSecret = before === secretText || after === secretText || after === changedSecretText;
     if (isSecret) return before === after ? [] : ["(secret content)"];
-    if (parseProgramMark(after) === undefined) return changedLines(before, after);
+    const isPacked = [before, after].some((content) => parsePackedFile(content) !== undefined);
+    if (!isPacked && parseProgramMark(after) === undefined) return changedLines(before, after);
     const [old, next] = [before, after].map((content) => contentDigest(content).slice(0, 12));
-    return old === next ? [] : [`(another version of the program: sha256 ${old ?? ""}… → ${next ?? ""}…)`];
+    const change = isPacked ? "other content" : "another version of the program";
+    return old === next ? [] : [`(${change}: sha256 ${old ?? ""}… → ${next ?? ""}…)`];
 }
 
 function fileChanges(before: HostConfigInputs, after: HostConfigInputs): FileChange[] {

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Ssh } from "../../clients/ssh/ssh";
 import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { HostError } from "../../common/errors";
-import { contentDigest, parseProgramMark, readContent } from "../../common/programMark";
+import { contentDigest, parseMark, readContent } from "../../common/programMark";
 import type { Artifact } from "../../site/plan/types";
 import type { HostConfigInputs } from "./config";
 import {
@@ -58,7 +58,7 @@ const STEP_TIMEOUT_SEC = 1800;
 const MAX_HOSTS_AT_ONCE = 32;
 
 /**
- * Programs are large, and are only sent to a host that lacks them.
+ * Programs and packed files are large, and are only sent to a host that lacks them.
  *
  * @throws {HostError} for a program that the installed version does not have
  */
@@ -67,7 +67,7 @@ function readContents({ config, seen }: HostJob, request: HostRequest, isInstall
         // rpm replaces files that a package has too.
         if (
             !isInstalling &&
-            parseProgramMark(content) !== undefined &&
+            parseMark(content) !== undefined &&
             isDeepStrictEqual(seen.files[path], request.files[path])
         )
             return [];

@@ -1,16 +1,15 @@
 /** The inputs that describe a host as it is now, for the state after a refresh. */
 import { omitUndefined } from "../../common/json";
-import { contentDigest, parseProgramMark } from "../../common/programMark";
+import { contentDigest, parseMark } from "../../common/programMark";
 import type { HostConfigInputs } from "./config";
 import { findLostSteps, isInstalled, missingArtifacts, type Observation } from "./inspect";
 import { needsNode } from "./packages";
 
-/** The text on the host. A program, or a file that is too large to be sent, is represented by its digest. */
+/** The text on the host. A program, a binary file, or one that is too large to be sent, is represented by its digest. */
 function contentOf(planned: string, sha256: string, base64: string | undefined): string {
     if (sha256 === contentDigest(planned)) return planned;
-    return base64 === undefined || parseProgramMark(planned) !== undefined
-        ? `(different content, sha256 ${sha256})`
-        : Buffer.from(base64, "base64").toString("utf8");
+    const data = base64 === undefined || parseMark(planned) !== undefined ? undefined : Buffer.from(base64, "base64");
+    return data === undefined || data.includes(0) ? `(different content, sha256 ${sha256})` : data.toString("utf8");
 }
 
 /** Identical to the planned inputs where the host is as planned. */

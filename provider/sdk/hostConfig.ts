@@ -23,7 +23,7 @@ export interface HostVolumeArgs {
 }
 
 export interface HostFileArgs {
-    /** The whole text, or the mark of one of the package's programs. */
+    /** The whole text, a packed binary file, or the mark of one of the package's programs. */
     readonly content: pulumi.Input<string>;
     /** Octal, four digits, e.g. "0644". */
     readonly mode: string;

@@ -1,9 +1,9 @@
 import type { SiteConfig } from "../schema";
 import type { Host } from "./hosts";
-import type { Endpoint } from "./types";
+import type { Endpoint, ManagedFile } from "./types";
 
-/** Texts of the repository's files by their paths, as the stack file has them. */
-export type SiteFiles = ReadonlyMap<string, string>;
+/** The repository's files as hosts get them, by the path of the field that names each. */
+export type SiteFiles = ReadonlyMap<string, ManagedFile>;
 
 /** The input of all planners: the declaration, its hosts, and the servers that nearly every service connects to. */
 export interface PlanContext {

@@ -8,7 +8,7 @@ import type { MesosTlsMode } from "../../clients/tls";
 
 /** A file on a host. */
 export interface ManagedFile {
-    /** The complete text, with `secretMark(name)` in place of secrets and `valueMark(name)` in place of public values; or the mark of a program. */
+    /** The complete text, with `secretMark(name)` in place of secrets and `valueMark(name)` in place of public values; the mark of a program; or a packed file. */
     readonly content: string;
     /** Octal, four digits, e.g. "0644". A file with secrets is always 0600 or 0640. */
     readonly mode: string;

@@ -1,43 +1,85 @@
-/** Text files of the site's repository that `up` copies to hosts. */
+/** Files of the site's repository that `up` copies to hosts. */
 import { readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
-import { type Issue, makeIssue } from "../../common/issue";
+import { type Issue, type IssueDetails, makeIssue } from "../../common/issue";
+import { packFile } from "../../common/packedFile";
+import { parseMark } from "../../common/programMark";
 import { decodeText, normalizeText } from "../../common/source/text";
 import type { SiteConfig } from "../schema";
+import type { ListParser, SiteFile } from "../workloads/needs";
 import { listNeeds } from "../workloads/workload";
 import type { SiteFiles } from "./context";
+import { managedFile } from "./files";
 import { secretsIn, valuesIn } from "./secrets";
+import type { ManagedFile } from "./types";
 
-/** The state holds each text, and previews compare it. */
+/** The state holds each file, and previews compare it. */
 const MAX_KIB = 1024;
+/** Lists shrink to a fraction when they are packed. */
+const MAX_LIST_KIB = 32 * 1024;
+/** Longer lists are packed, so previews no longer show their changed lines. */
+const MAX_PLAIN_LIST_CHARS = 256 * 1024;
+const MAX_LIST_FAULTS = 5;
 
-/** @param path of the field that names the file */
-function readSiteFile(root: string, file: string, path: string): string | Issue {
-    const refuse = (message: string, details: object): Issue =>
-        makeIssue("SITE_FILE", path, message, { value: file, ...details });
-    const onHost = "put the file on the host, and give its absolute path";
+const ON_HOST = "put the file on the host, and give its absolute path";
+
+const refuse = ({ file, path }: SiteFile, message: string, details: IssueDetails): Issue[] => [
+    makeIssue("SITE_FILE", path, message, { value: file, ...details }),
+];
+
+const hasMarks = (text: string): boolean => secretsIn(text).length + valuesIn(text).length > 0;
+
+/** Not the mode in the checkout, which some systems do not keep. */
+const chooseMode = (start: string): string => (start.startsWith("#!") || start.startsWith("\x7fELF") ? "0755" : "0644");
+
+function planCopy(need: SiteFile, data: Buffer): ManagedFile | Issue[] {
+    const decoded = decodeText(data);
+    if (typeof decoded !== "string") return managedFile(packFile(data), chooseMode(data.toString("latin1", 0, 4)));
+    if (hasMarks(decoded))
+        return refuse(need, "the file contains @@secret:…@@ or @@value:…@@, which would be replaced", { fix: ON_HOST });
+    // Hosts get the same bytes from every checkout.
+    const text = normalizeText(decoded);
+    return managedFile(parseMark(text) === undefined ? text : packFile(Buffer.from(text)), chooseMode(text));
+}
+
+/** Hosts get only the entries, so a new comment changes nothing there. */
+function planList({ file, path }: SiteFile, data: Buffer, parse: ListParser): ManagedFile | Issue[] {
+    const decoded = decodeText(data);
+    if (typeof decoded !== "string")
+        return [{ ...makeIssue("SITE_FILE", path, decoded.message, { fix: decoded.fix }), file, line: decoded.line }];
+    const { entries, faults } = parse(normalizeText(decoded));
+    const hidden = faults.length - MAX_LIST_FAULTS;
+    if (faults.length > 0)
+        return faults.slice(0, MAX_LIST_FAULTS).map(({ line, message, value }, index) => {
+            const rest = hidden > 0 && index === MAX_LIST_FAULTS - 1 ? ` (and ${hidden} more in this file)` : "";
+            return { ...makeIssue("SITE_FILE", path, message + rest, { value: value || undefined }), file, line };
+        });
+    const text = `${entries.join("\n")}\n`;
+    return managedFile(text.length > MAX_PLAIN_LIST_CHARS || hasMarks(text) ? packFile(Buffer.from(text)) : text);
+}
+
+function readSiteFile(root: string, need: SiteFile): ManagedFile | Issue[] {
+    const { file, parseList } = need;
     const stats = statSync(resolve(root, file), { throwIfNoEntry: false });
     if (stats?.isFile() !== true)
-        return refuse("there is no such file", {
+        return refuse(need, "there is no such file", {
             allowed: `a path relative to ${root}, or an absolute path on the host`,
         });
-    if (stats.size > MAX_KIB * 1024) return refuse("the file is too large", { allowed: `${MAX_KIB} KiB`, fix: onHost });
-    const text = decodeText(readFileSync(resolve(root, file)));
-    if (typeof text !== "string") return refuse("the file is not text in UTF-8", { fix: onHost });
-    if (secretsIn(text).length + valuesIn(text).length > 0)
-        return refuse("the file contains @@secret:…@@ or @@value:…@@, which would be replaced", { fix: onHost });
-    // Hosts get the same bytes from every checkout.
-    return normalizeText(text);
+    const maxKiB = parseList === undefined ? MAX_KIB : MAX_LIST_KIB;
+    if (stats.size > maxKiB * 1024)
+        return refuse(need, "the file is too large", { allowed: `${maxKiB} KiB`, fix: ON_HOST });
+    const data = readFileSync(resolve(root, file));
+    return parseList === undefined ? planCopy(need, data) : planList(need, data, parseList);
 }
 
 /** @param root the folder to which their paths refer */
 export function readSiteFiles(site: SiteConfig, root: string): { files: SiteFiles; issues: Issue[] } {
-    const files = new Map<string, string>();
+    const files = new Map<string, ManagedFile>();
     const issues: Issue[] = [];
-    for (const { file, path } of listNeeds(site, "siteFiles")) {
-        const result = readSiteFile(root, file, path);
-        if (typeof result === "string") files.set(file, result);
-        else issues.push(result);
+    for (const need of listNeeds(site, "siteFiles")) {
+        const result = readSiteFile(root, need);
+        if (Array.isArray(result)) issues.push(...result);
+        else files.set(need.path, result);
     }
     return { files, issues };
 }

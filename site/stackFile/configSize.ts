@@ -1,6 +1,7 @@
 /** Pulumi passes a stack's whole configuration to its program in one environment variable. */
 import { type Issue, makeIssue } from "../../common/issue";
 import { asObject, type Json, type JsonObject } from "../../common/json";
+import { workloadTraits } from "../workloads/traits";
 
 /** MAX_ARG_STRLEN in execve(2) of Linux, with pages of 4 KiB. */
 const MAX_KIB = 128;
@@ -30,8 +31,10 @@ export function checkConfigSize(config: JsonObject): SizeIssue | undefined {
     const sizeKiB = Buffer.byteLength(`PULUMI_CONFIG=${toJson(passed)}\0`) / 1024;
     if (sizeKiB < WARNING_SHARE * MAX_KIB) return undefined;
     const message = `the configuration has about ${Math.ceil(sizeKiB)} KiB, and on Linux Pulumi cannot pass more than ${MAX_KIB} KiB to a program`;
-    const fix =
-        "write hosts as ranges, or move the entries of `hosts` to a file: hostFiles: [{kind: hosts, path: hosts.yaml}]";
+    const fix = [
+        "write hosts as ranges, or move the entries of `hosts` to a file: hostFiles: [{kind: hosts, path: hosts.yaml}]",
+        ...workloadTraits.list().flatMap(({ sizeAdvice }) => sizeAdvice ?? []),
+    ].join("; ");
     return {
         issue: makeIssue("CONFIG_SIZE", "config", message, { fix }),
         isFatal: sizeKiB > MAX_KIB && process.platform === "linux" && process.arch === "x64",

@@ -55,6 +55,21 @@ export interface WorkloadData {
     readonly exclude: readonly string[];
 }
 
+/** Lines count from 1. */
+export type ListParser = (text: string) => {
+    readonly entries: readonly string[];
+    readonly faults: readonly { readonly line: number; readonly message: string; readonly value: string }[];
+};
+
+export interface SiteFile {
+    /** Relative to the project's folder. */
+    readonly file: string;
+    /** Of the field that names it. */
+    readonly path: string;
+    /** For a list, which hosts get with one entry on each line. @default - the file is copied */
+    readonly parseList?: ListParser;
+}
+
 export interface Needs {
     readonly data: readonly WorkloadData[];
     /** Hosts and ports. */
@@ -63,8 +78,8 @@ export interface Needs {
     /** What its frameworks start. Apps and jobs are definitions instead. */
     readonly tasks: readonly DeclaredTask[];
     readonly secrets: readonly SecretPlan[];
-    /** Files of the site's repository that its plan needs, each with the path of the field that names it. */
-    readonly siteFiles: readonly { readonly file: string; readonly path: string }[];
+    /** Files of the site's repository that its plan needs. */
+    readonly siteFiles: readonly SiteFile[];
     /** Host names that the load balancers must serve by HTTPS. */
     readonly httpsNames: readonly string[];
     /** System users that it creates on agents itself. */

@@ -21,6 +21,8 @@ export interface WorkloadTraits {
     readonly program: string;
     /** @default - none of its secrets is special */
     readonly secrets?: readonly SecretTraits[];
+    /** How to shorten its part of a stack file that is too large. @default - that part is always short */
+    readonly sizeAdvice?: string;
 }
 
 export const workloadTraits = new Registry<WorkloadTraits>("workloads/traits");

@@ -7,6 +7,7 @@ import { normalizeText, type SourceFault } from "../../common/source/text";
 import { checkConfigSize } from "../../site/stackFile/configSize";
 import { EngineReader } from "../../site/stackFile/engineReader";
 import { toIssue } from "../../site/stackFile/faults";
+import "../../workloads/traits";
 
 const locate = (file: string, fault: SourceFault): Issue => ({ ...toIssue(fault), file });
 

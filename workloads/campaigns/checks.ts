@@ -1,21 +1,43 @@
 /** Validations and productions against Work Queue, and against each other. */
-import { checkName } from "../../site/checks/names";
+import { normalize } from "node:path/posix";
+import { groupBy } from "../../common/groupBy";
+import { checkName, reportUnknownName } from "../../site/checks/names";
 import type { CheckInput, Report } from "../../site/checks/report";
 import { formatPath } from "../../site/fieldPath";
 import type { SiteConfig } from "../../site/schema";
 import { configFaults, projectPattern, sizeFor } from "../workQueue/program/settings";
-import { campaignProjectName, campaignWork, type DeclaredCampaign, listCampaigns } from "./plan";
+import { checkCommand } from "./commandChecks";
+import {
+    campaignDir,
+    campaignProjectName,
+    campaignWork,
+    type DeclaredCampaign,
+    findProduction,
+    listCampaigns,
+} from "./plan";
 import { type Resources, seedsOf, type Work } from "./program/settings";
 import { workFaults } from "./program/faults";
+import { listStages } from "./program/stages";
 
-/** Resources of each kind of task, with the path that declares them. */
-function listTaskResources(path: string, work: Work): { readonly path: string; readonly resources: Resources }[] {
-    const tasks = [{ path: `${path}.resources`, resources: work.resources }];
-    if (work.kind === "validation")
-        work.stages.forEach(({ resources }, index) => {
-            if (resources !== undefined) tasks.push({ path: `${path}.stages[${index}].resources`, resources });
+/** The resources of each kind of task, by the path that declares them. */
+const listTaskResources = (path: string, work: Work): Map<string, Resources> =>
+    new Map(
+        listStages(work).map(({ path: stagePath, resources }) => [
+            `${path}.${resources === work.resources ? "" : stagePath}resources`,
+            resources,
+        ]),
+    );
+
+/** A validation reads the production's folder. */
+function checkInputsFrom(path: string, name: string, host: string, site: SiteConfig, report: Report): void {
+    const source = findProduction(site, name)?.config.host;
+    if (source === undefined)
+        reportUnknownName("CAMPAIGN_INPUTS", path, "production", name, Object.keys(site.workloads.productions), report);
+    else if (source !== host)
+        report.addError("CAMPAIGN_INPUTS", path, `this production is on ${source}, but the validation is on ${host}`, {
+            value: name,
+            fix: `give the validation \`host: ${source}\` and ports of its own, or list uploaded results in \`inputList\``,
         });
-    return tasks;
 }
 
 function checkCampaign({ kind, name, config }: DeclaredCampaign, site: SiteConfig, report: Report): void {
@@ -31,6 +53,9 @@ function checkCampaign({ kind, name, config }: DeclaredCampaign, site: SiteConfi
     const work = campaignWork(kind, config);
     for (const { path: field, message, value, allowed } of workFaults(work))
         report.addError("CAMPAIGN_WORK", `${path}.${field}`, message, { value, allowed });
+    for (const stage of listStages(work)) checkCommand(`${path}.${stage.path}command`, stage, report);
+    if (work.kind === "validation" && work.inputsFrom !== undefined)
+        checkInputsFrom(`${path}.inputsFrom`, work.inputsFrom, config.host, site, report);
     const project = campaignProjectName(kind, name);
     const isPatternValid = configFaults({ projects: workQueue.projects }).every(
         (fault) => fault.path[0] !== "projects",
@@ -41,10 +66,10 @@ function checkCampaign({ kind, name, config }: DeclaredCampaign, site: SiteConfi
             fix: "let workloads.workQueue.projects match this name",
         });
     const sizes = workQueue.sizes.map((size) => ({ ...size, cpus: size.cpus ?? size.cores }));
-    for (const task of listTaskResources(path, work))
-        if (sizeFor(task.resources, sizes) === undefined)
-            report.addError("CAMPAIGN_SIZE", task.path, "no size of workers is large enough for such a task", {
-                value: task.resources,
+    for (const [field, resources] of listTaskResources(path, work))
+        if (sizeFor(resources, sizes) === undefined)
+            report.addError("CAMPAIGN_SIZE", field, "no size of workers is large enough for such a task", {
+                value: resources,
                 allowed: `what fits into ${sizes.map((size) => size.name).join(" or ")}`,
                 fix: "add a size to workloads.workQueue.sizes",
             });
@@ -68,8 +93,28 @@ function checkSeeds({ workloads: { productions } }: SiteConfig, report: Report):
     });
 }
 
+/** Only a warning, because released versions accepted it. */
+function checkFolders(site: SiteConfig, report: Report): void {
+    const byFolder = groupBy(
+        listCampaigns(site),
+        (campaign) => `${campaign.config.host} ${normalize(campaignDir(campaign))}`,
+    );
+    for (const [first, ...others] of byFolder.values())
+        for (const { kind, name, config } of others)
+            report.addWarning(
+                "CAMPAIGN_DIR",
+                formatPath(["workloads", kind, name, "dir"]),
+                `${formatPath(["workloads", first.kind, first.name])} has the same folder on ${config.host}`,
+                {
+                    value: campaignDir(first),
+                    fix: "give each campaign its own `dir`, and move its run-* folders there",
+                },
+            );
+}
+
 /** Checks `workloads.validations` and `workloads.productions`. */
 export function checkCampaigns({ site }: CheckInput, report: Report): void {
     for (const campaign of listCampaigns(site)) checkCampaign(campaign, site, report);
     checkSeeds(site, report);
+    checkFolders(site, report);
 }

@@ -1,13 +1,11 @@
 /** Campaigns: release validations and Monte Carlo productions, which run on Work Queue. */
-import { isAbsolute } from "node:path/posix";
-import { formatPath } from "../../site/fieldPath";
 import type { WorkloadsPlan } from "../../site/plan/types";
 import { type Placement, readOnly } from "../../site/ports";
 import type { SiteConfig } from "../../site/schema";
 import type { Needs } from "../../site/workloads/needs";
 import type { Parts, Workload } from "../../site/workloads/workload";
 import { checkCampaigns } from "./checks";
-import { campaignTokenSecret, listCampaigns, planCampaigns } from "./plan";
+import { campaignTokenSecret, listCampaigns, listCopies, planCampaigns } from "./plan";
 import { campaignFields } from "./schema";
 import { reportCampaign } from "./status";
 
@@ -29,11 +27,7 @@ function listNeeds(site: SiteConfig): Partial<Needs> {
             },
         ],
     }));
-    const siteFiles = listCampaigns(site).flatMap(({ kind, name, config }) =>
-        config.files.flatMap((file, index) =>
-            isAbsolute(file) ? [] : [{ file, path: `${formatPath(["workloads", kind, name])}.files[${index}]` }],
-        ),
-    );
+    const siteFiles = listCampaigns(site).flatMap(listCopies);
     const secrets = listCampaigns(site).map(({ kind, name }) => ({
         name: campaignTokenSecret(kind, name),
         length: 32,

@@ -1,5 +1,6 @@
 /** Plans the managers of validations and productions. */
 import { basename, isAbsolute } from "node:path/posix";
+import { formatPath } from "../../site/fieldPath";
 import type { PlanContext } from "../../site/plan/context";
 import { enabledUnit, jsonFile, managedDirectory, managedFile, unitPath } from "../../site/plan/files";
 import { resolveMembers } from "../../site/plan/hosts";
@@ -8,8 +9,11 @@ import { secretMark } from "../../site/plan/secrets";
 import { renderTemplate } from "../../site/render/templates";
 import type { SiteConfig } from "../../site/schema";
 import { planProgram } from "../../site/workloads/hostProgram";
+import type { ListParser, SiteFile } from "../../site/workloads/needs";
 import { catalogAddresses, cctoolsPackage, type WorkQueueConfig, workQueuePasswordSecret } from "../workQueue/plan";
+import { campaignPaths, campaignUnit, SETTINGS_DIR } from "./paths";
 import { identifyService } from "./program/identity";
+import { parseInputList } from "./program/inputList";
 import type { Campaign, Work } from "./program/settings";
 import hostProgram from "./program.json";
 import type { CampaignPlan } from "./types";
@@ -51,33 +55,66 @@ export const campaignProjectName = (kind: CampaignKind, name: string): string =>
 export const campaignTokenSecret = (kind: CampaignKind, name: string): string =>
     `campaign-${campaignProjectName(kind, name)}-token`;
 
+export const campaignDir = ({ kind, name, config }: DeclaredCampaign): string =>
+    config.dir?.replace(/(?<=.)\/+$/, "") ?? `/var/lib/mesos-campaign/${campaignProjectName(kind, name)}`;
+
+const parseList: ListParser = (text) => {
+    const { inputs, faults } = parseInputList(text);
+    return { entries: inputs, faults };
+};
+
+const locateFile = (project: string, file: string): string =>
+    isAbsolute(file) ? file : `${campaignPaths(project).copies}/${basename(file)}`;
+
+/** The files that come from the project's folder, each with its path on the host. */
+export function listCopies({ kind, name, config }: DeclaredCampaign): (SiteFile & { readonly target: string })[] {
+    const section = formatPath(["workloads", kind, name]);
+    const project = campaignProjectName(kind, name);
+    const files = config.files.map((file, index) => ({
+        file,
+        path: `${section}.files[${index}]`,
+        target: locateFile(project, file),
+    }));
+    const list = "inputList" in config ? config.inputList : undefined;
+    const target = campaignPaths(project).inputList;
+    const lists = list === undefined ? [] : [{ file: list, path: `${section}.inputList`, target, parseList }];
+    return [...files, ...lists].filter(({ file }) => !isAbsolute(file));
+}
+
+export const findProduction = (site: SiteConfig, name: string | undefined): DeclaredCampaign | undefined =>
+    listCampaigns(site).find((campaign) => campaign.kind === "productions" && campaign.name === name);
+
+/** The work with paths on the host in place of the project's files and of a production's name. */
+function resolveWork({ kind, name, config }: DeclaredCampaign, site: SiteConfig): Work {
+    const project = campaignProjectName(kind, name);
+    const work = { ...campaignWork(kind, config), files: config.files.map((file) => locateFile(project, file)) };
+    if (work.kind === "production") return work;
+    const isListCopied = work.inputList !== undefined && !isAbsolute(work.inputList);
+    const production = findProduction(site, work.inputsFrom);
+    return {
+        ...work,
+        inputList: isListCopied ? campaignPaths(project).inputList : work.inputList,
+        inputsFrom: production && campaignDir(production),
+    };
+}
+
 function planCampaign(
-    { kind, name, config }: DeclaredCampaign,
+    campaign: DeclaredCampaign,
     workQueue: WorkQueueConfig,
-    { hosts, siteFiles }: PlanContext,
+    { site, hosts, siteFiles }: PlanContext,
 ): CampaignPlan[] {
+    const { kind, name, config } = campaign;
     const host = hosts.get(config.host);
     if (host === undefined) return [];
     const project = campaignProjectName(kind, name);
-    const etc = "/etc/mesos-campaign";
-    const paths = {
-        settings: `${etc}/${project}.json`,
-        password: `${etc}/${project}-password`,
-        token: `${etc}/${project}.token`,
-        identity: `${etc}/${project}.identity`,
-    };
+    const paths = campaignPaths(project);
     const tokenSecret = campaignTokenSecret(kind, name);
-    const dir = config.dir ?? `/var/lib/mesos-campaign/${project}`;
+    const dir = campaignDir(campaign);
     const { authentication, systemUser } = workQueue;
     const { port, statusPort } = config;
-    const copies = `${etc}/${project}.files`;
-    const pathOnHost = (file: string): string => (isAbsolute(file) ? file : `${copies}/${basename(file)}`);
-    const copied = config.files.flatMap((file) => {
-        const text = siteFiles?.get(file);
-        // Not the mode in the checkout, which some systems do not keep.
-        return text === undefined
-            ? []
-            : [[pathOnHost(file), managedFile(text, text.startsWith("#!") ? "0755" : "0644")] as const];
+    const copied = listCopies(campaign).flatMap(({ path, target }) => {
+        const file = siteFiles?.get(path);
+        return file === undefined ? [] : [[target, file] as const];
     });
     const settings: Campaign = {
         name,
@@ -88,9 +125,9 @@ function planCampaign(
         replaceWorkerSec: workQueue.idleSec + WORKER_START_SEC,
         port,
         statusPort,
-        work: { ...campaignWork(kind, config), files: config.files.map(pathOnHost) },
+        work: resolveWork(campaign, site),
     };
-    const unitName = `mesos-campaign-${project}`;
+    const unitName = campaignUnit(project);
     const software = planProgram(hostProgram);
     const readAtStart = {
         ...software.files,
@@ -112,8 +149,8 @@ function planCampaign(
         packages: [...software.packages, { name: cctoolsPackage }, { name: libraryPackage }],
         users: [{ name: systemUser }],
         directories: {
-            [etc]: managedDirectory(),
-            ...(copied.length > 0 && { [copies]: managedDirectory() }),
+            [SETTINGS_DIR]: managedDirectory(),
+            ...(copied.some(([target]) => target !== paths.inputList) && { [paths.copies]: managedDirectory() }),
             [dir]: managedDirectory(systemUser),
         },
         files: {

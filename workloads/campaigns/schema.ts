@@ -13,16 +13,31 @@ const campaignHostFields = {
 };
 
 /** Hosts get absolute paths only. */
+const filePath = z
+    .string()
+    .regex(/^[^\s'"]*[^\s'"/]$/, { error: "must be the path of a file, without spaces or quotes" });
+
+const inputSources = {
+    inputList: filePath
+        .optional()
+        .describe(
+            "File with one input on each line; instead of `inputs`. A relative path names a file of up to 32 MiB in the project's folder, an absolute one a file on the host.",
+        ),
+    inputsFrom: nonEmptyText(
+        "Name of a production on the same host; instead of `inputs`. The input is its merged file, or without a merge the result of each job.",
+    ).optional(),
+};
+
 const files = z
-    .array(z.string().regex(/^[^\s'"]*[^\s'"/]$/, { error: "must be the path of a file, without spaces or quotes" }))
+    .array(filePath)
     .default([])
     .describe(
-        "Programs and data that are copied into the folder of each task. A relative path names a text file of up to 1 MiB in the project's folder, an absolute one a file on the host.",
+        "Programs and data that are copied into the folder of each task. A relative path names a text or binary file of up to 1 MiB in the project's folder, an absolute one a file on the host.",
     );
 
 export const campaignFields = {
     validations: z
-        .record(z.string(), z.strictObject({ ...campaignHostFields, ...validationFields, files }))
+        .record(z.string(), z.strictObject({ ...campaignHostFields, ...validationFields, ...inputSources, files }))
         .default({})
         .describe("Release validations by name. Each runs a list of inputs through several stages."),
     productions: z

@@ -14,6 +14,8 @@ export const campaignTraits: WorkloadTraits = {
         },
     },
     program: "mesos-campaign",
+    sizeAdvice:
+        "move a validation's `inputs` to a file (inputList: inputs.txt), or take a production's results (inputsFrom: NAME)",
     secrets: [
         {
             name: /^campaign-(?:production|validation)-.+-token$/,

@@ -43,7 +43,6 @@ test.each<[string, string | Buffer | undefined, string]>([
     ["missing.sh", undefined, "there is no such file"],
     ["mc", undefined, "there is no such file"],
     ["large.txt", "x".repeat(2 ** 20 + 1), "too large"],
-    ["binary.root", Buffer.from([114, 0, 255]), "not text"],
     ["marked.sh", "echo @@secret:principal-operator@@", "would be replaced"],
 ])("%s is refused", (name, content, message) => {
     expect(plan({ [name]: content })).toMatchObject({

@@ -1,0 +1,36 @@
+/** Warnings about commands that run, but probably without a value that they were meant to get. */
+import { editDistance } from "../../common/nearest";
+import type { Report } from "../../site/checks/report";
+import { listQuotedVariables, PLACEHOLDERS } from "./program/placeholders";
+import type { Stage } from "./program/stages";
+
+const ALL_PLACEHOLDERS = Object.values(PLACEHOLDERS).flat();
+
+const sortLetters = (word: string): string => word.split("").sort().join("");
+
+/** One wrong letter, swapped letters, an abbreviation such as `out`, or a longer form such as `job_id`. */
+const resembles = (word: string, placeholder: string): boolean =>
+    editDistance(word, placeholder) <= 1 ||
+    sortLetters(word) === sortLetters(placeholder) ||
+    (word.length >= 2 && placeholder.startsWith(word)) ||
+    word.startsWith(placeholder) ||
+    word.endsWith(`_${placeholder}`);
+
+/** @param path of the command in the stack file */
+export function checkCommand(path: string, { kind, command }: Stage, report: Report): void {
+    for (const written of new Set(command.match(/(?<!\$)\{ *[\w-]+ *\}/g))) {
+        const word = written.slice(1, -1);
+        const meant = PLACEHOLDERS[kind].find((name) => resembles(word.trim().toLowerCase(), name));
+        if (meant === undefined || ALL_PLACEHOLDERS.includes(word)) continue;
+        report.addWarning("CAMPAIGN_PLACEHOLDER", path, `${written} is not a placeholder, so tasks get it as written`, {
+            value: command,
+            fix: `did you mean {${meant}}?`,
+        });
+    }
+    for (const name of new Set(listQuotedVariables(command)))
+        if (PLACEHOLDERS[kind].includes(name))
+            report.addWarning("CAMPAIGN_QUOTED", path, `the shell does not expand \${${name}} in this position`, {
+                value: command,
+                fix: `write {${name}}, which works inside any quotes`,
+            });
+}

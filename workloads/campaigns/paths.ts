@@ -1,0 +1,18 @@
+/** What a campaign has on its host. */
+
+export const SETTINGS_DIR = "/etc/mesos-campaign";
+
+/** @param project `KIND-NAME` */
+export const campaignPaths = (project: string) => ({
+    settings: `${SETTINGS_DIR}/${project}.json`,
+    password: `${SETTINGS_DIR}/${project}-password`,
+    token: `${SETTINGS_DIR}/${project}.token`,
+    /** Changes with the settings that need a restart. */
+    identity: `${SETTINGS_DIR}/${project}.identity`,
+    /** Folder with the copies of the project's `files`. */
+    copies: `${SETTINGS_DIR}/${project}.files`,
+    inputList: `${SETTINGS_DIR}/${project}.inputs`,
+});
+
+/** Without `.service`. */
+export const campaignUnit = (project: string): string => `mesos-campaign-${project}`;
