@@ -36,7 +36,7 @@ const common = {
     sourcemap: false,
     logLevel: "warning",
     define: { PULUMI_MESOS_VERSION: JSON.stringify(version) },
-    loader: { ".j2": "text", ".py": "text" },
+    loader: { ".j2": "text", ".py": "text", ".sh": "text" },
 };
 
 const lean = { minifySyntax: true, minifyWhitespace: true };

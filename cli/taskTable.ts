@@ -1,6 +1,5 @@
 /** The cells of a list of tasks, for the terminal and the page. */
-import { alignColumns } from "../common/wording";
-import { formatDuration } from "../operations/observe/amounts";
+import { alignColumns, formatDuration } from "../common/wording";
 import type { TaskList, TaskRow } from "../operations/observe/tasks/taskList";
 
 export const taskColumns = ["task", "of", "host", "state", "since", "CPUs", "memory (MiB)"] as const;

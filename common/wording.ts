@@ -68,3 +68,10 @@ export function alignColumns(rows: readonly (readonly string[])[]): string[] {
 /** The first names of a long list, for a message. */
 export const abbreviateList = (names: readonly string[]): readonly string[] =>
     names.length > 5 ? [...names.slice(0, 5), `and ${names.length - 5} more`] : names;
+
+/** `45 s`, `12 min`, `3 h`, `2 days` */
+export function formatDuration(seconds: number): string {
+    if (seconds < 120) return `${Math.round(seconds)} s`;
+    if (seconds < 7200) return `${Math.round(seconds / 60)} min`;
+    return seconds < 172_800 ? `${Math.round(seconds / 3600)} h` : `${Math.round(seconds / 86_400)} days`;
+}

@@ -54,10 +54,3 @@ export function formatMoment(time: string | number | undefined): string {
     const date = new Date(typeof time === "string" ? time.replace(/\+0000$/, "Z") : time);
     return Number.isNaN(date.getTime()) ? String(time) : formatTime(date.toISOString());
 }
-
-/** `45 s`, `12 min`, `3 h`, `2 days` */
-export function formatDuration(seconds: number): string {
-    if (seconds < 120) return `${Math.round(seconds)} s`;
-    if (seconds < 7200) return `${Math.round(seconds / 60)} min`;
-    return seconds < 172_800 ? `${Math.round(seconds / 3600)} h` : `${Math.round(seconds / 86_400)} days`;
-}

@@ -2,13 +2,10 @@ import { createHash } from "node:crypto";
 import { createReadStream, existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { pipeline } from "node:stream/promises";
 
-/**
- * Replaces a file's text atomically. A file that has this text already keeps its time: makeflow repeats the tasks that depend on a
- * newer file.
- */
-export function writeText(path: string, text: string): void {
+/** Replaces a file's text atomically. A file that has this text already is left alone. */
+export function writeText(path: string, text: string, mode?: number): void {
     if (existsSync(path) && readFileSync(path, "utf8") === text) return;
-    writeFileSync(`${path}.new`, text);
+    writeFileSync(`${path}.new`, text, { mode });
     renameSync(`${path}.new`, path);
 }
 

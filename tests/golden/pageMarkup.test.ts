@@ -9,7 +9,7 @@ import { createPages } from "../../operations/autoscale/pages";
 import { codeBlock, foldBlock, listItem, strong, tableBlock } from "../../operations/report/pageBlocks";
 import { renderHtml } from "../../operations/report/renderHtml";
 import { formatRunPage, formatStorePage } from "../../workloads/builds/program/report";
-import { formatCampaignPage } from "../../workloads/campaigns/program/report";
+import { formatCampaignPage } from "../../workloads/campaigns/program/page";
 import { formatWorkQueuePage } from "../../workloads/workQueue/program/report";
 import { bigSite } from "../unit/cli/status/samples";
 
@@ -93,7 +93,9 @@ const pages = {
     }),
     build: (added: string) => withSample((data) => formatRunPage(data, [added]), run)(added),
     campaign: withSample(formatCampaignPage, {
-        ...{ name: "c", kind: "k", state: "failed", run: "r", stages, troubles },
+        ...{ name: "c", kind: "k", state: "failed", run: "r", stages, troubles, tasks: {}, warnings: ["w"] },
+        running: [{ task: "t", state: "running", host: "h", failures: 1, cause: "c", files: ["f"] }],
+        failures: [{ cause: "c", count: 1, failed: 1, tasks: ["t"], hosts: ["h"] }],
         summary: { stages, wallSec: 1, hosts: {}, results: [], failures: [{ task: "t", log: "l", lastLines: "l" }] },
     }),
     report: withSample((text: string) => {

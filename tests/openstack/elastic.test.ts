@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { MetronomeClient } from "../../clients/metronome/client";
 import { listTree } from "../../common/listTree";
 import type { AutoscalerStatus } from "../../operations/observe/pools/status";
-import type { Status as CampaignStatus } from "../../workloads/campaigns/program/report";
+import type { Status as CampaignStatus } from "../../workloads/campaigns/program/api";
 import { eventually, tell } from "../e2e/support/steps";
 import { type S3, startS3 } from "../support/s3";
 import { AUTOSCALER, cleanAutoscalerHost, prepareAutoscalerHost, publishStackFile } from "./support/autoscalerHost";

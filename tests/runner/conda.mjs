@@ -1,4 +1,4 @@
-// Programs for tests from conda-forge: the oldest Python that hosts may have, and an SSH server that installs no service.
+// Programs for tests from conda-forge: the oldest Python that hosts may have, CCTools 7, and an SSH server that installs no service.
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { which } from "../../toolchain/debian.mjs";
@@ -36,6 +36,12 @@ export async function ensureSshd() {
         which("sshd") ??
         join(await ensureInstalled("sshd", { texts: packages }, (dir) => createWithConda(dir, packages)), "sshd")
     );
+}
+
+/** @returns {Promise<string>} the folder with the programs of CCTools 7, and with the Python that has its library */
+export function ensureCctools7() {
+    const packages = ["ndcctools=7.16.4", "python=3.11"];
+    return ensureInstalled("cctools7", { texts: packages }, (dir) => createWithConda(dir, packages));
 }
 
 /** @returns {string | undefined} why this machine cannot have Python 3.6 */

@@ -9,7 +9,7 @@ import { cacheDir, projectDir } from "../../toolchain/places.mjs";
 import { ensureBundle } from "../../toolchain/project.mjs";
 import { loadEngineRunner } from "../../toolchain/pulumi.mjs";
 import { say } from "../../toolchain/steps.mjs";
-import { ensureSshd, explainNoPython36, preparePython36 } from "./conda.mjs";
+import { ensureCctools7, ensureSshd, explainNoPython36, preparePython36 } from "./conda.mjs";
 import { isUnderCi } from "./limit.js";
 import { commandSuite, jestSuites, nodeSuites, outcome, withVariables } from "./suites.mjs";
 
@@ -166,6 +166,15 @@ async function withPrograms(run, work) {
         "the tests with an SSH server",
         async () => (process.env.PULUMI_MESOS_SSHD ??= await ensureSshd()),
     );
+    await tryToPrepare("the tests of campaigns", async () => {
+        await ensurePackages([
+            { command: "work_queue_worker", package: "coop-computing-tools" },
+            { file: "/var/lib/dpkg/info/python3-workqueue.list", package: "python3-workqueue" },
+            { command: "xrdcp", package: "xrootd-client" },
+            { command: "xrootd", package: "xrootd-server" },
+        ]);
+        process.env.PULUMI_MESOS_CCTOOLS7 ??= await ensureCctools7();
+    });
     return withS3(run, work);
 }
 
@@ -256,7 +265,7 @@ export const tiers = {
         atOnce: true,
     },
     processes: {
-        what: "what talks to other programs: a browser, GitLab's runner, an S3 store, OpenSSL, Makeflow",
+        what: "what talks to other programs: a browser, GitLab's runner, an S3 store, OpenSSL, Work Queue",
         parts: [jestSuites({ config: "tests/processes.config.js", repeats: true })],
         around: withPrograms,
     },

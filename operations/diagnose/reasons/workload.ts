@@ -1,7 +1,6 @@
 /** Explains why an app or pod of Marathon does not run as declared. */
 import type { Demand } from "../../../clients/marathon/definitions";
-import { formatCount } from "../../../common/wording";
-import { formatDuration } from "../../observe/amounts";
+import { formatCount, formatDuration } from "../../../common/wording";
 import type { MesosState } from "../../observe/mesosState";
 import { type Answer, makeAnswer, type Reason } from "../answer";
 import type { QueueEntry } from "../launchQueue";

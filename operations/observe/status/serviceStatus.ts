@@ -13,7 +13,7 @@ import { asNumber, asObject, objectsIn } from "../../../common/json";
 import type { HostSpec } from "../../../site/plan/types";
 import { serviceKinds, servicePort, toProbed } from "../../../site/serviceKinds";
 import { hasPlaceholder } from "../../../site/unknownValues";
-import { formatDuration } from "../amounts";
+import { formatDuration } from "../../../common/wording";
 import { SAMPLE_SIZE, sweepHosts } from "../sweep";
 import type { Load, ServiceStatus } from "./model";
 import { readRecovery, type Recovery } from "./recovery";

@@ -1,7 +1,7 @@
 /** The site's own work on the lab: Work Queue with real CCTools, a production and a validation of small data. */
 import { readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import type { Status } from "../../../workloads/campaigns/program/report";
+import type { Status } from "../../../workloads/campaigns/program/api";
 import type { WorkQueueStatus } from "../../../workloads/workQueue/program/report";
 import { ask, leadingMaster } from "./endpoints";
 import { addressOf, AGENTS, on, QUORUM } from "./hosts";

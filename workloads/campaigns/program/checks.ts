@@ -1,9 +1,14 @@
+/** What a campaign needs on its host before it starts tasks. */
 import { X509Certificate } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { statfs } from "node:fs/promises";
-import { isStorageUrl, type Work } from "./settings";
+import { abbreviateList } from "../../../common/wording";
+import { readInputs } from "./folder";
+import { type Campaign, isStorageUrl, type Work } from "./settings";
 
 const MIB = 1024 * 1024;
+/** Leaves room for the record and for logs. */
+const RESERVE_MIB = 64;
 const DAY_MS = 86_400_000;
 
 /** Days until the first certificate of a PEM file expires. A proxy also contains the certificates that it is based on. */
@@ -29,20 +34,7 @@ function checkCredential({ file, days }: NonNullable<Work["requires"]["credentia
     }
 }
 
-/**
- * Checks what the campaign needs before its first task.
- * @returns messages about missing files, which may still appear, and about other faults
- */
-export async function checkRequirements(
-    work: Work,
-    dir: string,
-    nowMs = Date.now(),
-): Promise<{ missing: string[]; faults: string[] }> {
-    const { paths, freeMiB, freeInodes, credential } = work.requires;
-    const required = [...paths, ...work.files, ...(work.kind === "validation" ? work.inputs : [])];
-    const missing = required
-        .filter((path) => !isStorageUrl(path) && !existsSync(path))
-        .map((path) => `${path} does not exist`);
+async function checkSpace(dir: string, freeMiB: number, freeInodes: number): Promise<string[]> {
     const faults: string[] = [];
     const { bavail, bsize, ffree, files } = await statfs(dir);
     const availableMiB = Math.floor((bavail * bsize) / MIB);
@@ -53,8 +45,59 @@ export async function checkRequirements(
     if (files > 0 && ffree < freeInodes) {
         faults.push(`${dir} has ${ffree} free inodes; ${freeInodes} are required`);
     }
-    if (credential !== undefined) {
-        faults.push(...checkCredential(credential, nowMs));
+    return faults;
+}
+
+/** No task starts while this reports something. */
+export const checkReserve = (dir: string): Promise<string[]> => checkSpace(dir, RESERVE_MIB, 100);
+
+/**
+ * @param hasBegun the run has results, which use its space, and it may no longer need all its inputs
+ * @returns messages about missing files, which may still appear, and about other faults
+ */
+export async function checkRequirements(
+    { work, dir }: Pick<Campaign, "work" | "dir">,
+    hasBegun: boolean,
+    nowMs = Date.now(),
+): Promise<{ missing: readonly string[]; faults: string[] }> {
+    const { paths, freeMiB, freeInodes, credential } = work.requires;
+    const inputs = hasBegun ? undefined : readInputs(work);
+    const list = work.kind === "validation" ? (work.inputList ?? []) : [];
+    const locations = inputs?.faults.length === 0 ? inputs.lines.map((line) => line.replace(/ .*/, "")) : [];
+    const sources = hasBegun ? [] : work.files.concat(list, locations);
+    const missing = paths.concat(sources).filter((path) => !isStorageUrl(path) && !existsSync(path));
+    const faults = [
+        ...(hasBegun ? [] : await checkSpace(dir, freeMiB, freeInodes)),
+        ...(credential === undefined ? [] : checkCredential(credential, nowMs)),
+        ...abbreviateList(inputs?.faults ?? []),
+    ];
+    return { missing: abbreviateList(missing.map((path) => `${path} does not exist`)), faults };
+}
+
+/** Waits for missing files up to `waitSec`. Once the requirements are met or refused, they stay so. */
+export class Requirements {
+    public state: "waiting" | "met" | "refused" = "waiting";
+    public troubles: readonly string[] = [];
+    private startMs: number | undefined;
+
+    /** @returns whether they are met */
+    public async check(campaign: Campaign, hasBegun: boolean): Promise<boolean> {
+        if (this.state !== "waiting") return this.state === "met";
+        const { work } = campaign;
+        if (
+            !hasBegun &&
+            work.kind === "validation" &&
+            work.inputsFrom !== undefined &&
+            readInputs(work) === undefined
+        ) {
+            this.troubles = [`waiting for the production in ${work.inputsFrom} to pass`];
+            return false;
+        }
+        this.startMs ??= Date.now();
+        const { missing, faults } = await checkRequirements(campaign, hasBegun);
+        this.troubles = [...faults, ...missing];
+        if (this.troubles.length === 0) this.state = "met";
+        else if (faults.length > 0 || Date.now() >= this.startMs + work.requires.waitSec * 1000) this.state = "refused";
+        return this.state === "met";
     }
-    return { missing, faults };
 }

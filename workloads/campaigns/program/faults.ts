@@ -89,6 +89,11 @@ function validationFaults({ stages, inputs, inputList, inputsFrom }: Validation)
         const path = `stages[${index}].name`;
         if (stages.findIndex((stage) => stage.name === name) !== index)
             faults.push({ path, message: "another stage has the same name", value: name });
+        else if (
+            stages.some((stage) => stage.kind === "merge" && name === `${stage.name}-1`) &&
+            stages[index]?.kind === "each"
+        )
+            faults.push({ path, message: "its tasks would have the same names as those of a merge", value: name });
     });
     const sources = [inputs[0], inputList, inputsFrom].filter((source) => source !== undefined).length;
     if (sources !== 1) {

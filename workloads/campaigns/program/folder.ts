@@ -1,177 +1,89 @@
-/** The folder of a run: prepares its files, and reads what makeflow and the tasks have written. */
-import {
-    copyFileSync,
-    existsSync,
-    mkdirSync,
-    readdirSync,
-    readFileSync,
-    renameSync,
-    rmSync,
-    statSync,
-    symlinkSync,
-} from "node:fs";
+/** Finds the run that a campaign's settings and files call for, and prepares its folder. */
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, symlinkSync } from "node:fs";
+import { copyFile, open } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { sha256OfFile, writeText } from "../../../programs/service/files";
-import { OUT_OF_MEMORY } from "../../../programs/service/outOfMemory";
-import type { Histories, ResultFile, RunFiles, TaskFacts } from "./accounting";
-import { credentialName, writeUndated } from "./credentials";
-import { formatGridScript, GRID_SCRIPT, needsGridScript, RECEIPT_SUFFIX, URL_SUFFIX } from "./gridScript";
-import {
-    formatMakeflow,
-    formatTaskScript,
-    type GridFiles,
-    logPath,
-    type NodeHistory,
-    parseMakeflowLog,
-} from "./makeflow";
-import type { Chunk, Plan } from "./plan";
-import { isStorageUrl, type Work } from "./settings";
+import { identifyRun } from "./identity";
+import { parseInputList } from "./inputList";
+import type { Campaign, Work } from "./settings";
 
-/** Lines of a failed task's output that the summary shows. */
-const LAST_LINES = 20;
+/** Has a line `LOCATION` or `LOCATION SHA256` for each input of a validation. */
+const INPUTS = "_inputs";
 
-export const makeflowName = ({ name }: Pick<Chunk, "name">): string => `${name}.makeflow`;
+export interface RunFolder {
+    readonly path: string;
+    readonly files: readonly { readonly source: string; readonly sha256: string }[];
+    readonly inputs: readonly string[];
+}
 
-export class RunFolder {
-    /** Whether a failure was for lack of memory, by its task and time. Logs may be large, so each is read once. */
-    private readonly memoryFailures = new Map<string, boolean>();
+/** For what neither backups nor other users should get. */
+export const privateFolder = ({ dir }: Pick<Campaign, "dir">): string => join(dir, ".private");
 
-    public constructor(
-        public readonly path: string,
-        private readonly work: Work,
-        private readonly plan: Plan,
-    ) {}
+/** It exists while the production's current run has passed, in the form of {@link INPUTS}. */
+const outputsOf = (productionDir: string): string => join(productionDir, "current", "_outputs");
 
-    public pathTo(...names: string[]): string {
-        return join(this.path, ...names);
+const readLines = (path: string): string[] | undefined =>
+    existsSync(path) ? readFileSync(path, "utf8").split("\n").filter(Boolean) : undefined;
+
+/** Changes when the production that a validation follows begins or passes. */
+export function stampInputs(work: Work): number | undefined {
+    if (work.kind === "production" || work.inputsFrom === undefined) return undefined;
+    return statSync(outputsOf(work.inputsFrom), { throwIfNoEntry: false })?.mtimeMs;
+}
+
+/** @returns undefined while their list does not exist */
+export function readInputs(work: Work): { lines: readonly string[]; faults: string[] } | undefined {
+    if (work.kind === "production") return { lines: [], faults: [] };
+    const { inputList, inputsFrom } = work;
+    if (inputList === undefined) {
+        const lines = inputsFrom === undefined ? work.inputs : readLines(outputsOf(inputsFrom));
+        return lines && { lines, faults: [] };
     }
+    if (!existsSync(inputList)) return undefined;
+    const { inputs, faults } = parseInputList(readFileSync(inputList, "utf8"));
+    return {
+        lines: inputs,
+        faults: faults.map(({ line, message, value }) => `${inputList}:${line}: ${message}: "${value}"`),
+    };
+}
 
-    public prepareFiles(): void {
-        for (const name of ["in", "results", "logs"]) {
-            mkdirSync(this.pathTo(name), { recursive: true });
-        }
-        // Copies, so that later changes of the user's files do not affect this run.
-        for (const file of this.work.files) {
-            const copy = this.pathTo(basename(file));
-            if (!existsSync(copy)) {
-                copyFileSync(file, `${copy}.new`);
-                renameSync(`${copy}.new`, copy);
-            }
-        }
-        // Links, because inputs may be large.
-        for (const [name, input] of Object.entries(this.plan.inputs)) {
-            if (isStorageUrl(input)) {
-                writeText(this.pathTo(`${name}${URL_SUFFIX}`), input);
-            } else if (!existsSync(this.pathTo(name))) {
-                rmSync(this.pathTo(name), { force: true });
-                symlinkSync(input, this.pathTo(name));
-            }
-        }
-        writeText(this.pathTo("task.sh"), formatTaskScript(this.plan));
-        const grid = needsGridScript(this.work) ? this.prepareGridFiles() : undefined;
-        const fileNames = this.work.files.map((file) => basename(file));
-        for (const chunk of this.plan.chunks) {
-            writeText(this.pathTo(makeflowName(chunk)), formatMakeflow(chunk, fileNames, grid));
-        }
-    }
+/**
+ * Files and lists that have been removed are taken from the current run, so that it goes on, or stays finished.
+ * @returns undefined if something is missing or wrong
+ */
+export async function findRun({ work, dir }: Campaign): Promise<RunFolder | undefined> {
+    const listed = readInputs(work);
+    const isProductionAtWork =
+        work.kind === "validation" && work.inputsFrom !== undefined && existsSync(join(work.inputsFrom, "current"));
+    const inputs = listed?.lines ?? (isProductionAtWork ? undefined : readLines(join(dir, "current", INPUTS)));
+    const sources = work.files.map((file) => (existsSync(file) ? file : join(dir, "current", basename(file))));
+    if (inputs === undefined || (listed?.faults.length ?? 0) > 0 || !sources.every(existsSync)) return undefined;
+    const files = await Promise.all(sources.map(async (source) => ({ source, sha256: await sha256OfFile(source) })));
+    const digests = files.map(({ sha256 }) => sha256);
+    return { path: join(dir, `run-${identifyRun(work, digests, inputs)}`), files, inputs };
+}
 
-    private prepareGridFiles(): GridFiles {
-        const { work, plan } = this;
-        writeUndated(this.pathTo(GRID_SCRIPT), formatGridScript(work, basename(this.path)));
-        return {
-            credentials: (work.credentials ?? []).map(credentialName),
-            downloads: new Set(
-                Object.entries(plan.inputs).flatMap(([name, input]) => (isStorageUrl(input) ? name : [])),
-            ),
-            uploads: new Set(work.upload === undefined ? [] : plan.results),
-        };
-    }
+async function sync(path: string): Promise<void> {
+    const file = await open(path);
+    await file.sync().finally(() => file.close());
+}
 
-    /** History of each task of the chunk that has been started, by its position. */
-    public readHistory(chunk: Pick<Chunk, "name">): Map<number, NodeHistory> {
-        const log = this.pathTo(`${makeflowName(chunk)}.makeflowlog`);
-        return existsSync(log) ? parseMakeflowLog(readFileSync(log, "utf8")) : new Map<number, NodeHistory>();
+/** Also makes it the target of the link `current`. */
+export async function prepareFolder({ dir }: Campaign, { path, files, inputs }: RunFolder): Promise<void> {
+    mkdirSync(path, { recursive: true });
+    // Copies, so that later changes of the user's files do not affect this run.
+    for (const { source, sha256 } of files) {
+        const [copy, partial] = [join(path, basename(source)), join(path, "_copy.new")];
+        if (existsSync(copy) && (await sha256OfFile(copy)) === sha256) continue;
+        rmSync(partial, { force: true });
+        await copyFile(source, partial);
+        if ((await sha256OfFile(partial)) !== sha256) throw new Error(`${source} changed while it was being copied`);
+        await sync(partial);
+        renameSync(partial, copy);
     }
-
-    public readHistories(): Histories {
-        return new Map(this.plan.chunks.map((chunk) => [chunk.name, this.readHistory(chunk)]));
-    }
-
-    /** Moves the logs of failed tasks to `logs`. Makeflow leaves them in folders named after the task's position. */
-    public collectFailures(chunk: Chunk): void {
-        const history = this.readHistory(chunk);
-        for (const [position, task] of chunk.tasks.entries()) {
-            const remains = this.pathTo(`makeflow.failed.${position}`);
-            const log = join(remains, logPath(task));
-            if (existsSync(log) && history.get(position)?.state === "failed") {
-                renameSync(log, this.pathTo(logPath(task)));
-            }
-            rmSync(remains, { recursive: true, force: true });
-        }
-    }
-
-    /** Lines of a task's log, of which the last one contains its {@link TaskFacts}, unless the task was killed. */
-    private readLog(id: string): string[] {
-        const log = this.pathTo(logPath({ id }));
-        return existsSync(log) ? readFileSync(log, "utf8").trimEnd().split("\n") : [];
-    }
-
-    /** Ids of the tasks that have failed for good because a worker has ended them for lack of memory. */
-    public listOutOfMemory(histories: Histories): string[] {
-        return this.plan.chunks.flatMap(({ name, tasks }) =>
-            tasks.flatMap((task, position) => {
-                const history = histories.get(name)?.get(position);
-                if (history?.state !== "failed") return [];
-                const failure = `${task.id} ${history.lastUs}`;
-                // Until makeflow has ended, the log is in a folder of makeflow's.
-                const logs = [this.pathTo(logPath(task)), this.pathTo(`makeflow.failed.${position}`, logPath(task))];
-                const log = this.memoryFailures.has(failure) ? undefined : logs.find((path) => existsSync(path));
-                if (log !== undefined)
-                    this.memoryFailures.set(failure, readFileSync(log, "utf8").includes(`\n${OUT_OF_MEMORY}`));
-                return this.memoryFailures.get(failure) === true ? [task.id] : [];
-            }),
-        );
-    }
-
-    private readFacts(id: string): TaskFacts | undefined {
-        try {
-            const { host, began, ended } = JSON.parse(this.readLog(id).at(-1) ?? "") as Partial<TaskFacts>;
-            const isComplete = host !== undefined && began !== undefined && ended !== undefined;
-            return isComplete ? { host, began, ended } : undefined;
-        } catch {
-            return undefined;
-        }
-    }
-
-    private async readResults(): Promise<ResultFile[]> {
-        const files: ResultFile[] = [];
-        for (const name of readdirSync(this.pathTo("results")).sort()) {
-            const file = this.pathTo("results", name);
-            if (name.endsWith(RECEIPT_SUFFIX)) {
-                const [sha256 = "", bytes, url = ""] = readFileSync(file, "utf8").trim().split(/\s+/);
-                files.push({ path: `results/${basename(name, RECEIPT_SUFFIX)}`, bytes: Number(bytes), sha256, url });
-                continue;
-            }
-            files.push({ path: `results/${name}`, bytes: statSync(file).size, sha256: await sha256OfFile(file) });
-        }
-        return files;
-    }
-
-    public async readFiles(): Promise<RunFiles> {
-        const histories = this.readHistories();
-        const facts = new Map<string, TaskFacts>();
-        const lastLines = new Map<string, string>();
-        for (const { name, tasks } of this.plan.chunks) {
-            for (const [position, { id }] of tasks.entries()) {
-                const taskFacts = this.readFacts(id);
-                if (taskFacts !== undefined) facts.set(id, taskFacts);
-                if (histories.get(name)?.get(position)?.state === "failed") {
-                    const lines = this.readLog(id);
-                    const output = (taskFacts === undefined ? lines : lines.slice(0, -1)).slice(-LAST_LINES).join("\n");
-                    lastLines.set(id, lines.length === 0 ? "the task has left no log" : output.trim());
-                }
-            }
-        }
-        return { histories, facts, files: await this.readResults(), lastLines };
-    }
+    if (inputs.length > 0) writeText(join(path, INPUTS), `${inputs.join("\n")}\n`);
+    rmSync(join(dir, "current.new"), { force: true });
+    symlinkSync(basename(path), join(dir, "current.new"));
+    renameSync(join(dir, "current.new"), join(dir, "current"));
+    await sync(dir);
 }

@@ -1,318 +1,261 @@
-/** Runs a campaign: checks its requirements, runs its chunks one after the other with makeflow, and writes the summary. */
-import { type ChildProcess, spawn } from "node:child_process";
-import { createWriteStream, mkdirSync, renameSync, rmSync, symlinkSync } from "node:fs";
+/** Supervises a campaign: chooses its run, keeps a manager working on it, and holds tasks back while something that they need is missing. */
+import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
-import { sha256OfFile, writeText } from "../../../programs/service/files";
-import { formatJson } from "../../../programs/service/statusServer";
-import { computeProgress, countTask, sumCounts, summarizeRun, type Summary } from "./accounting";
-import { checkRequirements } from "./checks";
+import { isDeepStrictEqual } from "node:util";
+import { writeText } from "../../../programs/service/files";
+import { messageOf } from "../../../programs/service/process";
+import type { Action, State, Status, Summary } from "./api";
+import { checkReserve, Requirements } from "./checks";
 import { CredentialCopies } from "./credentials";
-import { makeflowName, RunFolder } from "./folder";
-import { isBlocked } from "./makeflow";
-import { type Chunk, identifyRun, type Plan, planCampaign } from "./plan";
-import { formatCampaignPage, plotProgress, type State, type Status } from "./report";
+import { listTroubles, listWarnings } from "./findings";
+import { findRun, prepareFolder, privateFolder, stampInputs } from "./folder";
+import { type ActionAnswer, findPython, type Hold, Manager, type Phase, type Progress } from "./manager";
+import { toManagerSettings } from "./managerSettings";
+import { formatCampaignPage } from "./page";
+import { plotProgress } from "./plot";
 import type { Campaign } from "./settings";
-import { prepareProbe, PROBE, readProbe } from "./workerPaths";
 
-/** Starts of makeflow in a row that finish no task, after which a chunk is given up. */
-const MAX_FRUITLESS_STARTS = 3;
-const PROGRESS_INTERVAL_MS = 5000;
-const CHECK_INTERVAL_MS = 2000;
+const INTERVAL_MS = 1000;
+/** A manager that has lived this long has recovered. */
+const RECOVERY_MS = 5000;
+/** After so many crashes in a row, the campaign counts as failed until a manager recovers. */
+const MAX_CRASHES = 3;
 
-/** Name of the campaign's Work Queue project. */
-export const projectOf = ({ name, work }: Pick<Campaign, "name" | "work">): string => `${work.kind}-${name}`;
-
-export const makeflowArguments = (campaign: Campaign, chunk: Pick<Chunk, "name">): string[] => [
-    ...["-T", "wq"],
-    ...["-N", projectOf(campaign)],
-    ...["-C", campaign.catalogs.join(",")],
-    ...["-p", String(campaign.port)],
-    ...["-r", String(campaign.work.retries)],
-    ...(campaign.passwordFile === undefined ? [] : ["--password", campaign.passwordFile]),
-    // The tasks of an unresponsive worker are reassigned after 60 s. The default is 150 s.
-    ...["-u", "30", "-t", "30"],
-    // Workers would keep using their cached copy of a renewed credential.
-    ...((campaign.work.credentials ?? []).length > 0 ? ["--disable-cache"] : []),
-    "--skip-file-check",
-    makeflowName(chunk),
-];
+const STATE_OF_PHASE: Readonly<Record<Exclude<Phase, "ended">, State>> = {
+    held: "checking",
+    probing: "checking",
+    auditing: "checking",
+    running: "running",
+    paused: "paused",
+    hopeless: "paused",
+    cancelled: "cancelled",
+    refused: "failed",
+};
 
 export interface CampaignOptions {
-    readonly campaign: Campaign;
+    /** Returns the same object until the settings change. */
+    readonly readCampaign: () => Campaign;
     readonly version: string;
-    /** Program to run. @default "makeflow" */
-    readonly makeflow?: string;
-    /** Pause before makeflow is restarted, doubled after each fruitless start. @default 1000 */
-    readonly pauseMs?: number;
-    /** Interval at which progress and credentials are read. @default 5000 */
-    readonly intervalMs?: number;
     readonly log: (line: string) => void;
 }
 
-export class CampaignRun {
-    private readonly plan: Plan;
-    private state: State = "checking";
-    private troubles: readonly string[] = [];
-    /** Ids of tasks. */
-    private outOfMemory: readonly string[] = [];
-    private folder: RunFolder | undefined;
-    private credentials: CredentialCopies | undefined;
-    /** Whether makeflow has been stopped because a credential has expired. */
-    private isInterrupted = false;
-    private summary: Summary | undefined;
-    private child: ChildProcess | undefined;
-    private stopped = false;
-    private progress: Pick<Status, "tasks" | "stages">;
+/** A manager, and what it has been told. */
+interface Session {
+    readonly manager: Manager;
+    readonly folder: string;
+    readonly startMs: number;
+    campaign: Campaign;
+    inputsStamp: number | undefined;
+    hold?: Hold;
+    summary?: Summary;
+}
 
-    public constructor(private readonly options: CampaignOptions) {
-        this.plan = planCampaign(options.campaign.work);
-        this.progress = computeProgress(this.plan, new Map());
+export class CampaignRun {
+    private session: Session | undefined;
+    private requirements = new Requirements();
+    private readonly credentials = new CredentialCopies();
+    private diskTroubles: readonly string[] = [];
+    private crashes: { readonly count: number; readonly cause: string } | undefined;
+    private loggedTroubles: readonly string[] = [];
+    private stopped = false;
+    private isWoken = false;
+    private endPause: (() => void) | undefined;
+
+    public constructor(private readonly options: CampaignOptions) {}
+
+    /** The manager and folder of the current run, once it has a record. */
+    public get current(): Pick<Session, "manager" | "folder"> | undefined {
+        return this.session?.manager.progress && this.session;
+    }
+
+    private findState(campaign: Campaign): State {
+        const { session } = this;
+        const progress = session?.manager.progress;
+        if ((this.crashes?.count ?? 0) >= MAX_CRASHES || this.requirements.state === "refused") return "failed";
+        if (session === undefined || progress === undefined) return "checking";
+        if (progress.phase !== "ended") return STATE_OF_PHASE[progress.phase];
+        // The end of a run says nothing about newer settings or inputs.
+        if (session.campaign !== campaign || session.inputsStamp !== stampInputs(campaign.work)) return "checking";
+        return progress.summary?.passed === true ? "passed" : "failed";
+    }
+
+    private listOwnTroubles(): string[] {
+        const { requirements, credentials, diskTroubles, crashes } = this;
+        const crash = crashes !== undefined && crashes.count >= MAX_CRASHES ? [crashes.cause] : [];
+        return [...crash, ...requirements.troubles, ...credentials.troubles, ...diskTroubles];
     }
 
     public status(): Status {
-        const { campaign, version } = this.options;
+        const campaign = this.options.readCampaign();
+        const { name, work, dir } = campaign;
+        const progress = this.session?.manager.progress;
+        const state = this.findState(campaign);
+        const total = work.kind === "production" ? work.jobs : work.inputs.length;
+        const remainingSec = state === "running" ? progress?.remainingSec : undefined;
         return {
-            name: campaign.name,
-            kind: campaign.work.kind,
-            version,
-            state: this.state,
-            run: this.folder?.path ?? campaign.dir,
-            troubles: [
-                ...this.troubles,
-                ...describeOutOfMemory(this.outOfMemory),
-                ...(this.credentials?.troubles ?? []),
-            ],
-            ...this.progress,
-            summary: this.summary,
+            name,
+            kind: work.kind,
+            version: this.options.version,
+            state,
+            run: this.session?.folder ?? dir,
+            troubles: [...this.listOwnTroubles(), ...(progress ? listTroubles(progress, campaign) : [])],
+            warnings: progress ? listWarnings(progress, campaign) : [],
+            tasks: progress?.tasks ?? { total, done: 0, failed: 0, running: 0, waiting: total, retried: 0 },
+            stages: progress?.stages ?? [],
+            running: progress?.running ?? [],
+            failures: progress?.failures ?? [],
+            avoided: progress?.avoided ?? [],
+            expectedEnd:
+                remainingSec === undefined ? undefined : new Date(Date.now() + remainingSec * 1000).toISOString(),
+            summary: state === "checking" ? undefined : progress?.summary,
         };
     }
 
-    /** Stops makeflow. Another run continues from the finished tasks. */
-    public async stopRun(): Promise<void> {
+    public async act(action: Action, task: string | undefined): Promise<ActionAnswer> {
+        this.options.log(`requested: ${action}${task === undefined ? "" : ` ${task}`}`);
+        const isRetry = action === "retry" && task === undefined;
+        if (isRetry && this.requirements.state === "refused") this.requirements = new Requirements();
+        this.wake();
+        if (this.session !== undefined) return this.session.manager.send({ action, task });
+        return isRetry
+            ? { status: 200, text: "The requirements are being checked again." }
+            : { status: 409, text: "The campaign has not started." };
+    }
+
+    /** Makes {@link serve} return. The next start continues from the finished tasks. */
+    public stop(): void {
         this.stopped = true;
-        const { child } = this;
-        if (child !== undefined && child.exitCode === null && child.signalCode === null) {
-            const ended = new Promise((resolve) => child.once("exit", resolve));
-            child.kill("SIGTERM");
-            await ended;
-        }
-        this.credentials?.remove();
+        this.wake();
+        void this.session?.manager.stop();
     }
 
-    /** Resolves when the campaign has passed or failed, or is stopped. */
-    public async runCampaign(): Promise<void> {
-        const { campaign, log } = this.options;
+    /** Goes on after the campaign's end, because its settings may change, and its owner may retry. */
+    public async serve(): Promise<void> {
+        do {
+            try {
+                const session = await this.openSession();
+                if (session !== undefined) await this.supervise(session);
+            } catch (error) {
+                this.options.log(messageOf(error));
+                this.crashes = { count: (this.crashes?.count ?? 0) + 1, cause: messageOf(error) };
+            }
+            await this.session?.manager.stop();
+            this.session = undefined;
+            this.isWoken = false;
+        } while (await this.pause(Math.min(30_000, 100 * 3 ** (this.crashes?.count ?? 0))));
+        this.credentials.remove(this.options.readCampaign());
+    }
+
+    private wake(): void {
+        this.isWoken = true;
+        this.endPause?.();
+    }
+
+    /** @returns false if the campaign is stopping */
+    private async pause(ms = INTERVAL_MS): Promise<boolean> {
+        const troubles = this.listOwnTroubles();
+        troubles.filter((text) => !this.loggedTroubles.includes(text)).forEach((text) => this.options.log(text));
+        this.loggedTroubles = troubles;
+        let timer: NodeJS.Timeout | undefined;
+        if (!this.isWoken && !this.stopped) {
+            await new Promise<void>((resolve) => {
+                this.endPause = resolve;
+                timer = setTimeout(resolve, ms);
+            });
+        }
+        clearTimeout(timer);
+        this.isWoken = false;
+        return !this.stopped;
+    }
+
+    /** Only a new run has its requirements checked here: one that exists may be finished, and need nothing. */
+    private async openSession(): Promise<Session | undefined> {
+        const { readCampaign, log } = this.options;
+        const campaign = readCampaign();
+        const inputsStamp = stampInputs(campaign.work);
         mkdirSync(campaign.dir, { recursive: true });
-        if (!(await this.waitForRequirements())) {
-            this.refuseStart();
-            return;
-        }
-        const folder = await this.openFolder();
-        this.folder = folder;
-        this.updateProgress(folder);
-        if (!(await this.waitOnWorker(folder))) {
-            this.refuseStart();
-            return;
-        }
-        this.state = "running";
-        log(`${campaign.work.kind} ${campaign.name}: ${this.progress.tasks.total} tasks in ${folder.path}`);
-        const credentials = new CredentialCopies(campaign.work.credentials ?? [], folder.path);
-        this.credentials = credentials;
-        const timer = setInterval(() => {
-            this.updateProgress(folder);
-            this.refreshCredentials(credentials);
-        }, this.options.intervalMs ?? PROGRESS_INTERVAL_MS);
-        try {
-            for (const chunk of this.plan.chunks) {
-                await this.runChunk(chunk, folder, credentials);
-                this.updateProgress(folder);
-                if (this.isStopped()) return;
+        this.requirements = new Requirements();
+        let run = await findRun(campaign);
+        if (run === undefined || !existsSync(run.path)) {
+            while (!(await this.requirements.check(campaign, false))) {
+                run = undefined;
+                if (!(await this.pause()) || readCampaign() !== campaign) return undefined;
             }
-        } finally {
-            clearInterval(timer);
-            credentials.remove();
         }
-        await this.finishCampaign(folder);
+        // The files may have changed during the wait, so the next round looks at them again.
+        if (run === undefined) return undefined;
+        const python = await findPython(campaign.python);
+        mkdirSync(privateFolder(campaign), { recursive: true, mode: 0o700 });
+        await prepareFolder(campaign, run);
+        log(`${campaign.work.kind} ${campaign.name} is in ${run.path}`);
+        const manager = new Manager({ campaign, python, runFolder: run.path, log, onChange: () => this.wake() });
+        this.session = { manager, folder: run.path, startMs: Date.now(), campaign, inputsStamp };
+        return this.session;
     }
 
-    private refuseStart(): void {
-        this.state = "failed";
-        this.troubles.forEach((text) => this.options.log(`not started: ${text}`));
-    }
-
-    /** @returns whether a worker sees the paths of `requires.onWorkers`, or no task is left that needs them */
-    private async waitOnWorker(folder: RunFolder): Promise<boolean> {
-        const { campaign, log, pauseMs = 1000 } = this.options;
-        const { onWorkers } = campaign.work.requires;
-        const { done, total } = this.progress.tasks;
-        if (onWorkers === undefined || done === total) return true;
-        const waiting = `waiting up to ${onWorkers.waitSec} s for a worker to see ${onWorkers.paths.join(", ")}`;
-        log(waiting);
-        for (let starts = 0; starts < MAX_FRUITLESS_STARTS && !this.isStopped(); starts += 1) {
-            this.troubles = [waiting];
-            prepareProbe(onWorkers, folder.path);
-            const status = await this.runMakeflow(PROBE, folder);
-            const missing = readProbe(folder.path);
-            this.troubles = missing ?? [`makeflow has ended (${status}); see ${folder.pathTo(`${PROBE.name}.output`)}`];
-            if (missing !== undefined) return missing.length === 0;
-            await sleep(pauseMs * 2 ** starts);
-        }
-        return false;
-    }
-
-    /** Waits for missing files up to `waitSec`. @returns whether all requirements are met */
-    private async waitForRequirements(): Promise<boolean> {
-        const { work, dir } = this.options.campaign;
-        const deadline = Date.now() + work.requires.waitSec * 1000;
-        for (;;) {
-            const { missing, faults } = await checkRequirements(work, dir);
-            this.troubles = [...faults, ...missing];
-            if (this.troubles.length === 0) return true;
-            const remainingMs = deadline - Date.now();
-            if (faults.length > 0 || remainingMs <= 0 || this.isStopped()) return false;
-            await sleep(Math.min(CHECK_INTERVAL_MS, remainingMs));
+    /** Returns when the campaign stops, or needs another run. */
+    private async supervise(session: Session): Promise<void> {
+        const { manager } = session;
+        while (await this.pause()) {
+            if (manager.failure !== undefined) throw new Error(manager.failure);
+            if (manager.progress === undefined) continue;
+            if (Date.now() - session.startMs > RECOVERY_MS) this.crashes = undefined;
+            if (!(await this.applyChanges(session))) return;
+            this.reportEnd(session, manager.progress);
+            const hold = await this.decideHold(session.campaign, manager.progress);
+            if (!isDeepStrictEqual(hold, session.hold)) await manager.send(hold);
+            session.hold = hold;
         }
     }
 
-    private refreshCredentials(credentials: CredentialCopies): void {
-        const before = credentials.troubles;
-        credentials.refresh(Date.now());
-        credentials.troubles.filter((text) => !before.includes(text)).forEach((text) => this.options.log(text));
-        // Otherwise all remaining tasks would use up their retries.
-        if (credentials.hasExpired(Date.now()) && !this.isInterrupted) {
-            this.isInterrupted = true;
-            this.child?.kill("SIGTERM");
+    /** @returns false if they call for another run */
+    private async applyChanges(session: Session): Promise<boolean> {
+        const campaign = this.options.readCampaign();
+        const inputsStamp = stampInputs(campaign.work);
+        if (campaign === session.campaign && inputsStamp === session.inputsStamp) return true;
+        if ((await findRun(campaign))?.path !== session.folder) return false;
+        const areSame = isDeepStrictEqual(campaign.work.requires, session.campaign.work.requires);
+        if (this.requirements.state !== "met" || !areSame) this.requirements = new Requirements();
+        // New requirements and credentials must be checked before a task starts with them.
+        session.hold = { isHeld: true, excuseFailures: session.hold?.excuseFailures ?? false };
+        void session.manager.send(session.hold);
+        await session.manager.send({ settings: toManagerSettings(campaign, session.folder) });
+        session.campaign = campaign;
+        session.inputsStamp = inputsStamp;
+        return true;
+    }
+
+    private async decideHold(campaign: Campaign, { phase, tasks }: Progress): Promise<Hold> {
+        const needsNothing = ["ended", "auditing", "cancelled", "paused"].includes(phase) && tasks.running === 0;
+        if (needsNothing) {
+            // An audit may find work again, and the manager must not start it without credentials.
+            if (this.session?.hold?.isHeld !== false) this.credentials.remove(campaign);
+            if (phase === "ended" || this.requirements.state !== "met") this.requirements = new Requirements();
+            this.credentials.troubles = [];
+            this.diskTroubles = [];
+            return { isHeld: true, excuseFailures: false };
         }
+        const areMet = await this.requirements.check(campaign, tasks.done > 0);
+        this.credentials.refresh(campaign, Date.now());
+        this.diskTroubles = await checkReserve(campaign.dir);
+        const isDiskFull = this.diskTroubles.length > 0;
+        return {
+            isHeld: !areMet || isDiskFull || this.credentials.troubles.length > 0,
+            excuseFailures: isDiskFull || this.credentials.hasExpired,
+        };
     }
 
-    /** @returns false if the run has been stopped */
-    private async waitForCredentials(credentials: CredentialCopies): Promise<boolean> {
-        while (!this.isStopped()) {
-            this.refreshCredentials(credentials);
-            if (credentials.troubles.length === 0) {
-                this.state = "running";
-                this.isInterrupted = false;
-                return true;
-            }
-            this.state = "checking";
-            await sleep(this.options.intervalMs ?? CHECK_INTERVAL_MS);
+    private reportEnd(session: Session, { summary }: Progress): void {
+        if (summary === undefined || summary === session.summary) return;
+        const status = this.status();
+        writeText(join(session.folder, "summary.svg"), plotProgress(summary).source);
+        writeText(join(session.folder, "summary.html"), formatCampaignPage(status, false));
+        if (!isDeepStrictEqual(summary, session.summary)) {
+            const { done, total, failed, retried } = summary.tasks;
+            const counts = `${done} of ${total} tasks done, ${failed} failed, ${retried} done after a retry`;
+            status.warnings.forEach((text) => this.options.log(`warning: ${text}`));
+            this.options.log(`${summary.passed ? "passed" : "failed"}: ${counts}; ${summary.wallSec} s`);
         }
-        return false;
+        session.summary = summary;
     }
-
-    /** Prepares the run's folder, and makes it the target of the link `current`. */
-    private async openFolder(): Promise<RunFolder> {
-        const { work, dir } = this.options.campaign;
-        const name = `run-${identifyRun(work, await Promise.all(work.files.map(sha256OfFile)))}`;
-        const folder = new RunFolder(join(dir, name), work, this.plan);
-        mkdirSync(folder.path, { recursive: true });
-        rmSync(join(dir, "current.new"), { force: true });
-        symlinkSync(name, join(dir, "current.new"));
-        renameSync(join(dir, "current.new"), join(dir, "current"));
-        folder.prepareFiles();
-        return folder;
-    }
-
-    /** TypeScript assumes that a field keeps its value during `await`, but not the result of a method. */
-    private isStopped(): boolean {
-        return this.stopped;
-    }
-
-    private updateProgress(folder: RunFolder): void {
-        const histories = folder.readHistories();
-        this.progress = computeProgress(this.plan, histories);
-        this.outOfMemory = folder.listOutOfMemory(histories);
-    }
-
-    /** @returns `isSettled`: makeflow has nothing left to do, because all other tasks depend on failed ones */
-    private checkChunk(chunk: Chunk, folder: RunFolder): { done: number; isSettled: boolean } {
-        const history = folder.readHistory(chunk);
-        const counts = chunk.tasks.map((_, position) => countTask(history.get(position)));
-        const { done, total, failed, running } = sumCounts(counts);
-        return { done, isSettled: done === total || (failed > 0 && running === 0) };
-    }
-
-    private async runChunk(chunk: Chunk, folder: RunFolder, credentials: CredentialCopies): Promise<void> {
-        const { log, pauseMs = 1000, intervalMs = PROGRESS_INTERVAL_MS } = this.options;
-        const total = chunk.tasks.length;
-        let doneBefore = this.checkChunk(chunk, folder).done;
-        if (doneBefore === total) return;
-        let fruitlessStarts = 0;
-        while (fruitlessStarts < MAX_FRUITLESS_STARTS && (await this.waitForCredentials(credentials))) {
-            const startUs = Date.now() * 1000;
-            const isChunkBlocked = (): boolean => isBlocked(chunk, folder.readHistory(chunk), startUs);
-            const timer = setInterval(() => {
-                if (isChunkBlocked()) this.child?.kill("SIGTERM");
-            }, intervalMs);
-            const status = await this.runMakeflow(chunk, folder).finally(() => clearInterval(timer));
-            folder.collectFailures(chunk);
-            const { done, isSettled } = this.checkChunk(chunk, folder);
-            if (this.isInterrupted && done < total) continue;
-            // The status is 0 even if tasks have failed.
-            if ((status === 0 && isSettled) || isChunkBlocked() || this.isStopped()) return;
-            fruitlessStarts = done > doneBefore ? 0 : fruitlessStarts + 1;
-            doneBefore = done;
-            log(`${chunk.name}: makeflow has ended (${status}) after ${done} of ${total} tasks; restarting`);
-            this.troubles = [`makeflow has ended (${status}); see ${folder.pathTo(`${chunk.name}.output`)}`];
-            await sleep(pauseMs * 2 ** fruitlessStarts);
-        }
-    }
-
-    /** @returns exit status, name of a signal, or the reason why makeflow could not be started */
-    private runMakeflow(chunk: Pick<Chunk, "name">, folder: RunFolder): Promise<number | string> {
-        const { campaign, makeflow = "makeflow" } = this.options;
-        const output = createWriteStream(folder.pathTo(`${chunk.name}.output`), { flags: "a" });
-        return new Promise((resolve) => {
-            const child = spawn(makeflow, makeflowArguments(campaign, chunk), {
-                cwd: folder.path,
-                // Debian's makeflow initializes MPI, and otherwise exits if MPI is only partly installed.
-                env: { ...process.env, OMPI_MCA_ess_singleton_isolated: "1" },
-                stdio: ["ignore", "pipe", "pipe"],
-            });
-            this.child = child;
-            child.stdout.pipe(output, { end: false });
-            child.stderr.pipe(output, { end: false });
-            child.once("error", (error) => resolve(error.message));
-            child.once("close", (code, signal) => {
-                output.end();
-                resolve(code ?? signal ?? "unknown");
-            });
-        });
-    }
-
-    private async finishCampaign(folder: RunFolder): Promise<void> {
-        const { campaign, log } = this.options;
-        const summary = summarizeRun(campaign.work, this.plan, await folder.readFiles());
-        this.summary = summary;
-        this.state = summary.passed ? "passed" : "failed";
-        this.troubles = describeTroubles(summary);
-        const { tasks, results, wallSec } = summary;
-        const digests = results.map(({ path, sha256 }) => `${sha256}  ${path}\n`);
-        writeText(folder.pathTo("results.sha256"), digests.join(""));
-        const text = formatJson({ name: campaign.name, kind: campaign.work.kind, ...summary });
-        writeText(folder.pathTo("summary.json"), text);
-        writeText(folder.pathTo("summary.svg"), plotProgress(summary).source);
-        writeText(folder.pathTo("summary.html"), formatCampaignPage(this.status()));
-        log(
-            `${this.state}: ${tasks.done} of ${tasks.total} tasks done, ${tasks.failed} failed, ${tasks.retried} done after a retry; ${wallSec} s`,
-        );
-    }
-}
-
-function describeOutOfMemory(ids: readonly string[]): string[] {
-    if (ids.length === 0) return [];
-    const fix = "raise resources.memMiB, and add a larger size of workers if none has room";
-    return [`${ids.length} tasks have run out of memory (${ids.slice(0, 5).join(", ")}); ${fix}`];
-}
-
-function describeTroubles({ tasks, lost, strays }: Summary): string[] {
-    const troubles: string[] = [];
-    if (tasks.failed > 0) troubles.push(`${tasks.failed} tasks have failed; a restart of the service retries them`);
-    if (tasks.waiting > 0) troubles.push(`${tasks.waiting} tasks were not run because they depend on failed tasks`);
-    if (lost.length > 0)
-        troubles.push(`the results of ${lost.length} tasks are missing: ${lost.slice(0, 5).join(", ")}`);
-    if (strays.length > 0)
-        troubles.push(`${strays.length} unexpected files among the results: ${strays.slice(0, 5).join(", ")}`);
-    return troubles;
 }

@@ -1,0 +1,118 @@
+/** Productions on bad days. */
+import { createServer } from "node:net";
+import { OUT_OF_MEMORY } from "../../../../programs/service/outOfMemory";
+import { campaignTest, installations, production, waitFor } from "../../../support/campaignBed";
+
+for (const installation of installations) {
+    campaignTest(
+        `a broken host is avoided and named, and costs no job, with ${installation}`,
+        async (bed) => {
+            // The sound host has no success before the broken one could have failed every job.
+            await bed.start(
+                production(60, `[ $(hostname) = good ] || { echo no library; exit 127; }; ${waitFor("go")}`, {
+                    retries: 0,
+                }),
+            );
+            bed.addWorker("good");
+            await bed.until(({ tasks }) => tasks.running === 2);
+            bed.addWorker("bad");
+            await bed.until(({ avoided }) => avoided.length > 0);
+            bed.write("go");
+            const status = await bed.ended();
+            expect(status).toMatchObject({ state: "passed", summary: { hosts: { good: 60 } } });
+            expect(status.warnings).toEqual([expect.stringMatching(/^bad is avoided: .* succeeded elsewhere/)]);
+            expect(bed.starts().filter((line) => line.endsWith("bad")).length).toBeLessThan(30);
+        },
+        installation,
+    );
+
+    campaignTest(
+        `a retry goes to another host, with ${installation}`,
+        async (bed) => {
+            const failsOnce = "[ $(({job} % 6)) != 0 ] || ! mkdir $BED/failed-{job} || exit 3";
+            await bed.start(production(24, `${waitFor("go")}; ${failsOnce}; sleep 0.2`), { replaceWorkerSec: 30 });
+            ["a", "b"].forEach((host) => bed.addWorker(host));
+            await bed.until(({ tasks }) => tasks.running === 4);
+            bed.write("go");
+            expect(await bed.ended()).toMatchObject({ state: "passed", warnings: [], tasks: { retried: 4 } });
+            expect([bed.starts().length, new Set(bed.starts()).size]).toEqual([28, 28]);
+        },
+        installation,
+    );
+
+    campaignTest(
+        `a time limit ends a job with all its processes, with ${installation}`,
+        async (bed) => {
+            const before = "[ {job} = 2 ] || flock $BED/lock sleep 600; flock $BED/lock true";
+            const status = await bed.run(production(2, before, { retries: 0, chunk: 1, timeLimitSec: 8 }));
+            expect(status).toMatchObject({
+                tasks: { done: 1 },
+                failures: [{ cause: "it exceeded its time limit of 8 s", tasks: ["job-000001"] }],
+            });
+        },
+        installation,
+    );
+}
+
+campaignTest("a hung job holds no other up, is named, and shows its output", async (bed) => {
+    await bed.start(
+        production(12, "if [ {job} = 2 ] && mkdir $BED/hung; then echo event 17; sleep 600; fi", { chunk: 3 }),
+    );
+    bed.addWorker();
+    const { troubles } = await bed.until(({ tasks, troubles }) => tasks.done === 11 && troubles.length > 0);
+    expect(troubles).toEqual([expect.stringMatching(/^job-000002 has been running on a for \d+ s, while its peers/)]);
+    await bed.until(async () => (await bed.get("logs/job-000002.log")) === "event 17\n");
+    expect(await bed.post("retry?task=job-000002")).toBe(200);
+    expect((await bed.ended()).state).toBe("passed");
+});
+
+campaignTest("failures are retried, grouped by cause, and retried again after a restart", async (bed) => {
+    const cases = `1|2) echo "no field map for job {job}"; exit 9 ;; 3) exit 0 ;; 4) echo '${OUT_OF_MEMORY} large'; kill -KILL $$ ;;`;
+    const status = await bed.run(production(5, `[ -e $BED/repaired ] || case {job} in ${cases} esac`, { retries: 2 }));
+    expect(status.failures.map(({ cause, failed }) => `${failed} ${cause}`).sort()).toEqual([
+        "1 exit status 74: the command succeeded, but left no result in {output}",
+        "1 out of memory",
+        "2 exit status 9: no field map for job 1",
+    ]);
+    expect(status.troubles.at(-1)).toMatch(/^1 task has run out of memory \(job-000004\); raise resources.memMiB/);
+    expect(bed.summary().failures[1]).toEqual({
+        task: "job-000002",
+        log: "logs/job-000002.log",
+        lastLines: "no field map for job 2",
+    });
+    expect([bed.starts().length, bed.listResults()]).toEqual([13, ["job-000005.out"]]);
+    bed.write("repaired");
+    expect(await bed.run()).toMatchObject({ state: "passed", failures: [], tasks: { done: 5, retried: 4 } });
+    expect(bed.starts()).toHaveLength(17);
+});
+
+campaignTest("a production whose jobs all fail pauses early, and loses none", async (bed) => {
+    await bed.start(production(80, "[ -e $BED/repaired ] || { echo no such macro; exit 1; }", { retries: 0 }));
+    ["a", "b"].forEach((host) => bed.addWorker(host));
+    const { troubles } = await bed.until(({ state, tasks }) => state === "paused" && tasks.running === 0);
+    expect(troubles).toEqual([expect.stringContaining("all tasks fail (exit status 1: no such macro)")]);
+    expect(bed.starts().length).toBeLessThan(40);
+    bed.write("repaired");
+    await bed.post("resume");
+    expect(await bed.ended()).toMatchObject({ state: "passed", warnings: [] });
+});
+
+campaignTest("jobs that fit no worker are reported, and count as waiting", async (bed) => {
+    await bed.start(production(3, ":", { resources: { cores: 9 } }));
+    bed.addWorker();
+    expect(await bed.until(({ troubles }) => troubles.length > 0)).toMatchObject({
+        troubles: [expect.stringMatching(/^no task has been able to start .* do not fit/)],
+        tasks: { running: 0, waiting: 3 },
+    });
+});
+
+campaignTest("a manager that cannot run says why, and recovers by itself", async (bed) => {
+    await bed.start(production(1), { python: "/bin/false" });
+    expect((await bed.ended()).troubles).toEqual([expect.stringContaining("install python3-workqueue")]);
+    const other = createServer().listen(bed.port).unref();
+    await bed.start(production(1));
+    expect((await bed.ended()).troubles).toEqual([expect.stringContaining(`cannot listen on port ${bed.port}`)]);
+    other.close();
+    bed.addWorker();
+    await bed.until(({ state }) => state === "passed");
+});

@@ -1,0 +1,177 @@
+/** Credentials and remote storage, with real Work Queue, curl and XRootD. */
+import { execFileSync, spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
+import { createServer } from "node:https";
+import { connect } from "node:net";
+import { dirname } from "node:path/posix";
+import { text } from "node:stream/consumers";
+import { sha256Of } from "../../../../programs/service/files";
+import {
+    type CampaignBed,
+    campaignTest,
+    findFreePort,
+    installations,
+    production,
+    waitFor,
+} from "../../../support/campaignBed";
+import { until } from "../../../support/until";
+
+function writeToken(bed: CampaignBed, name: string, lifeSec = 3600): string {
+    const token = `e30.${Buffer.from(JSON.stringify({ exp: Date.now() / 1000 + lifeSec })).toString("base64url")}.${name}`;
+    bed.write("token", `${token}\n`);
+    return token;
+}
+
+async function renewToken(bed: CampaignBed, name: string): Promise<void> {
+    const token = writeToken(bed, name);
+    await until(() => readFileSync(bed.path("out/.private/credentials/BEARER_TOKEN_FILE"), "utf8").includes(token));
+}
+
+const withToken = (bed: CampaignBed, more: object = {}) => ({
+    credentials: [{ file: bed.path("token"), variable: "BEARER_TOKEN_FILE", ...more }],
+});
+
+/** A WebDAV store that accepts only the current token, and a file only in a folder that exists (RFC 4918, 9.3.1 and 9.7.1). */
+async function startStore(bed: CampaignBed) {
+    const request =
+        "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=store -keyout key -out cert";
+    execFileSync("openssl", [...request.split(" "), "-addext", "subjectAltName=IP:127.0.0.1"], {
+        cwd: bed.dir,
+        stdio: "ignore",
+    });
+    const files = new Map([["/", ""]]);
+    const port = await findFreePort();
+    const server = createServer(
+        { key: readFileSync(bed.path("key")), cert: readFileSync(bed.path("cert")) },
+        (incoming, response) => {
+            const path = incoming.url?.replace(/\/$/, "") ?? "";
+            void text(incoming).then((body) => {
+                const isCurrent =
+                    incoming.headers.authorization === `Bearer ${readFileSync(bed.path("token"), "utf8").trim()}`;
+                if (!isCurrent || existsSync(bed.path("closed"))) response.writeHead(401).end();
+                else if (incoming.method === "GET")
+                    response.writeHead(files.has(path) ? 200 : 404).end(files.get(path));
+                else if (!files.has(dirname(path))) response.writeHead(409).end();
+                else {
+                    files.set(path, body);
+                    response.writeHead(201).end();
+                }
+            });
+        },
+    );
+    await once(server.listen(port, "127.0.0.1").unref(), "listening");
+    bed.addWorker("a", 1, { CURL_CA_BUNDLE: bed.path("cert") });
+    return { url: `https://127.0.0.1:${port}`, files };
+}
+
+for (const installation of installations) {
+    campaignTest(
+        `a token of one hour is renewed for new jobs and for the uploads of running ones, with ${installation}`,
+        async (bed) => {
+            writeToken(bed, "first");
+            const { url, files } = await startStore(bed);
+            const command = `echo {seed} >>$BED/starts; ${waitFor("go")}; cat $BEARER_TOKEN_FILE; echo $(stat -c %a $BEARER_TOKEN_FILE) $(cut -d. -f3 $BEARER_TOKEN_FILE) >{output}`;
+            const merge = { command: "cat {inputs} >{output}" };
+            await bed.start(
+                production(2, "", { command, merge, retries: 0, upload: `${url}/sim/mb`, ...withToken(bed) }),
+            );
+            await bed.until(() => bed.starts().length === 1);
+            await renewToken(bed, "renewed");
+            bed.write("go");
+            const { state, summary } = await bed.ended();
+            expect([state, bed.starts()]).toEqual(["passed", ["101", "102"]]);
+            expect(files.get(new URL(summary?.merged?.[0]?.url ?? "").pathname)).toBe("600 first\n600 renewed\n");
+            expect(bed.listResults()).toEqual([
+                "job-000001.out_uploaded",
+                "job-000002.out_uploaded",
+                "merge-1-00001.out_uploaded",
+            ]);
+            expect(await bed.get("logs/job-000002.log")).toMatch(/^e30\.\*+\n/);
+            await until(() => !existsSync(bed.path("out/.private/credentials")));
+        },
+        installation,
+    );
+}
+
+campaignTest("a job whose upload fails for good is not computed again", async (bed) => {
+    writeToken(bed, "first");
+    const { url } = await startStore(bed);
+    const closed = bed.write("closed");
+    const { failures } = await bed.run(production(1, ":", { retries: 0, upload: `${url}/sim`, ...withToken(bed) }));
+    expect(failures[0]?.cause).toMatch(/the upload to .* failed: curl.* 401/);
+    rmSync(closed);
+    expect([(await bed.run()).state, bed.starts()]).toEqual(["passed", ["1 a"]]);
+});
+
+campaignTest("no job starts without a usable credential, and failures after its expiry do not count", async (bed) => {
+    const work = (more?: object) =>
+        production(1, `${waitFor("go")}; grep -q last $BEARER_TOKEN_FILE`, { retries: 0, ...withToken(bed, more) });
+    const untilHeld = (reason: string) =>
+        bed.until(({ state, troubles }) => state === "checking" && troubles.join().includes(reason));
+    bed.write("token", "s3cret");
+    await bed.start(work());
+    bed.addWorker();
+    await untilHeld("neither a proxy");
+    writeToken(bed, "short", 280);
+    await untilHeld("expires in less than 5 min");
+    expect([bed.starts(), bed.log.includes("s3cret")]).toEqual([[], false]);
+    bed.declare(work({ hours: 0 }));
+    await bed.until(({ tasks }) => tasks.running === 1);
+    writeToken(bed, "dying", 6);
+    await untilHeld("has expired");
+    bed.write("go");
+    await bed.until(({ tasks }) => tasks.running === 0);
+    writeToken(bed, "last");
+    expect(await bed.ended()).toMatchObject({ state: "passed", tasks: { retried: 0 } });
+});
+
+campaignTest(
+    "inputs come from XRootD, and only the last stage is uploaded",
+    async (bed) => {
+        const [port, store] = [await findFreePort(), bed.path("store")];
+        mkdirSync(store);
+        [bed.dir, store].forEach((path) => chmodSync(path, 0o777));
+        // It refuses to run as root.
+        const user = process.getuid?.() === 0 ? { uid: 65534, gid: 65534 } : {};
+        const server = spawn("xrootd", ["-p", String(port), "-a", store, store], {
+            cwd: store,
+            stdio: "ignore",
+            ...user,
+        });
+        try {
+            await until(() => {
+                const socket = connect(port, "127.0.0.1");
+                return once(socket, "connect").then(
+                    () => socket.destroy().destroyed,
+                    () => false,
+                );
+            });
+            const url = `root://127.0.0.1:${port}/${store}`;
+            const stages = [
+                { name: "reco", kind: "each", command: "grep -H . {input} >{output}" },
+                { name: "sum", kind: "merge", command: "cat {inputs} >{output}" },
+            ];
+            const inputs = [bed.write("local.root", "1"), `${url}/remote.root`];
+            const { failures } = await bed.run({
+                kind: "validation",
+                inputs,
+                stages,
+                retries: 0,
+                upload: `${url}/up/`,
+            });
+            expect(failures[0]?.cause).toMatch(/the download of root:.* failed: .*no such file/i);
+            bed.write("store/remote.root", "2");
+            await bed.post("retry");
+            const [result] = (await bed.ended()).summary?.results ?? [];
+            const content = "in/00001/local.root:1\nin/00002/remote.root:2\n";
+            expect(result).toMatchObject({ sha256: sha256Of(content), bytes: content.length });
+            expect(readFileSync(result?.url?.replace(url, store) ?? "", "utf8")).toBe(content);
+            expect(bed.listResults()).toEqual(["reco-00001.out", "reco-00002.out", "sum-1-00001.out_uploaded"]);
+        } finally {
+            server.kill("SIGKILL");
+        }
+    },
+    undefined,
+    spawnSync("xrootd", ["-v"]).error === undefined,
+);

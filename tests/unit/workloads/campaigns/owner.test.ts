@@ -1,0 +1,119 @@
+/** What a campaign's owner can do with its token, by HTTP and in a browser. */
+import { readFileSync, symlinkSync } from "node:fs";
+import type { TaskList } from "../../../../workloads/campaigns/program/api";
+import { Browser, browserProgram } from "../../../support/browser";
+import { campaignTest, production, TOKEN, waitFor } from "../../../support/campaignBed";
+import { until } from "../../../support/until";
+
+campaignTest("a pause lets running jobs finish, a cancellation ends them, and both outlast a restart", async (bed) => {
+    await bed.start(production(6, waitFor("go-$((({job} + 1) / 2))")));
+    bed.addWorker();
+    await bed.until(({ tasks }) => tasks.running === 2);
+    await bed.post("pause");
+    bed.write("go-1");
+    await bed.until(({ tasks }) => tasks.done === 2);
+    await bed.start();
+    await bed.until(({ state }) => state === "paused");
+    expect(bed.starts()).toHaveLength(2);
+    await bed.post("resume");
+    const { expectedEnd = "" } = await bed.until(({ tasks }) => tasks.running === 2);
+    expect(Math.abs(Date.parse(expectedEnd) - Date.now())).toBeLessThan(120_000);
+    await bed.post("cancel");
+    expect(await bed.until(Boolean)).toMatchObject({
+        state: "cancelled",
+        tasks: { running: 0, failed: 0, waiting: 4 },
+    });
+    await bed.start();
+    await bed.until(({ state }) => state === "cancelled");
+    await bed.post("resume");
+    await bed.until(({ tasks }) => tasks.running === 2);
+    for (const job of [6, 3]) expect(await bed.post(`cancel?task=job-00000${job}`)).toBe(200);
+    ["go-2", "go-3"].forEach((name) => bed.write(name));
+    expect((await bed.ended()).failures).toMatchObject([
+        { cause: "its owner cancelled it", tasks: ["job-000003", "job-000006"] },
+    ]);
+    const wrong = ["pause", "retry?task=job-000001", "retry?task=job-7", "cancel?job=1", "pause?task=job-000001"];
+    expect(await Promise.all(wrong.map(bed.post))).toEqual([409, 409, 404, 400, 400]);
+});
+
+campaignTest("long lists come in pages", async (bed) => {
+    await bed.start(production(1500, waitFor("go")));
+    bed.addWorker();
+    await bed.until(({ tasks }) => tasks.running === 2);
+    const list = async (query: string) => JSON.parse(await bed.get(`tasks.json?${query}`)) as TaskList;
+    const first = await list("state=waiting");
+    const second = await list(`state=waiting&after=${first.next ?? ""}`);
+    expect([first.tasks.length + second.tasks.length, second.next]).toEqual([1498, undefined]);
+    expect((await list("")).tasks.filter(({ state }) => state === "running")).toMatchObject([
+        { host: "a" },
+        { host: "a" },
+    ]);
+});
+
+campaignTest("only the token opens results, logs and actions, and nothing opens other files", async (bed) => {
+    const key = "printf -- '-----BEGIN RSA PRIVATE KEY-----\\ns3cret\\n-----END RSA PRIVATE KEY-----\\n'";
+    await bed.run(production(2, `${key}; [ {job} = 1 ]`, { retries: 0, files: [bed.write("card", "x")] }));
+    const statusOf = async (path: string, init?: RequestInit) => (await bed.ask(path, init)).status;
+    for (const path of [
+        "results/job-000001.out",
+        "logs/job-000002.log",
+        "tasks.json",
+        "summary.json",
+        "results.sha256",
+    ]) {
+        for (const authorization of ["", "Bearer wrong", `Basic ${btoa(`${TOKEN}:`)}`])
+            expect(await statusOf(path, { headers: { authorization } })).toBe(401);
+        expect(await statusOf(path)).toBe(200);
+    }
+    for (const path of ["", "status.json", "summary.json", "logs/job-000002.log"])
+        expect(await bed.get(path)).not.toContain("s3cret");
+    symlinkSync(bed.path("password"), bed.current("results/link"));
+    for (const path of ["results/link", "card", "_record.sqlite", "results/..%2f..%2f..%2fpassword", "logs/..%2fx.log"])
+        expect(await statusOf(path)).toBe(404);
+    expect(await statusOf("retry")).toBe(405);
+    expect(await statusOf("retry", { method: "POST", headers: {} })).toBe(401);
+    const headers = { authorization: `Bearer ${TOKEN}`, origin: "http://127.0.0.1:1" };
+    expect(await statusOf("retry", { method: "POST", headers })).toBe(403);
+});
+
+campaignTest(
+    "in a browser, the owner finds a failure's cause, reads the output as text, and retries",
+    async (bed) => {
+        const output = "<script>document.title=1</script><img src=x>";
+        await bed.run(
+            production(3, `[ {job} != 2 ] || [ -e $BED/repaired ] || { echo '${output}'; exit 9; }`, { retries: 0 }),
+        );
+        const browser = new Browser();
+        try {
+            // As if the token had been entered in the browser's dialog.
+            await browser.open(`${bed.url.replace("//", `//me:${TOKEN}@`)}tasks`, { width: 1200 });
+            const page = await browser.open(bed.url, { width: 400, dark: true });
+            const shows = (text: string) =>
+                until(async () =>
+                    (await page.evaluate<string>("document.body.innerText").catch(() => "")).includes(text),
+                );
+            const click = (text: string) =>
+                page.evaluate(
+                    `[...document.querySelectorAll("a, button")].find((item) => item.innerText === "${text}").click()`,
+                );
+            await shows(`exit status 9: ${output}`);
+            await page.evaluate(readFileSync(require.resolve("axe-core/axe.min.js"), "utf8"));
+            expect(await page.evaluate("axe.run().then(({ violations }) => violations.map(({ id }) => id))")).toEqual(
+                [],
+            );
+            expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(400);
+            await click("job-000002");
+            await shows('"status":9');
+            expect(await page.evaluate("[document.contentType, document.images.length]")).toEqual(["text/plain", 0]);
+            await page.evaluate("history.back()");
+            await shows("production test: failed");
+            bed.write("repaired");
+            await click("retry");
+            await shows("production test: passed");
+        } finally {
+            await browser.close();
+        }
+    },
+    undefined,
+    browserProgram !== undefined,
+);

@@ -1,0 +1,49 @@
+/** Runs that version 1.2 wrote with Debian's makeflow. Each folder of the archive has a campaign's settings and its `dir`. */
+import { execFileSync } from "node:child_process";
+import { appendFileSync, readFileSync, realpathSync, rmSync, truncateSync } from "node:fs";
+import { join } from "node:path";
+import { type CampaignBed, campaignTest } from "../../../support/campaignBed";
+
+/** Their commands wait or fail without the file `go`. */
+function unpack(bed: CampaignBed, name: string): object {
+    const archive = join(__dirname, "../../../released/c5ccdbd/campaigns.tgz");
+    execFileSync("tar", ["-xzf", archive, "-C", bed.dir, "--strip-components=2", `./${name}`]);
+    bed.write("go");
+    return JSON.parse(readFileSync(bed.path("work.json"), "utf8")) as object;
+}
+
+campaignTest("a production continues after a power cut, and repeats only the job with an empty result", async (bed) => {
+    const work = unpack(bed, "interrupted");
+    appendFileSync(bed.current("chunk-0002.makeflow.makeflowlog"), Buffer.alloc(840));
+    truncateSync(bed.current("results/job-000008.out"));
+    expect(await bed.run(work)).toMatchObject({ state: "passed", summary: { hosts: { bm6: 6, a: 4 } } });
+    expect(bed.starts().sort()).toEqual(["10", "6", "8", "9"]);
+});
+
+campaignTest("a finished production keeps its summary, even without its results", async (bed) => {
+    const work = unpack(bed, "finished");
+    const [summary, digests] = [bed.summary(), bed.read("results.sha256")];
+    rmSync(bed.current("results"), { recursive: true });
+    expect((await bed.run(work)).state).toBe("passed");
+    expect([bed.summary(), bed.read("results.sha256"), bed.starts()]).toEqual([summary, digests, []]);
+});
+
+campaignTest("its recorded digests reveal a shortened result, and it takes more jobs", async (bed) => {
+    const work = unpack(bed, "finished");
+    truncateSync(bed.current("results/job-000002.out"), 2);
+    expect((await bed.run({ ...work, jobs: 6 })).state).toBe("passed");
+    expect(bed.starts().sort()).toEqual(["2", "6"]);
+});
+
+campaignTest("a validation keeps its finished merges, and the names that its inputs had", async (bed) => {
+    expect((await bed.run(unpack(bed, "validation"))).state).toBe("passed");
+    expect(bed.starts()).toEqual(["in/00003", "sum", "sum"]);
+    expect(bed.read("results/sum-2-00001.out")).toBe("in/00001\nin/00002\nin/00003\n");
+});
+
+campaignTest("a production that never got its seeds starts anew, beside its wrong results", async (bed) => {
+    const work = unpack(bed, "misread");
+    const old = realpathSync(bed.current("results/job-000002.out"));
+    await bed.run(work);
+    expect([bed.read("results/job-000002.out"), readFileSync(old, "utf8")]).toEqual(["sim.C(102)\n", "sim.C($seed)\n"]);
+});

@@ -1,0 +1,164 @@
+"""Work Queue's library, in the versions from Debian 12's to CCTools 7."""
+
+import sys
+import time
+from typing import Any, Dict, Iterable, List, NamedTuple, Optional, Set, Tuple
+
+from .plan import Json
+
+try:
+    from ndcctools import work_queue as library
+except ImportError:
+    import work_queue as library
+
+# A task that ends its worker would otherwise go from one to the next for ever.
+MAX_LOST_WORKERS = 25
+# The tasks of an unresponsive worker are reassigned after twice this time.
+KEEPALIVE_SEC = 30
+
+ERRORS = {
+    library.WORK_QUEUE_RESULT_INPUT_MISSING: "an input is missing or unreadable on the campaign's host",
+    library.WORK_QUEUE_RESULT_OUTPUT_MISSING: "its files could not be fetched from the worker",
+    library.WORK_QUEUE_RESULT_RESOURCE_EXHAUSTION: "it used more than its resources; raise resources.diskMiB",
+    library.WORK_QUEUE_RESULT_MAX_RETRIES: f"it lost its worker {MAX_LOST_WORKERS} times",
+}
+
+
+class Order(NamedTuple):
+    """What Work Queue needs for one attempt. Files and texts are listed by their names in the sandbox."""
+
+    category: str
+    resources: Json
+    texts: Dict[str, str]
+    cached_files: Dict[str, str]
+    files: Dict[str, str]
+    log: str
+    out_folder: str
+
+
+class Place(NamedTuple):
+    host: str
+    began: float
+
+
+class Outcome(NamedTuple):
+    place: Place
+    sec: float
+    status: int
+    # Why the attempt has failed, if its exit status does not say it.
+    error: str = ""
+    has_run: bool = True
+
+
+class Engine:
+    """Listens only while it is needed: workers exit when their manager closes."""
+
+    def __init__(self, settings: Json) -> None:
+        self._settings = settings
+        self._queue: Any = None
+        self._tasks: Dict[int, Any] = {}
+        self._blocked: Set[str] = set()
+        # Of all hosts that have run a task.
+        self.addresses: Dict[str, str] = {}
+
+    def _open(self) -> None:
+        settings = self._settings
+        try:
+            queue = library.WorkQueue(settings["port"])
+        except Exception:
+            sys.exit(f"cannot listen on port {settings['port']}; stop the program that uses it, or change `port`")
+        # Before the name: a manager with a name reports to a public catalog by default.
+        queue.specify_catalog_server(",".join(settings["catalogs"]), 0)
+        queue.specify_name(settings["project"])
+        if "passwordFile" in settings and not queue.specify_password_file(settings["passwordFile"]):
+            sys.exit(f"cannot read {settings['passwordFile']}")
+        queue.specify_keepalive_interval(KEEPALIVE_SEC)
+        queue.specify_keepalive_timeout(KEEPALIVE_SEC)
+        self._queue = queue
+        self._blocked = set()
+
+    def close(self) -> None:
+        for key in list(self._tasks):
+            self.cancel(key)
+        # The library closes a queue when its last reference goes.
+        self._queue = None
+
+    def submit(self, key: int, order: Order, priority: int) -> None:
+        if self._queue is None:
+            self._open()
+        task = library.Task("sh _task.sh")
+        task.specify_tag(str(key))
+        task.specify_category(order.category)
+        task.specify_priority(priority)
+        task.specify_max_retries(MAX_LOST_WORKERS - 1)
+        task.specify_cores(order.resources["cores"])
+        task.specify_memory(order.resources["memMiB"])
+        task.specify_disk(order.resources["diskMiB"])
+        # Also if it is 0. Debian 12's library otherwise takes a number of GPUs from the other resources.
+        task.specify_gpus(order.resources["gpus"])
+        for name, text in order.texts.items():
+            # Task.specify_buffer counts characters instead of bytes.
+            library.work_queue_task_specify_buffer(task._task, text, len(text.encode()), name, 0)
+        for name, path in order.cached_files.items():
+            task.specify_input_file(path, name, cache=True)
+        for name, path in order.files.items():
+            task.specify_input_file(path, name, cache=False)
+        task.specify_output_file(order.log, "_log", flags=library.WORK_QUEUE_WATCH, cache=False)
+        task.specify_output_file(order.out_folder, "_out", cache=False)
+        self._queue.submit(task)
+        self._tasks[key] = task
+
+    def cancel(self, key: int) -> None:
+        """The worker kills the task's whole process group, which it does not do for the library's own time limit."""
+        task = self._tasks.pop(key)
+        self._queue.cancel_by_taskid(task.id)
+        # Debian 12's library would keep the task for ever.
+        self._queue._task_table.pop(task.id, None)
+
+    def _locate(self, task: Any) -> Place:
+        host = task.hostname or ""
+        if host and task.host:
+            self.addresses[host] = task.host.rpartition(":")[0]
+        return Place(host, task._task.time_when_commit_end / 1e6 or time.time())
+
+    def is_waiting(self, key: int) -> bool:
+        return bool(self._queue.task_state(self._tasks[key].id) == library.WORK_QUEUE_TASK_READY)
+
+    def is_executing(self, key: int) -> bool:
+        return bool(self._queue.task_state(self._tasks[key].id) == library.WORK_QUEUE_TASK_RUNNING)
+
+    def list_running(self) -> Dict[int, Place]:
+        return {key: self._locate(task) for key, task in self._tasks.items() if not self.is_waiting(key)}
+
+    def list_waiting(self) -> List[int]:
+        return [key for key in self._tasks if self.is_waiting(key)]
+
+    def count_workers(self) -> int:
+        return 0 if self._queue is None else int(self._queue.stats.workers_connected)
+
+    def block(self, hosts: Iterable[str]) -> None:
+        """Sends no tasks to these hosts. Their addresses help the framework to keep new workers off them."""
+        if self._queue is None:
+            return
+        names = {name for host in hosts for name in (host, self.addresses.get(host, host))}
+        for name in names - self._blocked:
+            self._queue.block_host(name)
+        for name in self._blocked - names:
+            self._queue.unblock_host(name)
+        self._blocked = names
+
+    def wait(self) -> Optional[Tuple[int, Outcome]]:
+        """Serves the workers until a task ends, for up to a second. The task's place is still free afterwards."""
+        task = self._queue.wait(1)
+        if task is None:
+            return None
+        key = int(task.tag)
+        del self._tasks[key]
+        error = ""
+        if task.result == library.WORK_QUEUE_RESULT_SIGNAL:
+            error = f"it was killed by signal {task.return_status}"
+        elif task.result != library.WORK_QUEUE_RESULT_SUCCESS:
+            error = ERRORS.get(task.result, f"Work Queue reports {task.result_str}")
+        has_run = task.result not in (library.WORK_QUEUE_RESULT_INPUT_MISSING, library.WORK_QUEUE_RESULT_MAX_RETRIES)
+        sec = task._task.time_workers_execute_last / 1e6
+        return key, Outcome(self._locate(task), sec, task.return_status, error, has_run)

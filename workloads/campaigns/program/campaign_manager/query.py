@@ -1,0 +1,67 @@
+"""Answers one question of the page, as JSON; null for an unknown task. The manager may be busy with a transfer.
+
+Usage: query RUN_FOLDER tasks STATE AFTER | query RUN_FOLDER log TASK
+"""
+
+import json
+import os
+import sqlite3
+import sys
+from typing import Optional
+
+from . import logs
+from .flow import PENDING
+from .plan import Json
+from .record import Reader
+
+PAGE = 1000
+MAX_LOG_BYTES = 4 << 20
+STATES = {"waiting": ("blocked", *PENDING), "done": ("done",), "failed": ("failed",)}
+
+
+def describe_task(record: Reader, task: sqlite3.Row) -> Json:
+    """`TaskReport` in api.ts."""
+    results = [result.url or result.path for result in record.results_of(task["key"])]
+    report = {
+        "task": task["id"],
+        "state": task["state"] if task["state"] in STATES else "waiting",
+        "host": task["host"],
+        "sec": task["sec"] and round(task["sec"], 1),
+        "failures": task["failures"],
+        "cause": task["cause"],
+        "files": results or [f"failed/{name}" for name in json.loads(task["remains"] or "[]")],
+    }
+    return {name: value for name, value in report.items() if value is not None}
+
+
+def list_tasks(record: Reader, wanted: str, after: str) -> Optional[Json]:
+    last = record.find(after)
+    if after and last is None:
+        return None
+    rest = range(last["key"] + 1 if last else 0, 2**62)
+    states = [state for name, states in STATES.items() if wanted in ("", name) for state in states]
+    keys = sorted(key for state in states for key in record.keys_in(state, rest, PAGE + 1))
+    tasks = [describe_task(record, record.task(key)) for key in keys[:PAGE]]
+    return {"tasks": tasks, "next": tasks[-1]["task"]} if len(keys) > PAGE else {"tasks": tasks}
+
+
+def read_log(record: Reader, task_id: str) -> Optional[str]:
+    if record.find(task_id) is None:
+        return None
+    text = logs.read_end(logs.live_path(task_id), MAX_LOG_BYTES) or logs.read_end(
+        logs.kept_path(task_id), MAX_LOG_BYTES
+    )
+    if len(text.encode()) < MAX_LOG_BYTES:
+        return text
+    return f"[These are the last {MAX_LOG_BYTES >> 20} MiB. The whole log is in {os.getcwd()}.]\n{text}"
+
+
+def main(run_folder: str, question: str, *arguments: str) -> None:
+    os.chdir(run_folder)
+    record = Reader()
+    record.sql("BEGIN")
+    print(json.dumps(list_tasks(record, *arguments) if question == "tasks" else read_log(record, *arguments)))
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])

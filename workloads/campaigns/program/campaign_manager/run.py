@@ -1,0 +1,255 @@
+"""The life of a run: checking its results, waiting, dispatching, and its end; and what its owner can do to it."""
+
+import logging
+import os
+import shutil
+import time
+from typing import Iterator, Optional, Tuple
+
+from . import audit, files, legacy, logs, orders
+from .dispatcher import Dispatcher
+from .engine import Engine
+from .flow import PENDING, Flow
+from .plan import Json, Plan
+from .progress import Progress
+from .record import Record
+from .summary import write_summary
+
+PROBE_KEY = 0
+AUDIT_SLICE_SEC = 0.2
+CANCELLED = "its owner cancelled it"
+
+# An HTTP status and a sentence.
+Answer = Tuple[int, str]
+
+
+class Run:
+    def __init__(self, settings: Json) -> None:
+        shutil.rmtree(files.INCOMING, ignore_errors=True)
+        for folder in (files.INCOMING, "results", "logs"):
+            os.makedirs(folder, exist_ok=True)
+        self._record = Record()
+        self._record.sql("UPDATE tasks SET state = 'queued' WHERE state = 'handed'")
+        self._flow = Flow(self._record, Plan(settings))
+        self._flow.add_planned_tasks()
+        legacy.take_over(self._flow)
+        self._engine = Engine(settings)
+        self._dispatcher = Dispatcher(self._flow, self._engine)
+        self._progress = Progress(self._flow, self._dispatcher)
+        self._audit: Optional[Iterator[None]] = audit.check_results(self._flow)
+        # Whether no task has run since the latest audit began.
+        self._is_audit_current = True
+        # Set by the server, which checks requirements and credentials.
+        self.is_held = True
+        self.excuse_failures = False
+        self._is_probing = False
+        self._has_probed = False
+        self._refusal: Optional[str] = None
+        self._is_hopeless = False
+        self._last_worker_time = 0.0
+        self._follow_plan()
+
+    def reconfigure(self, settings: Json) -> None:
+        """Applies other limits or another number of jobs. Running tasks go on, unless the plan no longer has them."""
+        plan = Plan(settings)
+        self._stop_probe()
+        self._dispatcher.take_back_waiting()
+        for key in [key for key in self._dispatcher.attempts if not plan.has(key)]:
+            self._dispatcher.take_back(key)
+        self._flow.plan = plan
+        self._flow.add_planned_tasks()
+        self._follow_plan()
+
+    def _follow_plan(self) -> None:
+        flow, facts = self._flow, self._record.facts
+        shape = [flow.plan.tolerated_failures, *(len(step.keys) for step in flow.plan.steps)]
+        if shape != facts.get("shape"):
+            flow.reopen()
+            self._record.set_fact("shape", shape)
+        self._start_afresh()
+        # Failures that are tolerated stay as they are once the production has passed.
+        if not (facts.get("summary") or {}).get("passed") and facts.get("stop") is None:
+            flow.retry_failed()
+        flow.reconsider_all()
+        self._record.commit()
+
+    def _start_afresh(self) -> None:
+        self._refusal = None
+        if self._is_hopeless:
+            self._is_hopeless = False
+            self._dispatcher.trust_all_hosts()
+        summary = self._record.facts.get("summary")
+        if summary and (summary["strays"] or self._record.count(*PENDING)):
+            self._flow.reopen()
+
+    @property
+    def phase(self) -> str:
+        """`Phase` in manager.ts."""
+        facts = self._record.facts
+        if self._record.count(*PENDING) == 0:
+            return "ended" if facts.get("summary") and self._audit is None else "auditing"
+        if facts.get("stop"):
+            return str(facts["stop"])
+        if self._is_hopeless:
+            return "hopeless"
+        if self._refusal:
+            return "refused"
+        if self.is_held:
+            return "held"
+        needs_probe = "onWorkers" in self._flow.plan.settings and not self._has_probed
+        return "probing" if needs_probe and not self._dispatcher.attempts else "running"
+
+    def work(self) -> bool:
+        """Works for up to about a second. Returns False if there is nothing to do."""
+        phase, dispatcher = self.phase, self._dispatcher
+        if phase == "probing":
+            self._probe()
+            return True
+        self._stop_probe()
+        if phase == "running":
+            self._has_probed = True
+            dispatcher.supply()
+        else:
+            dispatcher.take_back_waiting()
+            dispatcher.last_activity = time.time()
+        if dispatcher.attempts:
+            self._is_audit_current = False
+            dispatcher.collect(self.excuse_failures)
+            self._pause_if_hopeless()
+            return True
+        if phase == "auditing":
+            self._approach_end()
+            return True
+        if phase != "running":
+            self._engine.close()
+        return self._continue_audit()
+
+    def _pause_if_hopeless(self) -> None:
+        dispatcher = self._dispatcher
+        if self._is_hopeless or not dispatcher.health.is_hopeless(list(dispatcher.running.values())):
+            return
+        # With no untried task left to save, the campaign may as well end.
+        waiting = self._engine.list_waiting()
+        if self._record.count("queued") or any(dispatcher.attempts[key].is_first for key in waiting):
+            logging.info("paused: %d tasks in a row have failed", dispatcher.health.failed_in_a_row)
+            self._is_hopeless = True
+
+    def _probe(self) -> None:
+        if not self._is_probing:
+            files.remove(logs.live_path(orders.PROBE_ID))
+            self._engine.submit(PROBE_KEY, orders.order_probe(self._flow.plan.settings["onWorkers"]), 0)
+            self._is_probing = True
+        ended = self._engine.wait()
+        if ended or not self._engine.is_waiting(PROBE_KEY):
+            self._dispatcher.last_activity = time.time()
+        if ended:
+            _, outcome = ended
+            self._is_probing = False
+            self._has_probed = outcome.status == 0 and not outcome.error
+            if outcome.status == os.EX_TEMPFAIL:
+                self._refusal = logs.read_end(logs.live_path(orders.PROBE_ID), 4096).strip()
+
+    def _stop_probe(self) -> None:
+        if self._is_probing:
+            self._engine.cancel(PROBE_KEY)
+            self._is_probing = False
+
+    def _continue_audit(self) -> bool:
+        deadline = time.monotonic() + AUDIT_SLICE_SEC
+        for _ in self._audit or ():
+            if time.monotonic() > deadline:
+                return True
+        self._audit = None
+        return False
+
+    def _approach_end(self) -> None:
+        if self._audit is not None:
+            self._continue_audit()
+        elif not self._is_audit_current:
+            self._audit = audit.check_results(self._flow)
+            self._is_audit_current = True
+        else:
+            self._engine.close()
+            self._record.set_fact("stop", None)
+            write_summary(self._flow)
+
+    def tick(self) -> None:
+        """Does what is due about once a second."""
+        self._dispatcher.survey()
+        self._dispatcher.enforce_time_limits()
+        self._continue_audit()
+        if self._engine.count_workers() > 0:
+            self._last_worker_time = time.time()
+        self._record.commit()
+
+    def report(self, is_fresh: bool) -> Json:
+        phase, last_activity = self.phase, self._dispatcher.last_activity
+        report = {
+            "phase": phase,
+            "refusal": self._refusal,
+            "idleSec": time.time() - last_activity,
+            "workersIdleSec": max(0, self._last_worker_time - last_activity),
+            "summary": self._record.facts["summary"] if phase == "ended" else None,
+            **self._progress.describe(is_fresh),
+        }
+        return {name: value for name, value in report.items() if value is not None}
+
+    def act(self, action: str, task_id: Optional[str]) -> Answer:
+        """`ACTIONS` in api.ts."""
+        self._dispatcher.survey()
+        if task_id is not None:
+            return self._act_on_task(action, task_id)
+        if action == "verify":
+            self._audit = audit.check_results(self._flow, is_requested=True)
+            return 200, "All results are being read. Missing and damaged ones will be made again."
+        if action == "retry":
+            return 200, f"Failed tasks queued again: {self._retry()}."
+        if self._record.count(*PENDING) == 0:
+            return 409, "The campaign has ended."
+        if action == "resume":
+            self._record.set_fact("stop", None)
+            if self._is_hopeless:
+                self._retry()
+            return 200, "The campaign continues."
+        if action == "pause":
+            self._record.set_fact("stop", "paused")
+            return 200, "The campaign is paused. Its running tasks will finish."
+        self._record.set_fact("stop", "cancelled")
+        for key in list(self._dispatcher.attempts):
+            self._dispatcher.take_back(key)
+        return 200, "The campaign is cancelled. It keeps its results, and can be resumed."
+
+    def _retry(self) -> int:
+        self._dispatcher.trust_all_hosts()
+        self._start_afresh()
+        count = self._flow.retry_failed()
+        self._flow.reconsider_all()
+        return count
+
+    def _act_on_task(self, action: str, task_id: str) -> Answer:
+        task = self._record.find(task_id)
+        if task is None or not self._flow.plan.has(task["key"]):
+            return 404, "The campaign has no such task."
+        key, dispatcher = task["key"], self._dispatcher
+        is_running = key in dispatcher.running
+        if action == "retry":
+            if not is_running and task["state"] != "failed":
+                return 409, f"{task_id} is neither running nor failed."
+            if is_running:
+                dispatcher.end(key, "its owner restarted it", is_final=True)
+            self._flow.reset(key, "retry")
+            self._flow.reconsider_all()
+            return 200, f"{task_id} is queued again."
+        if task["state"] not in PENDING:
+            return 409, f"{task_id} is neither running nor queued."
+        if is_running:
+            dispatcher.end(key, CANCELLED, is_final=True)
+        else:
+            if key in dispatcher.attempts:
+                dispatcher.take_back(key)
+            self._flow.fail(key, is_final=True, cause=CANCELLED, cause_group=CANCELLED)
+        return 200, f"{task_id} is cancelled, and counts as failed."
+
+    def close(self) -> None:
+        self._record.commit()
+        self._engine.close()

@@ -1,0 +1,98 @@
+/** Puts into words what is wrong with a run, and what its owner should know. */
+import { abbreviateList, formatCount, formatDuration } from "../../../common/wording";
+import type { Summary } from "./api";
+import type { Progress } from "./manager";
+import type { Campaign, Work } from "./settings";
+
+/** An elastic pool needs about this long for a new machine. */
+const NO_WORKER_SEC = 300;
+const MAX_SLOW_TASKS = 3;
+
+const listSome = (names: readonly string[]): string => abbreviateList(names).join(", ");
+const tasksHave = (count: number): string => (count === 1 ? "1 task has" : `${count} tasks have`);
+
+function describeStall(
+    { phase, idleSec, workersIdleSec, avoided }: Progress,
+    { replaceWorkerSec }: Campaign,
+): string[] {
+    if (phase !== "running" && phase !== "probing") return [];
+    const stall = `no task has been able to start for ${formatDuration(idleSec)}`;
+    if (avoided.length > 0) return idleSec > NO_WORKER_SEC ? [`${stall}: only avoided hosts have had workers`] : [];
+    // Up to this time, a retry may be waiting for another host.
+    if (workersIdleSec > 2 * replaceWorkerSec)
+        return [
+            `${stall}: workers connect, but the tasks do not fit them; compare resources with the sizes of workers`,
+        ];
+    return idleSec > NO_WORKER_SEC ? [`${stall}: it gets no workers; Work Queue's page says why`] : [];
+}
+
+function describeEnd({ passed, tasks, strays, differences = [] }: Summary, work: Work): string[] {
+    if (passed) return [];
+    const troubles: string[] = [];
+    if (differences.length > 0)
+        troubles.push(`differs from the reference; see ${listSome(differences.flatMap(({ files }) => files))}`);
+    if (tasks.failed > 0) {
+        const share = work.kind === "production" ? work.maxFailedPercent : undefined;
+        const limit = share === undefined ? "" : ` (${share} % of the jobs may)`;
+        troubles.push(`${tasksHave(tasks.failed)} failed${limit}; remove the cause, then retry`);
+    }
+    if (tasks.waiting > 0) troubles.push(`${formatCount(tasks.waiting, "task")} could not run without the failed ones`);
+    if (strays.length > 0)
+        troubles.push(`there are unexpected files among the results: ${listSome(strays)}; move them away, then retry`);
+    return troubles;
+}
+
+export function listTroubles(progress: Progress, campaign: Campaign): string[] {
+    const { phase, refusal, slow, failures, summary, tasks, stages, areFailuresTolerated } = progress;
+    const { work } = campaign;
+    const troubles = summary === undefined ? describeStall(progress, campaign) : describeEnd(summary, work);
+    const mainCause = failures[0]?.cause ?? "";
+    const hasFatalFailures = !areFailuresTolerated || tasks.failed > (stages[0]?.failed ?? 0);
+    if (refusal !== undefined) troubles.push(refusal);
+    if (phase === "probing" && work.requires.onWorkers !== undefined) {
+        const { waitSec, paths } = work.requires.onWorkers;
+        troubles.push(`waiting up to ${waitSec} s for a worker to see ${paths.join(", ")}`);
+    }
+    if (phase === "hopeless")
+        troubles.push(`paused because all tasks fail (${mainCause}); remove the cause, then resume`);
+    else if (summary === undefined && hasFatalFailures) troubles.push(`${tasksHave(tasks.failed)} failed for good`);
+    for (const { task, host, sec, typicalSec } of slow.slice(0, MAX_SLOW_TASKS)) {
+        const times = `for ${formatDuration(sec)}, while its peers take about ${formatDuration(typicalSec)}`;
+        troubles.push(`${task} has been running on ${host} ${times}; if it hangs, retry or cancel it`);
+    }
+    const greedy = failures.find(({ cause, failed }) => cause === "out of memory" && failed > 0);
+    if (greedy !== undefined && hasFatalFailures) {
+        const fix = "raise resources.memMiB, and add a larger size of workers if none has room";
+        troubles.push(`${tasksHave(greedy.count)} run out of memory (${greedy.tasks.join(", ")}); ${fix}`);
+    }
+    return troubles;
+}
+
+export function listWarnings(progress: Progress, { work }: Campaign): string[] {
+    const { avoided, twins, moved, undeclared, stages, failures, areFailuresTolerated } = progress;
+    const warnings = avoided.map(({ host, reason }) => `${host} is avoided: ${reason}`);
+    if (twins !== undefined) {
+        const more =
+            twins.count > 1 ? `, and ${formatCount(twins.count - 1, "more job")} repeated another's result` : "";
+        warnings.push(
+            `${twins.example.join(" and ")} gave the same bytes${more}; check that the command uses its seed`,
+        );
+    }
+    const failedJobs = stages[0]?.failed ?? 0;
+    if (failedJobs > 0 && areFailuresTolerated)
+        warnings.push(`${formatCount(failedJobs, "job")} failed, which maxFailedPercent allows`);
+    if (moved > 0)
+        warnings.push(
+            `the results of ${formatCount(moved, "task")} were removed after the run had ended; verify makes them again`,
+        );
+    if (undeclared.length > 0)
+        warnings.push(`tasks write files that are not kept, such as ${undeclared.join(", ")}; declare them in outputs`);
+    const last = work.kind === "validation" ? work.stages.at(-1) : undefined;
+    const mayBeVerdict =
+        (stages.at(-1)?.failed ?? 0) > 0 && failures.some(({ cause }) => /^exit status 1\b/.test(cause));
+    if (last !== undefined && last.verdict === undefined && mayBeVerdict)
+        warnings.push(
+            `if exit status 1 of ${last.name} means "differs from the reference", give that stage verdict: true`,
+        );
+    return warnings;
+}

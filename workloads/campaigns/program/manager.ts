@@ -1,0 +1,169 @@
+/**
+ * The manager of a run: a Python process with Work Queue's library and the record. The library blocks its process during transfers, so the
+ * page is served from the progress that the manager last reported.
+ */
+import { type ChildProcessWithoutNullStreams, execFile, spawn } from "node:child_process";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { promisify } from "node:util";
+import type { Action, Status } from "./api";
+import { privateFolder } from "./folder";
+import { installManager } from "./managerFiles";
+import { type ManagerSettings, toManagerSettings } from "./managerSettings";
+import type { Campaign } from "./settings";
+
+const runProgram = promisify(execFile);
+/** The record survives a kill, so a long transfer need not delay a stop. */
+const STOP_MS = 5000;
+
+/**
+ * - `held`: the server has not released it. `probing`, `refused`: the wait for `requires.onWorkers`, and its failure.
+ * - `hopeless`: paused because all tasks fail.
+ * - `auditing`: no task is left, and the results are being checked.
+ */
+export type Phase =
+    "held" | "probing" | "refused" | "running" | "paused" | "cancelled" | "hopeless" | "auditing" | "ended";
+
+export interface Progress extends Pick<Status, "tasks" | "stages" | "running" | "failures" | "avoided" | "summary"> {
+    readonly phase: Phase;
+    readonly refusal?: string;
+    /** For how long tasks have been queued while none ran. */
+    readonly idleSec: number;
+    /** How far into that time a worker was last connected. */
+    readonly workersIdleSec: number;
+    readonly remainingSec?: number;
+    readonly slow: readonly {
+        readonly task: string;
+        readonly host: string;
+        readonly sec: number;
+        readonly typicalSec: number;
+    }[];
+    /** Jobs with the same result as another one. */
+    readonly twins?: { readonly count: number; readonly example: readonly string[] };
+    /** Tasks whose results were removed after the run was complete. */
+    readonly moved: number;
+    /** Files that a task wrote beside its results. */
+    readonly undeclared: readonly string[];
+    readonly areFailuresTolerated: boolean;
+}
+
+export interface Hold {
+    /** No task starts. */
+    readonly isHeld: boolean;
+    /** Failures do not count, because a credential has expired or the disk is full. */
+    readonly excuseFailures: boolean;
+}
+
+type Request =
+    Hold | { readonly settings: ManagerSettings } | { readonly action: Action; readonly task: string | undefined };
+
+export interface ActionAnswer {
+    /** Of HTTP. */
+    readonly status: number;
+    readonly text: string;
+}
+
+const NO_MANAGER: ActionAnswer = { status: 503, text: "The manager is restarting. Try again." };
+
+/** @throws {Error} if no Python has the library */
+export async function findPython(declared: string | undefined): Promise<string> {
+    const candidates = declared === undefined ? ["python3", "/usr/bin/python3"] : [declared];
+    const probe = "import sqlite3\ntry: import ndcctools.work_queue\nexcept ImportError: import work_queue";
+    for (const python of candidates) {
+        const hasLibrary = await runProgram(python, ["-c", probe]).then(
+            () => true,
+            () => false,
+        );
+        if (hasLibrary) return python;
+    }
+    throw new Error(
+        `${candidates.join(" or ")} cannot load Work Queue's library; install python3-workqueue, or set workloads.workQueue.cctools`,
+    );
+}
+
+export interface ManagerOptions {
+    readonly campaign: Campaign;
+    readonly python: string;
+    readonly runFolder: string;
+    readonly log: (line: string) => void;
+    /** Called when its phase changes, and when it ends. */
+    readonly onChange: () => void;
+}
+
+export class Manager {
+    public progress: Progress | undefined;
+    /** Why the process has ended. */
+    public failure: string | undefined;
+    private readonly child: ChildProcessWithoutNullStreams;
+    private readonly ended: Promise<void>;
+    /** In the order of their requests. */
+    private readonly waiting: ((answer: ActionAnswer) => void)[] = [];
+    private readonly processOptions: { readonly cwd: string; readonly env: NodeJS.ProcessEnv };
+
+    public constructor(private readonly options: ManagerOptions) {
+        const { campaign, python, runFolder, log, onChange } = options;
+        const home = privateFolder(campaign);
+        installManager(home);
+        // Python imports from its working folder first, and that of the run has the user's files.
+        this.processOptions = { cwd: home, env: { ...process.env, CATALOG_HOST: campaign.catalogs.join(",") } };
+        this.child = spawn(
+            python,
+            ["-B", "-m", "campaign_manager", runFolder, join(home, "lock")],
+            this.processOptions,
+        );
+        let lastLine = "";
+        createInterface(this.child.stderr).on("line", (line) => {
+            lastLine = line;
+            log(line);
+        });
+        createInterface(this.child.stdout).on("line", (line) => this.receive(line));
+        // The end of the process reports the cause.
+        this.child.stdin.on("error", () => undefined);
+        this.child.on("error", (error) => (lastLine = error.message));
+        this.ended = new Promise((resolve) =>
+            this.child.once("close", (_, signal) => {
+                this.failure = `the manager has ended: ${signal ?? lastLine}`;
+                this.waiting.splice(0).forEach((answer) => answer(NO_MANAGER));
+                resolve();
+                onChange();
+            }),
+        );
+        this.child.stdin.write(`${JSON.stringify({ settings: toManagerSettings(campaign, runFolder) })}\n`);
+    }
+
+    private receive(line: string): void {
+        let message: { progress: Progress; answers: ActionAnswer[] };
+        try {
+            message = JSON.parse(line) as typeof message;
+        } catch {
+            // The process was killed in the middle of a line.
+            return;
+        }
+        const hasChanged = message.progress.phase !== this.progress?.phase;
+        this.progress = message.progress;
+        message.answers.forEach((answer) => this.waiting.shift()?.(answer));
+        if (hasChanged) this.options.onChange();
+    }
+
+    /** Resolves when {@link progress} reflects the request. */
+    public send(request: Request): Promise<ActionAnswer> {
+        if (this.failure !== undefined) return Promise.resolve(NO_MANAGER);
+        this.child.stdin.write(`${JSON.stringify(request)}\n`);
+        return new Promise((resolve) => this.waiting.push(resolve));
+    }
+
+    /** Reads the record in a process of its own; see query.py. */
+    public async query<T>(...question: readonly string[]): Promise<T | undefined> {
+        const { python, runFolder } = this.options;
+        const args = ["-B", "-m", "campaign_manager.query", runFolder, ...question];
+        const { stdout } = await runProgram(python, args, { ...this.processOptions, maxBuffer: 2 ** 25 });
+        return (JSON.parse(stdout) as T | null) ?? undefined;
+    }
+
+    public async stop(): Promise<void> {
+        this.child.stdin.end();
+        const timer = setTimeout(() => this.child.kill("SIGKILL"), STOP_MS);
+        await this.ended;
+        clearTimeout(timer);
+    }
+}

@@ -1,0 +1,54 @@
+/** The manager's code is part of the bundle, so that a running campaign never mixes two versions of it. */
+import { mkdirSync } from "node:fs";
+import { join } from "node:path";
+import { writeText } from "../../../programs/service/files";
+import init from "./campaign_manager/__init__.py";
+import main from "./campaign_manager/__main__.py";
+import attempt from "./campaign_manager/attempt.py";
+import audit from "./campaign_manager/audit.py";
+import dispatcher from "./campaign_manager/dispatcher.py";
+import engine from "./campaign_manager/engine.py";
+import files from "./campaign_manager/files.py";
+import flow from "./campaign_manager/flow.py";
+import health from "./campaign_manager/health.py";
+import legacy from "./campaign_manager/legacy.py";
+import logs from "./campaign_manager/logs.py";
+import orders from "./campaign_manager/orders.py";
+import plan from "./campaign_manager/plan.py";
+import progress from "./campaign_manager/progress.py";
+import query from "./campaign_manager/query.py";
+import record from "./campaign_manager/record.py";
+import retries from "./campaign_manager/retries.py";
+import run from "./campaign_manager/run.py";
+import summary from "./campaign_manager/summary.py";
+import taskScript from "./task.sh";
+
+const modules = {
+    __init__: init,
+    __main__: main,
+    attempt,
+    audit,
+    dispatcher,
+    engine,
+    files,
+    flow,
+    health,
+    legacy,
+    logs,
+    orders,
+    plan,
+    progress,
+    query,
+    record,
+    retries,
+    run,
+    summary,
+};
+
+/** Writes the Python package `campaign_manager` into a folder. */
+export function installManager(folder: string): void {
+    const target = join(folder, "campaign_manager");
+    mkdirSync(target, { recursive: true });
+    for (const [name, text] of Object.entries(modules)) writeText(join(target, `${name}.py`), text);
+    writeText(join(target, "task.sh"), taskScript);
+}

@@ -1,0 +1,57 @@
+/** A campaign's settings as the manager takes them: checked, with all defaults, and with compiled commands. */
+import { basename } from "node:path";
+import { OUT_OF_MEMORY } from "../../../programs/service/outOfMemory";
+import { credentialCopy } from "./credentials";
+import { compileCommand } from "./placeholders";
+import { type Campaign, type Production, projectOf, type Work } from "./settings";
+import { listStages, resultSuffix, type Stage } from "./stages";
+
+/** Work Queue looks through all its tasks at each step. */
+const VALIDATION_WINDOW = 1000;
+
+interface ManagerStage extends Omit<Stage, "outputs"> {
+    readonly parts: readonly string[];
+    /** `{output}` comes first. */
+    readonly outputs: readonly { readonly file: string; readonly suffix: string }[];
+}
+
+export interface ManagerSettings extends Omit<Campaign, "work">, Pick<Work, "kind" | "retries"> {
+    readonly project: string;
+    readonly stages: readonly ManagerStage[];
+    readonly production: Pick<Production, "jobs" | "seed" | "eventsPerJob" | "maxFailedPercent"> | undefined;
+    /** Maximum number of tasks that Work Queue has at a time. */
+    readonly window: number;
+    /** Their names in the run's folder. */
+    readonly files: readonly string[];
+    /** Paths by variable. */
+    readonly credentials: Readonly<Record<string, string>>;
+    readonly onWorkers: Work["requires"]["onWorkers"];
+    /** URL of the run's own folder. */
+    readonly upload: string | undefined;
+    readonly outOfMemoryMark: string;
+}
+
+const compileStage = (stage: Stage): ManagerStage => ({
+    ...stage,
+    parts: compileCommand(stage.command),
+    outputs: ["{output}", ...stage.outputs].map((file) => ({ file, suffix: resultSuffix(file, stage.extension) })),
+});
+
+export function toManagerSettings(campaign: Campaign, runFolder: string): ManagerSettings {
+    const { work, ...service } = campaign;
+    const { kind, retries, credentials = [], upload } = work;
+    return {
+        ...service,
+        kind,
+        retries,
+        project: projectOf(campaign),
+        stages: listStages(work).map(compileStage),
+        production: kind === "production" ? { ...work, maxFailedPercent: work.maxFailedPercent ?? 0 } : undefined,
+        window: kind === "production" ? work.chunk : VALIDATION_WINDOW,
+        files: work.files.map((file) => basename(file)),
+        credentials: Object.fromEntries(credentials.map((item) => [item.variable, credentialCopy(campaign, item)])),
+        onWorkers: work.requires.onWorkers,
+        upload: upload === undefined ? undefined : `${upload.replace(/\/$/, "")}/${basename(runFolder)}`,
+        outOfMemoryMark: OUT_OF_MEMORY,
+    };
+}

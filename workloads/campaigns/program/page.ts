@@ -1,0 +1,143 @@
+/** A campaign's pages. Links are relative, so that they also work in the copy that the run's folder keeps. */
+import { basename } from "node:path/posix";
+import { html, type Html, type HtmlContent, joinHtml } from "../../../common/html";
+import { style } from "../../../common/pageStyle";
+import { formatDuration } from "../../../common/wording";
+import { formatTable, linkTo } from "../../../programs/service/html";
+import { type Action, type Status, type Summary, TASK_STATES, type TaskList, type TaskReport } from "./api";
+import { plotProgress } from "./plot";
+
+/** Rows of a table on the main page. */
+const MAX_ROWS = 20;
+
+function formatPage(title: string, body: Html, refresh?: string): string {
+    return html`<!DOCTYPE html>
+<html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1"><title>${title}</title>
+${refresh === undefined ? "" : html`<meta http-equiv="refresh" content="${refresh}">`}
+<style>${style}body { max-width: 70rem; } form { display: inline; } button { font: inherit; } nav { flex-wrap: wrap; margin: .6rem 0; }
+progress { width: 100%; } figure { margin: 0; max-width: 50rem; }</style></head>
+<body><main>${body}</main></body></html>
+`.source;
+}
+
+const formatSection = (title: string, head: readonly string[], rows: readonly (readonly HtmlContent[])[]): Html =>
+    rows.length === 0
+        ? html``
+        : html`<h2>${title}</h2>\n<div class="scroll" tabindex="0">${formatTable(head, rows)}</div>\n`;
+
+function formatButton(action: Action, task?: string): Html {
+    const query = task === undefined ? "" : `?${new URLSearchParams({ task }).toString()}`;
+    return html`<form method="post" action="${action}${query}"><button>${action}</button></form> `;
+}
+
+const linkToLog = (task: string): Html => linkTo(`logs/${task}.log`, task);
+
+const formatFiles = (files: readonly string[]): Html =>
+    joinHtml(files.map((file) => (file.includes("://") ? html`${file}` : linkTo(file, basename(file)))));
+
+function formatTasks(title: string, tasks: readonly TaskReport[]): Html {
+    const rows = tasks.map(({ task, state, host = "", sec, failures, cause = "", files }) => [
+        linkToLog(task),
+        state,
+        host,
+        sec === undefined ? "" : formatDuration(sec),
+        failures,
+        html`${cause} ${formatFiles(files)}`,
+        html`${state === "running" || state === "failed" ? formatButton("retry", task) : ""}${state === "running" ? formatButton("cancel", task) : ""}`,
+    ]);
+    return formatSection(
+        title,
+        ["task", "state", "host", "time", "failures", "last failure or files", "actions"],
+        rows,
+    );
+}
+
+const linksToLists = TASK_STATES.map((state) => html`<a href="tasks?state=${state}">${state}</a>`);
+
+function listActions({ state, tasks, summary }: Status): Action[] {
+    const retry: Action[] = tasks.failed > 0 || (state === "failed" && summary?.verdict === undefined) ? ["retry"] : [];
+    if (state === "passed" || state === "failed") return [...retry, "verify"];
+    if (state === "cancelled") return ["resume", ...retry];
+    return [state === "paused" ? "resume" : "pause", "cancel", ...retry];
+}
+
+const formatControls = (status: Status): Html =>
+    html`<nav>Tasks: ${linksToLists}<div>${listActions(status).map((action) => formatButton(action))}</div></nav>
+<p class="soft">Links and buttons ask for the campaign's token. Enter it as the password, with any user name.</p>`;
+
+function formatOverview({ tasks, troubles, warnings, expectedEnd, summary }: Status): Html {
+    const verdicts = { agrees: "Agrees with the reference", differs: "Differs from the reference" };
+    const headline =
+        summary?.verdict === undefined ? `${tasks.done} of ${tasks.total} tasks done` : verdicts[summary.verdict];
+    const notes = [
+        ...troubles.map((text) => html`<li class="trouble">${text}</li>`),
+        ...warnings.map((text) => html`<li>Warning: ${text}</li>`),
+    ];
+    return html`<div class="verdict${troubles.length > 0 ? " bad" : ""}"><strong>${headline}</strong>
+${summary ? "" : html`<progress aria-label="Tasks done" value="${tasks.done}" max="${tasks.total}"></progress>`}
+${expectedEnd === undefined ? "" : html`<p>Expected end: ${expectedEnd.slice(0, 16).replace("T", " ")} UTC</p>`}
+${notes.length === 0 ? "" : html`<ul>${notes}</ul>`}</div>`;
+}
+
+function formatSummary(summary: Summary, run: string): Html {
+    const { production, wallSec, stages, hosts, merged = [], results, differences = [] } = summary;
+    const events = production
+        ? html`<p>${production.eventsMade} of ${production.eventsAsked} events; seeds ${production.seeds.join(" to ")}.</p>`
+        : "";
+    const location = results[0]?.url?.replace(/\/[^/]*$/, "") ?? `${run}/results`;
+    const reportRows = differences.slice(0, MAX_ROWS).map(({ task, files }) => [linkToLog(task), formatFiles(files)]);
+    const fileRows = [...merged, ...results]
+        .slice(0, MAX_ROWS)
+        .map(({ path, url, bytes }) => [formatFiles([url ?? path]), bytes]);
+    const stageRows = stages.map((stage) => [stage.name, formatDuration(stage.wallSec), formatDuration(stage.taskSec)]);
+    return html`${formatSection("Differences", ["task", "report"], reportRows)}
+${formatSection("Results", ["file", "bytes"], fileRows)}
+${events}<p>The results are in ${location}. ${linkTo("results.sha256", "results.sha256")} and ${linkTo("summary.json", "summary.json")} list them all.</p>
+${formatSection(`Duration: ${formatDuration(wallSec)}`, ["stage", "duration", "sum of tasks"], stageRows)}
+<figure>${plotProgress(summary)}</figure>
+${formatSection("Hosts", ["host", "tasks"], Object.entries(hosts))}`;
+}
+
+/** @param isServed false for the copy in the run's folder */
+export function formatCampaignPage(status: Status, isServed = true): string {
+    const { name, kind, state, stages, failures, running, summary, run } = status;
+    const stageRows = stages.map((stage) => [
+        stage.name,
+        stage.total,
+        stage.waiting,
+        stage.running,
+        stage.done,
+        stage.failed,
+        stage.retried,
+    ]);
+    const failureRows = failures.map(({ cause, count, failed, tasks, hosts }) => [
+        cause,
+        count - failed,
+        failed,
+        joinHtml(tasks.map(linkToLog)),
+        hosts.join(", "),
+    ]);
+    const body = html`<h1>${kind} ${name}: ${state}</h1>
+${formatOverview(status)}
+${isServed ? formatControls(status) : ""}
+${formatSection("Stages", ["stage", "tasks", "waiting", "running", "done", "failed", "done after a retry"], stageRows)}
+${formatSection("Failures by cause", ["cause", "being retried", "failed", "examples", "hosts"], failureRows)}
+${formatTasks(running.length > MAX_ROWS ? "The longest-running tasks" : "Running tasks", running.slice(0, MAX_ROWS))}
+${summary ? formatSummary(summary, run) : ""}`;
+    return formatPage(`${name}: ${state}`, body, summary ? undefined : "5");
+}
+
+/** @param state empty for all */
+export function formatTasksPage({ name, kind }: Status, state: string, { tasks, next }: TaskList): string {
+    const title = state === "" ? "All tasks" : `Tasks: ${state}`;
+    const more =
+        next === undefined
+            ? ""
+            : html`<p><a href="tasks?${new URLSearchParams({ state, after: next }).toString()}">Next page</a></p>`;
+    const body = html`<h1>${kind} ${name}</h1><nav><a href=".">overview</a>${linksToLists}</nav>
+${tasks.length === 0 ? html`<p>There are no such tasks.</p>` : formatTasks(title, tasks)}${more}`;
+    return formatPage(`${name}: tasks`, body);
+}
+
+export const formatAnswerPage = (text: string): string =>
+    formatPage(text, html`<h1>${text}</h1><p><a href=".">Back to the campaign</a></p>`, "3; url=.");

@@ -1,0 +1,116 @@
+/** Answers the requests that api.ts describes. */
+import { timingSafeEqual } from "node:crypto";
+import { lstatSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { sha256Of } from "../../../programs/service/files";
+import type { Answer, FileAnswer, HttpRequest } from "../../../programs/service/httpServer";
+import { answerStatus, formatJson } from "../../../programs/service/statusServer";
+import { type Action, ACTIONS, TASK_STATES, type TaskList } from "./api";
+import { formatCampaignMetrics } from "./metrics";
+import { formatAnswerPage, formatCampaignPage, formatTasksPage } from "./page";
+import type { CampaignRun } from "./run";
+
+const HTML = "text/html; charset=utf-8";
+const PUBLIC_PATHS = ["/", "/status.json", "/metrics", "/health"];
+/** No other file of a run is served: the user's own may be confidential. */
+const SERVED_FILE = /^\/(?:(?:results|failed)\/\w[\w.+-]*|results\.sha256|summary\.json)$/;
+const TASK_ID = /^[a-z][a-z\d-]*$/;
+
+export const HEADERS = {
+    // Not a cookie, which browsers would also send to the other ports of the host.
+    "WWW-Authenticate": 'Basic realm="campaign"',
+    "Content-Security-Policy":
+        "default-src 'none'; style-src 'unsafe-inline'; form-action 'self'; frame-ancestors 'none'",
+    "Cache-Control": "no-store",
+};
+
+const say = (status: number, text: string): Answer => [status, "text/plain; charset=utf-8", `${text}\n`];
+const NO_SUCH_TASK = say(404, "The campaign has no such task.");
+
+function hasToken({ headers }: HttpRequest, tokenFile: string | undefined): boolean {
+    const [, scheme = "", value = ""] = /^(basic|bearer) +(\S+)$/i.exec(headers.authorization ?? "") ?? [];
+    const given = /^basic$/i.test(scheme)
+        ? Buffer.from(value, "base64")
+              .toString()
+              .replace(/^[^:]*:/, "")
+        : value;
+    if (given === "" || tokenFile === undefined) return false;
+    const token = readFileSync(tokenFile, "utf8").trim();
+    return timingSafeEqual(Buffer.from(sha256Of(given)), Buffer.from(sha256Of(token)));
+}
+
+async function answerAction(
+    run: CampaignRun,
+    action: Action,
+    { method, query, headers }: HttpRequest,
+): Promise<Answer> {
+    if (method !== "POST") return say(405, `Use POST for /${action}.`);
+    // A browser that knows the token adds it to the forms of other sites too.
+    if (headers.origin !== undefined && headers.origin.replace(/^https?:\/\//, "") !== headers.host)
+        return say(403, "The request comes from another site's page.");
+    const takesTask = action === "retry" || action === "cancel";
+    // A mistyped parameter must not cancel the whole campaign.
+    if ([...query.keys()].some((name) => name !== "task" || !takesTask))
+        return say(400, `/${action} takes ${takesTask ? "only the parameter task" : "no parameter"}.`);
+    const task = query.get("task") ?? undefined;
+    if (task !== undefined && !TASK_ID.test(task)) return NO_SUCH_TASK;
+    const { status, text } = await run.act(action, task);
+    return headers.accept?.includes("text/html") === true ? [status, HTML, formatAnswerPage(text)] : say(status, text);
+}
+
+/** The record does not know which of the tasks that Work Queue has are running. */
+async function listTasks(run: CampaignRun, state: string, after: string): Promise<TaskList | undefined> {
+    const { running } = run.status();
+    if (state === "running" || run.current === undefined) return { tasks: running };
+    const list = await run.current.manager.query<TaskList>("tasks", state, after);
+    if (list === undefined) return undefined;
+    const byId = new Map(running.map((report) => [report.task, report]));
+    const tasks = list.tasks.map((report) => (report.state === "waiting" ? (byId.get(report.task) ?? report) : report));
+    return { ...list, tasks: tasks.filter((report) => state === "" || report.state === state) };
+}
+
+async function answerTasks(run: CampaignRun, { path, query }: HttpRequest): Promise<Answer> {
+    const [state, after] = [query.get("state") ?? "", query.get("after") ?? ""];
+    if (!["", ...TASK_STATES].includes(state)) return say(400, `The state must be one of ${TASK_STATES.join(", ")}.`);
+    const list = after === "" || TASK_ID.test(after) ? await listTasks(run, state, after) : undefined;
+    if (list === undefined) return NO_SUCH_TASK;
+    return path === "/tasks"
+        ? [200, HTML, formatTasksPage(run.status(), state, list)]
+        : [200, "application/json", formatJson(list)];
+}
+
+function answerFile(folder: string | undefined, path: string): Answer | FileAnswer {
+    const notFound = say(404, "There is no such file.");
+    if (folder === undefined || !SERVED_FILE.test(path)) return notFound;
+    const file = join(folder, path.replace(/^\/failed\//, "/_failed/"));
+    // Not through a link, which could lead to a credential.
+    return lstatSync(file, { throwIfNoEntry: false })?.isFile() === true ? { file, isDownload: true } : notFound;
+}
+
+export async function answerRequest(
+    run: CampaignRun,
+    tokenFile: string | undefined,
+    request: HttpRequest,
+): Promise<Answer | FileAnswer> {
+    const { path } = request;
+    if (PUBLIC_PATHS.includes(path)) {
+        const status = run.status();
+        return answerStatus(path, {
+            page: () => formatCampaignPage(status),
+            status: () => status,
+            metrics: () => formatCampaignMetrics(status),
+            health: () => status.state,
+        });
+    }
+    // A browser would ask for the token.
+    if (path === "/favicon.ico") return say(404, "There is no such file.");
+    if (!hasToken(request, tokenFile))
+        return say(401, "This needs the campaign's token, as the password of any user name.");
+    const action = ACTIONS.find((name) => path === `/${name}`);
+    if (action !== undefined) return answerAction(run, action, request);
+    if (path === "/tasks" || path === "/tasks.json") return answerTasks(run, request);
+    const task = /^\/logs\/(.*)\.log$/.exec(path)?.[1];
+    if (task === undefined) return answerFile(run.current?.folder, path);
+    const log = TASK_ID.test(task) ? await run.current?.manager.query<string>("log", task) : undefined;
+    return log === undefined ? NO_SUCH_TASK : [200, "text/plain; charset=utf-8", log];
+}
