@@ -17,6 +17,7 @@ export class OfferInterest {
     /** What was missing at the last revive. */
     private revivedFor: MissingCounts = NO_TASKS;
     private revivedMs = 0;
+    private isReviveDue = false;
 
     /** The caller must make the call. */
     public nextCall(missing: MissingCounts, isPaused: boolean, nowMs: number): keyof OfferCalls | undefined {
@@ -33,10 +34,11 @@ export class OfferInterest {
         }
         // Refused offers may suit the tasks that have been added.
         const isMore = [...missing].some(([kind, count]) => count > (this.revivedFor.get(kind) ?? 0));
-        if (!this.isSuppressed && !isMore) {
+        if (!this.isSuppressed && !isMore && !this.isReviveDue) {
             return undefined;
         }
         this.isSuppressed = false;
+        this.isReviveDue = false;
         this.revivedMs = nowMs;
         this.revivedFor = new Map(missing);
         return "revive";
@@ -47,6 +49,11 @@ export class OfferInterest {
         this.isSuppressed = false;
         this.revivedFor = NO_TASKS;
         this.revivedMs = 0;
+    }
+
+    /** Refused offers may suit the same tasks now. */
+    public requestRevive(): void {
+        this.isReviveDue = true;
     }
 
     /** After offers were refused although tasks were missing. */

@@ -73,6 +73,11 @@ export abstract class TaskTracker<T extends KnownTask, M extends MissingTasks> {
         this.interests.forEach((interest) => interest.forgetCalls());
     }
 
+    /** Asks again for the offers that a role has refused, because it can now use further hosts. */
+    protected reconsiderOffers(role: string): void {
+        this.interests.get(role)?.requestRevive();
+    }
+
     private missingByRole(nowMs: number): ReadonlyMap<string, MissingCounts> {
         const byRole = new Map<string, Map<string, number>>();
         for (const kind of this.missingTasks(nowMs)) {

@@ -15,6 +15,7 @@ const SYSTEMS = new Map<string, System>([
 ]);
 const DIMENSIONS = ["cores", "memMiB", "diskMiB", "gpus"] as const;
 const MAX_INTERFACES = 16;
+const MAX_BLOCKED_HOSTS = 2000;
 const LINK_LOCAL = /^(169\.254\.|fe80:)/i;
 
 /** A manager as the catalog knows it. */
@@ -43,6 +44,8 @@ export interface Queue {
     readonly largest: TaskSize;
     /** Sums over all waiting and running tasks. */
     readonly total: Readonly<Record<keyof TaskSize, number>>;
+    /** Names, in lower case, and addresses of the hosts that get no tasks. @default - none */
+    readonly blockedHosts?: readonly string[];
 }
 
 /** Tasks of one size in one queue. */
@@ -66,6 +69,9 @@ const parseSize = (cores: unknown, memory: unknown, disk: unknown, gpus: unknown
     gpus: parseAmount(gpus) || undefined,
 });
 
+const parseBlockedHosts = (hosts: unknown): string[] | undefined =>
+    Array.isArray(hosts) ? hosts.slice(0, MAX_BLOCKED_HOSTS).map((host) => asString(host).toLowerCase()) : undefined;
+
 /** @param record of a manager, from the catalog or from the manager itself */
 export function parseQueue(record: Readonly<Record<string, unknown>>): Queue {
     const largest = asObject(objectsIn(record["categories"]).find(({ category }) => category === "whole queue"));
@@ -81,6 +87,7 @@ export function parseQueue(record: Readonly<Record<string, unknown>>): Queue {
             diskMiB: parseAmount(record["tasks_total_disk"]),
             gpus: parseAmount(record["tasks_total_gpus"]),
         },
+        blockedHosts: parseBlockedHosts(record["workers_blocked"]),
     };
 }
 

@@ -1,9 +1,11 @@
 /** Decides which workers to start and kill, from the managers' queues and Mesos' updates. It has no side effects. */
 import type { Offer, TaskStatus } from "../../../clients/scheduler";
+import { groupBy } from "../../../common/groupBy";
 import { suggestsHostFault } from "../../../programs/service/hosts";
 import type { Placement } from "../../../programs/service/placing";
 import { isStuck, reachableTasks } from "../../../programs/service/tasks";
 import { TaskTracker } from "../../../programs/service/taskTracker";
+import { isBlocked, isBlockLifted } from "./blockedHosts";
 import { type Backlog, computeDemand, type Demand, type Misfit, missingWorkers, workerKey } from "./demand";
 import { type MissingWorkers, placeWorkers } from "./placing";
 import { ACCEPTED_MS, ProjectFaults } from "./projectFaults";
@@ -47,6 +49,9 @@ export class WorkerTracker extends TaskTracker<Worker, MissingWorkers> {
     public readonly counters: Counters = { launched: 0, finished: 0, failed: 0, lost: 0, offers: 0, declined: 0 };
     public readonly waits: Waits = { count: 0, sumMs: 0, lastMs: 0 };
     private backlogs: readonly Backlog[] = [];
+    private backlogsByProject: ReadonlyMap<string, readonly Backlog[]> = new Map();
+    /** By host name, from offers. */
+    private readonly addresses = new Map<string, string | undefined>();
     /** By project. */
     private faults = new Map<string, ProjectFaults>();
     /** By project: the last worker that Mesos has ended for its memory. */
@@ -67,8 +72,10 @@ export class WorkerTracker extends TaskTracker<Worker, MissingWorkers> {
         const served = this.findServedProjects(nowMs);
         const before = this.faults;
         this.faults = new Map();
-        for (const project of new Set(backlogs.map((backlog) => backlog.project))) {
-            const own = backlogs.filter((backlog) => backlog.project === project);
+        const previous = this.backlogsByProject;
+        this.backlogsByProject = groupBy(backlogs, ({ project }) => project);
+        for (const [project, own] of this.backlogsByProject) {
+            if (isBlockLifted(previous.get(project) ?? [], own)) this.reconsiderOffers(this.roleOf(project));
             const ids = own
                 .map(({ manager }) => managerId(manager))
                 .sort()
@@ -139,9 +146,15 @@ export class WorkerTracker extends TaskTracker<Worker, MissingWorkers> {
             ...missing,
             key: workerKey(missing.project, missing.size.name),
             role: this.roleOf(missing.project),
-            allowsHost: (host: string) => this.faults.get(missing.project)?.allowsHost(host, nowMs) ?? true,
+            allowsHost: (host: string) =>
+                !this.hasBlocked(missing.project, host) &&
+                this.faults.get(missing.project)?.allowsHost(host, nowMs) !== false,
         }));
         this.updateWaiting(workers, nowMs);
+    }
+
+    private hasBlocked(project: string, host: string): boolean {
+        return isBlocked(this.backlogsByProject.get(project) ?? [], host, this.addresses.get(host));
     }
 
     private updateWaiting(workers: readonly Worker[], nowMs: number): void {
@@ -162,6 +175,7 @@ export class WorkerTracker extends TaskTracker<Worker, MissingWorkers> {
     }
 
     public override answerOffers(offers: readonly Offer[], nowMs: number): Placement<MissingWorkers> {
+        for (const { hostname, url } of offers) this.addresses.set(hostname, url?.address?.ip);
         const placement = super.answerOffers(offers, nowMs);
         this.counters.offers += offers.length;
         this.counters.declined += offers.length - placement.launches.length;
@@ -206,7 +220,10 @@ export class WorkerTracker extends TaskTracker<Worker, MissingWorkers> {
             this.pauseUntil(nowMs + Math.min(MAX_PAUSE_MS, 1000 * 2 ** Math.min(this.rejections, 10)));
         }
         const host = this.hostOf(worker);
-        if (host !== undefined && !hasNoWork && !this.judgeProject(host, worker, status, nowMs)) {
+        if (host === undefined || hasNoWork) return;
+        // A worker that leaves a blocked host says nothing about the host or the project.
+        if (status.state === "TASK_FINISHED" && this.hasBlocked(worker.project, host)) return;
+        if (!this.judgeProject(host, worker, status, nowMs)) {
             this.judgeHost(host, worker, status, nowMs);
         }
     }
