@@ -26,7 +26,16 @@ from typing import Iterator, List, Optional
 from mesos_backup import METRICS, write_file
 from mesos_claims import claim_store
 from mesos_copies import ask_master
-from mesos_directories import NOT_DATA, Owners, describe_owners, has_files, is_unfinished, replace_contents
+from mesos_directories import (
+    NOT_DATA,
+    Owners,
+    describe_owners,
+    has_files,
+    is_unfinished,
+    replace_contents,
+    require_consent,
+)
+from mesos_holds import hold, release
 from mesos_restic import Json, Repository, list_names, set_location
 from mesos_stores import StoreError
 
@@ -204,6 +213,20 @@ def print_snapshots(settings: Json) -> None:
     print(json.dumps(snapshots))
 
 
+@contextlib.contextmanager
+def stopped(units: List[str], path: str) -> Iterator[None]:
+    """The units stay stopped, also across a reboot, for as long as the directory has only a part of the data."""
+    holds = [{"unit": unit, "mode": "stopped"} for unit in units]
+    try:
+        for one in holds:
+            hold(one)
+        yield
+    finally:
+        if not is_unfinished(path):
+            for one in holds:
+                release(one)
+
+
 def restore(settings: Json) -> None:
     request = json.load(sys.stdin)
     snapshot = request["snapshot"]
@@ -215,12 +238,13 @@ def restore(settings: Json) -> None:
         if request["existing"] == "keep" and has_files(path) and not is_unfinished(path):
             print("null")
             return
-        former = replace_contents(
-            path,
-            Owners(snapshot["tags"]),
-            lambda target: repository.restore(snapshot["id"], target),
-            request["existing"] == "replace",
-        )
+        may_replace = request["existing"] == "replace"
+        # A refusal must not cost the services their running work.
+        require_consent(path, may_replace)
+        with stopped(settings.get("units", []), path):
+            former = replace_contents(
+                path, Owners(snapshot["tags"]), lambda target: repository.restore(snapshot["id"], target), may_replace
+            )
         write_record(settings["name"], {"time": snapshot["timeMs"] // 1000, "error": ""})
     print(json.dumps(former))
 

@@ -101,14 +101,14 @@ def make_private(path: str) -> None:
         raise ValueError(f"{path} was not created by a restore; move it away")
 
 
+def require_consent(path: str, may_replace: bool) -> None:
+    if has_files(path) and not (may_replace or is_unfinished(path)):
+        raise ValueError(f"{path} has data, which was not replaced")
+
+
 def replace_contents(path: str, owners: Owners, fetch: Callable[[str], None], may_replace: bool) -> str:
     """Leaves the directory alone until `fetch` has all files. Returns where its former data is, or ""."""
-
-    def require_consent() -> None:
-        if has_files(path) and not (may_replace or is_unfinished(path)):
-            raise ValueError(f"{path} has data, which was not replaced")
-
-    require_consent()
+    require_consent(path, may_replace)
     spare = spare_folder(path)
     for folder in (spare[: spare.rindex(SPARE) + len(SPARE)], spare):
         make_private(folder)
@@ -117,7 +117,7 @@ def replace_contents(path: str, owners: Owners, fetch: Callable[[str], None], ma
     try:
         fetch(partial)
         owners.translate(partial)
-        require_consent()
+        require_consent(path, may_replace)
         os.makedirs(moving, exist_ok=True)
         os.makedirs(path, exist_ok=True)
         former = tempfile.mkdtemp(prefix=time.strftime("before-%Y%m%dT%H%M%SZ-", time.gmtime()), dir=spare)

@@ -1,14 +1,16 @@
 /** The timers with which hosts save `backup.data`. */
+import { join, relative } from "node:path/posix";
 import { toSafePath } from "../../clients/marathon/storage/ids";
 import { groupBy } from "../../common/groupBy";
 import { renderTemplate } from "../render/templates";
 import type { SiteConfig } from "../schema";
+import { listNeeds } from "../workloads/workload";
 import { backupPrograms, targetAccess } from "./backup";
 import type { PlanContext } from "./context";
 import { dataSecret, type DataSet, listDataSets, volumePath } from "./dataSets";
 import { enabledUnit, jsonFile, managedDirectory, managedFile, programFile, unitPath } from "./files";
 import type { Host } from "./hosts";
-import { makeHostSpec, type ServiceSpec } from "./makeHostSpec";
+import { isBelow, makeHostSpec, type ServiceSpec } from "./makeHostSpec";
 import { agentPaths } from "./paths";
 import { operatorPrincipal } from "./principals";
 import { secretMark } from "./secrets";
@@ -16,7 +18,7 @@ import type { HostSpec, PoolPlan } from "./types";
 
 const PROGRAMS = "/usr/local/lib/pulumi-mesos/data-backup";
 const SETTINGS = "/etc/pulumi-mesos/data-backup";
-const MODULES = [...backupPrograms, "mesos_data.py", "mesos_directories.py", "mesos_restic.py"];
+const MODULES = [...backupPrograms, "mesos_data.py", "mesos_directories.py", "mesos_holds.py", "mesos_restic.py"];
 const MAX_HOSTS_AT_ONCE = 50;
 
 export const dataPaths = {
@@ -59,6 +61,18 @@ function listTaskUsers({ site, agent }: DataHost): string[] {
     return [...new Set([...ofFrameworks, ...(agent?.users ?? []).map(({ name }) => name)])].sort();
 }
 
+/** The services that keep their data in a set's directory, whether the entry names them or only a path. */
+function listServices(
+    { source }: DataSet,
+    { site, host }: DataHost,
+): { unit: string; user: string; exclude: string[] }[] {
+    if (source.kind !== "directory") return [];
+    return listNeeds(site, "data").flatMap(({ service, path, exclude, host: name }) => {
+        if (service === undefined || name !== host.name || !isBelow(path, source.path)) return [];
+        return { ...service, exclude: exclude.map((pattern) => join(relative(source.path, path), pattern)) };
+    });
+}
+
 function planSet(
     set: DataSet,
     place: DataHost,
@@ -66,7 +80,10 @@ function planSet(
     const { cluster, backup, rehearsal } = place.site;
     if (backup?.timer === undefined) throw new Error("the site has data backups, but no timer");
     const { name, hosts, config } = set;
-    const { at = backup.timer.at, keep = backup.keep, keepMonthly, exclude, login } = config;
+    const { at = backup.timer.at, keep = backup.keep, keepMonthly, login } = config;
+    const services = listServices(set, place);
+    const exclude = [...new Set([...config.exclude, ...services.flatMap((service) => service.exclude)])];
+    const users = [...new Set([...listTaskUsers(place), ...services.map(({ user }) => user)])];
     const access = targetAccess(backup, backup.timer, `${SETTINGS}/${name}.`, login);
     const [settings, passwordFile] = [dataPaths.settings(name), `${SETTINGS}/${name}.password`];
     const files = {
@@ -78,7 +95,8 @@ function planSet(
             isReadOnly: rehearsal && true,
             ...describeSource(set, place),
             before: config.before && { command: config.before, user: config.user, timeoutSec: config.beforeTimeoutSec },
-            ...{ exclude, keep, keepMonthly, users: listTaskUsers(place) },
+            ...{ exclude, keep, keepMonthly, users },
+            units: services.length === 0 ? undefined : services.map(({ unit }) => unit),
         }),
     };
     if (rehearsal !== undefined) return { packages: access.packages, files, units: {} };
@@ -101,11 +119,14 @@ function planHost(sets: readonly DataSet[], place: DataHost): HostSpec {
     const packages = new Set(["age", "restic", ...parts.flatMap((part) => part.packages)]);
     const healthTimeoutSec = site.backup?.timer?.healthTimeoutSec ?? 0;
     const { maxUnreachable } = agent?.rollout ?? {};
+    const agentUsers = agent?.users ?? [];
+    const owners = new Set(sets.flatMap((set) => listServices(set, place)).map(({ user }) => user));
+    for (const { name } of agentUsers) owners.delete(name);
     return makeHostSpec(host, {
         rollout: { tier: "data-backup", maxUnavailable: MAX_HOSTS_AT_ONCE, maxUnreachable, healthTimeoutSec },
         packages: Array.from(packages, (name) => ({ name, isTool: true })),
-        // A restore needs the owners of the data before it starts the agent.
-        users: agent?.users,
+        // A restore needs the owners of the data before it starts the agent or their services.
+        users: [...agentUsers, ...Array.from(owners, (name) => ({ name }))],
         directories: { [PROGRAMS]: managedDirectory(), [SETTINGS]: managedDirectory("root", "0700") },
         files: Object.fromEntries([
             ...MODULES.map((name) => [`${PROGRAMS}/${name}`, programFile(`programs/backup/${name}`)] as const),

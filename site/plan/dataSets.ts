@@ -2,6 +2,7 @@
 import { volumesDirectory } from "../../clients/mesos/volumes";
 import { expandRanges } from "../hostRanges";
 import type { SiteConfig } from "../schema";
+import type { WorkloadData } from "../workloads/needs";
 import { workloads } from "../workloads/workload";
 
 export type DataConfig = NonNullable<NonNullable<SiteConfig["backup"]>["data"]>[string];
@@ -33,14 +34,21 @@ const selectHosts = ({ pools }: SiteConfig, { hosts, pool = "" }: Pick<DataConfi
     ...new Set(expandRanges(hosts ?? pools[pool]?.hosts ?? [])),
 ];
 
-/** The site's workloads that keep data, by name. */
-export const listWorkloadData = (site: SiteConfig) =>
-    new Map(
-        workloads.list().flatMap(({ name, listNeeds }) => {
-            const { data } = listNeeds(site);
-            return data === undefined ? [] : [[name, data] as const];
-        }),
-    );
+/** The workloads' data, by each name that `backup.data` can use for it. */
+export function listWorkloadData(site: SiteConfig): Map<string, readonly WorkloadData[]> {
+    const byName = new Map<string, readonly WorkloadData[]>();
+    for (const workload of workloads.list()) {
+        const { data } = workload.listNeeds(site);
+        if (data?.length === 0) byName.set(workload.name, []);
+        for (const one of data ?? []) {
+            const { section = workload.name, name } = one;
+            byName.set(section, [...(byName.get(section) ?? []), one]);
+            if (one.section !== undefined && name !== undefined)
+                byName.set(`${section}.${name}`, [{ ...one, name: undefined }]);
+        }
+    }
+    return byName;
+}
 
 function expandEntry(site: SiteConfig, key: string, config: DataConfig): DataSet[] {
     const { app, path, volume, workload } = config;

@@ -21,7 +21,9 @@ const dataSchema = z.strictObject({
         ),
     path: absolutePath("Directory on each of the hosts. Other file systems below it are left out.").optional(),
     volume: nonEmptyText("Id of a persistent volume in `reservations`.").optional(),
-    workload: nonEmptyText("`builds` for the build store, or `analysis` for the notebooks of all users.").optional(),
+    workload: nonEmptyText(
+        "`builds` for the build store, `analysis` for the notebooks of all users, `productions` or `validations` for all such campaigns, or e.g. `productions.NAME` for one.",
+    ).optional(),
     hosts: hostList("For `app` and `path`: the hosts that may have the data. Only they get its password")
         .min(1)
         .optional(),

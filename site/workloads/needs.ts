@@ -49,8 +49,12 @@ export interface WorkloadData {
     readonly name?: string;
     readonly host: string;
     readonly path: string;
-    /** The app that uses it. */
-    readonly app: string;
+    /** What `backup.data` calls it and its like; `SECTION.NAME` names it alone. @default - the workload's name */
+    readonly section?: string;
+    /** The app that uses it. @default - a service does */
+    readonly app?: string;
+    /** The service on the host that uses it, and the owner of its files. @default - an app does */
+    readonly service?: { readonly unit: string; readonly user: string };
     /** Relative paths that are not worth saving. */
     readonly exclude: readonly string[];
 }

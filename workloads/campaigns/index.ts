@@ -2,12 +2,31 @@
 import type { WorkloadsPlan } from "../../site/plan/types";
 import { type Placement, readOnly } from "../../site/ports";
 import type { SiteConfig } from "../../site/schema";
-import type { Needs } from "../../site/workloads/needs";
+import type { Needs, WorkloadData } from "../../site/workloads/needs";
 import type { Parts, Workload } from "../../site/workloads/workload";
 import { checkCampaigns } from "./checks";
-import { campaignTokenSecret, listCampaigns, listCopies, planCampaigns } from "./plan";
+import { campaignUnit, NOT_SAVED } from "./paths";
+import {
+    campaignDir,
+    campaignProjectName,
+    campaignTokenSecret,
+    listCampaigns,
+    listCopies,
+    planCampaigns,
+} from "./plan";
 import { campaignFields } from "./schema";
 import { reportCampaign } from "./status";
+
+function listData(site: SiteConfig): WorkloadData[] | undefined {
+    const user = site.workloads.workQueue?.systemUser;
+    const data = listCampaigns(site).map((campaign): WorkloadData => {
+        const { kind, name, config } = campaign;
+        const unit = `${campaignUnit(campaignProjectName(kind, name))}.service`;
+        const service = user === undefined ? undefined : { unit, user };
+        return { section: kind, name, host: config.host, path: campaignDir(campaign), service, exclude: NOT_SAVED };
+    });
+    return data.length === 0 ? undefined : data;
+}
 
 function listNeeds(site: SiteConfig): Partial<Needs> {
     const protection = site.workloads.workQueue?.authentication === true ? "password" : "no login";
@@ -32,7 +51,7 @@ function listNeeds(site: SiteConfig): Partial<Needs> {
         name: campaignTokenSecret(kind, name),
         length: 32,
     }));
-    return { placements, secrets, siteFiles };
+    return { placements, secrets, siteFiles, data: listData(site) };
 }
 
 const listParts = (plan: WorkloadsPlan): Partial<Parts> => ({

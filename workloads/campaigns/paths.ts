@@ -16,3 +16,6 @@ export const campaignPaths = (project: string) => ({
 
 /** Without `.service`. */
 export const campaignUnit = (project: string): string => `mesos-campaign-${project}`;
+
+/** Below `dir`: credentials, unfinished transfers, and the record, which the program rebuilds from its receipts. */
+export const NOT_SAVED = [".private", "run-*/_record.sqlite*", "run-*/_incoming", "run-*/_credential-*"];

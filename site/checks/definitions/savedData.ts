@@ -7,10 +7,11 @@ import { asObject, asString, objectsIn } from "../../../common/json";
 import { suggestName } from "../../../common/nearest";
 import { abbreviateList } from "../../../common/wording";
 import { formatPath } from "../../fieldPath";
-import { type DataSource, listDataSets, listWorkloadData } from "../../plan/dataSets";
+import { type DataSource, listDataSets } from "../../plan/dataSets";
 import { isBelow } from "../../plan/makeHostSpec";
 import type { SitePlan } from "../../plan/types";
 import type { SiteConfig } from "../../schema";
+import { listNeeds } from "../../workloads/workload";
 import type { DeclaredItem, DeclaredJob } from "./work";
 
 type Item = DeclaredItem | (DeclaredJob & { readonly kind: "job" });
@@ -67,9 +68,13 @@ export function listUnsavedData(
     const reserved = Object.values(site.reservations)
         .flatMap(({ volumes }) => Object.keys(volumes))
         .flatMap((id) => describe(`the reserved volume ${id}`, [], (source) => "id" in source && source.id === id));
-    const ofWorkloads = [...listWorkloadData(site).values()]
-        .flat()
-        .flatMap(({ app, path, host }) => describePath(app, path, [host]));
+    const ofWorkloads = listNeeds(site, "data").flatMap(({ app, section, name, path, host }) => {
+        if (app !== undefined) return describePath(app, path, [host]);
+        const isSaved = sets.some(
+            ({ hosts, source }) => hosts.includes(host) && source.kind === "directory" && isBelow(path, source.path),
+        );
+        return isSaved ? [] : `${path} of ${[section, name].join(".")}`;
+    });
     return [...new Set([...ofItems, ...reserved, ...ofWorkloads])];
 }
 

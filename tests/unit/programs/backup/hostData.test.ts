@@ -6,7 +6,8 @@ import { basename, join } from "node:path";
 import { runProcess } from "../../../../common/process";
 import { fillSecrets } from "../../../../site";
 import { hostTest } from "../../../support/hostTest";
-import { changed, planOf } from "../../site/sites";
+import { changed, planOf, type Tree } from "../../site/sites";
+import { pilot, siteWith } from "../../workloads/campaigns/sites";
 
 const withRestic = hostTest("python3", "restic", "age");
 const asRoot = process.getuid?.() === 0 ? withRestic : test.skip;
@@ -22,10 +23,10 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(dir, { recursive: true }));
 
-function deploy(entry: object = {}, password = "a-password"): void {
+function deploy(entry: object = {}, password = "a-password", site?: Tree): void {
     const data = { db: { path: join(dir, "data"), hosts: ["bm4"], ...entry } };
     const backup = { recipients: [shell("age-keygen -y key")], timer: { to: join(dir, "store") }, data };
-    for (const [path, { content }] of Object.entries(planOf(changed({ backup })).dataBackups?.[0]?.files ?? {}))
+    for (const [path, { content }] of Object.entries(planOf(changed({ backup }, site)).dataBackups?.[0]?.files ?? {}))
         writeFileSync(
             join(dir, "etc", basename(path)),
             fillSecrets(content, { "backup-data-db": password }).replaceAll(
@@ -118,4 +119,29 @@ asRoot("the command runs as the owner, and files follow a user whose id has chan
         "nobody 4750",
         "999",
     ]);
+});
+
+withRestic("a campaign is saved without its private files, and is stopped until all others are back", async () => {
+    const entry = { workload: "productions.pilot", path: undefined, hosts: undefined };
+    deploy(entry, undefined, siteWith({ [`${pilot} dir`]: join(dir, "data") }));
+    shell(`cd data; mkdir -p .private run-1/_incoming run-1/results; touch .private/proxy; cd run-1
+        touch _record.sqlite _record.sqlite-wal _incoming/a _credential-0 _receipts.jsonl results/a`);
+    await run("save");
+    const [snapshot] = await listSnapshots();
+    const noteHolds = ["hold", "release"]
+        .map((verb) => `m.${verb} = lambda _: os.system("echo ${verb} >>${dir}/calls")\n`)
+        .join("");
+    const takeCalls = (): string => shell("touch calls; xargs <calls; rm calls");
+
+    await expect(restore(snapshot, false, noteHolds)).rejects.toThrow("was not replaced");
+    expect(takeCalls()).toBe("");
+    await expect(restore({ ...snapshot, id: "0".repeat(64) }, true, noteHolds)).rejects.toThrow("restic restore");
+    expect(takeCalls()).toBe("hold release");
+    await expect(restore(snapshot, true, `${noteHolds}os.rename = None`)).rejects.toThrow();
+    expect(takeCalls()).toBe("hold");
+    await restore(snapshot, true, noteHolds);
+    expect(takeCalls()).toBe("hold release");
+    expect(shell("cd data; find . -type f | LC_ALL=C sort | xargs")).toBe(
+        "./rows ./run-1/_receipts.jsonl ./run-1/results/a",
+    );
 });
