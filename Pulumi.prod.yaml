@@ -183,6 +183,8 @@ config:
         jenkins: {app: /jenkins/server, path: /build/jenkins, pool: jenkins, exclude: [workspace]}
         builds: {workload: builds}
         notebooks: {workload: analysis}
+        validations: {workload: validations}
+        productions: {workload: productions}
     workloads:
       # ---- Builds: every night, for a tag, and for each pull request; good ones go to CVMFS and into RPMs
       builds:
@@ -235,10 +237,10 @@ config:
             packages: {formats: [rpm], name: alisw}
       # ---- Release validation and Monte Carlo, on workers that exist only while tasks wait
       workQueue:
-        catalog: {hosts: [alimesos03]}
+        cctools: /cvmfs/sw.example.org/cctools # one version for the catalog, the campaigns and all workers
+        catalog: {hosts: [alirelval03]}
         members: ["alimesos[01-02]"]
         roles: {montecarlo: "production-.*"}
-        worker: /cvmfs/sw.example.org/cctools/bin/work_queue_worker
         lifeSec: 14400
         sizes:
           - {name: small, cores: 1, memMiB: 2000, diskMiB: 10000}
@@ -254,6 +256,7 @@ config:
           upload: root://eos.example.org//alice/release-validation/o2-v1
           credentials: [{file: /etc/grid-security/proxy.pem, hours: 12}]
           resources: {cores: 8, memMiB: 16000, diskMiB: 40000}
+          timeLimitSec: 7200
           requires:
             onWorkers: {paths: [/cvmfs/sw.example.org/O2/v1]} # waits until the release is published
             credential: {file: /etc/grid-security/proxy.pem, days: 7}
@@ -261,7 +264,7 @@ config:
           stages:
             - {name: reconstruction, kind: each, command: "/cvmfs/sw.example.org/O2/v1/reco {input} {output}", extension: root}
             - {name: merge, kind: merge, command: "/cvmfs/sw.example.org/O2/v1/merge {output} {inputs}", extension: root}
-            - {name: qa, kind: each, command: "/cvmfs/sw.example.org/O2/v1/qa {input} {output}", extension: json}
+            - {name: qa, kind: each, command: "/cvmfs/sw.example.org/O2/v1/qa {input} {output}", extension: json, verdict: true}
       productions:
         minimum-bias:
           host: alirelval02
@@ -272,12 +275,13 @@ config:
           command: "/cvmfs/sw.example.org/O2/v1/sim {seed} {events} {output}"
           extension: root
           resources: {memMiB: 2000, diskMiB: 4000}
+          timeLimitSec: 7200
           upload: root://eos.example.org//alice/sim/minimum-bias
           credentials: [{file: /etc/grid-security/proxy.pem, hours: 12}]
       # ---- DDS: agents for the sessions that physicists submit with dds-submit -r mesos
       dds:
         members: ["alimesos[02-03]"]
-        port: 9095 # the catalog of Work Queue has 9098
+        port: 9095
         submissions: {from: [203.0.113.128/25], agents: 16}
       # ---- Analysis: a JupyterLab for each working group, and Dask workers on demand
       analysis:

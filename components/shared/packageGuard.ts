@@ -3,6 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { RecordedResource } from "../../clients/pulumiState";
 import type { Connection } from "../../clients/ssh/connection";
 import { groupBy } from "../../common/groupBy";
+import { formatIssue } from "../../common/issue";
 import { asObject, asString, objectsIn } from "../../common/json";
 import { isRunFor, readRunContext } from "../../common/runContext";
 import type { CheckPackagesResult } from "../../provider/functions/checkPackages";
@@ -12,6 +13,8 @@ import { findReplacedMachines } from "../../site/change/volumes/machines";
 import { isExampleAddress } from "../../site/checks/placeholders";
 import { DeployedPackages } from "../../site/deployed/packages";
 import { listServices } from "../../site/plan/services";
+import type { SiteConfig } from "../../site/schema";
+import { workloads } from "../../site/workloads/workload";
 import { hasEngine } from "./ownState";
 import type { VolumeCheck } from "./volumeGuard";
 
@@ -82,12 +85,21 @@ export function listInstallations({ plan, setup, recorded }: PlannedRun, failed:
     });
 }
 
+async function simulate(
+    installations: readonly Installation[],
+    parent: pulumi.Resource | undefined,
+): Promise<CheckPackagesResult> {
+    if (installations.length === 0) return {};
+    const args = { installations: JSON.stringify(installations) };
+    return (await pulumi.runtime.invoke("mesos:index:checkPackages", args, { parent })) as CheckPackagesResult;
+}
+
 /**
  * Adds the simulation to the checks before a run. A restore and the autoscaler must not be stopped by a host that they leave alone.
  * @param owner the site's component
  */
 export function guardPackages(
-    run: PlannedRun,
+    run: PlannedRun & { readonly site: SiteConfig },
     owner: pulumi.Resource | undefined,
     earlierCheck: VolumeCheck | undefined,
 ): VolumeCheck | undefined {
@@ -95,12 +107,12 @@ export function guardPackages(
     return async (failed) => {
         await earlierCheck?.(failed);
         const installations = listInstallations(run, failed);
-        if (installations.length === 0) return;
-        const { faults = [], warnings = [] } = (await pulumi.runtime.invoke(
-            "mesos:index:checkPackages",
-            { installations: JSON.stringify(installations) },
-            { parent: owner },
-        )) as CheckPackagesResult;
+        const { faults = [], warnings = [], systems } = await simulate(installations, owner);
+        const software = new DeployedPackages(run.recorded, systems);
+        const issues = workloads
+            .list()
+            .flatMap(({ checkSoftware }) => checkSoftware?.(run.site, run.plan, software) ?? []);
+        for (const issue of issues) await pulumi.log.warn(formatIssue(issue, ""));
         for (const warning of warnings) await pulumi.log.warn(warning);
         if (faults.length > 0) throw new pulumi.RunError([...faults, "nothing was changed"].join("\n"));
     };

@@ -102,7 +102,7 @@ export function createSite<P extends Pool>(
     const missing = new MissingAddresses();
     const isWaiting = listAssigned(draft.plan.openstack).length > 0;
     const layout = isWaiting ? tieInputs(given, missing) : given;
-    const run = { plan: draft.plan, setup: draft.setup ?? [], recorded: readRecorded(scope) };
+    const run = { site: site.site, plan: draft.plan, setup: draft.setup ?? [], recorded: readRecorded(scope) };
     const renames = state.isOutdated === true ? [] : checkRenames(run.plan, run.recorded);
     if (renames.length > 0) throw makeError(site.locate(renames));
     if (run.plan.confirm !== undefined)

@@ -11,6 +11,8 @@ import type { PluginFunction } from "../resources/resource";
 export interface CheckPackagesResult {
     readonly faults?: readonly string[];
     readonly warnings?: readonly string[];
+    /** Operating systems, by host. */
+    readonly systems?: Readonly<Record<string, string>>;
 }
 
 type HostFinding = Finding & { readonly host: string };
@@ -62,7 +64,7 @@ async function simulateAll(
 
 /** Its argument `installations` is JSON, because the SDK is slow with many values. */
 export const checkPackages =
-    (simulator: Pick<InstallationSimulator, "simulate">): PluginFunction =>
+    (simulator: Pick<InstallationSimulator, "simulate" | "systems">): PluginFunction =>
     async ({ installations }) => {
         const findings = await simulateAll(simulator, JSON.parse(asString(installations)) as Installation[]);
         const select = (wanted: Finding["level"]): HostFinding[] => findings.filter(({ level }) => level === wanted);
@@ -72,5 +74,5 @@ export const checkPackages =
             warnings.push(
                 `the installation of packages was not simulated on ${nameHosts(select("unchecked"))} (${unchecked.host}: ${unchecked.text})`,
             );
-        return { faults: describeFindings(select("fault")), warnings };
+        return { faults: describeFindings(select("fault")), warnings, systems: simulator.systems };
     };

@@ -65,6 +65,8 @@ export function explainSimulation({ packages }: Installation, simulation: Simula
 }
 
 export class InstallationSimulator {
+    /** The operating system of each host that has answered. */
+    public readonly systems: Record<string, string> = {};
     /** Packages on hosts that have passed in this run. */
     private readonly passed = new Set<string>();
 
@@ -81,6 +83,7 @@ export class InstallationSimulator {
             step: "preflight",
             timeoutSec: TIMEOUT_SEC,
         })) as Simulation;
+        this.systems[host] = simulation.system;
         if (simulation.kind === "possible" && request.isTentative !== true) keys.forEach((key) => this.passed.add(key));
         return explainSimulation(installation, simulation);
     }

@@ -13,20 +13,34 @@ export class DeployedPackages {
     private readonly installed = new Map<string, string>();
     /** The number of services with each version, by part of the site and package. */
     private readonly counts = new Map<string, Map<string, number>>();
+    /** By host. */
+    private readonly systems: Map<string, string>;
 
-    public constructor(resources: readonly RecordedResource[]) {
+    /** @param systems those that hosts have reported in this run, by host */
+    public constructor(resources: readonly RecordedResource[], systems: Readonly<Record<string, string>> = {}) {
+        this.systems = new Map(Object.entries(systems));
         for (const { type, inputs = {}, outputs = {} } of resources) {
             if (type !== "mesos:index:HostConfig") continue;
+            const [host, system] = [asString(inputs["host"]), asString(outputs["system"])];
+            if (system !== "" && !this.systems.has(host)) this.systems.set(host, system);
             const parts = [
                 `tier ${asString(asObject(inputs["rollout"])["tier"])}`,
                 `kind ${asString(asObject(inputs["service"])["kind"])}`,
                 WHOLE_SITE,
             ];
             for (const [name, version] of Object.entries(asObject(outputs["packages"]))) {
-                this.installed.set(`${asString(inputs["host"])} ${name}`, asString(version));
+                this.installed.set(`${host} ${name}`, asString(version));
                 for (const part of parts) this.count(`${part} ${name}`, asString(version));
             }
         }
+    }
+
+    public findVersion(host: string, name: string): string | undefined {
+        return this.installed.get(`${host} ${name}`);
+    }
+
+    public findSystem(host: string): string | undefined {
+        return this.systems.get(host);
     }
 
     private count(key: string, version: string): void {

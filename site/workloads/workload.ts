@@ -39,6 +39,14 @@ export interface RestoredFramework {
     readonly hasNode: (path: string) => boolean;
 }
 
+/** What is known about the hosts before a run. */
+export interface HostSoftware {
+    /** Of an installed package. */
+    findVersion(host: string, name: string): string | undefined;
+    /** `PRETTY_NAME` of /etc/os-release. */
+    findSystem(host: string): string | undefined;
+}
+
 /** Every function is also called for sites that do not declare the workload. */
 export interface Workload extends WorkloadFields {
     /** Its key in `WorkPlan.workloads`. */
@@ -52,6 +60,8 @@ export interface Workload extends WorkloadFields {
     /** The site may have faults. */
     readonly listNeeds: (site: SiteConfig) => Partial<Needs>;
     readonly check: Check;
+    /** @returns warnings for a preview, about programs on different hosts that do not work together */
+    readonly checkSoftware?: (site: SiteConfig, plan: SitePlan, software: HostSoftware) => Issue[];
     /** By the code of an error about an unknown name, the section in which its check has looked for that name. */
     readonly referencedSections?: Readonly<Record<string, string>>;
     /** Its fields of the plan, as it adds them to `WorkloadsPlan`. */

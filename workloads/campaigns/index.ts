@@ -5,6 +5,7 @@ import type { SiteConfig } from "../../site/schema";
 import type { Needs, WorkloadData } from "../../site/workloads/needs";
 import type { Parts, Workload } from "../../site/workloads/workload";
 import { checkCampaigns } from "./checks";
+import { checkMixedVersions } from "./mixedVersions";
 import { campaignUnit, NOT_SAVED } from "./paths";
 import {
     campaignDir,
@@ -65,6 +66,7 @@ export const campaigns: Workload = {
     fields: campaignFields,
     listNeeds,
     check: checkCampaigns,
+    checkSoftware: checkMixedVersions,
     plan: (context) => ({ campaigns: planCampaigns(context) }),
     listParts,
     reportWork: (_, plan) => plan.campaigns.map(reportCampaign),

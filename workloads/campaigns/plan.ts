@@ -10,7 +10,8 @@ import { renderTemplate } from "../../site/render/templates";
 import type { SiteConfig } from "../../site/schema";
 import { planProgram } from "../../site/workloads/hostProgram";
 import type { ListParser, SiteFile } from "../../site/workloads/needs";
-import { catalogAddresses, cctoolsPackage, type WorkQueueConfig, workQueuePasswordSecret } from "../workQueue/plan";
+import { cctoolsPackage, cctoolsProgram } from "../workQueue/cctools";
+import { catalogAddresses, type WorkQueueConfig, workQueuePasswordSecret } from "../workQueue/plan";
 import { campaignPaths, campaignUnit, SETTINGS_DIR } from "./paths";
 import { identifyService } from "./program/identity";
 import { parseInputList } from "./program/inputList";
@@ -110,7 +111,7 @@ function planCampaign(
     const paths = campaignPaths(project);
     const tokenSecret = campaignTokenSecret(kind, name);
     const dir = campaignDir(campaign);
-    const { authentication, systemUser } = workQueue;
+    const { authentication, cctools, systemUser } = workQueue;
     const { port, statusPort } = config;
     const copied = listCopies(campaign).flatMap(({ path, target }) => {
         const file = siteFiles?.get(path);
@@ -122,6 +123,7 @@ function planCampaign(
         catalogs: catalogAddresses(workQueue, hosts),
         passwordFile: authentication ? paths.password : undefined,
         tokenFile: paths.token,
+        python: cctools && cctoolsProgram(cctools, "python3"),
         replaceWorkerSec: workQueue.idleSec + WORKER_START_SEC,
         port,
         statusPort,
@@ -146,7 +148,10 @@ function planCampaign(
     };
     const member = makeHostSpec(host, {
         rollout: { tier: `${singular[kind]}/${name}`, healthTimeoutSec: 60 },
-        packages: [...software.packages, { name: cctoolsPackage }, { name: libraryPackage }],
+        packages: [
+            ...software.packages,
+            ...(cctools === undefined ? [{ name: cctoolsPackage }, { name: libraryPackage }] : []),
+        ],
         users: [{ name: systemUser }],
         directories: {
             [SETTINGS_DIR]: managedDirectory(),

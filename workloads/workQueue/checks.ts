@@ -5,7 +5,8 @@ import type { CheckInput, Report } from "../../site/checks/report";
 import { formatPath } from "../../site/fieldPath";
 import { schedulerRole } from "../../site/plan/schedulers";
 import type { SiteConfig } from "../../site/schema";
-import { cctoolsPackage, type WorkQueueConfig, workQueueSettings } from "./plan";
+import { cctoolsPackage } from "./cctools";
+import { type WorkQueueConfig, workQueueSettings } from "./plan";
 import { configFaults } from "./program/settings";
 
 function checkWorkQueueConfig(site: SiteConfig, config: WorkQueueConfig, report: Report): void {
@@ -40,7 +41,9 @@ function checkWorkerProgram({ pools }: SiteConfig, { container, worker }: WorkQu
             "WORKER_MISSING",
             "workloads.workQueue.worker",
             `this site does not install work_queue_worker on the agents of ${names.join(", ")}`,
-            { fix: `add packages: [${cctoolsPackage}] to the pools, or use a \`container\` whose image has it` },
+            {
+                fix: `add packages: [${cctoolsPackage}] to the pools, name an installation in \`cctools\`, or use a \`container\` whose image has it`,
+            },
         );
 }
 

@@ -5,6 +5,7 @@ import type { SiteConfig } from "../../site/schema";
 import { placeFramework } from "../../site/workloads/frameworkHosts";
 import type { Needs } from "../../site/workloads/needs";
 import type { Parts, Workload } from "../../site/workloads/workload";
+import { withCctoolsWorkers } from "./cctools";
 import { checkWorkQueue } from "./checks";
 import { planWorkQueue, type WorkQueueConfig, workQueueSecrets } from "./plan";
 import { workQueueFields } from "./schema";
@@ -54,6 +55,7 @@ export const workQueue: Workload = {
     name: "workQueue",
     title: "Work Queue",
     fields: workQueueFields,
+    complete: withCctoolsWorkers,
     listNeeds,
     check: checkWorkQueue,
     plan(context) {

@@ -1,4 +1,5 @@
 /** Plans the hosts of Work Queue's catalogs and of its framework. */
+import { quoteForUnit } from "../../common/formats/systemd";
 import type { InstanceContext, PlanContext } from "../../site/plan/context";
 import { enabledUnit, managedDirectory, managedFile, unitPath } from "../../site/plan/files";
 import { resolveHosts, resolveMembers } from "../../site/plan/hosts";
@@ -8,6 +9,7 @@ import type { HostSpec, SecretPlan } from "../../site/plan/types";
 import { renderTemplate } from "../../site/render/templates";
 import type { SiteConfig } from "../../site/schema";
 import { frameworkPaths, frameworkSettings, planFramework } from "../../site/workloads/frameworkHosts";
+import { cctoolsPackage, cctoolsProgram } from "./cctools";
 import type { ConfigText } from "./program/settings";
 import hostProgram from "./program.json";
 import type { WorkQueuePlan } from "./types";
@@ -15,8 +17,6 @@ import type { WorkQueuePlan } from "./types";
 export type WorkQueueConfig = NonNullable<SiteConfig["workloads"]["workQueue"]>;
 
 const zookeeperSecret = "workqueue-zookeeper";
-/** Debian's package of CCTools: catalog, makeflow, worker. */
-export const cctoolsPackage = "coop-computing-tools";
 
 /** Shared by managers and workers. */
 export const workQueuePasswordSecret = "workqueue-password";
@@ -60,21 +60,22 @@ export function workQueueSettings(
     });
 }
 
-function planCatalogs({ catalog, systemUser }: WorkQueueConfig, hosts: PlanContext["hosts"]): HostSpec[] {
+function planCatalogs({ catalog, cctools, systemUser }: WorkQueueConfig, hosts: PlanContext["hosts"]): HostSpec[] {
     const { port, lifetimeSec, healthTimeoutSec } = catalog;
     const members = resolveMembers(catalog.hosts ?? [], hosts);
     const name = "workqueue-catalog";
+    const server = quoteForUnit(cctoolsProgram(cctools, "catalog_server"));
     const stateDir = `/var/lib/${name}`;
     return resolveHosts(catalog.hosts ?? [], hosts).map((host) => {
         const unit = renderTemplate("workload.service", {
             title: "Work Queue catalog",
             user: systemUser,
             // By default, a catalog reports itself to public ones: `--update-host` keeps it to itself.
-            command: `/usr/bin/catalog_server --port=${port} --lifetime=${lifetimeSec} --update-host=127.0.0.1 --history=${stateDir} --name=${host.address}`,
+            command: `${server} --port=${port} --lifetime=${lifetimeSec} --update-host=127.0.0.1 --history=${stateDir} --name=${host.address}`,
         });
         return makeHostSpec(host, {
             rollout: { tier: "workQueue/catalog", healthTimeoutSec },
-            packages: [{ name: cctoolsPackage }],
+            packages: cctools === undefined ? [{ name: cctoolsPackage }] : [],
             users: [{ name: systemUser }],
             directories: { [stateDir]: managedDirectory(systemUser) },
             files: {

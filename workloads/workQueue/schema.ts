@@ -31,6 +31,9 @@ const workQueueSchema = z
     .strictObject({
         catalog: catalogSchema,
         ...ownFrameworkFields("workqueue", "workers", 9099),
+        cctools: absolutePath(
+            "Folder with CCTools on the hosts of catalogs and campaigns and on all agents, such as a conda environment with `ndcctools`. `worker` and `vineWorker` then default to its programs, except in containers. Default: the system's packages.",
+        ).optional(),
         authentication: booleanField(
             "Managers and workers authenticate to each other with a generated password.",
             true,

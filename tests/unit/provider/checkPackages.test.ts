@@ -123,6 +123,7 @@ test("hosts with one fault share a message; a dead host and one with setup scrip
     };
     const { check } = connect((host) => (host in answers ? answers[host] : { kind: "removes", packages: ["tool"] }));
     expect(await check(list({}, [], [{ host: "bm6" }]))).toEqual({
+        systems: expect.objectContaining({ bm2: "Debian 13" }) as object,
         faults: [
             expect.stringMatching(
                 /^bm3: .*libzookeeper-java.*mesos on Debian 13:\s+https:\/\/\*\*\*@repo .*\n.*current key/,
@@ -142,7 +143,11 @@ test("a large site that is out of reach is not asked host by host", async () => 
         "hosts w[1-200]": { kind: "bareMetal", address: "10.0.1.[1-200]" },
         "pools work hosts": ["w[1-200]"],
     };
-    expect(await check(list(large))).toEqual({ faults: [], warnings: [expect.stringContaining("and 198 more")] });
+    expect(await check(list(large))).toEqual({
+        systems: {},
+        faults: [],
+        warnings: [expect.stringContaining("and 198 more")],
+    });
     expect(runCommand.mock.calls.length).toBeLessThan(65);
 });
 

@@ -60,6 +60,14 @@ const findGeneration = ({ system, release = "", protocol }: Software): Generatio
 export const protocolOf = (manager: Software): number | undefined =>
     manager.protocol ?? findGeneration(manager)?.protocol;
 
+/** Whether Work Queue's managers and workers of two releases are known not to work together. */
+export function areIncompatible(first: string, second: string): boolean {
+    const [a, b] = [first, second].map((release) =>
+        GENERATIONS["Work Queue"].find(({ releases }) => releases.includes(release)),
+    );
+    return a !== undefined && b !== undefined && a !== b;
+}
+
 /** Releases whose workers are known not to work with this manager. All others are worth a try. */
 export function incompatibleReleases(manager: Software): string[] {
     const protocol = protocolOf(manager);
