@@ -29,6 +29,8 @@ export type Fact =
     | { readonly kind: "workEffect"; readonly restartedTasks: number; readonly text: string }
     /** The change of one job or schedule makes other jobs miss a run. */
     | { readonly kind: "missedRun" }
+    /** A service on a host loses its running jobs, or does finished ones again. */
+    | { readonly kind: "lostWork" }
     /** A machine is deleted with the only copy of a quorum's data. It is refused unless that is confirmed. */
     | { readonly kind: "dataLoss" }
     /** The run would end persistent volumes. It is refused unless that is confirmed. */

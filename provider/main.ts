@@ -7,11 +7,13 @@ import { zookeeperClient } from "../clients/zookeeper/client";
 import { rootClient } from "../clients/zookeeper/root";
 import { checkCloud, serverFault } from "./functions/checkCloud";
 import { checkImages } from "./functions/checkImages";
+import { checkLostWork } from "./functions/checkLostWork";
 import { checkPackages } from "./functions/checkPackages";
 import { checkRemovals } from "./functions/checkRemovals";
 import { checkVolumes } from "./functions/checkVolumes";
 import { clearLeftovers } from "./functions/clearLeftovers";
 import { listRefreshed } from "./functions/listRefreshed";
+import { readServiceStatus } from "./host/lostWork";
 import { InstallationSimulator } from "./host/simulation";
 import { createPluginLock, lockChanges } from "./lock/lockedTypes";
 import { certificateType } from "./resources/certificate";
@@ -56,7 +58,7 @@ async function startPlugin(): Promise<void> {
         types: lockChanges(
             createPluginLock(() => dependencies.stop()),
             {
-                HostConfig: hostConfigType(dependencies),
+                HostConfig: hostConfigType(dependencies, readServiceStatus),
                 Certificate: certificateType(),
                 CertificateAuthority: certificateAuthorityType(),
                 GeneratedSecret: generatedSecretType(sessionSsh),
@@ -71,6 +73,7 @@ async function startPlugin(): Promise<void> {
         functions: {
             checkCloud: checkCloud(openSession),
             checkImages: checkImages(sessionSsh),
+            checkLostWork: checkLostWork(readServiceStatus),
             checkPackages: checkPackages(simulator),
             checkRemovals: checkRemovals(sessionSsh),
             checkVolumes: checkVolumes(liveVolumeSources),

@@ -1,4 +1,5 @@
 /** What describes a kind of service on hosts. */
+import type { JsonObject } from "../common/json";
 
 /** Kinds of services with a group of their own. */
 export const tiers = [
@@ -15,6 +16,20 @@ export const tiers = [
     "autoscaler",
 ] as const;
 export type Tier = (typeof tiers)[number];
+
+/** A service as the state or a preview has it. A content may be unknown, or edited on the host. */
+export interface ServiceFiles {
+    readonly rollout: { readonly tier: string };
+    readonly files: Readonly<Record<string, { readonly content: string }>>;
+}
+
+/** What previews need to know about a service whose jobs end with it. */
+export interface ServiceWork {
+    /** @param status its `/status.json`, possibly from an older version. @returns undefined if that does not say */
+    readonly countRunning: (status: JsonObject) => { readonly count: number; readonly isExact: boolean } | undefined;
+    /** @returns a clause such as "starts a new run: …"; undefined if finished work still counts after the change */
+    readonly describeFreshStart: (before: ServiceFiles, after: ServiceFiles) => string | undefined;
+}
 
 export interface ServiceKind {
     /** Without an article, as in "load balancer". */
@@ -45,4 +60,6 @@ export interface ServiceKind {
     readonly healthPath?: string;
     /** A host can run several, each in a tier like `production/NAME`. @default false */
     readonly hasNamedInstances?: true;
+    /** @default - a restart loses no work */
+    readonly work?: ServiceWork;
 }

@@ -13,6 +13,7 @@ const server = new ProviderServer({
     // The simulated agents have no volumes, reach no registry, and can install every package.
     functions: {
         checkImages: () => Promise.resolve({}),
+        checkLostWork: () => Promise.resolve({}),
         checkPackages: () => Promise.resolve({}),
         checkRemovals: () => Promise.resolve({}),
         checkVolumes: () => Promise.resolve({}),

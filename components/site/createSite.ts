@@ -8,6 +8,7 @@ import { findAbsentHosts, keepMembers, listAssigned } from "../../site/plan/elas
 import { routeToScheduler } from "../../site/plan/routes";
 import { readMembers } from "../autoscale/members";
 import type { SiteCloud } from "../openstack";
+import { warnAboutLostWork } from "../shared/lostWork";
 import { guardPackages } from "../shared/packageGuard";
 import { guardRemovals } from "../shared/removalGuard";
 import { findScope } from "../shared/scope";
@@ -107,11 +108,8 @@ export function createSite<P extends Pool>(
     if (renames.length > 0) throw makeError(site.locate(renames));
     if (run.plan.confirm !== undefined)
         void pulumi.log.debug(encodeFact({ kind: "consents", consents: parseConsents(run.plan.confirm) }));
-    const checkVolumes = guardPackages(
-        run,
-        layout.owner,
-        guardRemovals(run, layout.owner, guardVolumes(draft.plan, layout.owner)),
-    );
+    const checkRemovals = guardRemovals(run, layout.owner, guardVolumes(draft.plan, layout.owner));
+    const checkVolumes = guardPackages(run, layout.owner, warnAboutLostWork(run, layout.owner, checkRemovals));
     const cloud = openCloud(draft, layout, checkVolumes);
     const register = (plans: Plans): Site<P> => new Site({ ...plans, cloud, checkVolumes, missing }, layout);
     if (cloud === undefined || !isWaiting) return register(draft);

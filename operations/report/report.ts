@@ -17,7 +17,7 @@ import { type AccessChange, findAccessChanges } from "./accessChanges";
 import { type Capacity, capacityOf } from "./capacity";
 import { type CertificateGroup, groupCertificates, isCertificate } from "./certificates";
 import { type CloudChange, cloudChange, findImpliedSteps } from "./cloudChanges";
-import { type Danger, errorsOf, findDangers, findViolations } from "./dangers";
+import { type Danger, errorsOf, findDangers, findViolations, listLostWork } from "./dangers";
 import { inputDifferences, listSettingChanges } from "./deviations";
 import { type HostAction, hostChange } from "./hostChanges";
 import { groupHosts, type HostGroup, omit } from "./hostGroups";
@@ -205,6 +205,7 @@ export function createReport(preview: Preview, backups?: Backups): Report {
         .filter(({ kind }) => kind === "pending")
         .map(({ message }) => message)
         .sort();
+    const lostWork = listLostWork(preview);
     const access = findAccessChanges(steps);
     const cluster = (site as { cluster?: unknown } | undefined)?.cluster;
     const verdict = changed.length > 0 ? "changes" : "no change";
@@ -224,7 +225,10 @@ export function createReport(preview: Preview, backups?: Backups): Report {
         ),
         dangers: findDangers({ preview, hosts, cloud, work, capacity, backups }),
         errors: errorsOf(preview),
-        warnings: [...preview.warnings, ...violations.flatMap(({ isMandatory, text }) => (isMandatory ? [] : [text]))],
+        warnings: [
+            ...preview.warnings.filter((text) => !lostWork.includes(text)),
+            ...violations.flatMap(({ isMandatory, text }) => (isMandatory ? [] : [text])),
+        ],
         hosts: groupHosts(sortedHosts),
         ...(setup.length > 0 && { setup }),
         rollout: planRollout(hosts.filter(({ isPending }) => isPending !== true)),

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Ssh } from "../../clients/ssh/ssh";
 import { firstLine, HostError, HostUnreachableError } from "../../common/errors";
 import { formatIssues } from "../../common/issue";
-import { asObject, type Json, UNKNOWN } from "../../common/json";
+import { UNKNOWN } from "../../common/json";
 import { contentDigest } from "../../common/programMark";
 import { isRunFor, readRunContext } from "../../common/runContext";
 import { findAgentCause } from "../../site/change/volumes/risks";
@@ -33,6 +33,7 @@ import {
     listDueRestarts,
     type Observation,
 } from "../host/inspect";
+import type { ReadStatus } from "../host/lostWork";
 import { readObservedInputs } from "../host/observedInputs";
 import { findPreflightFaults } from "../host/preflight";
 import type { Request } from "../rollout/batch";
@@ -41,9 +42,10 @@ import { describeRestarts, joinPreview, type ObservedService, type Strategy } fr
 import type { Tier } from "../rollout/tier";
 import { describeTurn } from "../rollout/turn";
 import { describePending, mayBeCreatedLater, withDeclaredOffline } from "../rollout/unreachable";
-import { type Difference, findDifferences, type Path, type Properties } from "../wire";
+import { findDifferences, type Properties } from "../wire";
 import { checkChange } from "./hostChecks";
-import { previewDocker, previewFlavour } from "./hostPreview";
+import { previewDocker, previewFlavour, previewLostWork, previewMovedWork } from "./hostPreview";
+import { ignoreUnknown, isExporterList, isMachineReplaced, outputsAfter, outputsBefore } from "./hostProperties";
 import {
     checkThat,
     type Context,
@@ -72,53 +74,13 @@ export interface HostConfigDependencies {
     previewOrder(config: HostConfigInputs, before: HostConfigInputs): Promise<TurnFact | undefined>;
 }
 
-/**
- * A value that a preview does not know yet is usually the old one, because secrets are generated once. Files are the exception: what
- * changes in them must be shown.
- */
-function ignoreUnknown(changes: readonly Difference[], after: Properties): Difference[] {
-    return changes.filter(({ path }) => {
-        const value = path.reduce<unknown>((inner, key) => (inner as Properties | undefined)?.[key], after);
-        return value !== UNKNOWN || path[0] === "files";
-    });
-}
-
-/** Outputs before the host was inspected: unknown in a preview, empty after a failed creation. */
-function outputsBefore({ host, connection }: HostConfigInputs, preview: boolean): Properties {
-    const unseen = preview ? UNKNOWN : "";
-    // In a preview of a new machine the whole connection is unknown.
-    const { address = unseen } = connection as Partial<HostConfigInputs["connection"]>;
-    return { host, address, system: unseen, packages: preview ? UNKNOWN : {} };
-}
-
-const outputsAfter = (config: HostConfigInputs, seen: Observation | undefined): Properties =>
-    seen === undefined
-        ? outputsBefore(config, true)
-        : {
-              host: config.host,
-              address: config.connection.address,
-              system: seen.osName,
-              packages: { ...seen.packages },
-          };
-
-/** Whether the machine is about to be replaced: the new instance is unknown until the old one is deleted. */
-function isMachineReplaced(before: Properties, after: Properties): boolean {
-    const instanceOf = ({ machine }: Properties): Json | undefined =>
-        machine === UNKNOWN ? UNKNOWN : (machine as Properties | undefined)?.["instance"];
-    const old = instanceOf(before);
-    return old !== undefined && old !== UNKNOWN && instanceOf(after) === UNKNOWN;
-}
-
-/** Released versions recorded all hosts with each node exporter. Its own address is in its unit too. */
-const isExporterList = ([input, field]: Path, { service }: Properties): boolean =>
-    input === "service" && field === "members" && asObject(service)["kind"] === "nodeExporter";
-
 const idOf = ({ rollout, host }: HostConfigInputs): string => `${rollout.tier}/${host}`;
 
 const describePlace = (config: HostConfigInputs): string =>
     JSON.stringify([placeOf(config), Object.keys(config.units).sort()]);
 
-export function hostConfigType(dependencies: HostConfigDependencies): ResourceType {
+/** @param readStatus for previews; by default, the number of running jobs is unknown */
+export function hostConfigType(dependencies: HostConfigDependencies, readStatus?: ReadStatus): ResourceType {
     const { gate } = dependencies;
     /** Ids of the services that the program declares, by URN. The engine checks no resource in a `destroy`. */
     const declared = new Map<string, string>();
@@ -236,6 +198,7 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
         const order = turn === undefined ? "" : `; ${describeTurn(turn)}`;
         if (outage === undefined) context.log("info", `${config.host}: ${effect}${order}`, turn);
         else context.log("warning", `${config.host}: ${effect}; ${outage}`, { kind: "outage" });
+        await previewLostWork(before, config, readStatus, context);
     }
 
     /** @returns undefined for a host that is kept as recorded */
@@ -311,6 +274,7 @@ export function hostConfigType(dependencies: HostConfigDependencies): ResourceTy
                 for (const line of await checkDockerVersion(dependencies.ssh, config))
                     context.log("warning", `${config.host}: ${line}`);
                 await gate.previewReplacement(config, context);
+                await previewMovedWork(gate.listReplaced(config), config, readStatus, context);
                 await previewStart(config, undefined, context);
                 return { id, outputs: outputsBefore(config, true) };
             }

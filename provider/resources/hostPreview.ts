@@ -4,8 +4,10 @@ import { firstLine, HostError } from "../../common/errors";
 import { describeFlavourChange } from "../../site/change/flavourChange";
 import type { HostConfigInputs } from "../host/config";
 import { inspectHost, surveyHost } from "../host/inspect";
+import { describeLostJobs, describeLostWork, type ReadStatus } from "../host/lostWork";
 import { checkDocker } from "../host/preflight";
 import { checkCgroups } from "../host/systemChecks";
+import type { Context } from "./resource";
 
 /** Only a warning: a setup script may install Docker before the agent's turn. */
 export async function previewDocker(ssh: Ssh, config: HostConfigInputs, before: HostConfigInputs): Promise<string[]> {
@@ -37,4 +39,27 @@ export async function previewFlavour(ssh: Ssh, config: HostConfigInputs, before:
         `${change}, but ${fault}`,
         `drain the agent before the reboot; ${runbook} has the steps`,
     );
+}
+
+export async function previewLostWork(
+    before: HostConfigInputs,
+    config: HostConfigInputs,
+    readStatus: ReadStatus | undefined,
+    context: Context,
+): Promise<void> {
+    for (const line of await describeLostWork(before, config, readStatus))
+        context.log("warning", line, { kind: "lostWork" });
+}
+
+/** @param replaced the services of the host's machine, if that is replaced */
+export async function previewMovedWork(
+    replaced: readonly HostConfigInputs[],
+    config: HostConfigInputs,
+    readStatus: ReadStatus | undefined,
+    context: Context,
+): Promise<void> {
+    const before = replaced.find(({ rollout }) => rollout.tier === config.rollout.tier);
+    if (before === undefined) return;
+    for (const line of await describeLostJobs(before, "move", readStatus))
+        context.log("warning", line, { kind: "lostWork" });
 }

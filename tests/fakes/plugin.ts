@@ -8,6 +8,7 @@ import type { Agent, Framework } from "../../clients/mesos/client";
 import type { OpenStack } from "../../clients/openstack/client";
 import { HostUnreachableError } from "../../common/errors";
 import { contentDigest } from "../../common/programMark";
+import { checkLostWork } from "../../provider/functions/checkLostWork";
 import { checkRemovals } from "../../provider/functions/checkRemovals";
 import { checkVolumes } from "../../provider/functions/checkVolumes";
 import { listRefreshed } from "../../provider/functions/listRefreshed";
@@ -278,10 +279,11 @@ const connections = new Connections({
     pollMs: 200,
     restMs: 20,
 });
+const readStatus = () => Promise.resolve({ tasks: { running: 2 }, running: [{}, {}] });
 const server = new ProviderServer({
     version: "0.0.0",
     types: {
-        HostConfig: hostConfigType(dependencies),
+        HostConfig: hostConfigType(dependencies, readStatus),
         Certificate: certificateType(clock),
         CertificateAuthority: certificateAuthorityType(clock),
         GeneratedSecret: generatedSecretType(clients.ssh),
@@ -299,6 +301,7 @@ const server = new ProviderServer({
     functions: {
         checkCloud: () => Promise.resolve({ unreached: "it is a fake", problems: [], servers: [] }),
         checkImages: () => Promise.resolve({}),
+        checkLostWork: checkLostWork(readStatus),
         // Fake hosts can install every package.
         checkPackages: () => Promise.resolve({}),
         checkRemovals: checkRemovals(clients.ssh),

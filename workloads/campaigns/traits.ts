@@ -1,4 +1,5 @@
 import type { WorkloadTraits } from "../../site/workloads/traits";
+import { campaignWorkTraits } from "./lostWork";
 
 export const campaignTraits: WorkloadTraits = {
     kinds: {
@@ -11,6 +12,7 @@ export const campaignTraits: WorkloadTraits = {
             job: { name: "campaign", from: "service" },
             healthPath: "/health",
             hasNamedInstances: true,
+            work: campaignWorkTraits,
         },
     },
     program: "mesos-campaign",

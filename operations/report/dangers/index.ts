@@ -78,6 +78,12 @@ function backupDangers({ backups, hosts }: Changes, dangers: readonly Danger[]):
     }));
 }
 
+export const listLostWork = ({ facts }: Pick<Preview, "facts">): string[] =>
+    [...new Set(facts.filter(({ kind }) => kind === "lostWork").map(({ message }) => message))].sort();
+
+const lostWorkDangers = ({ preview }: Changes): Danger[] =>
+    listLostWork(preview).map((text) => ({ kind: "tasks", text }));
+
 export function findDangers(changes: Changes): Danger[] {
     const finders = [
         refusalDangers,
@@ -91,6 +97,7 @@ export function findDangers(changes: Changes): Danger[] {
         agentDangers,
         tlsDangers,
         workDangers,
+        lostWorkDangers,
         capacityDangers,
     ];
     const dangers = finders.flatMap((find) => find(changes));

@@ -1,0 +1,48 @@
+/** Warns a preview about the work of the services that it removes. The plugin does so for those that change. */
+import * as pulumi from "@pulumi/pulumi";
+import { readRunContext } from "../../common/runContext";
+import { encodeFact } from "../../provider/facts";
+import type { CheckLostWorkResult } from "../../provider/functions/checkLostWork";
+import { listRecordedServices } from "../../site/change/hostRename";
+import type { HostSpec } from "../../site/plan/hostSpec";
+import { listServices } from "../../site/plan/services";
+import { serviceKinds } from "../../site/serviceKinds";
+import type { PlannedRun } from "./packageGuard";
+import type { VolumeCheck } from "./volumeGuard";
+
+const hasWork = ({ service }: HostSpec): boolean => serviceKinds()[service.kind].work !== undefined;
+
+/** @param owner the site's component */
+export function warnAboutLostWork(
+    { plan, recorded }: PlannedRun,
+    owner: pulumi.Resource | undefined,
+    earlierCheck: VolumeCheck | undefined,
+): VolumeCheck | undefined {
+    if (!pulumi.runtime.isDryRun() || readRunContext().resize) return earlierCheck;
+    const planned = new Map(
+        listServices(plan)
+            .filter(hasWork)
+            .map(({ rollout, host }) => [rollout.tier, host]),
+    );
+    const services = listRecordedServices(recorded)
+        .filter((spec) => hasWork(spec) && planned.get(spec.rollout.tier) !== spec.host)
+        .map(({ host, connection, offline, rollout, service }) => ({ host, connection, offline, rollout, service }));
+    if (services.length === 0) return earlierCheck;
+    const moves = services.flatMap(({ host, rollout: { tier } }) => {
+        const target = planned.get(tier);
+        if (target === undefined) return [];
+        return `${target}: ${tier.replace("/", " ")} starts from the beginning, unless you bring its data from ${host}`;
+    });
+    return async (failed) => {
+        await earlierCheck?.(failed);
+        const { warnings = [] } = (await pulumi.runtime.invoke(
+            "mesos:index:checkLostWork",
+            { services },
+            { parent: owner },
+        )) as CheckLostWorkResult;
+        for (const warning of [...warnings, ...moves]) {
+            await pulumi.log.warn(warning);
+            await pulumi.log.debug(encodeFact({ kind: "lostWork" }, warning));
+        }
+    };
+}

@@ -1,0 +1,68 @@
+/** What a change costs a campaign: its running jobs, and with a new run also the finished ones. The plugin loads this, so it uses no schema. */
+import { isDeepStrictEqual } from "node:util";
+import { asObject } from "../../common/json";
+import { contentDigest } from "../../common/programMark";
+import type { ServiceFiles, ServiceWork } from "../../site/serviceKind";
+import { campaignPaths } from "./paths";
+import { identifyRun } from "./program/identity";
+import { wasMisread } from "./program/placeholders";
+import type { Campaign } from "./program/settings";
+import { listStages } from "./program/stages";
+
+/** Files or inputs: a digest if the stack has them, or else where the host finds them. */
+type Source = { readonly digest: string } | { readonly path: string };
+
+interface Run {
+    readonly dir: string;
+    /** Digest of all that identifies it, without its sources. */
+    readonly settings: string;
+    readonly sources: readonly Source[];
+    readonly hasMisreadCommand: boolean;
+    /** Written by a version up to 1.2. */
+    readonly isOld: boolean;
+}
+
+function readRun({ rollout, files }: ServiceFiles): Run {
+    const text = files[campaignPaths(rollout.tier.replace("/", "-")).settings]?.content ?? "";
+    const { dir, tokenFile, work } = JSON.parse(text) as Campaign;
+    const toSource = (path: string): Source => {
+        const content = files[path]?.content;
+        return content === undefined ? { path } : { digest: contentDigest(content) };
+    };
+    const sources = work.files.map(toSource);
+    if (work.kind === "validation") {
+        const path = work.inputList ?? work.inputsFrom;
+        // As the copy of a list has them, so that moving them to one is no change.
+        sources.push(path === undefined ? { digest: contentDigest(`${work.inputs.join("\n")}\n`) } : toSource(path));
+    }
+    const hasMisreadCommand = listStages(work).some(({ command }) => wasMisread(command));
+    return { dir, settings: identifyRun(work, [], []), sources, hasMisreadCommand, isOld: tokenFile === undefined };
+}
+
+function compareRuns(before: Run, after: Run): string | undefined {
+    const newRun = "starts a new run from the first job";
+    if (before.isOld && before.hasMisreadCommand)
+        return `${newRun}: versions up to 1.2 gave its command wrong values, so do not trust the earlier results in ${before.dir}`;
+    const changed = after.sources.flatMap((source, index) =>
+        isDeepStrictEqual(source, before.sources[index]) ? [] : [[source, before.sources[index] ?? {}]],
+    );
+    if (before.settings !== after.settings || changed.some((pair) => pair.every((source) => "digest" in source)))
+        return `${newRun}, unless an earlier run had the same settings and files; the present results stay in ${before.dir}`;
+    if (before.dir !== after.dir) return `${newRun}, unless you move the contents of ${before.dir} to ${after.dir}`;
+    return changed.length === 0 ? undefined : `${newRun} if its new files or inputs differ from the present ones`;
+}
+
+export const campaignWorkTraits: ServiceWork = {
+    countRunning({ tasks, running }) {
+        const count = asObject(tasks)["running"];
+        // Versions up to 1.2 have no list of running jobs, and count the queued ones too.
+        return typeof count === "number" ? { count, isExact: Array.isArray(running) } : undefined;
+    },
+    describeFreshStart(before, after) {
+        try {
+            return compareRuns(readRun(before), readRun(after));
+        } catch {
+            return "may start a new run: its settings are missing or damaged on the host, or not known yet";
+        }
+    },
+};
