@@ -34,7 +34,8 @@ export function checkGivenSecrets(
 ): Issue[] {
     return secrets.flatMap((secret) => {
         const { name, format } = secret;
-        const fault = findFault(secret, readValue(name) ?? "");
+        const value = readValue(name);
+        const fault = value === undefined ? undefined : findFault(secret, value);
         const fix =
             format === undefined
                 ? `set a password without it: pulumi config set --secret ${name}; or have one generated: pulumi config rm ${name}`

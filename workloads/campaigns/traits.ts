@@ -25,7 +25,9 @@ export const campaignTraits: WorkloadTraits = {
             renewal:
                 "the campaign refuses the old token at once, and its jobs keep running; give its owner the new one from the stack's outputs",
             findFault: (value) =>
-                /^[\x21-\x7e]{24,}$/.test(value) ? undefined : "is not 24 or more ASCII characters without spaces",
+                /^[\x21-\x7e]{24,}$/.test(value)
+                    ? undefined
+                    : "has fewer than 24 characters, a space, or a character outside ASCII",
         },
     ],
 };
