@@ -155,12 +155,12 @@ export class CampaignBed {
     public post = async (path: string): Promise<number> => (await this.ask(path, { method: "POST" })).status;
 
     public async until(isSo: (status: Status) => unknown, timeoutMs = 90_000): Promise<Status> {
-        for (const deadline = Date.now() + timeoutMs; ; await sleep(150)) {
+        for (const deadline = Date.now() + timeoutMs; ; await sleep(300)) {
             const text = await this.get("status.json").catch(() => undefined);
             const status = text === undefined ? undefined : (JSON.parse(text) as Status);
             if (status !== undefined && Boolean(await isSo(status))) return status;
-            if (Date.now() > deadline || this.log.includes("Traceback") || this.program?.exitCode !== null)
-                throw new Error(`never so: ${isSo.toString()}\n${JSON.stringify(status)}\n${this.log.slice(-3000)}`);
+            if (Date.now() > deadline || /Traceback|SIGABRT|SIGSEGV/.test(this.log) || this.program?.exitCode !== null)
+                throw new Error(`never so: ${isSo.toString()}\n${JSON.stringify(status)}`);
         }
     }
 
@@ -196,7 +196,14 @@ export function campaignTest(
     const canRun = hasOtherPrograms && hasNamespaces && existsSync(join(bin, "work_queue_worker"));
     const run = async (): Promise<void> => {
         const bed = await CampaignBed.create(bin);
-        await body(bed).finally(() => bed.remove());
+        try {
+            await body(bed);
+        } catch (error) {
+            process.stderr.write(`The end of the campaign's log in "${name}":\n${bed.log.slice(-3000)}\n`);
+            throw error;
+        } finally {
+            await bed.remove();
+        }
     };
     (canRun ? test.concurrent : test.skip)(name, run, 300_000);
 }

@@ -52,7 +52,7 @@ async function checkSpace(dir: string, freeMiB: number, freeInodes: number): Pro
 export const checkReserve = (dir: string): Promise<string[]> => checkSpace(dir, RESERVE_MIB, 100);
 
 /**
- * @param hasBegun the run has results, which use its space, and it may no longer need all its inputs
+ * @param hasBegun the run has a folder with its files, and its results may have used the space
  * @returns messages about missing files, which may still appear, and about other faults
  */
 export async function checkRequirements(

@@ -235,7 +235,7 @@ export class CampaignRun {
             this.diskTroubles = [];
             return { isHeld: true, excuseFailures: false };
         }
-        const areMet = await this.requirements.check(campaign, tasks.done > 0);
+        const areMet = await this.requirements.check(campaign, true);
         this.credentials.refresh(campaign, Date.now());
         this.diskTroubles = await checkReserve(campaign.dir);
         const isDiskFull = this.diskTroubles.length > 0;

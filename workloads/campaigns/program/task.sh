@@ -2,6 +2,11 @@
 # Runs one attempt of a task in its sandbox on a worker. The manager writes _steps.sh, which calls these functions. It follows the file
 # _log, and fetches the folder _out at the end.
 # shellcheck disable=SC1091
+
+# A worker gives a task its own process group only after starting it, which fails if the task is quicker (work_queue_process.c). It could
+# then not kill the task, and would wait for its end.
+if ! kill -0 -$$ 2>/dev/null && command -v setsid >/dev/null; then exec setsid sh _task.sh; fi
+
 exec >>_log 2>&1
 mkdir -p _out results logs || exit
 

@@ -36,6 +36,13 @@ for (const installation of installations) {
             bed.write("go");
             expect(await bed.ended()).toMatchObject({ state: "passed", warnings: [], tasks: { retried: 4 } });
             expect([bed.starts().length, new Set(bed.starts()).size]).toEqual([28, 28]);
+            // It does not wait for the end of the queue.
+            expect(
+                bed
+                    .starts()
+                    .slice(0, 20)
+                    .filter((line) => line.startsWith("6 ")),
+            ).toHaveLength(2);
         },
         installation,
     );

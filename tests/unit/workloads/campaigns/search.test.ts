@@ -132,7 +132,9 @@ async function search(bed: CampaignBed, seed: number): Promise<void> {
     const good = all.filter((job) => !bad.includes(job));
     expect([state, summary?.failures.map(({ task }) => task)]).toEqual(["passed", bad.map(nameOf)]);
     expect(failures.reduce((sum, { failed }) => sum + failed, 0)).toBe(bad.length);
-    for (const { cause } of failures) expect(cause).toMatch(/bad event|time limit/);
+    // A new manager does not know the broken host yet, and may use it for a last attempt.
+    for (const { cause, hosts } of failures)
+        expect(`${cause} ${hosts.join()}`).toMatch(/bad event|time limit|127 broken$/);
     expect(bed.listResults().filter((name) => name.startsWith("job-"))).toEqual(
         good.map((job) => `${nameOf(job)}.out`),
     );

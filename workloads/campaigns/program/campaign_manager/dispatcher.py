@@ -56,9 +56,13 @@ class Dispatcher:
                 self._submit(key, key // STEP)
         self._engine.block(self.health.list_resting() | (self._offer_avoids if self._offered else frozenset()))
 
-    def _submit(self, key: int, priority: int) -> None:
+    def _submit(self, key: int, priority: Optional[int]) -> None:
+        """Without a priority, the task gets the place that has just become free."""
         attempt = Attempt(self._flow, key)
-        self._engine.submit(key, attempt.order, RETRY_PRIORITY - 1 if attempt.unsent else priority)
+        if priority is None:
+            self._engine.submit_next(key, attempt.order)
+        else:
+            self._engine.submit(key, attempt.order, RETRY_PRIORITY if attempt.unsent else priority)
         self._flow.record.update(key, state="handed")
         self.attempts[key] = attempt
 
@@ -77,24 +81,25 @@ class Dispatcher:
         self._retries.load([])
         avoided = self._list_avoided_hosts()
         for key in [key for key, hosts in avoided.items() if not hosts][: self._room]:
-            self._submit(key, RETRY_PRIORITY - 1)
+            self._submit(key, RETRY_PRIORITY)
             is_queue_empty = False
         choosy = {key: hosts for key, hosts in avoided.items() if hosts}
         self._offered = self._retries.choose(choosy, free_host, is_queue_empty)[: self._room]
         self._offer_time = time.time()
         for key in self._offered:
             self._offer_avoids = avoided[key]
-            self._submit(key, RETRY_PRIORITY)
+            self._submit(key, RETRY_PRIORITY if is_queue_empty else None)
 
     def _list_avoided_hosts(self) -> Dict[int, FrozenSet[str]]:
-        usable = self._engine.addresses.keys() - self.health.list_resting()
+        usable = self._engine.addresses.keys() - self.health.list_resting() - self.health.blamed
         busy = {place.host for place in self.running.values()}
         # A busy host soon has room, unless its task hangs.
         typical_sec = max((statistics.median(samples) for samples in self.durations.values() if samples), default=3600)
         idle_sec = self._replace_worker_sec
         busy_sec = 3 * max(idle_sec, typical_sec)
         retries = self._retries
-        return {key: retries.hosts_to_avoid(key, usable, busy, idle_sec, busy_sec) for key in retries.list_keys()}
+        avoided = {key: retries.hosts_to_avoid(key, usable, busy, idle_sec, busy_sec) for key in retries.list_keys()}
+        return {key: hosts and hosts | self.health.blamed for key, hosts in avoided.items()}
 
     def take_back(self, key: int) -> None:
         """Ends an attempt without counting it."""
@@ -134,8 +139,9 @@ class Dispatcher:
                 self.health.note_success(key, outcome.place)
         elif ending == "failed":
             logging.info("%s failed on %s: %s", attempt.id, outcome.place.host, task["cause"])
-            if attempt.is_first and not is_final and (outcome.has_run or task["charged"] == 1):
-                self.health.note_failure(key, outcome.place if outcome.has_run else Place("", 0), outcome.sec)
+            if not is_final:
+                place = outcome.place if outcome.has_run else Place("", 0)
+                self.health.note_failure(key, place, outcome.sec, attempt.is_first)
                 self.survey()
         self._flow.record.commit()
 

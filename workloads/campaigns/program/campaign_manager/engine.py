@@ -4,7 +4,7 @@ import sys
 import time
 from typing import Any, Dict, Iterable, List, NamedTuple, Optional, Set, Tuple
 
-from .plan import Json
+from .plan import STEP, Json
 
 try:
     from ndcctools import work_queue as library
@@ -78,15 +78,35 @@ class Engine:
         self._blocked = set()
 
     def close(self) -> None:
-        for key in list(self._tasks):
-            self.cancel(key)
-        # The library closes a queue when its last reference goes.
+        """Workers end their tasks when they lose their manager."""
+        if self._queue is not None:
+            # The library has no other public way, and reads the tasks once more.
+            self._queue.__del__()
+            self._queue._task_table.clear()
         self._queue = None
+        self._tasks.clear()
 
     def submit(self, key: int, order: Order, priority: int) -> None:
+        # Of tasks with the same priority, Debian 12's library would start the newest first.
+        self._submit(key, order, priority + 1 - key % STEP / STEP)
+
+    def submit_next(self, key: int, order: Order) -> None:
+        """Gives a task the place that has just become free. Other tasks must be waiting.
+
+        CCTools 7.16 has already chosen the head of the queue for that place, and overlooks a task in front of it. So
+        the new task goes right behind the head, which is withdrawn and submitted again.
+        """
+        head_key = max(self.list_waiting(), key=lambda waiting: self._tasks[waiting].priority)
+        head = self._tasks[head_key]
+        self.cancel(head_key)
+        self._submit(key, order, head.priority - 1e-11)
+        self._submit(head_key, head.order, head.priority - 2e-11)
+
+    def _submit(self, key: int, order: Order, priority: float) -> None:
         if self._queue is None:
             self._open()
-        task = library.Task("sh _task.sh")
+        task = library.Task("exec sh _task.sh")
+        task.order = order
         task.specify_tag(str(key))
         task.specify_category(order.category)
         task.specify_priority(priority)
@@ -110,7 +130,13 @@ class Engine:
 
     def cancel(self, key: int) -> None:
         """The worker kills the task's whole process group, which it does not do for the library's own time limit."""
+        is_waiting = self.is_waiting(key)
         task = self._tasks.pop(key)
+        if is_waiting:
+            # CCTools 7.16 leaves a cancelled task in its queue, and crashes on it. This one fits no worker and expires.
+            task.specify_feature("withdrawn")
+            task.specify_end_time(10**7)
+            return
         self._queue.cancel_by_taskid(task.id)
         # Debian 12's library would keep the task for ever.
         self._queue._task_table.pop(task.id, None)
@@ -150,7 +176,7 @@ class Engine:
     def wait(self) -> Optional[Tuple[int, Outcome]]:
         """Serves the workers until a task ends, for up to a second. The task's place is still free afterwards."""
         task = self._queue.wait(1)
-        if task is None:
+        if task is None or self._tasks.get(int(task.tag)) is not task:
             return None
         key = int(task.tag)
         del self._tasks[key]

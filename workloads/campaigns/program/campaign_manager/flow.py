@@ -82,7 +82,8 @@ class Flow:
         """Gives a task all its retries back, and sets its results aside."""
         self.reopen()
         names = [result.name for result in self.record.results_of(key)]
-        self.record.settle(key, [], state=state, charged=0, cause=None, cause_group=None, twin=None, **values)
+        cleared = dict.fromkeys(("cause", "cause_group", "twin"))
+        self.record.settle(key, [], state=state, charged=0, **{**cleared, **values})
         if names:
             self.record.commit()
             files.set_aside(names)

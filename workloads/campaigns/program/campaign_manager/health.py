@@ -37,6 +37,8 @@ class Health:
         self._failing: Dict[str, Host] = {}
         self._last_success = 0.0
         self.failed_in_a_row = 0
+        # Hosts that have had to rest while others work. Failures there cost no retry.
+        self.blamed: Set[str] = set()
 
     def note_success(self, key: int, place: Place) -> None:
         self._last_success = time.time()
@@ -48,9 +50,10 @@ class Health:
         for host in self._failing.values():
             host.succeeded_elsewhere += key in host.failed
 
-    def note_failure(self, key: int, place: Place, sec: float) -> None:
-        self.failed_in_a_row += 1
-        if not place.host:
+    def note_failure(self, key: int, place: Place, sec: float, is_first: bool) -> None:
+        """A task that has failed before casts no suspicion on a host."""
+        self.failed_in_a_row += is_first
+        if not place.host or not (is_first or place.host in self.blamed):
             return
         host = self._failing.setdefault(place.host, Host())
         host.first_failure = host.first_failure or time.time()
@@ -72,6 +75,7 @@ class Health:
                 del self._failing[name]
         is_any_working = self._is_any_host_working(running)
         forgiven = []
+        self.blamed = set()
         for name, host in self._failing.items():
             is_to_blame = is_any_working or host.succeeded_elsewhere > 0
             # The first rest also lets workers start on other hosts, if this one has them all.
@@ -84,6 +88,7 @@ class Health:
             if not is_to_blame:
                 host.rest_end = min(host.rest_end, host.rest_start + self._first_rest_sec)
             elif host.rests > 0:
+                self.blamed.add(name)
                 forgiven += host.unforgiven
                 host.unforgiven = []
         return forgiven

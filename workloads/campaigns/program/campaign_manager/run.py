@@ -237,7 +237,7 @@ class Run:
                 return 409, f"{task_id} is neither running nor failed."
             if is_running:
                 dispatcher.end(key, "its owner restarted it", is_final=True)
-            self._flow.reset(key, "retry")
+            self._flow.reset(key, "retry", cause=self._record.task(key)["cause"])
             self._flow.reconsider_all()
             return 200, f"{task_id} is queued again."
         if task["state"] not in PENDING:
