@@ -38,6 +38,7 @@ const parts = {
     rebuild: () => runTyped("rebuild.ts"),
     pool: async () => (await import("./pool.mjs")).pool(),
     workqueue: async () => (await import("./workqueue.mjs")).workqueue(),
+    campaigns: () => runTyped("campaigns.ts"),
     apps: async () => (await import("./apps.mjs")).apps(),
 };
 
