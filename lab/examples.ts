@@ -32,6 +32,20 @@ export const examples: Readonly<Record<string, Example>> = {
         pages: [["validation", "http://10.213.0.16:9181/"]],
         tries: [["See how the validation is doing", "why -s lab pass1"]],
     },
+    pythia: {
+        pages: [
+            ["Pythia's production", "http://10.213.0.16:9182/"],
+            ["its validation", "http://10.213.0.16:9183/"],
+        ],
+        tries: [
+            ["Wait for the verdict", "run -s lab tune --wait"],
+            [
+                "Fetch the plot from the validation's page, with the token from",
+                "stack output -s lab --show-secrets workloads",
+            ],
+            [`Change the tune in ${WORK_FOLDER}/pythia/minbias.cmnd for a negative verdict, and apply it`, "up -s lab"],
+        ],
+    },
     builds: {
         pages: [["build store", "http://10.213.0.16:8731/"]],
         tries: [["Run the nightly build now", "build -s lab daily.lab"]],

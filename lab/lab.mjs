@@ -105,6 +105,8 @@ function openSite(settings) {
 /** Puts on the package server what only some sites need. */
 async function offerSoftware(workloads, settings) {
   if (workloads.includes("analysis")) await offerWheels(settings, listEnvironments());
+  if (existsSync(join(siteDir, "lab-work", "pythia")))
+    await offerWheels(settings, [{ name: "pythia", title: "Pythia 8", lockFile: "examples/pythia/requirements.txt" }]);
   if (workloads.includes("dds")) cpSync(join(here, "dds"), join(settings.repository, "dds"), { recursive: true });
 }
 

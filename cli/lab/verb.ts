@@ -18,6 +18,7 @@ export const EXAMPLES = [
     "services",
     "production",
     "validation",
+    "pythia",
     "builds",
     "analysis",
     "dds",

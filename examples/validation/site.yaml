@@ -27,4 +27,4 @@ workloads:
       stages:
         - {name: reconstruction, kind: each, command: "awk '$1 >= 100' {input} >{output}"}
         - {name: merge, kind: merge, command: "cat {inputs} >{output}"}
-        - {name: qa, kind: each, command: "sh qa.sh {input} {output}"}
+        - {name: qa, kind: each, command: "sh qa.sh {input} {output}", verdict: true}

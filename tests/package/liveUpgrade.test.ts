@@ -8,6 +8,7 @@ import { addressOf, AGENTS, HOSTS, lab, on, QUORUM } from "../e2e/support/hosts"
 import { BALANCERS, defineApp, NAME_SERVERS } from "../e2e/support/redundantSite";
 import { baseSite } from "../e2e/support/stack";
 import { eventually, tell } from "../e2e/support/steps";
+import { campaign, MANAGERS } from "../e2e/support/workqueue";
 import { canMakeHosts, makeFolder, mesos, pack, root, run, startMesos } from "./support/installed";
 
 const OLDER_RELEASES = ["a66aec9", "52f782f"];
@@ -124,6 +125,47 @@ describeOnHosts("clients of a site of d138a8f do not notice", () => {
     test("the first update of an app that the release has started", async () => {
         writeApp(site, "web", defineApp("web", "2"));
         await expectUnnoticed("2", () => startMesos(site, ...UP));
+        expectSettled(site);
+    });
+});
+
+describeOnHosts("a production that c5ccdbd has begun", () => {
+    const [jobs, finished] = [30, 14];
+    const { pools, frameworks } = baseSite();
+    const waits = `[ {job} -le ${finished} ] || until [ -e /srv/go ]; do sleep 1; done`;
+    const pilot = {
+        ...{ host: MANAGERS, jobs, chunk: 10, eventsPerJob: 1, seed: 1, resources: { memMiB: 20, diskMiB: 20 } },
+        // A repeated job would have another result.
+        command: `${waits}; echo {seed} $(date +%s%N) >{output}`,
+    };
+    const sizes = [{ name: "small", cores: 4, cpus: 0.3, memMiB: 128, diskMiB: 200 }];
+    const sections = {
+        loadBalancer: { hosts: [QUORUM[2]] },
+        pools: Object.fromEntries(
+            Object.entries(pools).map(([name, pool]) => [name, { ...pool, packages: ["coop-computing-tools"] }]),
+        ),
+        frameworks: { ...(frameworks as object), workqueue: { roles: ["workqueue"], users: ["nobody"] } },
+        workloads: {
+            workQueue: { catalog: { hosts: [QUORUM[2]] }, members: [QUORUM[0]], sizes },
+            productions: { pilot },
+        },
+    };
+    const site = useSiteOf("c5ccdbd", sections, { web });
+    const readResults = async () =>
+        (await on(MANAGERS, "cat /var/lib/mesos-campaign/production-pilot/current/results/*")).trim().split("\n");
+
+    test("continues after the upgrade, and repeats no finished job", async () => {
+        const isHalfDone = async () => (await campaign("production"))?.tasks.done === finished || undefined;
+        await eventually(`${finished} jobs are done`, isHalfDone, { timeoutSec: 180, everyMs: 1000 });
+        const [results, processes] = [await readResults(), await listProcesses()];
+        expect(mesos(site, "preview")).toMatch(/up to 6 /);
+        mesos(site, ...UP);
+        await Promise.all(AGENTS.map((host) => on(host, "touch /srv/go")));
+        mesos(site, "run", "pilot", "--wait");
+        const all = await readResults();
+        expect(all.slice(0, finished)).toEqual(results);
+        expect(all.map((line) => parseInt(line))).toEqual(Array.from({ length: jobs }, (_, index) => index + 1));
+        expect(await listProcesses()).toEqual(processes);
         expectSettled(site);
     });
 });
