@@ -1,5 +1,6 @@
 /** `pulumi-mesos logs`: the output of tasks, and the journal of services. */
 import { firstLine, UsageError } from "../../common/errors";
+import { orBatch } from "../../operations/observe/batches";
 import { connectServers, findHost, type OpenSite, openSite } from "../../operations/observe/connect";
 import { findUnits, readJournal } from "../../operations/observe/logs/journal";
 import { describeEnd, describeTask, TaskLogs } from "../../operations/observe/logs/taskLogs";
@@ -9,22 +10,12 @@ import { type SiteTask, TaskReader } from "../../operations/observe/tasks/siteTa
 import { listServices } from "../../site/plan/services";
 import { warnOfUnusedOptions } from "../commandLine";
 import { pauseUnlessAborted, watchInterruption } from "../interruption";
+import { showBatchLog } from "./batchLog";
+import { POLL_MS, print, type Request, tell } from "./request";
 import type { LogsOptions } from "./verb";
 
-interface Request {
-    readonly lines: number;
-    readonly follow: boolean;
-    readonly stderr: boolean;
-    readonly json: boolean;
-    readonly signal: AbortSignal;
-}
-
-const POLL_MS = 1000;
 /** Listing all tasks costs the master more than reading a file costs an agent. */
 const POLLS_PER_LISTING = 3;
-
-const print = (line: string): void => void process.stdout.write(`${line}\n`);
-const tell = (line: string): void => void process.stderr.write(`${line}\n`);
 
 function parseLines(text = "100"): number {
     if (text === "all") return Infinity;
@@ -144,6 +135,19 @@ export async function showLogs(name: string, service: string | undefined, option
         json: json === true,
         signal: watchInterruption(),
     };
+    return orBatch(
+        site,
+        kind === undefined ? name : undefined,
+        () => showSiteLogs(site, { name, service, kind }, request),
+        (batch) => showBatchLog(batch, service, request),
+    );
+}
+
+async function showSiteLogs(
+    site: OpenSite,
+    { name, service, kind }: { name: string; service: string | undefined; kind: LogsOptions["kind"] },
+    request: Request,
+): Promise<number> {
     // A service's log matters most when the servers are down, so they are not asked for a host's whole name.
     const isHost = kind === undefined && listServices(site.plan).some(({ host }) => host === name);
     if (isHost || kind === "host" || service !== undefined) return showJournal(site, name, service, request);

@@ -23,8 +23,8 @@ class LogsVerb extends Verb {
 
 const createVerb = () =>
     new LogsVerb("logs", {
-        summary: "show the output of an app, a job or a task, or the log of a service",
-        description: `Shows the output of the active tasks of an app, pod or job; if it has none, that of the last one that has ended. For a host, it shows the journal of the site's services there.
+        summary: "show the output of an app, a job, a campaign or a task, or the log of a service",
+        description: `Shows the output of the active tasks of an app, pod or job; if it has none, that of the last one that has ended. For a host, it shows the journal of the site's services there. For a campaign, it shows the output of a failed task, or else of the one that has run the longest.
 
 \`logs list\`, \`decrypt\`, \`remove\` and \`share\` are Pulumi's commands for its own log files. Use --kind for an app or a job with such a name.`,
         exitStatuses: {
@@ -41,9 +41,12 @@ const declareLogs = (verb: Verb = createVerb()) =>
         .addOption(cwdOption())
         .argument(
             "[NAME]",
-            "an app or pod (/shop/web), a job, a task as `tasks` lists it, or a host; a part is enough if only one name has it",
+            "an app or pod (/shop/web), a job, a task as `tasks` lists it, or a host; a part is enough if only one name has it. Or a campaign (pilot, production/pilot)",
         )
-        .argument("[SERVICE]", "one service of the host, such as master, agent or zookeeper; default: all")
+        .argument(
+            "[SERVICE]",
+            "one service of the host, such as master, agent or zookeeper; default: all. Or one task of the campaign, such as job-000017",
+        )
         .option("-f, --follow", "keep showing new lines: until a job or task ends, otherwise until Ctrl-C")
         .option("--stderr", "show the tasks' standard error instead of their standard output")
         .option(

@@ -1,15 +1,17 @@
-/** `pulumi-mesos run`: starts a job now. */
+/** `pulumi-mesos run`: starts a job now, or controls a campaign. */
 import type { OutputStream } from "../../clients/mesos/agent";
 import type { MetronomeClient } from "../../clients/metronome/client";
 import { UsageError } from "../../common/errors";
 import { asString, objectsIn } from "../../common/json";
-import { connectServers, openSite } from "../../operations/observe/connect";
+import { type Batch, orBatch, requireBatch } from "../../operations/observe/batches";
+import { connectServers, type OpenSite, openSite } from "../../operations/observe/connect";
 import { findWorkToChange } from "../../operations/observe/listTargets";
 import { describeTask, TaskLogs } from "../../operations/observe/logs/taskLogs";
 import { TaskReader } from "../../operations/observe/tasks/siteTasks";
 import { formatTaskState } from "../../operations/observe/tasks/taskList";
 import { followRun, type RunResult } from "../../operations/work/followRun";
 import { watchInterruption } from "../interruption";
+import { controlBatch } from "./controlBatch";
 import type { RunOptions } from "./verb";
 
 interface Refusal {
@@ -64,9 +66,7 @@ function formatResult(job: string, run: string | undefined, result: Result): str
     return "reason" in result ? `${sentence} ${result.reason}\n  fix: ${result.fix}` : sentence;
 }
 
-/** @returns the exit status */
-export async function runNow(name: string, { wait, force, json, ...options }: RunOptions): Promise<number> {
-    const site = await openSite(options);
+async function runJob(site: OpenSite, name: string, { wait, force, json }: RunOptions): Promise<number> {
     const servers = site.site.metronome && (await connectServers(site));
     const metronome = servers?.withPatience().metronome;
     if (servers === undefined || metronome === undefined)
@@ -104,4 +104,13 @@ export async function runNow(name: string, { wait, force, json, ...options }: Ru
         return { id, host, state: formatTaskState(task), message, stdout: "", stderr: "", ...collected.get(id) };
     });
     return report(run, result, { tasks });
+}
+
+/** @returns the exit status */
+export async function runNow(name: string, options: RunOptions): Promise<number> {
+    const site = await openSite(options);
+    const control = (batch: Batch): Promise<number> => controlBatch(batch, options);
+    const { pause, cancel, verify, task } = options;
+    if ((pause ?? cancel ?? verify ?? task) !== undefined) return control(await requireBatch(site, name));
+    return orBatch(site, name, () => runJob(site, name, options), control);
 }

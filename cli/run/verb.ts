@@ -1,11 +1,12 @@
+import { Option } from "@commander-js/extra-typings";
 import { clusterOption, type OptionsOf, stackVerb } from "../verb";
 
 const declareRun = () =>
     stackVerb("run", {
-        summary: "start a job now",
+        summary: "start a job now, or continue, pause or cancel a campaign",
         description:
-            "Starts a run of a job now, whatever its schedule says. With --wait, it shows the run's output and ends with its result, and Ctrl-C stops the run.",
-        // It only starts work, as the site's schedules do at any time.
+            "Starts a run of a job now, whatever its schedule says. With --wait, it shows the run's output and ends with its result, and Ctrl-C stops the run.\n\nA campaign is resumed, and its failed tasks are retried. With --wait, the command shows its progress until it ends, pauses or is cancelled; Ctrl-C leaves it running.",
+        // It only starts and stops work, as the site's schedules do at any time.
         changesSite: false,
         exitStatuses: {
             0: "the run has started, or with --wait has succeeded",
@@ -14,9 +15,29 @@ const declareRun = () =>
             3: "Metronome or the run's host could not be reached, so the result is unknown",
         },
     })
-        .argument("<JOB>", "the id of a job")
+        .argument("<JOB>", "the id of a job, or a campaign (pilot, production/pilot)")
         .option("-w, --wait", "show the output of the run, and wait for its end")
         .option("--force", "start it although a run is active and its `concurrencyPolicy` is FORBID")
+        .addOption(
+            new Option("--pause", "let the campaign's running tasks finish, and start no others").conflicts([
+                "cancel",
+                "verify",
+                "task",
+                "wait",
+            ]),
+        )
+        .addOption(
+            new Option("--cancel", "end the campaign's running tasks, and start no others; its results stay").conflicts(
+                ["verify", "wait"],
+            ),
+        )
+        .addOption(
+            new Option(
+                "--verify",
+                "read all of the campaign's results, and make missing and damaged ones again",
+            ).conflicts("task"),
+        )
+        .option("--task <TASK>", "retry or cancel only this task of the campaign, even if it is running")
         .addOption(clusterOption())
         .option("--json", "print the run as JSON; with --wait also its result and output");
 

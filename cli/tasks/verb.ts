@@ -5,7 +5,7 @@ const declareTasks = () =>
     stackVerb("tasks", {
         summary: "list what runs where, with health and use",
         description:
-            "Lists tasks with their hosts, health, age, and use against their limits. For an app, pod or job, the list includes the last five that have ended.",
+            "Lists tasks with their hosts, health, age, and use against their limits. For an app, pod or job, the list includes the last five that have ended. For a campaign, it has the running and failed tasks, with the causes of their failures.",
         changesSite: false,
         exitStatuses: {
             0: "the list is complete",
@@ -16,10 +16,10 @@ const declareTasks = () =>
     })
         .argument(
             "[NAME]",
-            "an app or pod (/shop/web), a job, a host, a framework or a task; a part is enough if only one name has it; default: all tasks",
+            "an app or pod (/shop/web), a job, a host, a framework or a task; a part is enough if only one name has it. Or a campaign (pilot, production/pilot); default: all tasks",
         )
         .addOption(kindOption(["app", "pod", "job", "host", "framework", "task"] as const))
-        .option("-a, --all", "also list all ended tasks that the leading master remembers")
+        .option("-a, --all", "also list all ended tasks that the leading master remembers, or all tasks of a campaign")
         .addOption(clusterOption())
         .option("--json", "print JSON");
 

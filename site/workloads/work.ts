@@ -31,6 +31,8 @@ export interface ReportedWork {
     readonly host: string;
     /** Of the page, with a slash at the end. */
     readonly url: string;
+    /** Makes it a batch (clients/batch) that `logs`, `tasks` and `run` accept: the name of its token's secret. @default - it is none */
+    readonly tokenSecret?: string;
     /** @param status the page's `/status.json`, possibly from an older version of its program */
     readonly describe: (status: JsonObject) => WorkState;
 }

@@ -94,3 +94,6 @@ export const listSchedulerPlans = (plan: Pick<SitePlan, "schedulers" | "workload
     ...plan.schedulers,
     ...listParts(plan, "frameworks"),
 ];
+
+export const listReportedWork = (site: SiteConfig, plan: Pick<SitePlan, "workloads">): ReportedWork[] =>
+    workloads.list().flatMap((workload) => workload.reportWork?.(site, plan.workloads) ?? []);

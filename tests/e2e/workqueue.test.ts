@@ -188,6 +188,6 @@ test("a job that exceeds its memory fails after its retries, and the page names 
         { timeoutSec: 240, everyMs: 1000 },
     );
     expect(tasks).toMatchObject({ done: 1, failed: 1 });
-    expect(troubles).toContainEqual(expect.stringContaining("1 tasks have run out of memory (job-000001)"));
+    expect(troubles).toContainEqual(expect.stringContaining("1 task has run out of memory (job-000001)"));
     expect(summary?.failures[0]?.lastLines).toContain("out of memory");
 });

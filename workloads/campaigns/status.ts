@@ -8,41 +8,67 @@ import type { CampaignPlan } from "./types";
 const MAX_FAILURES = 3;
 const EVIDENCE_LINES = 5;
 
-function listCauses(status: JsonObject, { member, url }: CampaignPlan): WorkCause[] {
-    const { host, units } = member;
-    const failures = objectsIn(asObject(status["summary"])["failures"]).slice(0, MAX_FAILURES);
-    const sudo = (member.connection.user ?? "root") === "root" ? "" : "sudo ";
-    const retry = `remove the cause, then retry with \`pulumi-mesos ssh ${host} ${sudo}systemctl restart ${Object.keys(units).join(" ")}\``;
-    return [
-        ...failures.map(({ task, log, lastLines }) => ({
-            text: `Task ${asString(task)} has failed. Its log is ${asString(status["run"])}/${asString(log)} on ${host}.`,
-            evidence: asString(lastLines).split("\n").filter(Boolean).slice(-EVIDENCE_LINES),
-        })),
-        {
-            text: `Its page is ${url}.`,
-            evidence: listTroubles(status),
-            fix:
-                status["state"] === "failed"
-                    ? retry
-                    : `\`pulumi-mesos logs ${host} ${resourcePrefix(member)}\` shows its log`,
-        },
-    ];
+/** Whether the host still runs a version up to 1.2. */
+const isMakeflow = (status: JsonObject): boolean => status["failures"] === undefined;
+
+const listTexts = (value: unknown): string[] => (Array.isArray(value) ? value.map(String) : []);
+
+function listFailures(status: JsonObject, { kind, name, member }: CampaignPlan): WorkCause[] {
+    const ended = objectsIn(asObject(status["summary"])["failures"]);
+    const readEvidence = (task: unknown): string[] =>
+        asString(ended.find((failure) => failure["task"] === task)?.["lastLines"])
+            .split("\n")
+            .filter(Boolean)
+            .slice(-EVIDENCE_LINES);
+    if (isMakeflow(status))
+        return ended.slice(0, MAX_FAILURES).map(({ task, log }) => ({
+            text: `Task ${asString(task)} has failed. Its log is ${asString(status["run"])}/${asString(log)} on ${member.host}.`,
+            evidence: readEvidence(task),
+        }));
+    return objectsIn(status["failures"])
+        .slice(0, MAX_FAILURES)
+        .map(({ cause, count, tasks, hosts }) => {
+            const [task = ""] = listTexts(tasks);
+            const subject = count === 1 ? task : `${asNumber(count)} tasks`;
+            const place = listTexts(hosts).length === 0 ? "" : ` on ${listTexts(hosts).join(", ")}`;
+            return {
+                text: `${subject} failed${place} (${asString(cause)}). \`pulumi-mesos logs ${kind}/${name} ${task}\` shows the output.`,
+                evidence: readEvidence(task),
+            };
+        });
+}
+
+function findFix(status: JsonObject, { kind, name, member }: CampaignPlan): string | undefined {
+    const { state } = status;
+    const tasks = asObject(status["tasks"]);
+    const run = `pulumi-mesos run ${kind}/${name}`;
+    if (state === "failed" && isMakeflow(status))
+        return "remove the cause; `pulumi-mesos up` then upgrades the campaign and retries";
+    if (asObject(status["summary"])["verdict"] === "differs" || state === "passed") return undefined;
+    if (state === "failed" || asNumber(tasks["failed"]) > 0) return `remove the cause, then retry with \`${run}\``;
+    if (state === "paused" || state === "cancelled") return `\`${run}\` resumes it`;
+    if (listTroubles(status).length === 0) return undefined;
+    if (state !== "running") return `\`pulumi-mesos logs ${member.host} ${resourcePrefix(member)}\` shows its log`;
+    const [oldest] = objectsIn(status["running"]);
+    return oldest === undefined
+        ? '`pulumi-mesos why "Work Queue"` shows what its workers wait for'
+        : `\`${run} --task ${asString(oldest["task"])}\` starts that task again`;
 }
 
 function describeCampaign(status: JsonObject, campaign: CampaignPlan): WorkState {
     const state = asString(status["state"]);
     const tasks = asObject(status["tasks"]);
     const [done, total, failed] = [asNumber(tasks["done"]), asNumber(tasks["total"]), asNumber(tasks["failed"])];
-    const [trouble] = listTroubles(status);
-    const counts = `${state}, ${done} of ${total} tasks done`;
-    const progress = { used: done, total };
-    // Before its first task, a campaign reports what it waits for as a trouble, and fails when the declared time is over.
-    const isWaiting = state === "checking" && done === 0;
-    const detail = trouble === undefined ? "" : `: ${trouble}`;
-    const text = failed > 0 ? `${counts}, ${failed} failed` : `${counts}${detail}`;
-    if (state === "failed" || failed > 0 || (trouble !== undefined && !isWaiting))
-        return { state: "failing", text, progress, causes: listCauses(status, campaign) };
-    return { state: state === "passed" ? "ok" : "busy", text, progress };
+    const troubles = listTroubles(status);
+    const notes = [...troubles, ...listTexts(status["warnings"])];
+    const counts = `${state}, ${done} of ${total} tasks done${failed > 0 ? `, ${failed} failed` : ""}`;
+    const text = notes[0] === undefined ? counts : `${counts}: ${notes[0]}`;
+    const page = { text: `Its page is ${campaign.url}.`, evidence: notes.slice(1), fix: findFix(status, campaign) };
+    const details = { text, progress: { used: done, total }, causes: [...listFailures(status, campaign), page] };
+    const isWaiting = isMakeflow(status) ? state === "checking" && done === 0 : status["isWaiting"] === true;
+    if (state === "failed" || (failed > 0 && isMakeflow(status)) || (troubles.length > 0 && !isWaiting))
+        return { state: "failing", ...details };
+    return { state: state === "passed" || state === "cancelled" ? "ok" : "busy", ...details };
 }
 
 export const reportCampaign = (campaign: CampaignPlan): ReportedWork => ({
@@ -50,5 +76,6 @@ export const reportCampaign = (campaign: CampaignPlan): ReportedWork => ({
     name: campaign.name,
     host: campaign.member.host,
     url: campaign.url,
+    tokenSecret: campaign.tokenSecret,
     describe: (status) => describeCampaign(status, campaign),
 });

@@ -1,5 +1,6 @@
 /** Finds the tasks that a name on the command line stands for. */
 import { UsageError } from "../../../common/errors";
+import { matchBatches } from "../batches";
 import { findTarget, isNamedBy, matchTargets, type Target, unknownTarget } from "../findTarget";
 import { listFrameworks, listHosts, readWorkNames } from "../listTargets";
 import { shortenTaskId } from "./owner";
@@ -89,10 +90,14 @@ export async function selectFromAllTasks(
     const [known, work] = await Promise.all([reader.readTasks(), readWorkNames(reader.servers)]);
     const subjectsIn = (found: SiteTasks): Subject[] =>
         listSubjects(reader, work, found).filter(({ kind }) => kinds.includes(kind));
+    // The ids of a campaign's workers contain its name.
+    const mayBePart =
+        query.length >= MIN_PART_CHARS &&
+        (kinds.length === 1 || matchBatches(reader.servers.access, query).length === 0);
     const findSubject = (found: SiteTasks): Subject | undefined => {
         const tasks = kinds.includes("task") ? found.tasks : [];
         const named = tasks.filter(({ id, shortId }) => id === query || shortId === query);
-        const partial = query.length < MIN_PART_CHARS ? [] : tasks.filter(({ id }) => id.includes(query));
+        const partial = mayBePart ? tasks.filter(({ id }) => id.includes(query)) : [];
         // An app that was deleted must not take the short name of one that runs.
         const current = subjectsIn({ ...found, tasks: found.tasks.filter(({ hasEnded }) => !hasEnded) });
         const all = subjectsIn(found);

@@ -7,7 +7,7 @@ import { compareNames } from "../../../common/wording";
 import { routeToMembers } from "../../../site/plan/routes";
 import { listServices } from "../../../site/plan/services";
 import type { WorkState } from "../../../site/workloads/work";
-import { workloads } from "../../../site/workloads/workload";
+import { listReportedWork } from "../../../site/workloads/workload";
 import { formatMoment, resourceKinds } from "../amounts";
 import { parseRoles, type RoleState } from "../mesosState";
 import type { SiteServers } from "../servers";
@@ -42,7 +42,7 @@ const describeSilence = (host: string, reason: string): WorkState => ({
 
 async function readReportedWork(servers: SiteServers): Promise<WorkItem[]> {
     const { site, plan } = servers.access;
-    const reported = workloads.list().flatMap((workload) => workload.reportWork?.(site, plan.workloads) ?? []);
+    const reported = listReportedWork(site, plan);
     const readGroup = Array.from(
         groupBy(reported, ({ url }) => url),
         async ([url, group]) => {

@@ -9,21 +9,10 @@
  *
  * Errors are one sentence too: 401 for a wrong token, 404 for an unknown task or file, 409 for an action that does not apply.
  */
+import type { TaskReport } from "../../../clients/batch/types";
 
 export const STATES = ["checking", "running", "paused", "cancelled", "passed", "failed"] as const;
 export type State = (typeof STATES)[number];
-
-/**
- * - `pause`: starts no further task; running ones finish.
- * - `resume`: continues a paused or cancelled campaign.
- * - `cancel`: also ends the running tasks. With a task: ends only that one, as failed.
- * - `retry`: checks the requirements again, and queues the failed tasks. With a task: only that one, even if it is running.
- * - `verify`: reads all results, and makes the missing and damaged ones again.
- */
-export const ACTIONS = ["pause", "resume", "cancel", "retry", "verify"] as const;
-export type Action = (typeof ACTIONS)[number];
-
-export const TASK_STATES = ["waiting", "running", "done", "failed"] as const;
 
 export interface Counts {
     readonly total: number;
@@ -36,28 +25,6 @@ export interface Counts {
     readonly waiting: number;
     /** Done after a failure. */
     readonly retried: number;
-}
-
-export interface TaskReport {
-    /** E.g. `job-000017`, `reconstruction-00003`, `merge-1-00001`. */
-    readonly task: string;
-    readonly state: (typeof TASK_STATES)[number];
-    /** Of the running or last attempt. */
-    readonly host?: string;
-    /** Duration of that attempt so far. */
-    readonly sec?: number;
-    /** Attempts that have failed. */
-    readonly failures: number;
-    /** Of the last failure, unless the task is done. */
-    readonly cause?: string;
-    /** Its results, or what a failed task has left: paths on the server without the first slash, or URLs. */
-    readonly files: readonly string[];
-}
-
-export interface TaskList {
-    readonly tasks: readonly TaskReport[];
-    /** The parameter `after` for the next page, if there is one. */
-    readonly next?: string;
 }
 
 /** Tasks whose last attempt has failed for the same reason. */
@@ -120,7 +87,7 @@ export interface Summary {
     };
 }
 
-/** Served as `/status.json`. Versions up to 1.2 lack `warnings`, `running`, `failures`, `avoided` and `expectedEnd`. */
+/** Served as `/status.json`. Versions up to 1.2 lack `isWaiting`, `warnings`, `running`, `failures`, `avoided` and `expectedEnd`. */
 export interface Status {
     readonly name: string;
     readonly kind: string;
@@ -131,6 +98,8 @@ export interface Status {
     readonly run: string;
     /** Problems that need attention, such as tasks that cannot start, a task that seems to hang, or a pause because all tasks fail. */
     readonly troubles: readonly string[];
+    /** Its only trouble is a wait that its settings allow, such as for a release. */
+    readonly isWaiting: boolean;
     /** What the campaign copes with, such as an avoided host, tolerated failures or identical results. */
     readonly warnings: readonly string[];
     readonly tasks: Counts;

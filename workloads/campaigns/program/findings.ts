@@ -26,16 +26,20 @@ function describeStall(
     return idleSec > NO_WORKER_SEC ? [`${stall}: it gets no workers; Work Queue's page says why`] : [];
 }
 
-function describeEnd({ passed, tasks, strays, differences = [] }: Summary, work: Work): string[] {
+function describeFailed({ failures }: Progress, work: Work): string {
+    const [main, ...others] = failures.filter(({ failed }) => failed > 0);
+    const share = work.kind === "production" ? work.maxFailedPercent : undefined;
+    const limit = share === undefined ? "" : ` (at most ${share} % of the jobs may fail)`;
+    const cause = main === undefined ? "" : `; the ${others.length > 0 ? "main " : ""}cause: ${main.cause}`;
+    return `failed tasks have no retry left${limit}${cause}`;
+}
+
+function describeEnd({ passed, tasks, strays, differences = [] }: Summary, progress: Progress, work: Work): string[] {
     if (passed) return [];
     const troubles: string[] = [];
     if (differences.length > 0)
         troubles.push(`differs from the reference; see ${listSome(differences.flatMap(({ files }) => files))}`);
-    if (tasks.failed > 0) {
-        const share = work.kind === "production" ? work.maxFailedPercent : undefined;
-        const limit = share === undefined ? "" : ` (${share} % of the jobs may)`;
-        troubles.push(`${tasksHave(tasks.failed)} failed${limit}; remove the cause, then retry`);
-    }
+    if (tasks.failed > 0) troubles.push(describeFailed(progress, work));
     if (tasks.waiting > 0) troubles.push(`${formatCount(tasks.waiting, "task")} could not run without the failed ones`);
     if (strays.length > 0)
         troubles.push(`there are unexpected files among the results: ${listSome(strays)}; move them away, then retry`);
@@ -45,7 +49,7 @@ function describeEnd({ passed, tasks, strays, differences = [] }: Summary, work:
 export function listTroubles(progress: Progress, campaign: Campaign): string[] {
     const { phase, refusal, slow, failures, summary, tasks, stages, areFailuresTolerated } = progress;
     const { work } = campaign;
-    const troubles = summary === undefined ? describeStall(progress, campaign) : describeEnd(summary, work);
+    const troubles = summary === undefined ? describeStall(progress, campaign) : describeEnd(summary, progress, work);
     const mainCause = failures[0]?.cause ?? "";
     const hasFatalFailures = !areFailuresTolerated || tasks.failed > (stages[0]?.failed ?? 0);
     if (refusal !== undefined) troubles.push(refusal);
@@ -55,11 +59,12 @@ export function listTroubles(progress: Progress, campaign: Campaign): string[] {
     }
     if (phase === "hopeless")
         troubles.push(`paused because all tasks fail (${mainCause}); remove the cause, then resume`);
-    else if (summary === undefined && hasFatalFailures) troubles.push(`${tasksHave(tasks.failed)} failed for good`);
     for (const { task, host, sec, typicalSec } of slow.slice(0, MAX_SLOW_TASKS)) {
         const times = `for ${formatDuration(sec)}, while its peers take about ${formatDuration(typicalSec)}`;
         troubles.push(`${task} has been running on ${host} ${times}; if it hangs, retry or cancel it`);
     }
+    if (summary === undefined && phase !== "hopeless" && hasFatalFailures)
+        troubles.push(describeFailed(progress, work));
     const greedy = failures.find(({ cause, failed }) => cause === "out of memory" && failed > 0);
     if (greedy !== undefined && hasFatalFailures) {
         const fix = "raise resources.memMiB, and add a larger size of workers if none has room";

@@ -6,7 +6,8 @@ import { type ChildProcessWithoutNullStreams, execFile, spawn } from "node:child
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { promisify } from "node:util";
-import type { Action, Status } from "./api";
+import type { Action } from "../../../clients/batch/types";
+import type { Status } from "./api";
 import { privateFolder } from "./folder";
 import { installManager } from "./managerFiles";
 import { type ManagerSettings, toManagerSettings } from "./managerSettings";

@@ -1,10 +1,11 @@
 /** A campaign's pages. Links are relative, so that they also work in the copy that the run's folder keeps. */
 import { basename } from "node:path/posix";
+import { type Action, TASK_STATES, type TaskList, type TaskReport } from "../../../clients/batch/types";
 import { html, type Html, type HtmlContent, joinHtml } from "../../../common/html";
 import { style } from "../../../common/pageStyle";
 import { formatDuration } from "../../../common/wording";
 import { formatTable, linkTo } from "../../../programs/service/html";
-import { type Action, type Status, type Summary, TASK_STATES, type TaskList, type TaskReport } from "./api";
+import type { Status, Summary } from "./api";
 import { plotProgress } from "./plot";
 
 /** Rows of a table on the main page. */

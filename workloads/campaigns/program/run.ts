@@ -2,9 +2,10 @@
 import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
+import type { Action } from "../../../clients/batch/types";
 import { writeText } from "../../../programs/service/files";
 import { messageOf } from "../../../programs/service/process";
-import type { Action, State, Status, Summary } from "./api";
+import type { State, Status, Summary } from "./api";
 import { checkReserve, Requirements } from "./checks";
 import { CredentialCopies } from "./credentials";
 import { listTroubles, listWarnings } from "./findings";
@@ -91,6 +92,10 @@ export class CampaignRun {
         const progress = this.session?.manager.progress;
         const state = this.findState(campaign);
         const total = work.kind === "production" ? work.jobs : work.inputs.length;
+        const troubles = [...this.listOwnTroubles(), ...(progress ? listTroubles(progress, campaign) : [])];
+        const { requirements } = this;
+        const waits =
+            requirements.state === "waiting" ? requirements.troubles.length : Number(progress?.phase === "probing");
         const remainingSec = state === "running" ? progress?.remainingSec : undefined;
         return {
             name,
@@ -98,7 +103,8 @@ export class CampaignRun {
             version: this.options.version,
             state,
             run: this.session?.folder ?? dir,
-            troubles: [...this.listOwnTroubles(), ...(progress ? listTroubles(progress, campaign) : [])],
+            troubles,
+            isWaiting: waits > 0 && waits === troubles.length,
             warnings: progress ? listWarnings(progress, campaign) : [],
             tasks: progress?.tasks ?? { total, done: 0, failed: 0, running: 0, waiting: total, retried: 0 },
             stages: progress?.stages ?? [],

@@ -2,10 +2,10 @@
 import { timingSafeEqual } from "node:crypto";
 import { lstatSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { type Action, ACTIONS, TASK_STATES, type TaskList } from "../../../clients/batch/types";
 import { sha256Of } from "../../../programs/service/files";
 import type { Answer, FileAnswer, HttpRequest } from "../../../programs/service/httpServer";
 import { answerStatus, formatJson } from "../../../programs/service/statusServer";
-import { type Action, ACTIONS, TASK_STATES, type TaskList } from "./api";
 import { formatCampaignMetrics } from "./metrics";
 import { formatAnswerPage, formatCampaignPage, formatTasksPage } from "./page";
 import type { CampaignRun } from "./run";

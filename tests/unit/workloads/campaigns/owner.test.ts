@@ -1,6 +1,6 @@
 /** What a campaign's owner can do with its token, by HTTP and in a browser. */
 import { readFileSync, symlinkSync } from "node:fs";
-import type { TaskList } from "../../../../workloads/campaigns/program/api";
+import type { TaskList } from "../../../../clients/batch/types";
 import { Browser, browserProgram } from "../../../support/browser";
 import { campaignTest, production, TOKEN, waitFor } from "../../../support/campaignBed";
 import { until } from "../../../support/until";

@@ -20,7 +20,7 @@ STATES = {"waiting": ("blocked", *PENDING), "done": ("done",), "failed": ("faile
 
 
 def describe_task(record: Reader, task: sqlite3.Row) -> Json:
-    """`TaskReport` in api.ts."""
+    """`TaskReport` in clients/batch/types.ts."""
     results = [result.url or result.path for result in record.results_of(task["key"])]
     report = {
         "task": task["id"],

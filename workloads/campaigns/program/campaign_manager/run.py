@@ -195,7 +195,7 @@ class Run:
         return {name: value for name, value in report.items() if value is not None}
 
     def act(self, action: str, task_id: Optional[str]) -> Answer:
-        """`ACTIONS` in api.ts."""
+        """`ACTIONS` in clients/batch/types.ts."""
         self._dispatcher.survey()
         if task_id is not None:
             return self._act_on_task(action, task_id)

@@ -1,0 +1,35 @@
+/** A batch is work that has tasks of its own below those of Mesos, as a campaign does. Its server lists and controls them. */
+
+/**
+ * - `pause`: starts no further task; running ones finish.
+ * - `resume`: continues a paused or cancelled campaign.
+ * - `cancel`: also ends the running tasks. With a task: ends only that one, as failed.
+ * - `retry`: checks the requirements again, and queues the failed tasks. With a task: only that one, even if it is running.
+ * - `verify`: reads all results, and makes the missing and damaged ones again.
+ */
+export const ACTIONS = ["pause", "resume", "cancel", "retry", "verify"] as const;
+export type Action = (typeof ACTIONS)[number];
+
+export const TASK_STATES = ["waiting", "running", "done", "failed"] as const;
+
+export interface TaskReport {
+    /** E.g. `job-000017`, `reconstruction-00003`, `merge-1-00001`. */
+    readonly task: string;
+    readonly state: (typeof TASK_STATES)[number];
+    /** Of the running or last attempt. */
+    readonly host?: string;
+    /** Duration of that attempt so far. */
+    readonly sec?: number;
+    /** Attempts that have failed. */
+    readonly failures: number;
+    /** Of the last failure, unless the task is done. */
+    readonly cause?: string;
+    /** Its results, or what a failed task has left: paths on the server without the first slash, or URLs. */
+    readonly files: readonly string[];
+}
+
+export interface TaskList {
+    readonly tasks: readonly TaskReport[];
+    /** The parameter `after` for the next page, if there is one. */
+    readonly next?: string;
+}
