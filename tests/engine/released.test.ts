@@ -74,6 +74,7 @@ const releases = [
         backups: "lab-work/backups",
         changes: [...agentUpdates("bm4", "bm5", "bm6"), balancerUpdate("bm3")],
     },
+    { commit: "c5ccdbd", project: "pulumi-mesos", zookeeperNodes: 44, backups: "lab-work/backups", changes: [] },
 ];
 
 const isProgramUpdate = (paths: readonly string[]): boolean =>
@@ -97,8 +98,8 @@ describe.each(releases)("the lab of $commit", ({ commit, project, zookeeperNodes
     function listChanges(): string[] {
         const { ok, text } = stack.pulumi("preview", "--stack", "lab", "--json");
         expect({ ok, text }).toMatchObject({ ok: true });
-        expect(text.includes("warning USER_NOBODY")).toBe(commit !== "a66aec9");
-        expect(text).toContain("warning DEFAULT_KEPT at pools.build.taskOutput");
+        expect(text.includes("warning USER_NOBODY")).toBe(["09ab702", "52f782f"].includes(commit));
+        expect(text.includes("warning DEFAULT_KEPT at pools.build.taskOutput")).toBe(commit !== "c5ccdbd");
         expect(text).not.toMatch(/bm[45]: (restarts mesos-agent|drains)/);
         const { steps } = JSON.parse(text.slice(0, text.lastIndexOf("}") + 1)) as Preview;
         return steps
@@ -135,7 +136,7 @@ describe.each(releases)("the lab of $commit", ({ commit, project, zookeeperNodes
     });
 
     test("a restore reads as many nodes from its backup as ZooKeeper did", async () => {
-        const [name = ""] = readdirSync(join(files, backups));
+        const [name = ""] = readdirSync(join(files, backups)).filter((one) => !one.endsWith("-pulumi"));
         const part = readFileSync(join(files, backups, name, "zookeeper.age"));
         const nodes = await readNodes(await decryptWith(join(files, "age.key"), part, name));
         // ZooKeeper counts its root twice.
