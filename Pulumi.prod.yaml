@@ -37,8 +37,9 @@ config:
       keyPairs:
         alice-mesos: {publicKey: ssh-ed25519 AAAA CHANGE-ME}
       security:
-        admins: [203.0.113.0/25] # administrators and pipelines
-        clients: [203.0.113.128/25] # physicists and the grid's gateways
+        admins: [203.0.113.0/26] # administrators and pipelines
+        clients: [203.0.113.64/26] # the grid's gateways, and the login nodes for dds-submit
+        webClients: [203.0.113.128/25] # physicists: the load balancers and the pages only
         hostNetworks: [198.51.100.0/24] # virtual machines and bare metal
     hosts:
       "alimesos[01-03]":
@@ -159,6 +160,7 @@ config:
         sha256: "0000000000000000000000000000000000000000000000000000000000000000"
     metronome:
       members: ["alimesos[01-02]"]
+      access: {networks: []} # it has no password, so only administrators may connect
       heapMiB: 512
       tarball:
         source: https://downloads.example.org/metronome.tgz
@@ -282,7 +284,7 @@ config:
       dds:
         members: ["alimesos[02-03]"]
         port: 9095
-        submissions: {from: [203.0.113.128/25], agents: 16}
+        submissions: {from: [203.0.113.64/26], agents: 16}
       # ---- Analysis: a JupyterLab for each working group, and Dask workers on demand
       analysis:
         members: ["alimesos[02-03]"]

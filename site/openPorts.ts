@@ -1,6 +1,7 @@
 /** What is open to whom: the ports of a site, who can connect to them, and what protects them. */
 import { groupBy } from "../common/groupBy";
 import { hostUses } from "./checks/hostUses";
+import { effectiveAudience } from "./plan/audiences";
 import { metronomeNetworks } from "./plan/firewall";
 import type { SitePlan } from "./plan/types";
 import { type Audience, valueOf } from "./ports";
@@ -18,6 +19,7 @@ export interface OpenPorts {
 /** Who passes the site's security groups. */
 const audiences: Readonly<Record<Exclude<Audience, "metronomeClients">, string>> = {
     everybody: "the site's hosts, administrators and clients",
+    web: "the site's hosts, administrators, clients and web clients",
     hosts: "the site's hosts",
     hostsAndClients: "the site's hosts and clients",
     people: "administrators and clients",
@@ -53,7 +55,7 @@ export function listOpenPorts(site: SiteConfig, plan: SitePlan): OpenPorts[] {
             .map((port) => ({
                 service: port.title ?? (role === "task" || role === "bastion" ? role : serviceKinds()[role].title),
                 port: String(valueOf(port)),
-                openTo: describeAudience(port.audience, host),
+                openTo: describeAudience(effectiveAudience(site, port.audience), host),
                 protection: port.protection,
             })),
     );

@@ -6,7 +6,10 @@ import type { ServiceKindName } from "./serviceKinds";
 
 /** Who needs to reach a port. */
 export type Audience =
+    /** The site's hosts, administrators and clients, but not its web clients. */
     | "everybody"
+    /** Web clients too. Only for HTTP ports at which nobody can run or change anything without a login. */
+    | "web"
     | "hosts"
     | "hostsAndClients"
     | "people"

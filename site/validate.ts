@@ -4,6 +4,7 @@ import type { Issue } from "../common/issue";
 import { checkAutoscale } from "./checks/autoscale";
 import { checkBackup, checkRehearsal } from "./checks/backup";
 import { checkBackupData } from "./checks/backupData";
+import { checkClientNetworks } from "./checks/clients";
 import { checkDiscovery } from "./checks/discovery";
 import { checkDistributions } from "./checks/distributions";
 import { checkFlags } from "./checks/flags";
@@ -57,6 +58,7 @@ const checks: readonly Check[] = [
     checkReferences,
     checkDomains,
     checkOpenStack,
+    checkClientNetworks,
     checkVirtualMachines,
     checkZooKeeper,
     checkMasters,

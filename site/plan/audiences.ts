@@ -16,6 +16,10 @@ export type Audiences = Readonly<Record<Audience | "operators", readonly Source[
 const ofTiers = (...tiers: readonly GroupTier[]): Source[] => tiers.map((tier) => ({ tier }));
 const ofNetworks = (cidrs: readonly string[] = []): Source[] => cidrs.map((cidr) => ({ cidr }));
 
+/** Without web clients, the pages share the rules and the address group of the other ports. */
+export const effectiveAudience = ({ openstack }: SiteConfig, audience: Audience): Audience =>
+    audience === "web" && (openstack?.security.webClients ?? []).length === 0 ? "everybody" : audience;
+
 export function listAudiences(site: SiteConfig): Audiences {
     const security = site.openstack?.security;
     const admins = ofNetworks(security?.admins);
@@ -24,9 +28,11 @@ export function listAudiences(site: SiteConfig): Audiences {
     const { existing } = site.masters;
     const masters = existing ? ofNetworks(coveringNetworks(Object.values(existing.addresses))) : ofTiers("masters");
     const operators = [...admins, ...ofTiers("bastions", "autoscaler")];
+    const everybody = [...siteHosts, ...admins, ...clients];
     return {
         operators,
-        everybody: [...siteHosts, ...admins, ...clients],
+        everybody,
+        web: [...everybody, ...ofNetworks(security?.webClients)],
         hosts: [...siteHosts, ...masters],
         hostsAndClients: [...siteHosts, ...clients],
         people: [...admins, ...clients],
@@ -37,8 +43,7 @@ export function listAudiences(site: SiteConfig): Audiences {
             // The firewalls of these hosts keep their other tasks away.
             { hosts: listNeeds(site, "metronomeClients").map(({ host }) => host) },
             ...admins,
-            ...clients,
-            ...ofNetworks(site.metronome?.access.networks),
+            ...ofNetworks(site.metronome?.access.networks ?? security?.clients),
         ],
         ensemble: ofTiers("zookeeper"),
         ensembleAndMonitors: ofTiers("zookeeper", "monitors"),

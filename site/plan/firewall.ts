@@ -30,8 +30,9 @@ const clientKinds: readonly ServiceKindName[] = ["metronome", "loadBalancer", "m
 /** Networks outside the site that Metronome's hosts admit; undefined for all. */
 export function metronomeNetworks({ metronome, openstack }: SiteConfig): string[] | undefined {
     const declared = metronome?.access.networks;
-    const { admins = [], clients = [] } = openstack?.security ?? {};
-    return declared && [...new Set([...declared, ...admins, ...clients])];
+    // The machine that deploys the jobs is among the administrators.
+    const admins = openstack?.security.admins ?? [];
+    return declared && [...new Set([...declared, ...admins])];
 }
 
 /** The admitted hosts, each with the users of the services that may connect from it. */

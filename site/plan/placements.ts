@@ -1,5 +1,5 @@
 /** The hosts and ports of everything that a stack file declares. */
-import { type Placement, type Port, readOnly } from "../ports";
+import { type Audience, type Placement, type Port, readOnly } from "../ports";
 import type { PoolConfig, SiteConfig } from "../schema";
 import { listNeeds } from "../workloads/workload";
 import { planBalancerTls } from "./balancerTls";
@@ -108,10 +108,10 @@ function placeMetronome({ metronome }: SiteConfig): Placement[] {
 
 function placeDiscovery(site: SiteConfig): Placement[] {
     const { loadBalancer, discovery } = site;
-    const served = (field: string, value: Port["value"]): Port => ({
+    const served = (field: string, value: Port["value"], audience: Audience): Port => ({
         field,
         value,
-        audience: "everybody",
+        audience,
         protection: "up to each app",
     });
     return [
@@ -120,10 +120,11 @@ function placeDiscovery(site: SiteConfig): Placement[] {
             ["loadBalancer"],
             ["hosts", loadBalancer?.hosts],
             [
-                served("httpPort", loadBalancer?.httpPort),
-                served("tls.port", planBalancerTls(site)?.port),
-                served("healthPort", loadBalancer?.healthPort),
-                ...(loadBalancer?.servicePorts ?? []).map((range) => served("servicePorts", range)),
+                served("httpPort", loadBalancer?.httpPort, "web"),
+                served("tls.port", planBalancerTls(site)?.port, "web"),
+                served("healthPort", loadBalancer?.healthPort, "web"),
+                // They carry any protocol, such as that of a database.
+                ...(loadBalancer?.servicePorts ?? []).map((range) => served("servicePorts", range, "everybody")),
             ],
         ),
         ...placeOn(

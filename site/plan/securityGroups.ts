@@ -13,7 +13,14 @@ import { type Tier, tiers } from "../serviceKind";
 import { serviceKinds } from "../serviceKinds";
 import { hasPlaceholder } from "../unknownValues";
 import { coveringNetworks, isWithin, mergeNetworks, parseCidr } from "./addresses";
-import { type Audiences, COMMON_TIER, type GroupTier, listAudiences, type Source } from "./audiences";
+import {
+    type Audiences,
+    COMMON_TIER,
+    effectiveAudience,
+    type GroupTier,
+    listAudiences,
+    type Source,
+} from "./audiences";
 import { listPlacements, nodeExporterPort } from "./placements";
 import { makeRules, mergeRules, openPorts, type Remote, removeRepeated } from "./securityRules";
 import type { AddressGroupPlan, SecurityGroupPlan, SecurityRulePlan } from "./types";
@@ -115,7 +122,7 @@ export class ProjectGroups {
             .flatMap((placement) => placement.ports);
         const sharesAddress = tier === "balancers" && site.loadBalancer?.sharedAddress !== undefined;
         return [
-            ...openPorts(ports, remotesOf),
+            ...openPorts(ports, (audience) => remotesOf(effectiveAudience(site, audience))),
             ...makeRules("vrrp", 0, sharesAddress ? this.plainRemotes({ tier }) : []),
         ];
     }

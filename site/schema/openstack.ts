@@ -103,7 +103,13 @@ const securitySchema = z
             .array(cidrText("Network."))
             .default([])
             .describe(
-                "Networks that may use ZooKeeper, the masters and the ports of tasks, e.g. for frameworks outside the site.",
+                "Networks that may use ZooKeeper, the masters, Marathon, the ports of tasks and all pages, e.g. for frameworks outside the site. Unless `metronome.access.networks` is set, they can also run jobs without a password. For browsers, use `webClients`.",
+            ),
+        webClients: z
+            .array(cidrText("Network."))
+            .optional()
+            .describe(
+                "Networks that may use only the load balancers' HTTP, HTTPS and health ports, and the workloads' pages. Default: none.",
             ),
         hostNetworks: z
             .array(cidrText("Network."))

@@ -181,7 +181,7 @@ const metronomeAccessSchema = z
             )
             .optional()
             .describe(
-                "Networks of administrators and clients, in addition to those of `openstack.security`. The machine that runs Pulumi must be in one of them. Agents in them stay excluded, unless one is listed as `ADDRESS/32`. Default: the hosts admit every address that is not an agent's.",
+                "Networks that may run jobs, besides `openstack.security.admins`. The machine that runs Pulumi must be in one of them. Agents in them stay excluded, unless one is listed as `ADDRESS/32`. Default: the hosts admit every address that is not an agent's, and security groups admit `openstack.security.clients`.",
             ),
         users: z
             .array(z.string().regex(/^[A-Za-z_][\w.-]*$/, { error: "must be a login name" }))

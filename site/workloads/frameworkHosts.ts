@@ -9,7 +9,7 @@ import { schedulerRole, schedulerService, schedulerUser } from "../plan/schedule
 import { secretMark } from "../plan/secrets";
 import type { HostSpec, LoginPlan, ManagedFile, SchedulerPlan } from "../plan/types";
 import { zookeeperUrl } from "../plan/zookeeper";
-import type { Placement } from "../ports";
+import type { Audience, Placement } from "../ports";
 import { renderTemplate } from "../render/templates";
 import type { SiteConfig } from "../schema";
 import type { FrameworkConfig } from "./frameworkSchema";
@@ -111,9 +111,10 @@ export function planFramework(context: PlanContext, config: FrameworkConfig, fra
 export const placeFramework = (
     { kind, path, config }: Pick<DeclaredFramework, "kind" | "path" | "config">,
     protection: string,
+    audience: Audience,
 ): Placement => ({
     role: kind,
     section: path.split("."),
     hosts: { field: "members", list: config.members },
-    ports: [{ field: "port", value: config.port, audience: "everybody", protection }],
+    ports: [{ field: "port", value: config.port, audience, protection }],
 });

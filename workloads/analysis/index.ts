@@ -26,7 +26,7 @@ function listNeeds(site: SiteConfig): Partial<Needs> {
     }));
     return {
         placements: [
-            placeFramework(framework, "requests are signed with a user's token; the page is public"),
+            placeFramework(framework, "requests are signed with a user's token; the page is public", "web"),
             ...notebooks,
         ],
         frameworks: [

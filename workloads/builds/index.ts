@@ -32,7 +32,7 @@ const placeStore = ({ store }: BuildsConfig): Placement => ({
     ports: (["port", "gitPort", "statusPort"] as const).map((field): Port => ({
         field,
         value: store[field],
-        audience: "everybody",
+        audience: field === "statusPort" ? "web" : "everybody",
         title: "build store",
         protection: "password for uploads and private sources; packages and logs are public",
     })),
@@ -43,7 +43,7 @@ const placeDeliveries = ({ deliveries = {} }: BuildsConfig): Placement[] =>
         role: "delivery",
         section: ["workloads", "builds", "deliveries", name],
         hosts: { field: "host", name: host },
-        ports: [{ field: "statusPort", value: statusPort, audience: "everybody", protection: readOnly }],
+        ports: [{ field: "statusPort", value: statusPort, audience: "web", protection: readOnly }],
     }));
 
 function listNeeds(site: SiteConfig): Partial<Needs> {

@@ -41,7 +41,7 @@ function listNeeds(site: SiteConfig): Partial<Needs> {
             {
                 field: "statusPort",
                 value: config.statusPort,
-                audience: "everybody",
+                audience: "web",
                 title: "campaign page",
                 protection: readOnly,
             },

@@ -18,7 +18,7 @@ function listNeeds(site: SiteConfig): Partial<Needs> {
     const submitters = config.submissions?.from.join(", ");
     const protection = submitters === undefined ? readOnly : `no login; submissions from ${submitters}`;
     return {
-        placements: [placeFramework(framework, protection)],
+        placements: [placeFramework(framework, protection, submitters === undefined ? "web" : "everybody")],
         frameworks: [{ ...framework, listMissingTasks: (status) => listMissingAgents(status, site, config) }],
         tasks: listSessionTasks(site, config),
         secrets: [{ name: ddsSecret, length: 32 }],

@@ -39,7 +39,7 @@ function listNeeds(site: SiteConfig): Partial<Needs> {
     if (config === undefined) return {};
     const framework = { kind: "workQueue", path: "workloads.workQueue", config } as const;
     return {
-        placements: [...placeCatalogs(config), placeFramework(framework, readOnly)],
+        placements: [...placeCatalogs(config), placeFramework(framework, readOnly, "web")],
         frameworks: [
             { ...framework, growsPools: true, listMissingTasks: (status) => listMissingWorkers(status, site) },
         ],

@@ -38,10 +38,14 @@ const sites = fc.record({
     ports: fc.shuffledSubarray([5049, 5052, 8080, 8081, 9099, 30_999], { minLength: 3 }),
     admins: networks,
     clients: networks,
+    webClients: networks,
 });
 type Sample = typeof sites extends fc.Arbitrary<infer Value> ? Value : never;
 
-function planSample({ places, numbers, assigned, quorum, others, ports, admins, clients }: Sample, security: object) {
+function planSample(
+    { places, numbers, assigned, quorum, others, ports, admins, clients, webClients }: Sample,
+    security: object,
+) {
     const addresses = Object.fromEntries(
         HOSTS.map((name, at) => [name, `10.0.${Number(places[at] === "metal")}.${numbers[at]}`]),
     );
@@ -67,7 +71,7 @@ function planSample({ places, numbers, assigned, quorum, others, ports, admins, 
             failureDomains: { az1: {} },
             images: { base: { id: ID } },
             keyPairs: { admin: {} },
-            security: { admins: ["10.9.1.1/32", ...admins], clients, ...security },
+            security: { admins: ["10.9.1.1/32", ...admins], clients, webClients, ...security },
         },
         hosts: {
             ...Object.fromEntries(hosts),
@@ -181,8 +185,8 @@ describe("the model site", () => {
         );
 
     test.each([
-        [{}, [52, 26]],
-        [withAddressGroups, [53, 19]],
+        [{}, [56, 30]],
+        [withAddressGroups, [57, 23]],
     ])("with %j it has %j rules, and new hosts add none", (security, counts) => {
         const { cloud } = planModel(security);
         expect(countRules(cloud)).toEqual(counts);
@@ -201,6 +205,7 @@ describe("the model site", () => {
             "198.51.100.1",
             "198.51.100.9",
             "203.0.113.1",
+            "203.0.113.70",
             "203.0.113.200",
         ];
         expect(compare(cloud, planModel(withAddressGroups).cloud, sources)).toEqual({ lost: [], gained: [] });

@@ -1,0 +1,77 @@
+/** What the networks of `openstack.security` reach in the model site. */
+import { join } from "node:path";
+import { loadStack } from "../../../site/load";
+import { isWithin } from "../../../site/plan/addresses";
+import { changed, faultsOf, planOf, type Tree, warningsOf } from "./sites";
+
+const { config } = loadStack(join(__dirname, "../../../Pulumi.prod.yaml"));
+const model = (changes: Tree = {}): Tree => changed(changes, structuredClone(config) as Tree);
+const [ADMINS, GATEWAYS, PHYSICISTS] = ["203.0.113.0/26", "203.0.113.64/26", "203.0.113.128/25"];
+
+function listReachedPorts(site: Tree, network: string): number[] {
+    const { securityGroups = [], addressGroups = [] } = planOf(site).openstack ?? {};
+    const resolve = (group: string) => addressGroups.find(({ name }) => name === group)?.networks ?? [];
+    const ports = securityGroups
+        .flatMap(({ rules }) => rules)
+        .filter(({ remote }) => isWithin(network, "cidr" in remote ? [remote.cidr] : resolve(remote.group)))
+        .flatMap((rule) => rule.ports);
+    return [...new Set(ports)].sort((a, b) => a - b);
+}
+
+describe.each([{}, { "openstack security hostNetworks": undefined }, { "openstack security addressGroups": true }])(
+    "with %p",
+    (form) => {
+        const pages = [80, 443, 8405, 8731, 8732, 9096, 9099, 9180];
+
+        test("web clients reach the pages and nothing else; clients reach them too", () => {
+            expect(listReachedPorts(model(form), PHYSICISTS)).toEqual(pages);
+            expect(listReachedPorts(model(form), GATEWAYS)).toEqual(expect.arrayContaining([80, 2181, 5050, 9180]));
+        });
+
+        test.each([
+            [undefined, true],
+            [[], false],
+            [[GATEWAYS], true],
+        ])("Metronome with the networks %j admits clients: %j", (networks, isAdmitted) => {
+            const site = model({ ...form, "metronome access networks": networks });
+            expect(listReachedPorts(site, GATEWAYS).includes(9000)).toBe(isAdmitted);
+            expect(listReachedPorts(site, ADMINS)).toContain(9000);
+        });
+    },
+);
+
+test("the firewall of Metronome's hosts adds only the administrators to the declared networks", () => {
+    const rules = JSON.stringify(planOf(model()).firewalls);
+    expect([ADMINS, GATEWAYS, PHYSICISTS].filter((network) => rules.includes(network))).toEqual([ADMINS]);
+});
+
+test("the page of DDS is open to web clients if its port takes no submissions", () => {
+    expect(listReachedPorts(model({ "workloads dds submissions": undefined }), PHYSICISTS)).toContain(9095);
+});
+
+test.each([[undefined], [[]]])("webClients: %j adds no address group to a deployed site", (webClients) => {
+    const site = model({ "openstack security addressGroups": true, "openstack security webClients": webClients });
+    expect(JSON.stringify(planOf(site).openstack)).not.toContain("web-addresses");
+});
+
+test.each<[Tree, string[]]>([
+    [{}, []],
+    [{ "metronome access": undefined }, ["CLIENTS_RUN_JOBS clients"]],
+    [{ "metronome access restricted": false }, ["CLIENTS_RUN_JOBS clients"]],
+    [{ "metronome access": undefined, "openstack security clients": [] }, []],
+    [{ metronome: { members: ["alimetal01"] }, "openstack security clients": [] }, ["CLIENTS_RUN_JOBS webClients"]],
+    [{ "openstack security webClients": undefined }, ["CLIENTS_BEYOND_WEB clients"]],
+    [{ "openstack security webClients": [] }, []],
+    [{ "openstack security webClients": ["0.0.0.0/0"] }, ["OPEN_TO_ALL webClients[0]"]],
+    [{ "openstack security clients": [PHYSICISTS] }, ["CLIENTS_BEYOND_WEB webClients[0]"]],
+    [{ "openstack security manage": false }, ["GROUPS_UNMANAGED webClients"]],
+])("%p gives the warnings %j", (changes, expected) => {
+    const warnings = warningsOf(model(changes)).filter(({ path }) => /clients/i.test(path));
+    expect(warnings.map(({ code, path }) => `${code} ${path.replace("openstack.security.", "")}`)).toEqual(expected);
+});
+
+test.each(["campus", "10.0.0.1/8"])("the web client %s is refused", (network) => {
+    expect(faultsOf(model({ "openstack security webClients": [network] }))).toMatchObject([
+        { path: "openstack.security.webClients[0]" },
+    ]);
+});
