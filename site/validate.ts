@@ -2,7 +2,7 @@
 import { describeConsentForm, isNarrowConsent, parseConsents } from "../common/consent";
 import type { Issue } from "../common/issue";
 import { checkAutoscale } from "./checks/autoscale";
-import { checkBackup, checkRehearsal } from "./checks/backup";
+import { checkBackup } from "./checks/backup";
 import { checkBackupData } from "./checks/backupData";
 import { checkClientNetworks } from "./checks/clients";
 import { checkDiscovery } from "./checks/discovery";
@@ -35,7 +35,7 @@ import { checkDomains } from "./checks/zones";
 import { checkZooKeeper } from "./checks/zookeeper";
 import { formatPath } from "./fieldPath";
 import { expandHosts, type Host } from "./plan/hosts";
-import { rehearseSite } from "./plan/rehearsal";
+import { checkRehearsal, rehearseSite } from "./plan/rehearsal";
 import { withTaskUsers } from "./plan/taskUsers";
 import type { SiteConfig, SiteDeclaration } from "./schema";
 import { siteSchema } from "./workloads/siteSchema";
@@ -170,8 +170,8 @@ function validateConfig(config: unknown): ValidatedSite {
         const site = completeSite(parsed.data, config as SiteDeclaration);
         const { hosts, report } = checkSite(site);
         if (site.rehearsal !== undefined && report.errors.length === 0) {
-            const copy = rehearseSite(site);
-            return { site: copy, hosts: expandHosts(copy).hosts, issues: [], warnings: report.warnings };
+            const copy = rehearseSite(site, report.warnings);
+            return { ...copy, hosts: expandHosts(copy.site).hosts, issues: [] };
         }
         return { site, hosts, issues: report.errors, warnings: report.warnings };
     }

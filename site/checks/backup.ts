@@ -50,18 +50,3 @@ export function checkBackup({ site: { backup }, uses }: CheckInput, report: Repo
         });
     checkHostKeys(timer, report);
 }
-
-/** A copy would write its state into servers that the original uses too. */
-export function checkRehearsal({ site }: CheckInput, report: Report): void {
-    if (site.rehearsal === undefined) return;
-    for (const section of ["zookeeper", "masters", "marathon", "metronome"] as const)
-        if (site[section]?.existing !== undefined)
-            report.addError(
-                "REHEARSAL_SHARED",
-                `${section}.existing`,
-                "a rehearsal cannot use servers that others run",
-                {
-                    fix: "declare `members` on spare hosts instead",
-                },
-            );
-}

@@ -1,11 +1,12 @@
 /** A site as the copy that `restore --rehearse` builds: it must not act in the original's name. */
-import * as z from "zod";
 import { type Issue, makeIssue } from "../../common/issue";
 import type { DeclaredJob } from "../checks/definitions/work";
+import type { CheckInput, Report } from "../checks/report";
 import { localName } from "../deployed/place";
 import type { ReadResources } from "../deployed/state";
+import { applyClasses } from "../rehearsal/fieldClass";
+import { siteClasses } from "../rehearsal/siteClasses";
 import type { SiteConfig } from "../schema";
-import { workloads } from "../workloads/workload";
 
 /** The value of the stack's configuration that takes the place of `rehearsal` for a program. */
 export const REHEARSAL_KEY = "pulumi-mesos:rehearsal";
@@ -26,24 +27,23 @@ export function checkRehearsedState({ rehearsal }: SiteConfig, readResources: Re
     ];
 }
 
-/** For a site without faults. */
-export function rehearseSite(site: SiteConfig): SiteConfig {
-    const sections = workloads.list().map(({ fields, rehearse }) => rehearse?.(site) ?? z.object(fields).parse({}));
-    const hosts = Object.entries(site.hosts).map(([name, host]) => [name, { ...host, protect: false }] as const);
-    const { monitoring, certificates } = site;
-    return {
-        ...site,
-        // `destroy` removes the copy with its volumes.
-        confirm: site.cluster,
-        hosts: Object.fromEntries(hosts),
-        certificates: {
-            ...certificates,
-            authority: { ...certificates.authority, protect: false },
-        },
-        workloads: Object.assign({}, ...sections) as SiteConfig["workloads"],
-        autoscaler: undefined,
-        monitoring: monitoring && { ...monitoring, alertmanagers: [] },
-    };
+export function checkRehearsal({ site }: CheckInput, report: Report): void {
+    if (site.rehearsal !== undefined) report.errors.push(...applyClasses(site, siteClasses()).refusals);
+}
+
+/** The code of the warning that names the dropped fields. */
+export const REHEARSAL_DROPPED = "REHEARSAL_DROPPED";
+
+/** For a site without faults. One warning about the dropped fields takes the place of their own. */
+export function rehearseSite(site: SiteConfig, warnings: readonly Issue[]): { site: SiteConfig; warnings: Issue[] } {
+    const { copy, droppedPaths } = applyClasses(site, siteClasses());
+    const kept = warnings.filter(({ path }) => !droppedPaths.includes(path));
+    // Each of a thousand hosts may have it.
+    const names = new Set(droppedPaths.map((path) => (path.endsWith(".protect") ? "protect" : path)));
+    if (names.size > 0)
+        kept.push(makeIssue(REHEARSAL_DROPPED, "rehearsal", `the rehearsal leaves out ${[...names].join(", ")}`));
+    // `destroy` removes the copy with its volumes.
+    return { site: { ...copy, confirm: site.cluster }, warnings: kept };
 }
 
 /** Work that a rehearsal does not start need not fit on its spare hosts. */

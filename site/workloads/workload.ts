@@ -8,6 +8,7 @@ import type { ReadResources } from "../deployed/state";
 import type { Alert } from "../plan/alerts";
 import type { PlanContext } from "../plan/context";
 import type { Endpoint, HostSpec, PoolPlan, SchedulerPlan, SitePlan, WorkloadsPlan } from "../plan/types";
+import type { FieldClasses } from "../rehearsal/fieldClass";
 import type { SiteConfig, SiteDeclaration, WorkloadFields } from "../schema";
 import type { Needs } from "./needs";
 import type { ReportedWork } from "./work";
@@ -55,8 +56,8 @@ export interface Workload extends WorkloadFields {
     readonly complete?: (site: SiteConfig, declared: SiteDeclaration) => SiteConfig;
     /** Sets the fields whose default depends on what is deployed. It follows the checks, and must not add faults. */
     readonly chooseDefaults?: (site: SiteConfig, readResources: ReadResources, warnings: Issue[]) => SiteConfig;
-    /** Its fields in a rehearsal, without whatever acts by itself. @default - it is left out */
-    readonly rehearse?: (site: SiteConfig) => Partial<SiteConfig["workloads"]>;
+    /** What a rehearsal does with each of its fields. Whatever acts by itself is dropped. */
+    readonly rehearsal: FieldClasses;
     /** The site may have faults. */
     readonly listNeeds: (site: SiteConfig) => Partial<Needs>;
     readonly check: Check;

@@ -10,6 +10,7 @@ import { checkAnalysis } from "./checks";
 import { chooseTls } from "./defaults";
 import { checkAnalystUsers } from "./definitionChecks";
 import { analysisSecrets, notebookDefinitions, planAnalysis, withAnalysisFiles } from "./plan";
+import { analysisClasses } from "./rehearsal";
 import { analysisFields } from "./schema";
 import { listMissingDaskWorkers } from "./status";
 
@@ -62,7 +63,7 @@ export const analysis: Workload = {
     title: "interactive analysis",
     fields: analysisFields,
     complete: withAnalystRights,
-    rehearse: ({ workloads }) => ({ analysis: workloads.analysis }),
+    rehearsal: { analysis: analysisClasses },
     chooseDefaults: chooseTls,
     listNeeds,
     check: checkAnalysis,

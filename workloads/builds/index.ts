@@ -21,6 +21,7 @@ import {
 import { planDeliveries } from "./plan/delivery";
 import { checkJobId } from "./plan/pullChecks";
 import { reservedUsers, storeUserOf, withBuildUsers } from "./plan/users";
+import { buildsClasses } from "./rehearsal";
 import { type BuildsConfig, buildsFields } from "./schema";
 import { reportBuilds } from "./status";
 
@@ -106,15 +107,7 @@ export const builds: Workload = {
     title: "release builds",
     fields: buildsFields,
     complete: withBuildUsers,
-    rehearse: ({ workloads: { builds: config } }) => ({
-        builds: config && {
-            ...config,
-            releases: {},
-            checks: {},
-            deliveries: undefined,
-            mirror: { ...config.mirror, sources: {} },
-        },
-    }),
+    rehearsal: { builds: buildsClasses },
     listNeeds,
     check(input, report) {
         for (const check of [checkBuilds, checkDeliveries, checkSharedUsers]) check(input, report);

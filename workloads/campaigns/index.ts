@@ -1,6 +1,7 @@
 /** Campaigns: release validations and Monte Carlo productions, which run on Work Queue. */
 import type { WorkloadsPlan } from "../../site/plan/types";
 import { type Placement, readOnly } from "../../site/ports";
+import { dropped } from "../../site/rehearsal/fieldClass";
 import type { SiteConfig } from "../../site/schema";
 import type { Needs, WorkloadData } from "../../site/workloads/needs";
 import type { Parts, Workload } from "../../site/workloads/workload";
@@ -64,6 +65,7 @@ export const campaigns: Workload = {
     name: "campaigns",
     title: "validations, productions",
     fields: campaignFields,
+    rehearsal: { validations: dropped({}), productions: dropped({}) },
     listNeeds,
     check: checkCampaigns,
     checkSoftware: checkMixedVersions,

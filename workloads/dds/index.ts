@@ -1,6 +1,7 @@
 /** DDS: a framework that keeps the agents of sessions running. */
 import type { WorkloadsPlan } from "../../site/plan/types";
 import { readOnly } from "../../site/ports";
+import { dropped } from "../../site/rehearsal/fieldClass";
 import type { SiteConfig } from "../../site/schema";
 import { placeFramework } from "../../site/workloads/frameworkHosts";
 import type { Needs } from "../../site/workloads/needs";
@@ -32,6 +33,7 @@ export const dds: Workload = {
     name: "dds",
     title: "DDS",
     fields: ddsFields,
+    rehearsal: { dds: dropped() },
     listNeeds,
     check: checkDds,
     plan: (context) => ({ dds: planDds(context) }),

@@ -1,6 +1,7 @@
 /** Work Queue: catalogs, and a framework that starts workers for the projects in them. */
 import type { WorkloadsPlan } from "../../site/plan/types";
 import { type Placement, readOnly } from "../../site/ports";
+import { dropped } from "../../site/rehearsal/fieldClass";
 import type { SiteConfig } from "../../site/schema";
 import { placeFramework } from "../../site/workloads/frameworkHosts";
 import type { Needs } from "../../site/workloads/needs";
@@ -56,6 +57,7 @@ export const workQueue: Workload = {
     title: "Work Queue",
     fields: workQueueFields,
     complete: withCctoolsWorkers,
+    rehearsal: { workQueue: dropped() },
     listNeeds,
     check: checkWorkQueue,
     plan(context) {

@@ -9,9 +9,11 @@ import { UserError } from "../../../common/errors";
 import { groupBy } from "../../../common/groupBy";
 import { asObject, asString } from "../../../common/json";
 import { formatNames } from "../../../common/wording";
+import { hostUses } from "../../../site/checks/hostUses";
 import { expandHosts } from "../../../site/plan/hosts";
-import { REHEARSAL_KEY } from "../../../site/plan/rehearsal";
+import { REHEARSAL_DROPPED, REHEARSAL_KEY } from "../../../site/plan/rehearsal";
 import { listServices } from "../../../site/plan/services";
+import type { SiteConfig } from "../../../site/schema";
 import { hasPlaceholder } from "../../../site/unknownValues";
 import { listItems } from "../../../stack/declaredWork";
 import { stackNameOf } from "../../../stack/stateEdit";
@@ -36,7 +38,26 @@ async function withResolved(address: string): Promise<string[]> {
     return [address, ...found.map((one) => one.address)];
 }
 
-async function requireOwnHosts({ site }: RescueSite, original: Resources): Promise<void> {
+/** Masters redirect frameworks to the leader's host name, and Marathon checks tasks at their agent's. */
+async function requireOwnHostnames(site: SiteConfig, taken: ReadonlySet<string>): Promise<void> {
+    const uses = hostUses(site).filter(({ role }) => role === "mesosMaster" || role === "mesosAgent");
+    const announced = new Set(uses.map(({ host }) => host));
+    const hosts = [...expandHosts(site).hosts.values()].filter(({ name }) => announced.has(name));
+    const found = await Promise.all(
+        hosts.map(async ({ hostname, address }) =>
+            (await withResolved(hostname)).some((one) => one !== address && taken.has(one)) ? [hostname] : [],
+        ),
+    );
+    const shared = found.flat();
+    if (shared.length > 0)
+        refuse(
+            `the copy would announce host names that lead to the original site: ${formatNames(shared)}`,
+            "set `hostname: address` on these hosts, or the spare hosts' own names",
+        );
+}
+
+/** @throws {UserError} if the address or the host name of one of the copy's hosts leads to the original */
+export async function requireOwnHosts(site: SiteConfig, original: Resources): Promise<void> {
     const bastions = original.map(({ inputs }) =>
         asString(asObject(asObject(inputs?.["connection"])["jump"])["address"]),
     );
@@ -52,6 +73,7 @@ async function requireOwnHosts({ site }: RescueSite, original: Resources): Promi
             `these hosts belong to the original site: ${formatNames(shared)}`,
             "give them the addresses of spare hosts, or remove them",
         );
+    await requireOwnHostnames(site, taken);
 }
 
 async function requireOwnProjects(site: RescueSite, original: Resources, connect: Connect): Promise<void> {
@@ -111,9 +133,11 @@ async function admitRehearsal(context: RescueContext, options: RestoreOptions, c
     const unknown = site.site.rehearsal?.apps.find((id) => !declared.includes(id));
     if (unknown !== undefined)
         refuse(`the site declares no app or pod ${unknown}`, "name it by its full id, as pulumi-mesos plan lists it");
-    await requireOwnHosts(site, original);
+    await requireOwnHosts(site.site, original);
     await requireOwnProjects(site, original, connect);
     if (state === undefined) await requireIdleHosts(site);
+    for (const { code, message } of site.plan.warnings)
+        if (code === REHEARSAL_DROPPED) context.progress.conclude(message);
 }
 
 /** In the stack file, so that every later command treats the site as a copy too. */
