@@ -37,7 +37,10 @@ const declareRun = () =>
                 "read all of the campaign's results, and make missing and damaged ones again",
             ).conflicts("task"),
         )
-        .option("--task <TASK>", "retry or cancel only this task of the campaign, even if it is running")
+        .option(
+            "--task <TASK>",
+            "run only this task of the campaign again, even if it is running or done; with --cancel, give it up",
+        )
         .addOption(clusterOption())
         .option("--json", "print the run as JSON; with --wait also its result and output");
 

@@ -4,7 +4,7 @@
  * - `pause`: starts no further task; running ones finish.
  * - `resume`: continues a paused or cancelled campaign.
  * - `cancel`: also ends the running tasks. With a task: ends only that one, as failed.
- * - `retry`: checks the requirements again, and queues the failed tasks. With a task: only that one, even if it is running.
+ * - `retry`: checks the requirements again, and queues the failed tasks. With a task: only that one, even if it is running or done.
  * - `verify`: reads all results, and makes the missing and damaged ones again.
  */
 export const ACTIONS = ["pause", "resume", "cancel", "retry", "verify"] as const;

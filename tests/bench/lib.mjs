@@ -35,7 +35,7 @@ export function scratch(name) {
     return dir;
 }
 
-export const RELEASE = process.env.BENCH_AGAINST ?? "d138a8f";
+export const RELEASE = process.env.BENCH_AGAINST ?? "c5ccdbd";
 const releases = [];
 
 /** Builds the commit to compare with. @returns its own version of this module */

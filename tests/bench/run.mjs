@@ -8,8 +8,10 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { projectDir } from "../../toolchain/places.mjs";
 import { pulumiVersion } from "../../toolchain/engine.mjs";
+import { ensurePackages } from "../../toolchain/debian.mjs";
+import { ensureBundle } from "../../toolchain/project.mjs";
 import { Failure, main } from "../../toolchain/steps.mjs";
-import { ensureSshd } from "../runner/conda.mjs";
+import { cctoolsPackages, ensureSshd } from "../runner/conda.mjs";
 import { cleanUp, note, scratch } from "./lib.mjs";
 
 const here = dirname(fileURLToPath(import.meta.url));
@@ -38,7 +40,11 @@ const parts = {
     rebuild: () => runTyped("rebuild.ts"),
     pool: async () => (await import("./pool.mjs")).pool(),
     workqueue: async () => (await import("./workqueue.mjs")).workqueue(),
-    campaigns: () => runTyped("campaigns.ts"),
+    campaigns: async () => {
+        await ensurePackages(cctoolsPackages);
+        await ensureBundle();
+        return runTyped("campaigns.ts");
+    },
     apps: async () => (await import("./apps.mjs")).apps(),
 };
 

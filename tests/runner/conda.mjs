@@ -38,6 +38,12 @@ export async function ensureSshd() {
     );
 }
 
+/** Debian's own version, which tests use beside CCTools 7. */
+export const cctoolsPackages = [
+    { command: "work_queue_worker", package: "coop-computing-tools" },
+    { file: "/var/lib/dpkg/info/python3-workqueue.list", package: "python3-workqueue" },
+];
+
 /** @returns {Promise<string>} the folder with the programs of CCTools 7, and with the Python that has its library */
 export function ensureCctools7() {
     const packages = ["ndcctools=7.16.4", "python=3.11"];

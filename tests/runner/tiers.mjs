@@ -9,7 +9,7 @@ import { cacheDir, projectDir } from "../../toolchain/places.mjs";
 import { ensureBundle } from "../../toolchain/project.mjs";
 import { loadEngineRunner } from "../../toolchain/pulumi.mjs";
 import { say } from "../../toolchain/steps.mjs";
-import { ensureCctools7, ensureSshd, explainNoPython36, preparePython36 } from "./conda.mjs";
+import { cctoolsPackages, ensureCctools7, ensureSshd, explainNoPython36, preparePython36 } from "./conda.mjs";
 import { isUnderCi } from "./limit.js";
 import { commandSuite, jestSuites, nodeSuites, outcome, withVariables } from "./suites.mjs";
 
@@ -168,8 +168,7 @@ async function withPrograms(run, work) {
     );
     await tryToPrepare("the tests of campaigns", async () => {
         await ensurePackages([
-            { command: "work_queue_worker", package: "coop-computing-tools" },
-            { file: "/var/lib/dpkg/info/python3-workqueue.list", package: "python3-workqueue" },
+            ...cctoolsPackages,
             { command: "xrdcp", package: "xrootd-client" },
             { command: "xrootd", package: "xrootd-server" },
         ]);

@@ -135,7 +135,7 @@ export class CampaignBed {
     public addWorker(host = "a", cores = 2, environment: NodeJS.ProcessEnv = {}): void {
         mkdirSync(this.path(host), { recursive: true });
         const hosts = this.write(`${host}.hosts`, `127.0.0.1 localhost\n192.0.2.1 ${host}\n`);
-        const size = `--cores ${cores} --memory ${2000 * cores} --disk ${2500 * cores} --gpus 0`;
+        const size = `--cores ${cores} --memory ${2000 * cores} --disk 5000 --gpus 0`;
         const listens = `grep -q ':${this.port.toString(16).toUpperCase()} 0*:0000 0A' /proc/net/tcp*`;
         const worker = `${this.bin}/work_queue_worker --single-shot -b 1 ${size} -P ../password -s . 127.0.0.1 ${this.port}`;
         const script = `hostname ${host} && mount --bind ${hosts} /etc/hosts && for n in $(seq 2000); do ${listens} && ${worker}; sleep 0.2; done`;

@@ -111,6 +111,6 @@ export interface Status {
     readonly avoided: readonly { readonly host: string; readonly reason: string }[];
     /** ISO 8601. Undefined until some tasks have finished. */
     readonly expectedEnd?: string | undefined;
-    /** Undefined until the campaign has ended. Its lists are cut to 10,000 entries, and `ends` is thinned out to as many. */
+    /** Undefined until the campaign has ended. Its lists are cut to 10,000 entries (`failures` to 100), and `ends` is thinned out. */
     readonly summary?: Summary | undefined;
 }

@@ -95,7 +95,7 @@ describe("the work of the examples", () => {
         ["checking", 0, 0, ["in.txt is missing"], "busy", "checking, 0 of 10 tasks done: in.txt is missing"],
         ["checking", 4, 0, ["the proxy has expired"], "failing", "checking, 4 of 10 tasks done: the proxy has expired"],
     ])(
-        "a campaign that is %s with %i done, %i failed and troubles %p is %s",
+        "a campaign of version 1.2 that is %s with %i done, %i failed and troubles %p is %s",
         (state, done, failed, troubles, expected, text) => {
             const status = { state, troubles, tasks: { total: 10, done, failed } };
             expect(find("production").describe(status)).toMatchObject({
@@ -105,6 +105,19 @@ describe("the work of the examples", () => {
             });
         },
     );
+
+    test.each<[JsonObject, string, string | undefined]>([
+        [{ state: "running", troubles: ["no task has been able to start"] }, "failing", 'why "Work Queue"'],
+        [{ state: "running", troubles: ["slow"], running: [{ task: "job-2" }] }, "failing", "--task job-2"],
+        [{ state: "checking", troubles: ["the proxy has expired"] }, "failing", "shows its log"],
+        [{ state: "checking", troubles: ["/release does not exist"], isWaiting: true }, "busy", "shows its log"],
+        [{ state: "paused" }, "busy", "resumes it"],
+        [{ state: "passed", tasks: { failed: 1 }, warnings: ["tolerated"] }, "ok", undefined],
+        [{ state: "failed", summary: { verdict: "differs" } }, "failing", undefined],
+    ])("a campaign that reports %j is %s", (status, expected, fix) => {
+        const { state, causes } = find("production").describe({ failures: [], ...status });
+        expect([state, causes?.at(-1)?.fix]).toEqual([expected, fix && expect.stringContaining(fix)]);
+    });
 
     test.each<[string[], string, string]>([
         [[], "ok", "no result yet"],

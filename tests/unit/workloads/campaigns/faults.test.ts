@@ -1,6 +1,7 @@
 /** Productions on bad days. */
 import { createServer } from "node:net";
 import { OUT_OF_MEMORY } from "../../../../programs/service/outOfMemory";
+import type { Status } from "../../../../workloads/campaigns/program/api";
 import { campaignTest, installations, production, waitFor } from "../../../support/campaignBed";
 
 for (const installation of installations) {
@@ -102,6 +103,16 @@ campaignTest("a production whose jobs all fail pauses early, and loses none", as
     bed.write("repaired");
     await bed.post("resume");
     expect(await bed.ended()).toMatchObject({ state: "passed", warnings: [] });
+});
+
+campaignTest("many early crashes pause nothing while other jobs go on, nor when they are retried", async (bed) => {
+    const before = `[ $(({job} % 4)) = 0 ] || [ {job} -gt 32 ] || exit 3; ${waitFor("go")}`;
+    await bed.start(production(36, before, { retries: 0, maxFailedPercent: 70 }));
+    bed.addWorker("a", 9);
+    const isFull = ({ tasks }: Status) => tasks.failed === 24 && tasks.running === 9;
+    expect((await bed.until(isFull)).state).toBe("running");
+    await bed.start();
+    expect((await bed.until(isFull)).state).toBe("running");
 });
 
 campaignTest("jobs that fit no worker are reported, and count as waiting", async (bed) => {

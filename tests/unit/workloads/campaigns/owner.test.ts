@@ -32,7 +32,7 @@ campaignTest("a pause lets running jobs finish, a cancellation ends them, and bo
     expect((await bed.ended()).failures).toMatchObject([
         { cause: "its owner cancelled it", tasks: ["job-000003", "job-000006"] },
     ]);
-    const wrong = ["pause", "retry?task=job-000001", "retry?task=job-7", "cancel?job=1", "pause?task=job-000001"];
+    const wrong = ["pause", "cancel?task=job-000001", "retry?task=job-7", "cancel?job=1", "pause?task=job-000001"];
     expect(await Promise.all(wrong.map(bed.post))).toEqual([409, 409, 404, 400, 400]);
 });
 

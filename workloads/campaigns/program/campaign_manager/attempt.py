@@ -23,7 +23,7 @@ class Attempt:
         self.key = key
         task = flow.record.task(key)
         self.id: str = task["id"]
-        self.is_first = task["cause"] is None
+        self.is_first = task["failures"] == 0
         # The plan may change while the attempt runs.
         self._basis: str = task["basis"]
         self._names = flow.plan.result_names(key)

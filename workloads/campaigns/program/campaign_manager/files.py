@@ -3,6 +3,7 @@
 import contextlib
 import hashlib
 import os
+import shutil
 import stat
 from typing import Iterator, List, NamedTuple, Optional, TextIO
 
@@ -73,8 +74,9 @@ def store(source: str, target: str, names: List[str], is_uploaded: bool = False)
         return None
     os.makedirs(target, exist_ok=True)
     for name in file_names:
-        sync(f"{source}/{name}")
-        os.replace(f"{source}/{name}", f"{target}/{name}")
+        # The results may have a file system of their own.
+        shutil.move(f"{source}/{name}", f"{target}/{name}")
+        sync(f"{target}/{name}")
     sync(target)
     results = [result for result in (read_result(target, name, is_uploaded) for name in names) if result]
     return results if len(results) == len(names) and results[0].size > 0 else None
@@ -85,7 +87,7 @@ def set_aside(names: List[str]) -> None:
     for name in names + [name + RECEIPT_SUFFIX for name in names]:
         if os.path.lexists(f"results/{name}"):
             os.makedirs(REPLACED, exist_ok=True)
-            os.replace(f"results/{name}", f"{REPLACED}/{name}")
+            shutil.move(f"results/{name}", f"{REPLACED}/{name}")
 
 
 def remove(path: str) -> None:

@@ -36,6 +36,7 @@ class Health:
         self._first_rest_sec = first_rest_sec
         self._failing: Dict[str, Host] = {}
         self._last_success = 0.0
+        self._newest_failed_start = 0.0
         self.failed_in_a_row = 0
         # Hosts that have had to rest while others work. Failures there cost no retry.
         self.blamed: Set[str] = set()
@@ -52,7 +53,9 @@ class Health:
 
     def note_failure(self, key: int, place: Place, sec: float, is_first: bool) -> None:
         """A task that has failed before casts no suspicion on a host."""
-        self.failed_in_a_row += is_first
+        if is_first:
+            self.failed_in_a_row += 1
+            self._newest_failed_start = max(self._newest_failed_start, place.began)
         if not place.host or not (is_first or place.host in self.blamed):
             return
         host = self._failing.setdefault(place.host, Host())
@@ -99,6 +102,9 @@ class Health:
     def is_hopeless(self, running: List[Place]) -> bool:
         """Whether tasks fail wherever they run."""
         if self.failed_in_a_row < PAUSE_AFTER or any(place.host not in self._failing for place in running):
+            return False
+        # Crashes come long before the first success. Tasks that outlive younger ones show that not all of them crash.
+        if 10 * sum(place.began < self._newest_failed_start for place in running) > self.failed_in_a_row:
             return False
         # Until its rest is over, the host's other tasks may prove sound, or other hosts may get workers.
         return not self.list_resting()

@@ -233,8 +233,8 @@ class Run:
         key, dispatcher = task["key"], self._dispatcher
         is_running = key in dispatcher.running
         if action == "retry":
-            if not is_running and task["state"] != "failed":
-                return 409, f"{task_id} is neither running nor failed."
+            if not is_running and task["state"] not in ("failed", "done"):
+                return 409, f"{task_id} has not started."
             if is_running:
                 dispatcher.end(key, "its owner restarted it", is_final=True)
             self._flow.reset(key, "retry", cause=self._record.task(key)["cause"])
