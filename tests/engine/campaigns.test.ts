@@ -10,7 +10,8 @@ import { type Site, siteOf, Stack } from "./stack";
 const lab = siteOf("lab/Pulumi.lab.yaml");
 const workQueue = {
     catalog: { hosts: ["bm3"] },
-    members: ["bm1"],
+    members: ["bm2"],
+    healthTimeoutSec: 10,
     worker: "/sw/worker",
     sizes: [{ name: "small", cores: 1, memMiB: 100, diskMiB: 100 }],
 };

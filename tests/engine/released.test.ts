@@ -21,18 +21,21 @@ const firewallUpdates = ["bm2", "bm3"].map(
 );
 
 /** `up` copies the workloads' programs in place of their packages. */
-const copies = [
-    "agent-bm6",
-    "analysis-bm1",
-    "analysis-bm2",
-    "production-pilot-bm3",
-    "workQueue-bm1",
-    "workQueue-bm2",
-].map((name) => `update ${name} (copy)`);
+const copies = ["agent-bm6", "analysis-bm1", "analysis-bm2", "workQueue-bm1", "workQueue-bm2"].map(
+    (name) => `update ${name} (copy)`,
+);
 const isCopy = (path: string): boolean =>
     /^(artifacts\[|packages\[|files\["\/usr\/(bin\/mesos-|lib\/mesos-|local\/lib\/pulumi-mesos\/mesos-)|units\[.*\.restartOn\[)/.test(
         path,
     );
+
+/** Campaigns get a token, Work Queue's library, and the settings for both. */
+const campaignUpdates = (host: string): string[] => [
+    "create campaign-production-pilot-token",
+    `update production-pilot-${host} (manager)`,
+];
+const isCampaignFile = (path: string): boolean =>
+    /^files\["\/etc\/mesos-campaign\/[\w-]+\.(identity|json|token)"/.test(path);
 
 /** Agents get curl, and a setting for their next start. None restarts for that. */
 const RECONNECT = 'files["/etc/systemd/system/mesos-agent.service.d/reconnect.conf"]';
@@ -50,6 +53,7 @@ const frontendUpdates = [
 function summarize(all: readonly string[]): readonly string[] {
     const paths = all.filter((path) => path !== RECONNECT);
     if (all.includes(RECONNECT) && /^packages\[\d]$/.test(paths.join())) return ["(next start)"];
+    if (paths.some(isCampaignFile) && paths.every((path) => isCampaignFile(path) || isCopy(path))) return ["(manager)"];
     return paths.length > 0 && paths.every(isCopy) ? ["(copy)"] : paths;
 }
 
@@ -65,14 +69,20 @@ const releases = [
         commit: "52f782f",
         project: "site",
         zookeeperNodes: 50,
-        changes: [...firewallUpdates, ...frontendUpdates, ...copies, ...agentUpdates("bm4", "bm5")].sort(),
+        changes: [
+            ...firewallUpdates,
+            ...frontendUpdates,
+            ...copies,
+            ...campaignUpdates("bm3"),
+            ...agentUpdates("bm4", "bm5"),
+        ].sort(),
     },
     {
         commit: "a66aec9",
         project: "pulumi-mesos",
         zookeeperNodes: 46,
         backups: "lab-work/backups",
-        changes: [...agentUpdates("bm4", "bm5", "bm6"), balancerUpdate("bm3")],
+        changes: [...agentUpdates("bm4", "bm5", "bm6"), balancerUpdate("bm3"), ...campaignUpdates("bm6")].sort(),
     },
     { commit: "c5ccdbd", project: "pulumi-mesos", zookeeperNodes: 44, backups: "lab-work/backups", changes: [] },
 ];

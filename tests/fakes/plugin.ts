@@ -141,6 +141,14 @@ function converge({ config, remove, forget, left }: HostJob): void {
 const up = (host: string, unit: string): boolean =>
     load(host).units[unit]?.active === true && !existsSync(`${fileOf(host)}.dead`);
 
+/** By kind of service. The only campaign is the production `mc`. */
+const UNITS: Readonly<Record<string, string>> = {
+    loadBalancer: "haproxy.service",
+    workQueue: "mesos-workqueue.service",
+    workQueueCatalog: "workqueue-catalog.service",
+    campaign: "mesos-campaign-production-mc.service",
+};
+
 const clients: Clients = {
     ssh: {
         fetchHostKeys: () => Promise.resolve([]),
@@ -200,7 +208,7 @@ const clients: Clients = {
     }),
     access: {
         isHealthy: ({ kind }, address) => {
-            const unit = kind === "loadBalancer" ? "haproxy.service" : "pulumi-mesos-names.service";
+            const unit = UNITS[kind] ?? "pulumi-mesos-names.service";
             return Promise.resolve(up(hostAt(address), unit));
         },
     },
@@ -208,7 +216,9 @@ const clients: Clients = {
     schedulers: {
         getHealth: ({ kind, url }) => {
             const host = hostAt(new URL(url).hostname);
-            return Promise.resolve(up(host, `${kind}.service`) ? { leader: "10.213.0.12:8080" } : undefined);
+            return Promise.resolve(
+                up(host, UNITS[kind] ?? `${kind}.service`) ? { leader: "10.213.0.12:8080" } : undefined,
+            );
         },
     },
 };
