@@ -90,7 +90,11 @@ campaignTest(
             const page = await browser.open(bed.url, { width: 400, dark: true });
             const shows = (text: string) =>
                 until(async () =>
-                    (await page.evaluate<string>("document.body.innerText").catch(() => "")).includes(text),
+                    (
+                        await page
+                            .evaluate<string>("document.readyState === 'complete' ? document.body.innerText : ''")
+                            .catch(() => "")
+                    ).includes(text),
                 );
             const click = (text: string) =>
                 page.evaluate(

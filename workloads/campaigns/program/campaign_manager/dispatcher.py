@@ -14,6 +14,7 @@ from .plan import STEP
 from .retries import Retries
 
 RETRY_PRIORITY = 1000
+SHORT_TURN_SEC = 0.5
 SAMPLES = 200
 
 
@@ -72,8 +73,10 @@ class Dispatcher:
         if not self._retries.load(self._offered):
             return
         is_queue_empty = len(self._engine.list_waiting()) == len(self._offered)
-        turn_sec = self._replace_worker_sec / 3 if is_queue_empty else 0.5
-        if self._offered and time.time() - self._offer_time < turn_sec and free_host not in self._offer_avoids:
+        # Work Queue fetches all results before it starts a task, so even a short turn can take several rounds.
+        is_block_free = is_queue_empty and free_host not in self._offer_avoids
+        turn_sec = self._replace_worker_sec / 3 if is_block_free else SHORT_TURN_SEC
+        if self._offered and time.time() - self._offer_time < turn_sec:
             return
         for key in self._offered:
             self.take_back(key)

@@ -15,6 +15,7 @@ except ImportError:
 MAX_LOST_WORKERS = 25
 # The tasks of an unresponsive worker are reassigned after twice this time.
 KEEPALIVE_SEC = 30
+WITHDRAWN = "withdrawn"
 
 ERRORS = {
     library.WORK_QUEUE_RESULT_INPUT_MISSING: "an input is missing or unreadable on the campaign's host",
@@ -134,7 +135,8 @@ class Engine:
         task = self._tasks.pop(key)
         if is_waiting:
             # CCTools 7.16 leaves a cancelled task in its queue, and crashes on it. This one fits no worker and expires.
-            task.specify_feature("withdrawn")
+            task.specify_tag(WITHDRAWN)
+            task.specify_feature(WITHDRAWN)
             task.specify_end_time(10**7)
             return
         self._queue.cancel_by_taskid(task.id)
@@ -176,7 +178,7 @@ class Engine:
     def wait(self) -> Optional[Tuple[int, Outcome]]:
         """Serves the workers until a task ends, for up to a second. The task's place is still free afterwards."""
         task = self._queue.wait(1)
-        if task is None or self._tasks.get(int(task.tag)) is not task:
+        if task is None or task.tag == WITHDRAWN:
             return None
         key = int(task.tag)
         del self._tasks[key]
