@@ -50,6 +50,10 @@ const frontendUpdates = [
     'update names-bm2 directories["/var/lib/pulumi-mesos-names"] files["/etc/pulumi-mesos/names.json"].content files["/usr/local/lib/pulumi-mesos/names.js"].content',
 ];
 
+/** The program for backups of data gets the module that stops a service during a restore. */
+const DATA_PROGRAMS = "/usr/local/lib/pulumi-mesos/data-backup";
+const dataBackupUpdate = `update data-backup-bm4 files["${DATA_PROGRAMS}/mesos_data.py"].content files["${DATA_PROGRAMS}/mesos_directories.py"].content files["${DATA_PROGRAMS}/mesos_holds.py"]`;
+
 function summarize(all: readonly string[]): readonly string[] {
     const paths = all.filter((path) => path !== RECONNECT);
     if (all.includes(RECONNECT) && /^packages\[\d]$/.test(paths.join())) return ["(next start)"];
@@ -84,7 +88,13 @@ const releases = [
         backups: "lab-work/backups",
         changes: [...agentUpdates("bm4", "bm5", "bm6"), balancerUpdate("bm3"), ...campaignUpdates("bm6")].sort(),
     },
-    { commit: "c5ccdbd", project: "pulumi-mesos", zookeeperNodes: 44, backups: "lab-work/backups", changes: [] },
+    {
+        commit: "c5ccdbd",
+        project: "pulumi-mesos",
+        zookeeperNodes: 44,
+        backups: "lab-work/backups",
+        changes: [...campaignUpdates("bm6"), dataBackupUpdate].sort(),
+    },
 ];
 
 const isProgramUpdate = (paths: readonly string[]): boolean =>
