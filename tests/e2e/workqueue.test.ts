@@ -7,6 +7,7 @@ import { expectOnlyDeclaredPorts, listeningPorts } from "./support/ports";
 import { healthy, onTheLabThroughout } from "./support/site";
 import { declare, preview, up } from "./support/stack";
 import { eventually } from "./support/steps";
+import { mustVerb } from "./support/verbs";
 import {
     addWork,
     campaign,
@@ -62,6 +63,20 @@ test("idle workers leave, and offers are wanted no more", async () => {
         return now !== undefined && workersOf(now.report) === 0 && now.report.suppressed === true ? now : undefined;
     });
     expect(await workerTasks()).toEqual([]);
+});
+
+test("a host on which all jobs fail is named, and costs none of them", async () => {
+    declare((site) => {
+        addWork(site, 60, 8);
+        const { productions } = site["workloads"] as { productions: { e2e: { command: string } } };
+        productions.e2e.command = `[ $(hostname) != ${AGENTS[0]} ] || exit 127; ${productions.e2e.command}`;
+    });
+    await up();
+    await finished("production", 240);
+    await everyResultOnce(60);
+    expect(await mustVerb("why", "production/e2e")).toMatch(
+        new RegExp(`${AGENTS[0]}\\S* is avoided: .* succeeded elsewhere`),
+    );
 });
 
 test("workers are killed at random: every result is there once", async () => {

@@ -2,8 +2,10 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TaskList } from "../../clients/batch/types";
+import { addressOf, on } from "../e2e/support/hosts";
+import { LAB } from "../e2e/support/places";
 import { eventually } from "../e2e/support/steps";
-import { canMakeHosts, makeFolder, mesos, pack, run } from "./support/installed";
+import { canMakeHosts, makeFolder, mesos, pack, PREFIX, run } from "./support/installed";
 
 const site = makeFolder("campaigns");
 const verb = (name: string, ...args: string[]): string => mesos(site, name, "-s", "lab", ...args);
@@ -58,20 +60,44 @@ const listTasks = (...args: string[]) => (JSON.parse(verb("tasks", "minbias", "-
         expect(verb("tasks", "validation/tune", "--all")).toMatch(/^compare-00001 +done .* 0$/m);
     });
 
+    test("a restored production keeps its jobs, and takes more", async () => {
+        const [store, manager] = [`${PREFIX}1`, `${PREFIX}6`];
+        const recipients = [/age1\w+/.exec(run(site, "sh", "-c", "age-keygen | tee age.key"))?.[0]];
+        const hostKeys = [
+            (await on(store, "mkdir /srv/store; cut -d' ' -f1,2 /etc/ssh/ssh_host_ed25519_key.pub")).trim(),
+        ];
+        const timer = { to: `ssh://root@${addressOf(store)}/srv/store`, hostKeys };
+        const backup = { recipients, to: "backups", timer, data: { mc: { workload: "productions.minbias" } } };
+        edit("Pulumi.lab.yaml", "    workloads:", `    backup: ${JSON.stringify(backup)}\n    workloads:`);
+        run(site, "sh", "-c", `npx pulumi-mesos config set -s lab --secret backup-key <${join(LAB, "id_ed25519")}`);
+        up();
+        verb("backup");
+        const readLogs = () =>
+            on(manager, "tail -qn1 /var/lib/mesos-campaign/production-minbias/current/logs/job-00000[1-6].log");
+        const logs = await readLogs();
+        await on(manager, "rm -r /var/lib/mesos-campaign/production-minbias/current/*/");
+        verb("restore", "--data", "mc", "--replace", "mc");
+        edit("Pulumi.lab.yaml", "jobs: 6", "jobs: 7");
+        up();
+        verb("run", "minbias", "--wait");
+        expect(verb("why", "minbias")).toContain("passed, 8 of 8 tasks done.");
+        expect(await readLogs()).toBe(logs);
+    });
+
     test("a preview counts the jobs that a restart would lose, and more jobs lose none", async () => {
         edit("Pulumi.lab.yaml", "command: /opt/pythia", "command: date +%s%N; sleep 800; /opt/pythia");
         up();
         const readStart = () => Promise.resolve(/^\d+$/m.exec(verb("logs", "minbias", "job-000001"))?.[0]);
-        await eventually("four jobs run", () => Promise.resolve(listTasks().length === 4 || undefined), {
+        await eventually("each agent runs a job", () => Promise.resolve(listTasks().length === 3 || undefined), {
             timeoutSec: 120,
         });
         const began = await eventually("a running job's output is there", readStart);
-        edit("Pulumi.lab.yaml", "jobs: 6", "jobs: 8");
+        edit("Pulumi.lab.yaml", "jobs: 7", "jobs: 8");
         up();
         verb("run", "minbias", "--pause");
-        expect([listTasks("--all").length, listTasks().length, await readStart()]).toEqual([9, 4, began]);
+        expect([listTasks("--all").length, listTasks().length, await readStart()]).toEqual([9, 3, began]);
         edit("Pulumi.lab.yaml", "sleep 800; ", "");
-        expect(verb("preview")).toMatch(/4 running/);
+        expect(verb("preview")).toMatch(/loses 3 running jobs/);
         verb("run", "minbias", "--cancel", "--task", "job-000002");
         expect(() => verb("why", "minbias")).toThrow(/job-000002 failed on .*its owner cancelled it/);
         verb("run", "minbias", "--cancel");

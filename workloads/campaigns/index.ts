@@ -1,6 +1,6 @@
 /** Campaigns: release validations and Monte Carlo productions, which run on Work Queue. */
 import type { WorkloadsPlan } from "../../site/plan/types";
-import { type Placement, readOnly } from "../../site/ports";
+import type { Placement } from "../../site/ports";
 import { dropped } from "../../site/rehearsal/fieldClass";
 import type { SiteConfig } from "../../site/schema";
 import type { Needs, WorkloadData } from "../../site/workloads/needs";
@@ -44,7 +44,7 @@ function listNeeds(site: SiteConfig): Partial<Needs> {
                 value: config.statusPort,
                 audience: "web",
                 title: "campaign page",
-                protection: readOnly,
+                protection: "token for logs, results and actions",
             },
         ],
     }));

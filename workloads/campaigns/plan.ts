@@ -28,8 +28,8 @@ const titles = { validations: "Release validation", productions: "Monte Carlo pr
 
 /** Debian's package of Work Queue's manager library. */
 const libraryPackage = "python3-workqueue";
-/** Time for the framework to notice that a worker has left, get an offer and start another. */
-const WORKER_START_SEC = 15;
+/** An idle worker leaves up to 10 s late. The framework then needs an offer to start another. */
+const WORKER_START_SEC = 25;
 
 export interface DeclaredCampaign {
     readonly kind: CampaignKind;

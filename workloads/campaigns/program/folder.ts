@@ -5,7 +5,7 @@ import { basename, join } from "node:path";
 import { sha256OfFile, writeText } from "../../../programs/service/files";
 import { identifyRun } from "./identity";
 import { parseInputList } from "./inputList";
-import type { Campaign, Work } from "./settings";
+import { type Campaign, projectOf, type Work } from "./settings";
 
 /** Has a line `LOCATION` or `LOCATION SHA256` for each input of a validation. */
 const INPUTS = "_inputs";
@@ -16,8 +16,8 @@ export interface RunFolder {
     readonly inputs: readonly string[];
 }
 
-/** For what neither backups nor other users should get. */
-export const privateFolder = ({ dir }: Pick<Campaign, "dir">): string => join(dir, ".private");
+/** For what neither backups nor other users should get. Campaigns may share a `dir`. */
+export const privateFolder = (campaign: Campaign): string => join(campaign.dir, ".private", projectOf(campaign));
 
 /** It exists while the production's current run has passed, in the form of {@link INPUTS}. */
 const outputsOf = (productionDir: string): string => join(productionDir, "current", "_outputs");

@@ -15,7 +15,7 @@ function formatPage(title: string, body: Html, refresh?: string): string {
     return html`<!DOCTYPE html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1"><title>${title}</title>
 ${refresh === undefined ? "" : html`<meta http-equiv="refresh" content="${refresh}">`}
-<style>${style}body { max-width: 70rem; } form { display: inline; } button { font: inherit; } nav { flex-wrap: wrap; margin: .6rem 0; }
+<style>${style}body { max-width: 70rem; } form { display: inline; } button { font: inherit; } nav { flex-wrap: wrap; align-items: baseline; margin: .6rem 0; }
 progress { width: 100%; } figure { margin: 0; max-width: 50rem; }</style></head>
 <body><main>${body}</main></body></html>
 `.source;

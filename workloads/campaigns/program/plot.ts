@@ -12,7 +12,7 @@ export function plotProgress({ stages, wallSec }: Pick<Summary, "stages" | "wall
     const { left, right, top, bottom } = PLOT;
     const maxCount = Math.max(1, ...stages.map(({ total }) => total));
     const maxSec = Math.max(wallSec, 0.1);
-    const toX = (sec: number): string => (left + ((right - left) * sec) / maxSec).toFixed(1);
+    const toX = (sec: number): string => (left + ((right - left) * Math.min(sec, maxSec)) / maxSec).toFixed(1);
     const toY = (count: number): string => (bottom - ((bottom - top) * count) / maxCount).toFixed(1);
     const lines = stages.map(({ name, done, ends }, index) => {
         const colour = COLOURS[index % COLOURS.length] ?? "black";

@@ -25,7 +25,9 @@ function writeToken(bed: CampaignBed, name: string, lifeSec = 3600): string {
 
 async function renewToken(bed: CampaignBed, name: string): Promise<void> {
     const token = writeToken(bed, name);
-    await until(() => readFileSync(bed.path("out/.private/credentials/BEARER_TOKEN_FILE"), "utf8").includes(token));
+    await until(() =>
+        readFileSync(bed.path("out/.private/production-test/credentials/BEARER_TOKEN_FILE"), "utf8").includes(token),
+    );
 }
 
 const withToken = (bed: CampaignBed, more: object = {}) => ({
@@ -88,7 +90,7 @@ for (const installation of installations) {
                 "merge-1-00001.out_uploaded",
             ]);
             expect(await bed.get("logs/job-000002.log")).toMatch(/^e30\.\*+\n/);
-            await until(() => !existsSync(bed.path("out/.private/credentials")));
+            await until(() => !existsSync(bed.path("out/.private/production-test/credentials")));
         },
         installation,
     );

@@ -81,7 +81,7 @@ async function search(bed: CampaignBed, seed: number): Promise<void> {
     const cutPower = (harm: () => void) => async (): Promise<void> => {
         bed.killManager();
         await bed.stop("SIGKILL");
-        spawnSync("flock", [bed.path("out/.private/lock"), "true"]);
+        spawnSync("flock", [bed.path("out/.private/production-test/lock"), "true"]);
         harm();
         await bed.start();
     };
