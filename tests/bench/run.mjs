@@ -21,7 +21,17 @@ async function runTyped(file) {
     const outfile = join(scratch("part"), "part.mjs");
     const keepOutside = ({ path, resolveDir }) => ({ path: join(resolveDir, path), external: true });
     const plugins = [{ name: "shared", setup: ({ onResolve }) => onResolve({ filter: /\.mjs$/ }, keepOutside) }];
-    await build({ entryPoints: [join(here, file)], outfile, bundle: true, platform: "node", format: "esm", plugins });
+    // For packages in CommonJS.
+    const banner = { js: 'const require = (await import("node:module")).createRequire(import.meta.url);' };
+    await build({
+        entryPoints: [join(here, file)],
+        outfile,
+        banner,
+        bundle: true,
+        platform: "node",
+        format: "esm",
+        plugins,
+    });
     return (await import(outfile)).measurePart();
 }
 
