@@ -17,7 +17,8 @@ function describeStall(
 ): string[] {
     if (phase !== "running" && phase !== "probing") return [];
     const stall = `no task has been able to start for ${formatDuration(idleSec)}`;
-    if (avoided.length > 0) return idleSec > NO_WORKER_SEC ? [`${stall}: only avoided hosts have had workers`] : [];
+    if (avoided.length > 0)
+        return idleSec > NO_WORKER_SEC ? [`${stall}: it has no worker on a host that it trusts`] : [];
     // Up to this time, a retry may be waiting for another host.
     if (workersIdleSec > 2 * replaceWorkerSec)
         return [
