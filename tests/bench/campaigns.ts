@@ -106,7 +106,7 @@ class Production {
             .trim()
             .split(" ");
         const numbers = pids.flatMap(
-            (pid) => pattern.exec(readFileSync(`/proc/${pid}/${file}`, "utf8"))?.slice(1) ?? NaN,
+            (pid) => pattern.exec(readFileSync(`/proc/${pid}/${file}`, "utf8"))?.slice(1) ?? assert.fail(file),
         );
         return numbers.reduce<number>((total, number) => total + Number(number), 0);
     }

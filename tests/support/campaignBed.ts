@@ -52,7 +52,7 @@ const buildProgram = (): string =>
         buildSync({
             entryPoints: [join(__dirname, "../../workloads/campaigns/program/main.ts")],
             ...{ bundle: true, write: false, platform: "node", loader: { ".py": "text", ".sh": "text" } },
-        }).outputFiles?.[0]?.text ?? "");
+        }).outputFiles[0]?.text ?? "");
 
 export class CampaignBed {
     public readonly dir = mkdtempSync(join(tmpdir(), "campaign-"));
@@ -117,7 +117,11 @@ export class CampaignBed {
     public async start(work?: object, more?: object): Promise<void> {
         await this.stop();
         if (work !== undefined) this.declare(work, more);
-        const env = { ...process.env, CATALOG_UPDATE_PROTOCOL: "udp" };
+        // A minimal Debian 12 has only an empty shell of distutils.
+        mkdirSync(this.path("python"), { recursive: true });
+        this.write("python/distutils.py");
+        const minimal = { PYTHONPATH: this.path("python"), SETUPTOOLS_USE_DISTUTILS: "stdlib" };
+        const env = { ...process.env, ...minimal, CATALOG_UPDATE_PROTOCOL: "udp" };
         const program = spawn(process.execPath, [this.path("program.js"), this.path("campaign.json")], { env });
         for (const stream of [program.stdout, program.stderr]) stream.on("data", (text) => (this.log += String(text)));
         this.program = program;

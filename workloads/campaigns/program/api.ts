@@ -2,7 +2,7 @@
  * What a campaign's server answers. Everybody may read `/`, `/status.json`, `/metrics` and `/health`. The rest needs the campaign's token,
  * as `Authorization: Bearer TOKEN` or as the password of HTTP's basic authentication:
  *
- *     GET  /tasks.json?state=STATE&after=TASK   a TaskList; both parameters are optional
+ *     GET  /tasks.json                          a TaskList; the parameters `state` and `after` are optional
  *     GET  /logs/TASK.log                       the output of its running or last attempt, as text
  *     GET  /results/NAME, /failed/NAME, /results.sha256, /summary.json
  *     POST /ACTION?task=TASK                    one sentence; only `retry` and `cancel` take a task

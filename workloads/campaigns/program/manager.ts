@@ -3,10 +3,12 @@
  * page is served from the progress that the manager last reported.
  */
 import { type ChildProcessWithoutNullStreams, execFile, spawn } from "node:child_process";
+import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { promisify } from "node:util";
 import type { Action } from "../../../clients/batch/types";
+import { messageOf } from "../../../programs/service/process";
 import type { Status } from "./api";
 import { privateFolder } from "./folder";
 import { installManager } from "./managerFiles";
@@ -66,20 +68,25 @@ export interface ActionAnswer {
 
 const NO_MANAGER: ActionAnswer = { status: 503, text: "The manager is restarting. Try again." };
 
-/** @throws {Error} if no Python has the library */
-export async function findPython(declared: string | undefined): Promise<string> {
-    const candidates = declared === undefined ? ["python3", "/usr/bin/python3"] : [declared];
-    const probe = "import sqlite3\ntry: import ndcctools.work_queue\nexcept ImportError: import work_queue";
-    for (const python of candidates) {
-        const hasLibrary = await runProgram(python, ["-c", probe]).then(
-            () => true,
-            () => false,
-        );
-        if (hasLibrary) return python;
+/**
+ * Installs the manager's code, and finds a Python that can run it.
+ * @throws {Error} if none can load the library
+ */
+export async function prepareManager(campaign: Campaign): Promise<string> {
+    const cwd = privateFolder(campaign);
+    mkdirSync(cwd, { recursive: true, mode: 0o700 });
+    installManager(cwd);
+    let failure = "";
+    for (const python of campaign.python === undefined ? ["python3", "/usr/bin/python3"] : [campaign.python]) {
+        try {
+            await runProgram(python, ["-B", "-c", "import campaign_manager.engine"], { cwd });
+            return python;
+        } catch (error) {
+            const cause = messageOf(error).trim().split("\n").at(-1) ?? "";
+            failure = `${python} cannot load Work Queue's library (${cause})`;
+        }
     }
-    throw new Error(
-        `${candidates.join(" or ")} cannot load Work Queue's library; install python3-workqueue, or set workloads.workQueue.cctools`,
-    );
+    throw new Error(`${failure}; install python3-workqueue, or set workloads.workQueue.cctools`);
 }
 
 export interface ManagerOptions {
@@ -104,7 +111,6 @@ export class Manager {
     public constructor(private readonly options: ManagerOptions) {
         const { campaign, python, runFolder, log, onChange } = options;
         const home = privateFolder(campaign);
-        installManager(home);
         // Python imports from its working folder first, and that of the run has the user's files.
         this.processOptions = { cwd: home, env: { ...process.env, CATALOG_HOST: campaign.catalogs.join(",") } };
         this.child = spawn(

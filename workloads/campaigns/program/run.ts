@@ -9,8 +9,8 @@ import type { State, Status, Summary } from "./api";
 import { checkReserve, Requirements } from "./checks";
 import { CredentialCopies } from "./credentials";
 import { listTroubles, listWarnings } from "./findings";
-import { findRun, prepareFolder, privateFolder, stampInputs } from "./folder";
-import { type ActionAnswer, findPython, type Hold, Manager, type Phase, type Progress } from "./manager";
+import { findRun, prepareFolder, stampInputs } from "./folder";
+import { type ActionAnswer, type Hold, Manager, type Phase, prepareManager, type Progress } from "./manager";
 import { toManagerSettings } from "./managerSettings";
 import { formatCampaignPage } from "./page";
 import { plotProgress } from "./plot";
@@ -190,8 +190,7 @@ export class CampaignRun {
         }
         // The files may have changed during the wait, so the next round looks at them again.
         if (run === undefined) return undefined;
-        const python = await findPython(campaign.python);
-        mkdirSync(privateFolder(campaign), { recursive: true, mode: 0o700 });
+        const python = await prepareManager(campaign);
         await prepareFolder(campaign, run);
         log(`${campaign.work.kind} ${campaign.name} is in ${run.path}`);
         const manager = new Manager({ campaign, python, runFolder: run.path, log, onChange: () => this.wake() });

@@ -2,6 +2,7 @@
 
 import sys
 import time
+import types
 from typing import Any, Dict, Iterable, List, NamedTuple, Optional, Set, Tuple
 
 from .plan import STEP, Json
@@ -9,6 +10,9 @@ from .plan import STEP, Json
 try:
     from ndcctools import work_queue as library
 except ImportError:
+    # Debian 12's library imports distutils.spawn, which its package does not depend on. Only its Factory uses that.
+    for unused in ("distutils", "distutils.spawn"):
+        sys.modules.setdefault(unused, types.ModuleType(unused))
     import work_queue as library
 
 # A task that ends its worker would otherwise go from one to the next for ever.
