@@ -32,7 +32,7 @@ function describeFailed({ failures }: Progress, work: Work): string {
     const share = work.kind === "production" ? work.maxFailedPercent : undefined;
     const limit = share === undefined ? "" : ` (at most ${share} % of the jobs may fail)`;
     const cause = main === undefined ? "" : `; the ${others.length > 0 ? "main " : ""}cause: ${main.cause}`;
-    return `failed tasks have no retry left${limit}${cause}`;
+    return `no retries are left${limit}${cause}`;
 }
 
 function describeEnd({ passed, tasks, strays, differences = [] }: Summary, progress: Progress, work: Work): string[] {
