@@ -26,7 +26,7 @@ test.each([
 });
 
 test("a mistyped name and a site from before the tokens get their fixes", async () => {
-    await expect(requireBatch(withToken("t"), "pilto")).rejects.toThrow("did you mean production pilot?");
+    await expect(requireBatch(withToken("t"), "pilat")).rejects.toThrow("did you mean production pilot?");
     await expect(requireBatch(withToken(), "pilot")).rejects.toThrow("pulumi-mesos up");
 });
 
