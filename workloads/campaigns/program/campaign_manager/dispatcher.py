@@ -74,8 +74,8 @@ class Dispatcher:
             return
         is_queue_empty = len(self._engine.list_waiting()) == len(self._offered)
         # Work Queue fetches all results before it starts a task, so even a short turn can take several rounds.
-        is_block_free = is_queue_empty and free_host not in self._offer_avoids
-        turn_sec = self._replace_worker_sec / 3 if is_block_free else SHORT_TURN_SEC
+        is_block_harmless = is_queue_empty and free_host not in self._offer_avoids
+        turn_sec = self._replace_worker_sec / 3 if is_block_harmless else SHORT_TURN_SEC
         if self._offered and time.time() - self._offer_time < turn_sec:
             return
         for key in self._offered:
@@ -86,8 +86,8 @@ class Dispatcher:
         for key in [key for key, hosts in avoided.items() if not hosts][: self._room]:
             self._submit(key, RETRY_PRIORITY)
             is_queue_empty = False
-        choosy = {key: hosts for key, hosts in avoided.items() if hosts}
-        self._offered = self._retries.choose(choosy, free_host, is_queue_empty)[: self._room]
+        restricted = {key: hosts for key, hosts in avoided.items() if hosts}
+        self._offered = self._retries.choose(restricted, free_host, is_queue_empty)[: self._room]
         self._offer_time = time.time()
         for key in self._offered:
             self._offer_avoids = avoided[key]

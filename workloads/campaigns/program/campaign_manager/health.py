@@ -74,6 +74,7 @@ class Health:
         now = time.time()
         for name, began in running:
             own = self._failing.get(name)
+            # A task that far outlasts the failures clears its host, without waiting hours for a success.
             if own and own.first_failure < began < now - 10 * own.longest_failure_sec - self._first_rest_sec:
                 del self._failing[name]
         is_any_working = self._is_any_host_working(running)
