@@ -145,9 +145,8 @@ config:
       analysis: {roles: [analysis]}
     quotas:
       services: {guarantees: {cpus: 24, memMiB: 64000}}
-      builds: {guarantees: {cpus: 80, memMiB: 160000}, limits: {cpus: 240}}
+      builds: {limits: {cpus: 240}}
       ci: {limits: {cpus: 80}}
-      montecarlo: {limits: {cpus: 300}}
       dds: {limits: {cpus: 64}}
       analysis: {limits: {cpus: 120}}
     weights: {relval: 4, analysis: 2} # a release that waits for its validation comes first
@@ -243,6 +242,7 @@ config:
         catalog: {hosts: [alirelval03]}
         members: ["alimesos[01-02]"]
         roles: {montecarlo: "production-.*"}
+        filling: {roles: [montecarlo, relval]} # they use every free core, and give way in this order
         lifeSec: 14400
         sizes:
           - {name: small, cores: 1, memMiB: 2000, diskMiB: 10000}

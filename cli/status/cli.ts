@@ -6,6 +6,8 @@ import { firstLine, UsageError } from "../../common/errors";
 import { locateQueriedSite, readPasswords } from "../../operations/observe/connect";
 import { readAutoscalerStatus } from "../../operations/observe/pools/status";
 import { SiteServers } from "../../operations/observe/servers";
+import { readCoreHours } from "../../operations/observe/shares/coreHours";
+import { readShares } from "../../operations/observe/shares/roles";
 import { secureUrls } from "../../operations/observe/status/expiries";
 import { servicesOnHosts, type SiteStatus } from "../../operations/observe/status/model";
 import { listPages } from "../../operations/observe/status/pages";
@@ -36,6 +38,7 @@ import { withProgressLine } from "../progressLine";
 import { createDetailReader } from "./details";
 import { renderPage } from "./page";
 import { parsePort, serveStatus } from "./serve";
+import { formatCoreHours, parsePeriod } from "./shares";
 import { formatTable } from "./table";
 import type { StatusOptions } from "./verb";
 
@@ -110,12 +113,16 @@ export async function showStatus({
     watch,
     drift,
     serve,
+    usage,
     port: portOption,
     ...options
 }: StatusOptions): Promise<number> {
     const intervalSec = parseInterval(watch);
     if (serve && (json || html !== undefined)) throw new UsageError("--serve excludes --json and --html");
     if (!serve && portOption !== undefined) throw new UsageError("--port needs --serve");
+    const period = usage === undefined ? undefined : parsePeriod(usage, Date.now());
+    if (period && (serve || drift || html !== undefined || watch !== undefined))
+        throw new UsageError("--usage excludes --serve, --watch, --html and --drift");
     const port = parsePort(portOption);
     let location = await locateQueriedSite(options);
     const { stack, folder } = location;
@@ -128,6 +135,11 @@ export async function showStatus({
     );
     requireAddresses(declared, location);
     const plan = await connectBastion(declared, state);
+    if (period !== undefined) {
+        const report = await readCoreHours(plan, period);
+        process.stdout.write(`${json ? JSON.stringify(report, undefined, 2) : formatCoreHours(report)}\n`);
+        return 0;
+    }
     let secrets = await readStackSecrets(location, plan, state);
     let connect = await prepareServers(location, site, secrets, state);
     const readBackups = createBackupReader({ ...location, site, plan }, openSsh);
@@ -153,6 +165,7 @@ export async function showStatus({
             readPending: async () => listPendingHosts((await readState()) ?? [], plan.cluster),
             readUndeclared: () => readUndeclared(servers, location.recorded?.workIds),
             readWork: () => readWork(servers, location.recorded?.workIds),
+            readShares: () => readShares(servers),
             maxBackupHours: site.backup?.maxAgeHours,
             pages: listPages(plan, site),
             drift: drift ? await findDrift(stack, folder) : undefined,

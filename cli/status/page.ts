@@ -13,6 +13,7 @@ import { type Fact, factsOf, listUndeclared, verdictOf } from "../../operations/
 import { fullNameOf, isDefinition } from "../../operations/observe/work/item";
 import { formatBackup } from "../../operations/rescue/backupStatus";
 import { anchorOf, renderBar, renderPicture } from "./picture";
+import { listRoleCells, listShareNotes, roleColumns } from "./shares";
 
 function renderFact({ name, text, state, load }: Fact): Html {
     const attribute = state === "well" ? "" : html` class="${state}"`;
@@ -45,6 +46,15 @@ function renderWork({ work = [] }: SiteStatus, hasDetails: boolean): Html {
     return rows.length === 0
         ? html``
         : html`<h2>Work</h2>\n${renderTable(["work", "kind", "state", "details"], rows)}\n`;
+}
+
+function renderRoles(status: SiteStatus): Html {
+    const rows = listRoleCells(status).map(
+        ([name = "", ...cells]) =>
+            html`<tr><th scope="row">${name}</th>${cells.map((cell) => html`<td>${cell}</td>`)}</tr>`,
+    );
+    const notes = listShareNotes(status).map((note) => html`<p class="soft">${note}</p>`);
+    return rows.length === 0 ? html`` : html`<h2>Roles</h2>\n${renderTable(roleColumns, rows)}${notes}\n`;
 }
 
 function renderHost(
@@ -131,7 +141,7 @@ export function renderMain(status: SiteStatus, hasDetails = false): Html {
 <dl class="facts">
 ${joinHtml(factsOf(status).map(renderFact))}
 </dl>
-${renderWork(status, hasDetails)}${renderPages(status)}<h2>Zones</h2>
+${renderWork(status, hasDetails)}${renderRoles(status)}${renderPages(status)}<h2>Zones</h2>
 ${renderPicture(status)}
 <h2>Hosts</h2>
 ${renderTable(["host", "address", "zone", "services", "CPUs", "memory"], hostRows)}

@@ -11,6 +11,7 @@ import type {
     Zone,
 } from "../../operations/observe/status/model";
 import { factsOf, listUndeclared, nextExpiry, verdictOf } from "../../operations/observe/status/summary";
+import { listRoleCells, listShareNotes, roleColumns } from "./shares";
 
 export interface Terminal {
     /** Longer lines are cut. @default - no limit */
@@ -78,6 +79,16 @@ function formatWork(work: readonly WorkStatus[], rows: number): string[] {
     return shown.length === 0 ? [] : [...alignColumns([["WORK", "NAME", "STATE", "DETAILS"], ...cells]), ""];
 }
 
+function formatRoles(status: SiteStatus, rows: number): string[] {
+    const cells = listRoleCells(status);
+    const lines = [
+        ...alignColumns([roleColumns.map((title) => title.toUpperCase()), ...cells]),
+        ...listShareNotes(status),
+        "",
+    ];
+    return cells.length === 0 || lines.length > rows ? [] : lines;
+}
+
 const colour = (code: number, text: string): string => `\u001b[${code}m${text}\u001b[0m`;
 const [red, green, yellow, cyan] = [31, 32, 33, 36];
 
@@ -108,7 +119,8 @@ export function formatTable(status: SiteStatus, { columns, rows = Infinity, colo
     // These only get the rows that are left; a fact has their number.
     const spareRows = freeRows - shownHosts.length - (isComplete ? expiries.length : 0);
     const work = formatWork(status.work ?? [], spareRows);
-    const undeclared = listUndeclared(status).slice(0, Math.max(spareRows - work.length, 0));
+    const roles = formatRoles(status, spareRows - work.length);
+    const undeclared = listUndeclared(status).slice(0, Math.max(spareRows - work.length - roles.length, 0));
     const lines = [
         `${cluster} (stack ${stack}) at ${formatTime(at)}: ${verdictOf(status)}`,
         "",
@@ -119,6 +131,7 @@ export function formatTable(status: SiteStatus, { columns, rows = Infinity, colo
         ...(hidden === 0 ? [] : [`… ${formatCount(hidden, "more host")}; enlarge the window to see them`]),
         "",
         ...work,
+        ...roles,
         // The complete list of expiries includes the next one.
         ...facts
             .filter(({ name }) => !isComplete || name !== nextExpiry)

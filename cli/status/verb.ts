@@ -8,7 +8,7 @@ const declareStatus = () =>
         summary: "show hosts, services, work and problems",
         changesSite: false,
         exitStatuses: {
-            0: "the site is healthy, or --serve was stopped",
+            0: "the site is healthy, --serve was stopped, or --usage was printed",
             1: "there are problems",
             3: "the status is not available",
         },
@@ -22,6 +22,10 @@ const declareStatus = () =>
             "serve a page that updates itself, with tasks, their output and the answers of why, to browsers on this machine, until Ctrl-C; --watch sets the interval",
         )
         .option("--port <N>", "the port of --serve; 0 is any free port; default: 4050")
+        .option(
+            "--usage <PERIOD>",
+            "instead, print used and lost core-hours by role and project, for a period such as 7d or 2027-03-01..2027-03-08",
+        )
         .option("--drift", "also look for drift, with a preview that refreshes the state");
 
 export type StatusOptions = OptionsOf<typeof declareStatus> & HeadStart;

@@ -10,6 +10,8 @@ export interface Instance {
     /** Of its tasks in Mesos. They change with each start, which the id of a pod's instance does not. */
     readonly taskIds: readonly string[];
     readonly version: string;
+    /** The host name of its agent. */
+    readonly host?: string | undefined;
     /** Whether its version differs from the newest one at most in scaling. */
     readonly isCurrent: boolean;
     /** "unchecked": it runs without a result of a check. "ended": it waits for its next start, or only keeps its volumes. */
@@ -50,6 +52,7 @@ export async function listInstances(client: MarathonClient, kind: DefinitionKind
             id: asString(instance["id"]),
             taskIds: objectsIn(instance["containers"]).map(({ containerId }) => asString(containerId)),
             version: truncateVersion(asString(instance["specReference"])),
+            host: asString(instance["agentHostname"]) || undefined,
             isCurrent: current.has(asString(instance["specReference"])),
             state: stateOfPodInstance(instance),
         }));
@@ -60,6 +63,7 @@ export async function listInstances(client: MarathonClient, kind: DefinitionKind
         id: asString(task["id"]),
         taskIds: [asString(task["id"])],
         version: truncateVersion(asString(task["version"])),
+        host: asString(task["host"]) || undefined,
         // Only active tasks have a version.
         isCurrent: asString(task["version"] ?? changedAt) >= changedAt,
         state: stateOfTask(task, app),

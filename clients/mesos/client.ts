@@ -11,6 +11,7 @@ import { agentRequests, MAX_AGENTS_OF_SMALL_SITE } from "./agentTasks";
 import { type Leader, LeaderFinder, type MasterAddress } from "./leader";
 import { changeInTurn, windowsIn, withoutMachine } from "./maintenance";
 import { type MesosRequest, type MesosResponse, type MesosTransport, NotSentError, requestMesos } from "./request";
+import { hasServiceLabel } from "./tasks";
 
 export type { MasterAddress };
 
@@ -35,6 +36,8 @@ export interface HeldTask {
     readonly framework: string;
     /** E.g. "TASK_KILLING". */
     readonly state: string;
+    /** A label says that it does not end by itself. */
+    readonly isService?: true | undefined;
 }
 
 /** A framework that has not ended. */
@@ -130,6 +133,7 @@ interface ApiTask {
     readonly framework_id: { readonly value: string };
     readonly agent_id: { readonly value: string };
     readonly task_id: { readonly value: string };
+    readonly labels?: unknown;
     readonly state: string;
 }
 
@@ -304,10 +308,11 @@ export class HttpMesosClient implements MesosClient, OperatorApi {
         const { tasks, frameworks } = await agentRequests.run(() => agent.listTasks("held"));
         return tasks
             .filter((task) => task.agentId === agentId)
-            .map(({ id, frameworkId, state }) => ({
+            .map(({ id, frameworkId, state, isService }) => ({
                 id,
                 framework: frameworks.get(frameworkId) ?? frameworkId,
                 state,
+                isService,
             }));
     }
 
@@ -319,10 +324,11 @@ export class HttpMesosClient implements MesosClient, OperatorApi {
         const names = new Map(frameworks.map(({ framework_info: { id, name } }) => [id.value, name]));
         return tasks
             .filter((task) => task.agent_id.value === agentId)
-            .map(({ task_id: id, framework_id: framework, state }) => ({
+            .map(({ task_id: id, framework_id: framework, state, labels }) => ({
                 id: id.value,
                 framework: names.get(framework.value) ?? framework.value,
                 state,
+                isService: hasServiceLabel(labels) || undefined,
             }));
     }
 

@@ -35,6 +35,8 @@ export interface MesosTask {
     readonly message: string;
     readonly reason: string;
     readonly requested: TaskAmounts;
+    /** It has the {@link SERVICE_LABEL}. */
+    readonly isService?: true | undefined;
 }
 
 export interface TaskListing {
@@ -48,6 +50,14 @@ export interface TaskListing {
 /** `isTerminalState` in src/common/protobuf_utils.cpp of Mesos. */
 export const isEndedState = (state: string): boolean =>
     /^TASK_(FINISHED|FAILED|KILLED|LOST|ERROR|DROPPED|GONE|GONE_BY_OPERATOR)$/.test(state);
+
+/** Marks a task that does not end by itself, so that a drain does not wait for it. */
+export const SERVICE_LABEL = { key: "pulumi-mesos-service", value: "true" } as const;
+
+export const hasServiceLabel = (labels: unknown): boolean =>
+    objectsIn(asObject(labels)["labels"]).some(
+        ({ key, value }) => key === SERVICE_LABEL.key && value === SERVICE_LABEL.value,
+    );
 
 export const idOf = (id: unknown): string => asString(asObject(id)["value"]);
 
@@ -91,6 +101,7 @@ function parseTask(task: JsonObject): MesosTask {
         endedMs: hasEnded ? toMs(last) : undefined,
         message: asString(last?.["message"]),
         reason: asString(last?.["reason"]),
+        isService: hasServiceLabel(task["labels"]) || undefined,
         requested: { cpus: sumOf(task["resources"], "cpus"), memMiB: sumOf(task["resources"], "mem") },
     };
 }

@@ -1,8 +1,8 @@
 /** Decides whether a pool grows or shrinks. The result depends only on the arguments. */
 import { formatCount, formatNames } from "../../common/wording";
+import type { Waiting } from "../../programs/sharing/waiting";
 import type { Resize } from "../../site/plan/elastic";
 import type { AutoscaleLimits } from "../../site/schema/autoscale";
-import type { Waiting } from "./demand";
 import { type EmptyAgent, packTasks } from "./packing";
 
 /** A declared host of an elastic pool. */

@@ -1,9 +1,11 @@
 /** Reads a site's agents and queues. */
 import { HttpMesosClient } from "../../clients/mesos/client";
+import type { AgentState, MesosState } from "../../clients/mesos/state";
 import { volumesIn } from "../../clients/mesos/volumes";
 import { openSsh } from "../../clients/ssh/ssh";
 import { firstLine } from "../../common/errors";
 import { asObject, type JsonObject, objectsIn } from "../../common/json";
+import { findWaitingInstances, findWaitingRuns, type Waiting } from "../../programs/sharing/waiting";
 import type { PoolPlan, SitePlan } from "../../site";
 import { agentCapacities } from "../../site/plan/capacities";
 import { withAuthorities } from "../../site/plan/certificates";
@@ -18,11 +20,10 @@ import { connectBastion } from "../../stack/connections";
 import { planStack, type StackLocation } from "../../stack/location";
 import { readPlacedSite } from "../../stack/placedSite";
 import { PulumiStack } from "../../stack/pulumiStack";
-import type { AgentState, MesosState } from "../observe/mesosState";
 import { fetchStatus } from "../observe/pools/status";
 import { SiteServers } from "../observe/servers";
 import type { Slot } from "./decide";
-import { findWaitingInstances, findWaitingRuns, limitToRoleQuotas, type Waiting } from "./demand";
+import { limitToRoleQuotas } from "./demand";
 import type { RecordedState } from "./engine";
 import { agentResource } from "./guard";
 

@@ -10,8 +10,8 @@ import {
 } from "../../clients/marathon/definitions";
 import { roundAmount } from "../../clients/mesos/amounts";
 import { subtractRanges } from "../../common/ranges";
+import type { Waiting } from "../../programs/sharing/waiting";
 import { resourceKinds } from "../observe/amounts";
-import type { Waiting } from "./demand";
 
 /** An agent without tasks, or one that could be created. */
 export interface EmptyAgent {

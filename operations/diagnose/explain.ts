@@ -1,19 +1,24 @@
 /** Reads what a question needs, and has the reasons found. */
-import { HttpGroup } from "../../clients/http/group";
 import { hasMesosCheck } from "../../clients/marathon/definitions/upgrade";
+import type { MesosState } from "../../clients/mesos/state";
 import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import { listDataSets } from "../../site/plan/dataSets";
-import { routeToMembers } from "../../site/plan/routes";
 import { schedulerRole } from "../../site/plan/schedulers";
 import { listServices } from "../../site/plan/services";
-import type { HostSpec, SchedulerPlan } from "../../site/plan/types";
-import { listens, serviceKinds } from "../../site/serviceKinds";
+import type { HostSpec } from "../../site/plan/types";
+import { listens } from "../../site/serviceKinds";
 import { findDifferences, findJobDifferences, listItems, listJobs } from "../../stack/declaredWork";
 import { listSchedulers } from "../observe/listTargets";
-import type { MesosState } from "../observe/mesosState";
 import type { SiteServers } from "../observe/servers";
+import { readLeaderStatus } from "../observe/shares/frameworks";
 import type { ServiceStatus } from "../observe/status/model";
-import { agentStatus, doubtSilence, readMaster, readService } from "../observe/status/serviceStatus";
+import {
+    agentStatus,
+    doubtSilence,
+    type LeadingMaster,
+    readMaster,
+    readService,
+} from "../observe/status/serviceStatus";
 import { type Answer, makeAnswer } from "./answer";
 import { findQueueEntry } from "./launchQueue";
 import { listMissingTasks } from "./missingTasks";
@@ -183,7 +188,7 @@ export async function explainDeclaredHost(
     { mesos, nowMs }: Surroundings,
 ): Promise<Answer> {
     const { plan, operator } = servers.access;
-    const leader = mesos && { agents: mesos.registered, metrics: {} };
+    const leader = mesos && { agents: mesos.registered as unknown as LeadingMaster["agents"], metrics: {} };
     const readStatus = async (spec: HostSpec): Promise<ServiceStatus> => {
         if (spec.service.kind === "mesosAgent") return agentStatus(spec, leader);
         return spec.service.kind === "mesosMaster"
@@ -199,17 +204,6 @@ export async function explainDeclaredHost(
 export function explainAgent(hostname: string, { mesos, nowMs }: Surroundings): Answer | undefined {
     const agent = mesos?.agents.find((one) => one.hostname === hostname);
     return agent && mesos && explainForeignAgent(agent, mesos, nowMs);
-}
-
-/** The status page of the server that leads. */
-async function readLeaderStatus({ kind, urls, ca, members }: SchedulerPlan): Promise<JsonObject | undefined> {
-    const { title } = serviceKinds()[kind];
-    if (kind === "marathon" || kind === "metronome") return undefined;
-    const route = routeToMembers(members);
-    const pages = await Promise.all(
-        urls.map((url) => new HttpGroup(title, { urls: [url], ca, route }).tryGet("/status.json", 3000)),
-    );
-    return pages.map(asObject).find(({ leads }) => leads === true);
 }
 
 export async function explainScheduler(
@@ -238,7 +232,7 @@ export async function explainScheduler(
     const service = scheduler.members[0]?.service;
     const { frameworkName, principal } = service !== undefined && "frameworkName" in service ? service : {};
     const roles = mesos?.frameworks.find((one) => one.name === frameworkName)?.roles ?? [];
-    const waiting = listMissingTasks(servers.access.site, scheduler.kind, status);
+    const waiting = listMissingTasks(servers.access.site, scheduler.kind, status, servers.agents);
     return explainFramework(
         { title, frameworkName, principal, roles, services, status, waiting, wantsOffers: false },
         mesos,

@@ -1,7 +1,7 @@
 /** Marathon's launch queue: what waits for offers, and why the latest ones were refused (`GET /v2/queue`). */
 import type { Capacity } from "../../clients/marathon/definitions";
+import { makeCapacity, parseAttributes, sumByRole } from "../../clients/mesos/state";
 import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
-import { makeCapacity, parseAttributes, sumByRole } from "../observe/mesosState";
 
 /** The last offer of an agent that was not used. */
 export interface RefusedOffer {

@@ -4,11 +4,13 @@ import { listServices } from "../../site/plan/services";
 import { findTarget, isNamedBy, matchTargets, type Target, unknownTarget } from "../observe/findTarget";
 import { listFrameworks, listHosts, readWorkNames } from "../observe/listTargets";
 import type { SiteServers } from "../observe/servers";
+import { readFrameworkShares } from "../observe/shares/frameworks";
 import { fullNameOf } from "../observe/work/item";
 import { readOtherWork } from "../observe/work/otherWork";
 import type { Answer } from "./answer";
 import { explainAgent, explainDeclaredHost, explainScheduledJob, explainScheduler, explainWork } from "./explain";
 import { explainItem, toWorkTarget, type WorkTarget } from "./otherWork";
+import { addHolders, addMissingWorkers, lacksRoom } from "./sharing";
 
 async function explainTarget(
     servers: SiteServers,
@@ -72,9 +74,21 @@ export async function answerQuestion(
     const others = items.map(toWorkTarget);
     const namesakes = others.filter((other) => isNamedBy(query, other));
     const target = chooseTarget(query, targets, others);
-    if (target !== undefined && "item" in target) return explainItem(target.item);
+    if (target !== undefined && "item" in target) {
+        const { project } = target.item;
+        const answer = explainItem(target.item);
+        return project === undefined
+            ? answer
+            : addMissingWorkers(answer, project, await readFrameworkShares(servers.access.plan), mesos, nowMs);
+    }
     if (target !== undefined) {
-        const answer = await explainTarget(servers, target, readMesos, nowMs);
+        let answer = await explainTarget(servers, target, readMesos, nowMs);
+        if (lacksRoom(answer))
+            answer = addHolders(
+                answer,
+                [`${target.kind} ${target.name}`],
+                await readFrameworkShares(servers.access.plan),
+            );
         const notes = namesakes.map(
             ({ item }) => `There is also ${item.kind} ${item.name}: ask \`why ${fullNameOf(item)}\`.`,
         );

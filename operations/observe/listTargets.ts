@@ -1,4 +1,5 @@
 /** Everything that can be asked about: what the stack file declares, and what the servers have besides. */
+import type { AgentState, FrameworkState } from "../../clients/mesos/state";
 import { UsageError } from "../../common/errors";
 import { listServices } from "../../site/plan/services";
 import type { SchedulerPlan } from "../../site/plan/types";
@@ -6,7 +7,6 @@ import { serviceKinds } from "../../site/serviceKinds";
 import { listSchedulerPlans } from "../../site/workloads/workload";
 import { listDeclaredIds } from "../../stack/declaredWork";
 import { findTarget, isNamedBy, type Target, unknownTarget } from "./findTarget";
-import type { AgentState, FrameworkState } from "./mesosState";
 import type { SiteServers } from "./servers";
 
 const makeTargets = (kind: Target["kind"], names: readonly string[]): Target[] =>

@@ -5,6 +5,7 @@ import { MarathonClient } from "../../clients/marathon/client";
 import { type AgentAddress, AgentClient } from "../../clients/mesos/agent";
 import { MAX_AGENTS_OF_SMALL_SITE } from "../../clients/mesos/agentTasks";
 import { HttpMesosClient } from "../../clients/mesos/client";
+import { parseMesosState, type MesosState } from "../../clients/mesos/state";
 import { MetronomeClient } from "../../clients/metronome/client";
 import type { Ssh } from "../../clients/ssh/ssh";
 import { firstLine } from "../../common/errors";
@@ -14,7 +15,6 @@ import { routeTo, routeToScheduler } from "../../site/plan/routes";
 import { listAgents } from "../../site/plan/services";
 import type { NamedAgent, SchedulerPlan, ServerPlan } from "../../site/plan/types";
 import type { SiteConfig } from "../../site/schema";
-import { parseMesosState, type MesosState } from "./mesosState";
 
 export interface SiteAccess {
     /** With the certificates of the site's own authority filled in. */

@@ -1,5 +1,6 @@
 /** Metrics of Mesos, ZooKeeper and Marathon in the text format of Prometheus. */
 import type { DiscoveryReport } from "../../clients/discoveryReport";
+import { parseRoles } from "../../clients/mesos/state";
 import { escapeLabel } from "../../common/formats/prometheus";
 
 /** The current value of a metric. */
@@ -33,6 +34,14 @@ export function mesosSamples(snapshot: unknown): Sample[] {
         typeof value === "number" ? [{ name: `mesos_${metricName(name)}`, value }] : [],
     );
 }
+
+/** The CPUs that tasks hold, from the leader's `/roles`. Its metrics have them only for roles with a quota. */
+export const roleSamples = (answer: unknown): Sample[] =>
+    parseRoles(answer).map(({ name, allocated }) => ({
+        name: "mesos_role_cpus",
+        value: allocated?.["cpus"] ?? 0,
+        labels: { role: name },
+    }));
 
 /** Samples `zookeeper_…` from the answer to `mntr`. The role in the ensemble is the label of `zookeeper_role`. */
 export function zookeeperSamples(mntr: string): Sample[] {

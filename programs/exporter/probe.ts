@@ -8,7 +8,7 @@ import { probeClient } from "../../clients/probe";
 import { schedulerClient } from "../../clients/schedulerHealth";
 import { fetchCertificateValidity } from "../../clients/x509/validity";
 import { readMonitoringData } from "../../clients/zookeeper/client";
-import { appSamples, discoverySamples, mesosSamples, type Sample, zookeeperSamples } from "./metrics";
+import { appSamples, discoverySamples, mesosSamples, roleSamples, type Sample, zookeeperSamples } from "./metrics";
 import type { Login, Target } from "./settings";
 
 const TIMEOUT_MS = 5000;
@@ -28,13 +28,19 @@ async function getJson(url: string, credential: Credential | undefined, ca: stri
 
 async function readMesos(target: Extract<Target, { readonly kind: "mesos" }>): Promise<Sample[]> {
     const { login, tls } = target;
-    const { status, body } = await requestMesos(
-        target,
-        { path: "/metrics/snapshot", credential: login && readCredential(login) },
-        { answerMs: TIMEOUT_MS, tls: tls && { mode: tls.mode, ca: readFileSync(tls.caFile, "utf8") } },
-    );
-    if (status !== 200) throw new Error(`HTTP ${status}`);
-    return mesosSamples(JSON.parse(body));
+    const read = async (path: string): Promise<unknown> => {
+        const { status, body } = await requestMesos(
+            target,
+            { path, credential: login && readCredential(login) },
+            { answerMs: TIMEOUT_MS, tls: tls && { mode: tls.mode, ca: readFileSync(tls.caFile, "utf8") } },
+        );
+        if (status !== 200) throw new Error(`HTTP ${status}`);
+        return JSON.parse(body);
+    };
+    const samples = mesosSamples(await read("/metrics/snapshot"));
+    const isLeader = samples.some(({ name, value }) => name === "mesos_master_elected" && value === 1);
+    // A leader that is still recovering has metrics, but no roles.
+    return isLeader ? [...samples, ...(await read("/roles").then(roleSamples, () => []))] : samples;
 }
 
 async function readScheduler(target: Extract<Target, { readonly kind: "marathon" | "metronome" }>): Promise<Sample[]> {

@@ -1,3 +1,4 @@
+import type { ContainerDemand } from "../../clients/marathon/definitions";
 import type { Volume } from "./settings";
 
 export interface Container {
@@ -35,4 +36,26 @@ export function containerInfo(
     return containerizer === "docker"
         ? { type: "DOCKER", docker: { image, privileged, network: "HOST" }, volumes: mounts }
         : { type: "MESOS", volumes: mounts, mesos: { image: { type: "DOCKER", docker: { name: image } } } };
+}
+
+/**
+ * What an agent needs to start a framework's task.
+ * @param container undefined without an image
+ */
+export function demandOfContainer(
+    container: { readonly containerizer: ContainerDemand["containerizer"]; readonly image: string } | undefined,
+    hasVolumes: boolean,
+    gpus = 0,
+): ContainerDemand {
+    if (container?.containerizer === "docker") return { containerizer: "docker" };
+    const hasImage = container !== undefined;
+    return {
+        containerizer: "mesos",
+        images: hasImage ? "docker" : undefined,
+        imageNames: container && [container.image],
+        features: [
+            ...(hasVolumes ? ["hostVolume" as const] : []),
+            ...(hasImage && gpus > 0 ? ["gpuInImage" as const] : []),
+        ],
+    };
 }

@@ -252,6 +252,7 @@ export abstract class TaskFramework<T extends KnownTask, M extends MissingTasks,
             master: scheduler.master,
             suppressed: tracker.isSuppressed,
             avoided,
+            waiting: tracker.listWaiting(Date.now()),
             lastError: tracker.lastError,
             troubles: [
                 ...(scheduler.master === undefined ? ["not subscribed to a master"] : []),

@@ -1,9 +1,19 @@
 /** The status that every framework reports, as a page and as metrics. */
 import { html, type Html } from "../../common/html";
+import type { Waiting } from "../sharing/waiting";
+import type { Clearance } from "../sharing/yielding";
 import { formatPage, formatSection, formatTroubles } from "./html";
 import type { Answer } from "./httpServer";
 import { createMetric, type Metric } from "./prometheus";
 import { answerStatus, type StatusPages } from "./statusServer";
+
+export interface ProjectShare {
+    readonly role: string;
+    readonly project: string;
+    readonly cpus: number;
+    /** Work of jobs that had to start again. */
+    readonly lostCoreSec: number;
+}
 
 /** Served as `/status.json`. Fields that are optional here are missing while another instance leads. */
 export interface FrameworkStatus {
@@ -17,6 +27,11 @@ export interface FrameworkStatus {
     readonly master?: string | undefined;
     readonly suppressed?: boolean;
     readonly avoided?: readonly { readonly host: string; readonly until: string; readonly reason: string }[];
+    readonly waiting?: readonly Waiting[];
+    /** Hosts that the framework keeps free. */
+    readonly clearances?: readonly Clearance[];
+    /** What each of its projects holds. */
+    readonly shares?: readonly ProjectShare[];
     readonly lastError?: string;
     /** Problems that need an administrator's attention. */
     readonly troubles: readonly string[];
@@ -50,13 +65,14 @@ function describeRole({ leads, leader, master, suppressed }: FrameworkStatus): H
 }
 
 export function formatStatusPage(status: FrameworkStatus, sections: readonly Html[]): string {
-    const { name, troubles, avoided = [] } = status;
+    const { name, troubles, avoided = [], clearances = [] } = status;
+    const clearanceRows = clearances.map(({ host, work, workers }) => [host, work, workers]);
     const avoidedRows = avoided.map(({ host, until, reason }) => [host, until, reason]);
     return formatPage(
         name,
         html`<h1>${name}</h1><p>${describeRole(status)}</p>
 ${formatTroubles(troubles)}
-${sections}${formatSection("Avoided hosts", ["host", "until", "reason"], avoidedRows)}`,
+${sections}${formatSection("Hosts that are kept free", ["host", "for", "workers still to leave"], clearanceRows)}${formatSection("Avoided hosts", ["host", "until", "reason"], avoidedRows)}`,
         5,
     );
 }

@@ -43,6 +43,8 @@ export interface PlacementRules<M> {
     readonly ports?: readonly number[];
     /** Whether the offer's agent may run one more task of this kind. */
     readonly isAllowed: (kind: M, offer: Offer) => boolean;
+    /** The kind with the lowest value gets the next task. @default - kinds take turns on each offer */
+    readonly shareOf?: (kind: M) => number;
     readonly onPlaced?: (kind: M, offer: Offer) => void;
 }
 
@@ -96,26 +98,27 @@ export function placeTasks<M extends MissingTasks>(
 /** Counts down `left` of the kinds whose tasks are placed. */
 function fillOffer<M>(offer: Offer, kinds: readonly OpenKind<M>[], rules: PlacementRules<M>): PlacedTask<M>[] {
     const tasks: PlacedTask<M>[] = [];
-    const tooLarge = new Set<string>();
     let rest = offer.resources;
-    let placedCount: number;
-    do {
-        placedCount = tasks.length;
-        for (const open of kinds) {
-            const { kind, resources, resourcesKey } = open;
-            if (open.left === 0 || tooLarge.has(resourcesKey) || !rules.isAllowed(kind, offer)) {
-                continue;
-            }
-            const result = takeResources(rest, { scalars: resources, ports: rules.ports });
-            if ("lacking" in result) {
-                tooLarge.add(resourcesKey);
-                continue;
-            }
-            rest = result.rest;
-            open.left -= 1;
-            rules.onPlaced?.(kind, offer);
-            tasks.push({ kind, resources: result.taken });
+    let line = [...kinds];
+    for (let open = takeNext(line, rules); open !== undefined; open = takeNext(line, rules)) {
+        const { kind, resources, resourcesKey } = open;
+        if (!rules.isAllowed(kind, offer)) continue;
+        const result = takeResources(rest, { scalars: resources, ports: rules.ports });
+        if ("lacking" in result) {
+            line = line.filter((other) => other.resourcesKey !== resourcesKey);
+            continue;
         }
-    } while (tasks.length > placedCount);
+        rest = result.rest;
+        open.left -= 1;
+        rules.onPlaced?.(kind, offer);
+        tasks.push({ kind, resources: result.taken });
+        if (open.left > 0) line.push(open);
+    }
     return tasks;
+}
+
+function takeNext<M>(line: OpenKind<M>[], { shareOf }: PlacementRules<M>): OpenKind<M> | undefined {
+    if (shareOf === undefined) return line.shift();
+    const shares = line.map(({ kind }) => shareOf(kind));
+    return line.splice(shares.indexOf(Math.min(...shares)), 1)[0];
 }

@@ -1,5 +1,6 @@
 /** Knows a framework's tasks and decides what to do about offers. It has no side effects: the caller passes the time and acts. */
 import type { Offer, TaskStatus } from "../../clients/scheduler";
+import type { Waiting } from "../sharing/waiting";
 import { type AvoidedHost, avoidedHosts, type HostRecords, recordFailure, recordSuccess } from "./hosts";
 import { type MissingCounts, NO_TASKS, type OfferCalls, OfferInterest } from "./offerInterest";
 import type { MissingTasks, Placement } from "./placing";
@@ -19,7 +20,9 @@ export abstract class TaskTracker<T extends KnownTask, M extends MissingTasks> {
     protected hosts: HostRecords = new Map();
     private readonly interests: ReadonlyMap<string, OfferInterest>;
     /** Host names by agent id, from offers. */
-    private readonly hostNames = new Map<string, string>();
+    protected readonly hostNames = new Map<string, string>();
+    /** Since when tasks of each kind have been missing. */
+    private missingSinceMs: ReadonlyMap<string, number> = new Map();
     private pausedUntilMs = 0;
 
     public constructor(
@@ -30,6 +33,7 @@ export abstract class TaskTracker<T extends KnownTask, M extends MissingTasks> {
     }
 
     public abstract missingTasks(nowMs: number): readonly M[];
+    protected abstract describeMissing(kind: M, nowMs: number): Omit<Waiting, "count">;
     protected abstract placeTasks(offers: readonly Offer[], nowMs: number): Placement<M>;
     /** Reads a task's properties from its id; undefined for a task that this framework cannot have started. */
     protected abstract parseTaskId(id: string): Omit<T, keyof KnownTask> | undefined;
@@ -58,6 +62,8 @@ export abstract class TaskTracker<T extends KnownTask, M extends MissingTasks> {
     /** The caller must make the calls. */
     public nextOfferCalls(nowMs: number): OfferCalls {
         const missing = this.missingByRole(nowMs);
+        const keys = [...missing.values()].flatMap((counts) => [...counts.keys()]);
+        this.missingSinceMs = new Map(keys.map((key) => [key, this.missingSinceMs.get(key) ?? nowMs]));
         const calls = { suppress: [] as string[], revive: [] as string[] };
         for (const [role, interest] of this.interests) {
             const call = interest.nextCall(missing.get(role) ?? NO_TASKS, this.isPaused(nowMs), nowMs);
@@ -66,6 +72,16 @@ export abstract class TaskTracker<T extends KnownTask, M extends MissingTasks> {
             }
         }
         return calls;
+    }
+
+    /** The missing tasks, for people and for frameworks that can make room. */
+    public listWaiting(nowMs: number): Waiting[] {
+        const avoided = this.avoidedHosts(nowMs).map(({ host }) => host);
+        return this.missingTasks(nowMs).map((kind) => {
+            const work = this.describeMissing(kind, nowMs);
+            const excludedHosts = [...avoided, ...(work.excludedHosts ?? [])];
+            return { count: kind.count, sinceMs: this.missingSinceMs.get(kind.key), ...work, excludedHosts };
+        });
     }
 
     /** After a new subscription or a lost call: earlier calls may have had no effect. */

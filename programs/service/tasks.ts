@@ -14,6 +14,8 @@ export interface KnownTask {
     readonly since: number;
     /** Time of the first update with the state "running", milliseconds since 1970. */
     readonly runningSince?: number | undefined;
+    /** It has been told to end. */
+    readonly isLeaving?: true | undefined;
 }
 
 const STATES: Partial<Record<TaskState, KnownState>> = {
@@ -59,6 +61,7 @@ export function changeBy<T extends KnownTask>(
         since: before?.since ?? nowMs,
         agentId: status.agent_id?.value ?? before?.agentId,
         runningSince: before?.runningSince ?? (state === "running" ? nowMs : undefined),
+        isLeaving: status.state === "TASK_KILLING" ? true : before?.isLeaving,
     } as T;
     return { kind: "updated", task, before };
 }

@@ -19,6 +19,7 @@ import { findUnfitReservations, refuseAgentLoss } from "./agentVolumes";
 import { drainError, isForgotten, removalError } from "./drainErrors";
 import type { ServiceMover } from "./moving";
 import { planPoolWaves, type Role } from "./order";
+import { waitForRunningWork } from "./runningWork";
 import { healthError, type ObservedService, type PreparedHost, type Strategy, waitFor, waitForHost } from "./strategy";
 
 /** How long one answer of the master serves all hosts of a refresh, milliseconds. */
@@ -121,23 +122,28 @@ export class AgentStrategy implements Strategy {
         }
     }
 
-    /** Starts the agent's Marathon tasks elsewhere before the drain ends them. */
-    private async moveServices(host: PreparedHost, client: MesosClient, agent: Agent): Promise<void> {
-        const marathon = [host.config.marathon, host.before?.marathon].filter((endpoint) => endpoint !== undefined);
-        // Nothing runs on an agent that is away.
-        if (marathon.length === 0 || (!agent.active && !agent.deactivated)) return;
-        const resumed = agent.deactivated && !this.deactivated.has(agent.id);
+    /** Stops new work, moves services, and lets running work finish. */
+    private async vacateAgent(host: PreparedHost, client: MesosClient, agent: Agent): Promise<void> {
+        const deadlineMs = this.clock.now() + serviceOf(host.config).drainGraceSec * 1000;
         if (!agent.deactivated) {
             await client.deactivateAgent(agent.id);
             this.deactivated.add(agent.id);
         }
+        await this.moveServices(host, client, agent);
+        await waitForRunningWork(host, { client, agentId: agent.id }, deadlineMs, this.clock);
+    }
+
+    /** Starts the agent's Marathon tasks elsewhere before the drain ends them. */
+    private async moveServices(host: PreparedHost, client: MesosClient, agent: Agent): Promise<void> {
+        const marathon = [host.config.marathon, host.before?.marathon].filter((endpoint) => endpoint !== undefined);
+        if (marathon.length === 0) return;
         // Saves the wait for a Marathon that is gone, as in a `destroy`.
         const tasks = await lookUp(client.listTasks(agent.id));
         if (tasks.kind === "known" && !tasks.value.some(({ id }) => MARATHON_TASK.test(id))) return;
         try {
             await this.serviceMover.moveServices(marathon, {
                 agentId: agent.id,
-                resumed,
+                resumed: !this.deactivated.has(agent.id),
                 timeoutSec: host.config.rollout.healthTimeoutSec,
                 hasOthers: async () =>
                     (await client.listAgents()).some((other) => other.active && !isDeactivated(other)),
@@ -219,7 +225,8 @@ export class AgentStrategy implements Strategy {
         }
         host.info(`drains (tasks have up to ${drainGraceSec} s to end)`);
         if (agent.drain === undefined) {
-            await this.moveServices(host, client, agent);
+            // Nothing runs on an agent that is away.
+            if (agent.active || agent.deactivated) await this.vacateAgent(host, client, agent);
             await client.drainAgent(agent.id, drainGraceSec);
         }
         await this.waitUntilDrained(host, agent.id, drainGraceSec);

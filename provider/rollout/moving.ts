@@ -41,7 +41,7 @@ export interface ServiceMover {
 export type MoverConnection = Pick<MarathonConnection, "client" | "watch">;
 
 export interface MoverTimes {
-    /** A task that no agent has accepted by then has no room. */
+    /** A task that no agent has accepted by then has no room. It covers an eviction with the default grace period. */
     readonly roomSec: number;
     /** Interval between checks for room. */
     readonly checkSec: number;
@@ -52,7 +52,7 @@ export interface MoverTimes {
     readonly followSec: number;
 }
 
-const defaultTimes: MoverTimes = { roomSec: 30, checkSec: 5, followSec: 5 };
+const defaultTimes: MoverTimes = { roomSec: 60, checkSec: 5, followSec: 5 };
 /** How long a server may take to show that it answers. */
 const ANSWER_MS = 3000;
 /** Attempts to scale back. The last one only reads the result. */

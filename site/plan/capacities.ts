@@ -8,7 +8,7 @@ import type { ReservationPlan } from "./reservations";
 import type { SitePlan } from "./types";
 
 /** @returns undefined if the agents start every task in a container that the stack file does not describe */
-function containerSupport(pool: PoolConfig): ContainerSupport | undefined {
+export function containerSupport(pool: PoolConfig): ContainerSupport | undefined {
     const { containerizers, imageProviders, isolation, flags } = pool;
     if (flags["default_container_info"] !== undefined) return undefined;
     const hasNetworks = flags["network_cni_config_dir"] !== undefined || isolation.includes("network/port_mapping");

@@ -47,7 +47,7 @@ function findClients({ site, hosts }: PlanContext, services: readonly HostSpec[]
         const { address = "", bastion } = hosts.get(host) ?? {};
         if (clientKinds.includes(service.kind)) admit(host, users);
         if (bastion !== undefined) admit(bastion);
-        if (networks.includes(`${address}/32`)) admit(host);
+        if (networks.includes(`${address}/32`) || tasks.some((task) => task.host === host)) admit(host);
         if (service.kind !== "mesosAgent") continue;
         for (const { user: name } of tasks.filter((task) => task.host === host))
             admit(host, [users.find((user) => user.name === name) ?? { name }]);

@@ -1,5 +1,6 @@
 /** Principals of Mesos: their secrets, credentials and ACLs. */
 import type { SiteConfig } from "../schema";
+import { listNeeds } from "../workloads/workload";
 import { secretMark } from "./secrets";
 import type { SecretPlan } from "./types";
 
@@ -7,7 +8,7 @@ import type { SecretPlan } from "./types";
 export const operatorPrincipal = "operator";
 /** Agents register with it. */
 export const agentPrincipal = "agent";
-/** Used by the exporter. It may read metrics and nothing else. */
+/** Used by the exporter. It may read metrics and what roles use, and nothing else. */
 export const monitorPrincipal = "monitor";
 /** Used by Mesos-DNS. It may read the masters' state and nothing else. */
 export const mesosDnsPrincipal = "mesos-dns";
@@ -216,6 +217,9 @@ export function masterAcls(site: SiteConfig): string {
         addAcl("unreserve_resources", { principals, reserver_principals: principals });
         addAcl("destroy_volumes", { principals, creator_principals: principals });
     }
+    if (hasMonitorPrincipal(site)) addAcl("view_roles", { principals: entities(monitorPrincipal), roles: anybody });
+    for (const { config, viewsRoles } of listNeeds(site, "frameworks"))
+        if (viewsRoles) addAcl("view_roles", { principals: entities(config.principal), roles: anybody });
     if (!authentication.frameworks) {
         addAcl("register_frameworks", { principals: anybody, roles: anybody });
         addAcl("run_tasks", { principals: anybody, users: anybody });

@@ -134,7 +134,9 @@ export const poolSchema = z
             .describe(
                 "Number of hosts that `up` and `refresh` may fail to reach. Their changes stay pending, and everything else is done. If more hosts do not answer, the run fails. Default: a tenth of the pool's hosts, rounded up.",
             ),
-        drainGraceSec: durationSec("Maximum time for tasks to end when their agent is drained", 600, { minimumSec: 0 }),
+        drainGraceSec: durationSec("How long a drain waits for running jobs and builds before it ends them", 600, {
+            minimumSec: 0,
+        }),
         port: tcpPort("of the agents", 5051),
         dataDir: absolutePath(
             "Directory for sandboxes, the fetcher's cache and images. If the hosts have a data volume, its mount point.",

@@ -25,6 +25,8 @@ export interface DeclaredTask {
     /** Where the stack file describes it. */
     readonly path: string;
     readonly demand: Demand;
+    /** @default all */
+    readonly pools?: readonly string[] | undefined;
 }
 
 /** One of the site's own Mesos frameworks. */
@@ -39,6 +41,8 @@ export interface DeclaredFramework {
     readonly keepsParentQuota?: true;
     /** The autoscaler adds agents for its missing tasks. @default false */
     readonly growsPools?: true;
+    /** It reads the weights, quotas and usage of all roles. @default false */
+    readonly viewsRoles?: boolean;
     /** @param status the leader's `/status.json` */
     readonly listMissingTasks: (status: JsonObject) => MissingTasks[];
 }
@@ -90,7 +94,7 @@ export interface Needs {
     readonly createdUsers: readonly string[];
     /** System users that other work must not run as. */
     readonly reservedUsers: readonly string[];
-    /** Tasks that Metronome's firewall admits. */
+    /** Tasks and frameworks that Metronome's firewall admits. */
     readonly metronomeClients: readonly { readonly host: string; readonly user: string }[];
     /** Ids of jobs that it may create in Metronome for a while. */
     readonly temporaryJobs: readonly string[];

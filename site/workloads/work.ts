@@ -18,6 +18,8 @@ export interface WorkState {
     readonly text: string;
     /** Shown as a bar. @default - none */
     readonly progress?: { readonly used: number; readonly total: number };
+    /** The name under which it gets workers at present. @default - it needs none */
+    readonly project?: string;
     /** For `why`. @default - the text says it all */
     readonly causes?: readonly WorkCause[];
 }

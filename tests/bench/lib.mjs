@@ -140,6 +140,7 @@ export function bundle(entry, outfile) {
         outfile,
         bundle: true,
         platform: "node",
+        loader: { ".j2": "text", ".py": "text", ".sh": "text" },
         logLevel: "error",
     });
     return outfile;

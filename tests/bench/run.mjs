@@ -45,6 +45,10 @@ const parts = {
     },
     changes: () => runTyped("fleet/changes.ts"),
     offers: () => runTyped("offers.ts"),
+    week: async () => {
+        await ensureBundle();
+        return runTyped("week/part.ts");
+    },
     check: async () => (await import("./check.mjs")).check(),
     lab: async () => (await import("./lab.mjs")).lab(),
     rebuild: () => runTyped("rebuild.ts"),

@@ -17,6 +17,7 @@ import {
     planCampaigns,
 } from "./plan";
 import { campaignFields } from "./schema";
+import { checkStarvation } from "./starvation";
 import { reportCampaign } from "./status";
 
 function listData(site: SiteConfig): WorkloadData[] | undefined {
@@ -68,6 +69,7 @@ export const campaigns: Workload = {
     rehearsal: { validations: dropped({}), productions: dropped({}) },
     listNeeds,
     check: checkCampaigns,
+    checkDefinitions: checkStarvation,
     checkSoftware: checkMixedVersions,
     plan: (context) => ({ campaigns: planCampaigns(context) }),
     listParts,

@@ -2,6 +2,7 @@
 import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import { resourcePrefix } from "../../site/serviceKinds";
 import { listTroubles, type ReportedWork, type WorkCause, type WorkState } from "../../site/workloads/work";
+import { campaignProjectName } from "./plan";
 import type { CampaignPlan } from "./types";
 
 /** The tasks of a campaign mostly fail for one reason. */
@@ -64,7 +65,13 @@ function describeCampaign(status: JsonObject, campaign: CampaignPlan): WorkState
     const counts = `${state}, ${done} of ${total} tasks done${failed > 0 ? `, ${failed} failed` : ""}`;
     const text = notes[0] === undefined ? counts : `${counts}: ${notes[0]}`;
     const page = { text: `Its page is ${campaign.url}.`, evidence: notes.slice(1), fix: findFix(status, campaign) };
-    const details = { text, progress: { used: done, total }, causes: [...listFailures(status, campaign), page] };
+    const project = state === "running" ? campaignProjectName(`${campaign.kind}s`, campaign.name) : undefined;
+    const details = {
+        text,
+        project,
+        progress: { used: done, total },
+        causes: [...listFailures(status, campaign), page],
+    };
     const isWaiting = isMakeflow(status) ? state === "checking" && done === 0 : status["isWaiting"] === true;
     if (state === "failed" || (failed > 0 && isMakeflow(status)) || (troubles.length > 0 && !isWaiting))
         return { state: "failing", ...details };

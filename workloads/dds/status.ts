@@ -5,7 +5,7 @@ import type { SiteConfig } from "../../site/schema";
 import type { MissingTasks } from "../../site/workloads/needs";
 import type { RestoredFramework } from "../../site/workloads/workload";
 import type { DdsConfig } from "./plan";
-import { demandOfAgent } from "./tasks";
+import { demandOfAgent } from "./program/placing";
 
 /** @param status the framework's `/status.json` */
 export function listMissingAgents(status: JsonObject, site: SiteConfig, dds: DdsConfig): MissingTasks[] {

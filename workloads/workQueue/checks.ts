@@ -1,5 +1,6 @@
 /** `workloads.workQueue`: the framework's settings, and whether the pools can run its workers. */
-import { checkEitherOr } from "../../site/checks/names";
+import { suggestName } from "../../common/nearest";
+import { checkEitherOr, reportUnknownName } from "../../site/checks/names";
 import { checkPrincipal } from "../../site/checks/principals";
 import type { CheckInput, Report } from "../../site/checks/report";
 import { formatPath } from "../../site/fieldPath";
@@ -7,7 +8,7 @@ import { schedulerRole } from "../../site/plan/schedulers";
 import type { SiteConfig } from "../../site/schema";
 import { cctoolsPackage } from "./cctools";
 import { type WorkQueueConfig, workQueueSettings } from "./plan";
-import { configFaults } from "./program/settings";
+import { configFaults, rolesOf, takesTurns } from "./program/settings";
 
 function checkWorkQueueConfig(site: SiteConfig, config: WorkQueueConfig, report: Report): void {
     if (site.frameworks[config.principal] === undefined) return;
@@ -18,7 +19,7 @@ function checkWorkQueueConfig(site: SiteConfig, config: WorkQueueConfig, report:
 
 /** Mesos applies weights only to free resources, and workers with tasks do not free theirs. */
 function checkWeights(site: SiteConfig, config: WorkQueueConfig, report: Report): void {
-    if (config.lifeSec !== undefined) return;
+    if (takesTurns(config)) return;
     const roles = [schedulerRole(site, config), ...Object.keys(config.roles)];
     const weighted = roles.find((role) => site.weights[role] !== undefined);
     if (weighted !== undefined)
@@ -28,14 +29,48 @@ function checkWeights(site: SiteConfig, config: WorkQueueConfig, report: Report)
             "weights apply only to free resources, and workers keep theirs while there are tasks",
             {
                 value: site.weights[weighted],
-                fix: "set workloads.workQueue.lifeSec to several times the duration of a task",
+                fix: "set workloads.workQueue.lifeSec or `filling`, so that projects take turns",
             },
         );
 }
 
-function checkWorkerProgram({ pools }: SiteConfig, { container, worker }: WorkQueueConfig, report: Report): void {
+function checkSharing(site: SiteConfig, config: WorkQueueConfig, report: Report): void {
+    const section = "workloads.workQueue";
+    const pools = Object.keys(site.pools);
+    config.pools?.forEach((pool, index) => {
+        if (!pools.includes(pool))
+            reportUnknownName("WORKQUEUE_POOL", `${section}.pools[${index}]`, "pool", pool, pools, report);
+    });
+    const own = rolesOf({ role: schedulerRole(site, config), roles: config.roles });
+    config.filling?.roles.forEach((value, index, listed) => {
+        const path = `${section}.filling.roles[${index}]`;
+        if (!own.includes(value))
+            report.addError("FILLING_ROLE", path, "no workers run in this role", {
+                value,
+                allowed: own.join(", "),
+                fix: suggestName(value, own) ?? `give it projects in ${section}.roles`,
+            });
+        else if (listed.indexOf(value) < index)
+            report.addError("FILLING_ROLE", path, "the role is listed twice", { value, fix: "remove one of them" });
+        else if (Object.values(site.quotas[value]?.guarantees ?? {}).some((amount) => amount > 0))
+            report.addError(
+                "FILLING_ROLE",
+                path,
+                "the role has a guarantee, so Mesos would keep the room of evicted workers for it",
+                {
+                    value,
+                    fix: `remove ${formatPath(["quotas", value, "guarantees"])}, and give the role a weight instead`,
+                },
+            );
+    });
+}
+
+function checkWorkerProgram({ pools }: SiteConfig, config: WorkQueueConfig, report: Report): void {
+    const { container, worker } = config;
     if (container !== undefined || worker !== "work_queue_worker") return;
-    const names = Object.keys(pools).filter((name) => pools[name]?.packages.includes(cctoolsPackage) === false);
+    const names = (config.pools ?? Object.keys(pools)).filter(
+        (name) => pools[name]?.packages.includes(cctoolsPackage) === false,
+    );
     if (names.length > 0)
         report.addWarning(
             "WORKER_MISSING",
@@ -55,6 +90,7 @@ export function checkWorkQueue({ site }: CheckInput, report: Report): void {
     checkEitherOr("CATALOG_WHICH", catalogPath, workQueue.catalog, ["hosts", "existing"], report);
     checkPrincipal("workloads.workQueue", workQueue, site, report);
     checkWorkQueueConfig(site, workQueue, report);
+    checkSharing(site, workQueue, report);
     checkWeights(site, workQueue, report);
     checkWorkerProgram(site, workQueue, report);
 }

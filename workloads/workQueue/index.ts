@@ -1,4 +1,5 @@
 /** Work Queue: catalogs, and a framework that starts workers for the projects in them. */
+import { expandNames } from "../../site/plan/hosts";
 import type { WorkloadsPlan } from "../../site/plan/types";
 import { type Placement, readOnly } from "../../site/ports";
 import { dropped } from "../../site/rehearsal/fieldClass";
@@ -9,6 +10,7 @@ import type { Parts, Workload } from "../../site/workloads/workload";
 import { withCctoolsWorkers } from "./cctools";
 import { checkWorkQueue } from "./checks";
 import { planWorkQueue, type WorkQueueConfig, workQueueSecrets } from "./plan";
+import { takesTurns } from "./program/settings";
 import { workQueueFields } from "./schema";
 import { listMissingWorkers } from "./status";
 import { listWorkerTasks } from "./tasks";
@@ -42,8 +44,17 @@ function listNeeds(site: SiteConfig): Partial<Needs> {
     return {
         placements: [...placeCatalogs(config), placeFramework(framework, readOnly, "web")],
         frameworks: [
-            { ...framework, growsPools: true, listMissingTasks: (status) => listMissingWorkers(status, site) },
+            {
+                ...framework,
+                growsPools: true,
+                viewsRoles: takesTurns(config),
+                listMissingTasks: (status) => listMissingWorkers(status, site),
+            },
         ],
+        metronomeClients: expandNames(config.filling === undefined ? [] : config.members, "").map(({ name }) => ({
+            host: name,
+            user: config.systemUser,
+        })),
         tasks: listWorkerTasks(site, config),
         secrets: workQueueSecrets(config),
     };

@@ -9,6 +9,7 @@ import type { HostSpec, SecretPlan } from "../../site/plan/types";
 import { renderTemplate } from "../../site/render/templates";
 import type { SiteConfig } from "../../site/schema";
 import { frameworkPaths, frameworkSettings, planFramework } from "../../site/workloads/frameworkHosts";
+import { listPoolHostnames, planSharing } from "../../site/workloads/sharing";
 import { cctoolsPackage, cctoolsProgram } from "./cctools";
 import type { ConfigText } from "./program/settings";
 import hostProgram from "./program.json";
@@ -48,6 +49,7 @@ export function workQueueSettings(
         ceiling: config.ceiling,
         idleSec: config.idleSec,
         lifeSec: config.lifeSec,
+        filling: config.filling,
         startSec: config.startSec,
         avoid: config.avoid,
         worker: config.worker,
@@ -94,13 +96,19 @@ export function planWorkQueue(config: WorkQueueConfig, context: PlanContext): Wo
     const catalogs = catalogAddresses(config, hosts);
     const { authentication, systemUser } = config;
     const password = managedFile(secretMark(workQueuePasswordSecret), "0600", systemUser);
+    const sharing = planSharing(context, program, config);
+    const agents = config.pools && listPoolHostnames(context, config.pools);
     const framework = planFramework(context, config, {
         kind: "workQueue",
         program: hostProgram,
         title: "Workers for Work Queue projects on Mesos",
         stateOwner: { user: "workqueue", secret: zookeeperSecret },
-        settings: (address) => workQueueSettings(site, config, { catalogs, servers, address }),
-        files: authentication ? { [passwordFile]: password } : {},
+        settings: (address) => ({
+            ...workQueueSettings(site, config, { catalogs, servers, address }),
+            hosts: agents,
+            ...sharing.settings,
+        }),
+        files: authentication ? { [passwordFile]: password, ...sharing.files } : sharing.files,
     });
     return {
         ...framework,

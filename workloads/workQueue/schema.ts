@@ -1,6 +1,7 @@
 /** `workloads.workQueue`. Hosts read parts of it as written here, by the same schemas. */
 import * as z from "zod";
 import { volumeSchema } from "../../programs/service/settings";
+import { fillingSchema } from "../../programs/sharing/settings";
 import {
     absolutePath,
     booleanField,
@@ -48,6 +49,8 @@ const workQueueSchema = z
             .describe(
                 "Roles for certain projects, which then have their own `weights` and `quotas`: a regular expression for the whole project name, by role. All other projects use `role`.",
             ),
+        filling: fillingSchema.optional(),
+        pools: z.array(z.string()).min(1).optional().describe("Pools whose agents run workers. Default: all."),
         pollSec: durationSec("Interval at which managers are asked for their tasks", 1),
         sizes: z.array(sizeSchema).min(1).describe("Sizes of workers, the smallest first."),
         ceiling: ceilingSchema.default({}),
@@ -57,7 +60,7 @@ const workQueueSchema = z
             .min(1)
             .optional()
             .describe(
-                "Time after which a worker exits instead of starting another task, in seconds. Mesos can then offer its resources to other roles according to `weights`. Use a time much longer than a task. Default: workers stay while there are tasks.",
+                "Time after which a worker takes no new task, finishes its running ones and exits, in seconds. Mesos can then offer its resources to other frameworks. With this or `filling`, projects also take turns. Default: workers stay while there are tasks.",
             ),
         worker: nonEmptyText("Worker program for Work Queue, in the container if there is one.").default(
             "work_queue_worker",

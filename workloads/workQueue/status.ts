@@ -1,4 +1,5 @@
 /** Reads the framework's `/status.json`. */
+import { expandNames } from "../../site/plan/hosts";
 import { schedulerRole } from "../../site/plan/schedulers";
 import type { SiteConfig } from "../../site/schema";
 import type { MissingTasks } from "../../site/workloads/needs";
@@ -14,10 +15,21 @@ export function listMissingWorkers(
     const config = site.workloads.workQueue;
     if (config === undefined) return [];
     const roleOf = roleOfProject({ role: schedulerRole(site, config), roles: config.roles });
+    const ranges = config.pools?.flatMap((pool) => site.pools[pool]?.hosts ?? []);
+    const hosts = ranges && expandNames(ranges, "").map(({ name }) => name);
     return missing.flatMap(({ project, size: sizeName, count }) => {
         const size = config.sizes.find(({ name }) => name === sizeName);
         if (size === undefined || count === 0) return [];
         const demand = { ...demandOfWorker(config, size, roleOf(project)), instances: count };
-        return [{ name: `Work Queue project ${project}`, noun: "worker", count, demand, avoidsGpus: size.gpus === 0 }];
+        return [
+            {
+                name: `Work Queue project ${project}`,
+                noun: "worker",
+                count,
+                demand,
+                avoidsGpus: size.gpus === 0,
+                hosts,
+            },
+        ];
     });
 }

@@ -1,9 +1,10 @@
 /** What workers ask of an agent. */
 import type { Demand } from "../../clients/marathon/definitions";
+import { listUsableRoles } from "../../clients/mesos/roles";
+import { demandOfContainer } from "../../programs/service/containers";
 import { schedulerRole } from "../../site/plan/schedulers";
 import type { SiteConfig } from "../../site/schema";
 import type { DeclaredTask } from "../../site/workloads/needs";
-import { demandOfContainer, listUsableRoles } from "../../site/workloads/taskFit";
 import type { WorkQueueConfig } from "./plan";
 import { OVERHEAD_MIB } from "./program/placing";
 
@@ -44,6 +45,7 @@ export function listWorkerTasks(site: SiteConfig, config: WorkQueueConfig): Decl
     return containers.flatMap(({ path: containerPath, container }) =>
         [{ path: containerPath, size: anySize }, ...sizes].map(({ path, size }) => ({
             path,
+            pools: config.pools,
             demand: { ...demandOfWorker(config, size, role, container), acceptedRoles },
         })),
     );

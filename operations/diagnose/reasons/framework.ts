@@ -1,7 +1,7 @@
 /** Explains why a framework gets no work done: Marathon, Metronome, the site's own frameworks, and others that use Mesos. */
+import type { FrameworkState, MesosState } from "../../../clients/mesos/state";
 import type { JsonObject } from "../../../common/json";
 import { formatMoment } from "../../observe/amounts";
-import type { FrameworkState, MesosState } from "../../observe/mesosState";
 import { type Answer, makeAnswer, type Reason } from "../answer";
 import { isInOrder, type ServiceFacts } from "./host";
 import type { Waiting } from "./obstacles";

@@ -1,7 +1,7 @@
 /** Explains what is wrong with the services of a host, above all with its agent. */
+import type { AgentState, MesosState } from "../../../clients/mesos/state";
 import type { HostSpec } from "../../../site/plan/types";
 import { formatMoment, joinWords, resourceKinds } from "../../observe/amounts";
-import type { AgentState, MesosState } from "../../observe/mesosState";
 import type { ServiceStatus } from "../../observe/status/model";
 import { type Answer, makeAnswer, type Reason } from "../answer";
 import type { UnitReport } from "../unitState";

@@ -1,9 +1,9 @@
 /** Explains why a job of Metronome does not run, or why its last run failed. */
 import { demandOfJob } from "../../../clients/marathon/definitions";
+import type { MesosState } from "../../../clients/mesos/state";
 import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../../common/json";
 import { formatCount } from "../../../common/wording";
 import { formatMoment } from "../../observe/amounts";
-import type { MesosState } from "../../observe/mesosState";
 import { type Answer, makeAnswer, type Reason } from "../answer";
 import { stateOfTask } from "./app";
 import { explainWaiting } from "./placement";
@@ -39,9 +39,29 @@ export const findFailedTask = ({ job, ends }: Pick<JobFacts, "job" | "ends">): T
         .flatMap((task) => ends.get(task) ?? [])
         .at(-1);
 
-function explainFailedRun({ job, ends }: JobFacts): Reason[] {
+/** Also says what would keep the next run from starting. */
+function explainUnstartedRun(
+    run: JsonObject,
+    { job, role }: JobFacts,
+    mesos: MesosState | undefined,
+    nowMs: number,
+): Reason[] {
+    const [created, ended] = [run["createdAt"], run["finishedAt"]].map((time) => formatMoment(asString(time)));
+    const next = { demand: demandOfJob(job, role), count: 1, subject: "The next run would wait", placedOn: [] };
+    const isActive = objectsIn(job["activeRuns"]).length > 0;
+    const unstarted = {
+        code: "failure",
+        text: `The last run never started, so it has no output. It waited for an agent from ${created} until ${ended}.`,
+        fix: "if other work held the room, let that work give way; see docs/sharing.md",
+    };
+    return [unstarted, ...(isActive ? [] : explainWaiting(next, mesos, nowMs).filter(({ code }) => code !== "offers"))];
+}
+
+function explainFailedRun(facts: JobFacts, mesos: MesosState | undefined, nowMs: number): Reason[] {
+    const { job, ends } = facts;
     const run = findFailedRun(job);
     if (run === undefined) return [];
+    if ("tasks" in run && taskIdsOf(run).length === 0) return explainUnstartedRun(run, facts, mesos, nowMs);
     const end = findFailedTask({ job, ends });
     if (end !== undefined)
         return [explainEnd("The last run", end, asNumber(asObject(job["run"])["mem"]), asString(job["id"]))];
@@ -111,7 +131,7 @@ export function explainJob(facts: JobFacts, mesos: MesosState | undefined, nowMs
     const runs = objectsIn(job["activeRuns"]);
     const reasons = [
         ...runs.flatMap((run) => explainActiveRun(run, facts, mesos, nowMs)),
-        ...explainFailedRun(facts),
+        ...explainFailedRun(facts, mesos, nowMs),
         ...(differences.length === 0
             ? []
             : [

@@ -7,8 +7,8 @@ import {
     hasPorts,
     restrictToRoles,
 } from "../../../clients/marathon/definitions";
+import type { AgentState, MaintenanceState, MesosState } from "../../../clients/mesos/state";
 import { resourceKinds } from "../../observe/amounts";
-import type { AgentState, MaintenanceState, MesosState } from "../../observe/mesosState";
 import type { QueueEntry, RefusedOffer } from "../launchQueue";
 
 export interface Waiting {
@@ -19,8 +19,12 @@ export interface Waiting {
     readonly count: number;
     /** What they are called. @default "instance" */
     readonly noun?: string;
+    /** The start of a sentence about them. @default - e.g. "2 instances wait" */
+    readonly subject?: string;
     /** Host names of the agents of the instances that run the newest configuration, one for each. */
     readonly placedOn: readonly string[];
+    /** Host names of the agents that the scheduler uses. @default all */
+    readonly hosts?: readonly string[] | undefined;
     /** @default - the scheduler does not report offers */
     readonly queue?: QueueEntry;
     /** The scheduler's id in Mesos. @default - unknown */
@@ -42,6 +46,7 @@ export interface Judgement {
     readonly free: Capacity;
     /** The same without any tasks. @default - unknown */
     readonly total?: Capacity;
+    readonly holders?: AgentState["holders"];
     /** Why it is ruled out, whatever its resources. */
     readonly exclusion?: Exclusion;
     readonly lacking: readonly LackingResource[];
@@ -112,6 +117,7 @@ function judgeAgent(waiting: Waiting, agent: AgentState, mesos: MesosState, nowM
         pool: free.pool,
         free,
         total: restrict(total, demand),
+        holders: agent.holders,
         exclusion: findExclusion(waiting, agent, mesos, nowMs) ?? readExclusion(refused?.reasons ?? [], demand),
         lacking: findLacking(demand, free),
         refusedAt: refused?.time,
@@ -130,6 +136,10 @@ const judgeOffer = ({ agent, reasons, time }: RefusedOffer, demand: Demand): Jud
 /** Judges every agent; without Mesos' answers, those of the refused offers. */
 export function judgeAgents(waiting: Waiting, mesos: MesosState | undefined, nowMs: number): Judgement[] {
     const { demand, queue } = waiting;
-    if (mesos !== undefined) return mesos.agents.map((agent) => judgeAgent(waiting, agent, mesos, nowMs));
+    const hosts = waiting.hosts && new Set(waiting.hosts);
+    if (mesos !== undefined)
+        return mesos.agents
+            .filter(({ hostname }) => hosts?.has(hostname) ?? true)
+            .map((agent) => judgeAgent(waiting, agent, mesos, nowMs));
     return (queue?.refusedOffers ?? []).map((offer) => judgeOffer(offer, demand));
 }

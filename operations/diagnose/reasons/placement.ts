@@ -1,7 +1,7 @@
 /** Explains why instances wait for an agent. */
+import type { MesosState } from "../../../clients/mesos/state";
 import { formatCount, summarizeNames } from "../../../common/wording";
 import { formatMoment, joinWords } from "../../observe/amounts";
-import type { MesosState } from "../../observe/mesosState";
 import type { Reason } from "../answer";
 import { explainExclusions } from "./exclusions";
 import { type Judgement, judgeAgents, type Waiting } from "./obstacles";
@@ -74,7 +74,7 @@ function explainWithoutAgents({ queue }: Waiting, waiting: string, mesos: MesosS
  */
 export function explainWaiting(waiting: Waiting, mesos: MesosState | undefined, nowMs: number): Reason[] {
     const { demand, count, noun = "instance", frameworkId } = waiting;
-    const subject = `${formatCount(count, noun)} ${count === 1 ? "waits" : "wait"}`;
+    const subject = waiting.subject ?? `${formatCount(count, noun)} ${count === 1 ? "waits" : "wait"}`;
     const isConnected = mesos?.frameworks.some(({ id, active }) => id === frameworkId && active) ?? true;
     if (frameworkId !== undefined && !isConnected)
         return [

@@ -1,12 +1,10 @@
 /** Whether the quota of a role leaves room for one more instance. */
 import type { Demand } from "../../../clients/marathon/definitions";
 import { roundAmount } from "../../../clients/mesos/amounts";
+import { quotaRoleOf } from "../../../clients/mesos/roles";
+import type { MesosState, RoleState } from "../../../clients/mesos/state";
 import { joinWords, resourceKinds } from "../../observe/amounts";
-import type { MesosState, RoleState } from "../../observe/mesosState";
 import type { Reason } from "../answer";
-
-/** The tasks of `physics/reco` count towards the quota of `physics`, but Mesos does not hold them to it. */
-export const quotaRoleOf = (role: string): string => role.split("/")[0] ?? role;
 
 /** What the role's other frameworks are, for the question which of them uses the quota. */
 function listFrameworks({ frameworks }: MesosState, role: string): string {

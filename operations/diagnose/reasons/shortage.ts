@@ -1,5 +1,6 @@
 /** Explains that no agent has enough free resources for an instance. */
 import type { Demand } from "../../../clients/marathon/definitions";
+import { formatCount } from "../../../common/wording";
 import { formatMoment, joinWords, resourceKinds } from "../../observe/amounts";
 import type { Reason } from "../answer";
 import type { Judgement } from "./obstacles";
@@ -14,7 +15,7 @@ interface ScarceResource {
 }
 
 /** E.g. "bm4: 3.5 of 16 CPUs free". */
-function formatFree({ hostname, free, total, lacking, refusedAt }: Judgement): string {
+function formatFree({ hostname, free, total, lacking, refusedAt, holders }: Judgement): string {
     const parts = resourceKinds
         .filter(({ key }) => lacking.includes(key))
         .map(({ key, format, formatShare }) =>
@@ -22,7 +23,11 @@ function formatFree({ hostname, free, total, lacking, refusedAt }: Judgement): s
         );
     const port = lacking.includes("ports") ? ["the host port is not free"] : [];
     const refused = refusedAt === undefined ? "" : `; last offer refused at ${formatMoment(refusedAt)}`;
-    return `${hostname}: ${[...parts, ...port].join(", ")}${refused}`;
+    const roles = [...(holders ?? [])]
+        .sort((a, b) => b[1] - a[1])
+        .map(([role, cpus]) => `${role} (${formatCount(cpus, "CPU")})`);
+    const held = roles.length === 0 ? "" : `; held by ${joinWords(roles)}`;
+    return `${hostname}: ${[...parts, ...port].join(", ")}${held}${refused}`;
 }
 
 function findScarce(agents: readonly Judgement[]): ScarceResource[] {

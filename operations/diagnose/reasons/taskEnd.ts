@@ -1,7 +1,7 @@
 /** Explains how a task ended, from the state, the reason and the message that Mesos reports. */
 import { imageFaults } from "../../../clients/mesos/imageFaults";
+import { shortenTaskId } from "../../../clients/mesos/taskOwner";
 import { formatMiB, formatMoment } from "../../observe/amounts";
-import { shortenTaskId } from "../../observe/tasks/owner";
 import type { Reason } from "../answer";
 
 export interface TaskEnd {

@@ -1,7 +1,7 @@
 /** Explains why an app or pod of Marathon does not run as declared. */
 import type { Demand } from "../../../clients/marathon/definitions";
+import type { MesosState } from "../../../clients/mesos/state";
 import { formatCount, formatDuration } from "../../../common/wording";
-import type { MesosState } from "../../observe/mesosState";
 import { type Answer, makeAnswer, type Reason } from "../answer";
 import type { QueueEntry } from "../launchQueue";
 import { explainInstances, explainLostVolumes, hasLostVolumes, type Instance, isReady } from "./instances";

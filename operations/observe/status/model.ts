@@ -6,6 +6,7 @@ import type { ServicePage } from "../../../site/workloads/workload";
 import type { WorkIds } from "../../../stack/declaredWork";
 import type { BackupStatus } from "../../rescue/backupStatus";
 import type { AutoscalerStatus } from "../pools/status";
+import type { SiteShares } from "../shares/roles";
 import type { WorkItem } from "../work/item";
 
 export type State = "leader" | "follower" | "serving" | "active" | "drained" | "inactive" | "down" | "unknown";
@@ -90,7 +91,7 @@ export interface UndeclaredWork extends WorkIds {
     readonly unchecked: readonly string[];
 }
 
-export interface WorkStatus extends Omit<WorkItem, "causes"> {
+export interface WorkStatus extends Omit<WorkItem, "causes" | "project"> {
     /** Of an app or pod. @default - none is known */
     readonly restarts?: Restarts;
 }
@@ -108,6 +109,8 @@ export interface SiteStatus {
     readonly frameworks: number | undefined;
     /** Apps, pods and jobs, what workloads report, quotas, and the alerts that fire. @default - none */
     readonly work?: readonly WorkStatus[];
+    /** Undefined without a leading master. */
+    readonly shares?: SiteShares;
     /** Hosts that an `up` has not reached with its changes. Undefined when the state could not be read. */
     readonly pending?: readonly string[];
     readonly expiries: readonly Expiry[];

@@ -36,6 +36,8 @@ export interface StatusOptions {
     readonly readUndeclared?: () => Promise<SiteStatus["undeclared"]>;
     /** @default - the site has no work */
     readonly readWork?: () => Promise<SiteStatus["work"]>;
+    /** @default - they are not read */
+    readonly readShares?: () => Promise<SiteStatus["shares"]>;
     /** @default - the state is not read */
     readonly readPending?: () => Promise<SiteStatus["pending"]>;
     /** An older backup is a problem, hours. @default - no limit */
@@ -104,11 +106,12 @@ export async function readStatus(options: StatusOptions): Promise<SiteStatus> {
         ...urls.map((url) => [new URL(url).hostname, options.routeToOthers ?? {}] as const),
         ...specs.map(({ connection }) => [connection.address, connection] as const),
     ]);
-    const [services, backups, undeclared, work, pending, ...expiries] = await Promise.all([
+    const [services, backups, undeclared, work, shares, pending, ...expiries] = await Promise.all([
         readAll().then(doubtSilentSite),
         options.readBackups?.(now) ?? [],
         options.readUndeclared?.(),
         options.readWork?.(),
+        options.readShares?.(),
         options.readPending?.(),
         Promise.all(urls.map((url) => readServerExpiry(url, nowMs, routes))),
         readMemberExpiries(plan.zookeeper.members, ssh, nowMs),
@@ -128,6 +131,7 @@ export async function readStatus(options: StatusOptions): Promise<SiteStatus> {
         },
         frameworks: metrics && asNumber(metrics["master/frameworks_active"]),
         work,
+        shares,
         pending,
         expiries: [...expiries.flat(), ...authorityExpiries(authorities, nowMs)],
         // Only a timer promises that a backup exists.

@@ -1,9 +1,9 @@
 /** Recent restarts of apps and pods. Marathon keeps only the last failure, but the leading master remembers ended tasks. */
+import { findOwner } from "../../../clients/mesos/taskOwner";
 import { isEndedState } from "../../../clients/mesos/tasks";
 import { groupBy } from "../../../common/groupBy";
 import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../../common/json";
 import type { SiteServers } from "../servers";
-import { findOwner } from "../tasks/owner";
 import type { Restarts } from "./model";
 
 export const RESTART_HOURS = 24;

@@ -1,9 +1,9 @@
 /** Finds the tasks that a name on the command line stands for. */
+import { shortenTaskId } from "../../../clients/mesos/taskOwner";
 import { UsageError } from "../../../common/errors";
 import { matchBatches } from "../batches";
 import { findTarget, isNamedBy, matchTargets, type Target, unknownTarget } from "../findTarget";
 import { listFrameworks, listHosts, readWorkNames } from "../listTargets";
-import { shortenTaskId } from "./owner";
 import type { SiteTask, SiteTasks, TaskReader } from "./siteTasks";
 
 export type SubjectKind = Target["kind"] | "task";

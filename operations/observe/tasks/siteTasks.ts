@@ -1,12 +1,12 @@
 /** The tasks of a site, with their owners and hosts. The leading master knows them; without one, the agents do. */
 import type { AgentAddress } from "../../../clients/mesos/agent";
 import { agentRequests, type ListedAgent, readAgentTasks } from "../../../clients/mesos/agentTasks";
+import { findOwner, type Owner, shortenTaskId } from "../../../clients/mesos/taskOwner";
 import { type MesosTask, parseTaskListing, type TaskListing } from "../../../clients/mesos/tasks";
 import { firstLine, UnreachableError } from "../../../common/errors";
 import { asObject, asString } from "../../../common/json";
 import type { SiteServers } from "../servers";
 import { sweepHosts } from "../sweep";
-import { findOwner, type Owner, shortenTaskId } from "./owner";
 import { findTaskPlaces, type TaskGroup } from "./taskPlaces";
 
 export interface SiteTask extends MesosTask {

@@ -2,13 +2,13 @@
 import { healthResultsOf } from "../../../clients/marathon/taskHealth";
 import { type ContainerUse, containerKeyOf } from "../../../clients/mesos/agent";
 import { agentRequests } from "../../../clients/mesos/agentTasks";
+import type { Owner } from "../../../clients/mesos/taskOwner";
 import type { TaskAmounts } from "../../../clients/mesos/tasks";
 import { firstLine } from "../../../common/errors";
 import { groupBy } from "../../../common/groupBy";
 import { asObject, asString, objectsIn } from "../../../common/json";
 import { compareNames } from "../../../common/wording";
 import type { SiteServers } from "../servers";
-import type { Owner } from "./owner";
 import { type Selection, selectFromAllTasks, selectTasks, type Subject, type SubjectKind } from "./selectTasks";
 import { type SiteTask, TaskReader } from "./siteTasks";
 

@@ -1,7 +1,7 @@
 /** Finds the agents that have the tasks of an app, pod or job, without the master's list of all tasks. */
+import { findOwner } from "../../../clients/mesos/taskOwner";
 import { asObject, asString, type JsonObject, objectsIn } from "../../../common/json";
 import type { SiteServers } from "../servers";
-import { findOwner } from "./owner";
 
 /** Beyond this, one long answer of the master is faster than many short ones. */
 const MAX_TASKS = 200;

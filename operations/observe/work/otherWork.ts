@@ -1,5 +1,6 @@
 /** The work that Marathon and Metronome do not know: orphans, what workloads report, quotas, and alerts. */
 import { HttpGroup } from "../../../clients/http/group";
+import { parseRoles, type RoleState } from "../../../clients/mesos/state";
 import { firstLine } from "../../../common/errors";
 import { groupBy } from "../../../common/groupBy";
 import { asObject, asString, isObject, type JsonObject, objectsIn } from "../../../common/json";
@@ -9,7 +10,6 @@ import { listServices } from "../../../site/plan/services";
 import type { WorkState } from "../../../site/workloads/work";
 import { listReportedWork } from "../../../site/workloads/workload";
 import { formatMoment, resourceKinds } from "../amounts";
-import { parseRoles, type RoleState } from "../mesosState";
 import type { SiteServers } from "../servers";
 import type { WorkItem } from "./item";
 import { readOrphans } from "./orphans";

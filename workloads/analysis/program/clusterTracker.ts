@@ -5,6 +5,7 @@ import { recordFailure, recordSuccess, remainingAvoidanceMs } from "../../../pro
 import { type MissingTasks, type Placement, placeTasks, REFUSE_SEC } from "../../../programs/service/placing";
 import { isStuck } from "../../../programs/service/tasks";
 import { TaskTracker } from "../../../programs/service/taskTracker";
+import type { Waiting } from "../../../programs/sharing/waiting";
 import { Cluster, clusterKey } from "./cluster";
 import { explainExit } from "./launch";
 import { QuotaUse } from "./quotas";
@@ -123,6 +124,22 @@ export class ClusterTracker extends TaskTracker<Worker, MissingWorkers> {
     public missingTasks(nowMs: number): MissingWorkers[] {
         const { givers, untilMs } = this.handover;
         return this.wantedWorkers(nowMs).filter(({ cluster }) => nowMs >= untilMs || !givers.has(cluster.user));
+    }
+
+    protected describeMissing({ cluster, role, count }: MissingWorkers, nowMs: number): Omit<Waiting, "count"> {
+        const { size, cluster: id } = cluster.lease;
+        const byHost = groupBy([...this.tasks.values()], (worker) => this.hostOf(worker) ?? "");
+        const usable = Object.entries(this.config.agents).filter(
+            ([host, room]) =>
+                fitsInto(sumSizes([size, ...(byHost.get(host) ?? []).map((worker) => worker.size)]), room) &&
+                remainingAvoidanceMs(cluster.hosts, host, nowMs) === 0,
+        );
+        return {
+            name: `Dask cluster ${id} of ${cluster.user}`,
+            demand: { ...size, gpus: 0, instances: count, role, constraints: [], hostPorts: [] },
+            hosts: usable.map(([host]) => host),
+            keepsParentQuota: true,
+        };
     }
 
     /** Workers leave room for an agent's notebooks, also while those restart. */

@@ -1,4 +1,5 @@
 /** A Dask worker as a Mesos task. It contains no secret: the worker reads its user's token on the agent. */
+import { SERVICE_LABEL } from "../../../clients/mesos/tasks";
 import { killPolicy } from "../../../clients/scheduler";
 import { containerInfo } from "../../../programs/service/containers";
 import type { TaskDescription } from "../../../programs/service/framework";
@@ -58,6 +59,7 @@ export function describeWorkerTask(
             environment: { variables },
         },
         kill_policy: killPolicy(retireSec),
+        labels: { labels: [SERVICE_LABEL] },
         container: containerInfo(
             image === undefined ? undefined : { image, containerizer: "mesos", privileged: false },
             launchVolumes(software),

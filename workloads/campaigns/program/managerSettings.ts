@@ -1,6 +1,6 @@
 /** A campaign's settings as the manager takes them: checked, with all defaults, and with compiled commands. */
 import { basename } from "node:path";
-import { OUT_OF_MEMORY } from "../../../programs/service/outOfMemory";
+import { LEAVING, OUT_OF_MEMORY } from "../../../programs/service/jobNotices";
 import { credentialCopy } from "./credentials";
 import { compileCommand } from "./placeholders";
 import { type Campaign, type Production, projectOf, type Work } from "./settings";
@@ -29,6 +29,7 @@ export interface ManagerSettings extends Omit<Campaign, "work">, Pick<Work, "kin
     /** URL of the run's own folder. */
     readonly upload: string | undefined;
     readonly outOfMemoryMark: string;
+    readonly leavingNotice: string;
 }
 
 const compileStage = (stage: Stage): ManagerStage => ({
@@ -53,5 +54,6 @@ export function toManagerSettings(campaign: Campaign, runFolder: string): Manage
         onWorkers: work.requires.onWorkers,
         upload: upload === undefined ? undefined : `${upload.replace(/\/$/, "")}/${basename(runFolder)}`,
         outOfMemoryMark: OUT_OF_MEMORY,
+        leavingNotice: LEAVING,
     };
 }

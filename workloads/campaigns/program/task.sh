@@ -10,6 +10,15 @@ if ! kill -0 -$$ 2>/dev/null && command -v setsid >/dev/null; then exec setsid s
 exec >>_log 2>&1
 mkdir -p _out results logs || exit
 
+# A worker that is leaving takes no new job. This process fills the place, and the manager submits the job again when it reads the line.
+if [ -e "${WORKER_LEAVE_FILE:-}" ]; then
+    : >_declined
+    echo "${PWD##*/} was declined by a worker that is leaving"
+    # Makes the worker send the log now.
+    kill -CHLD "$PPID"
+    exec sleep 2147483647
+fi
+
 _fail() {
     printf '\n%s\n' "$2"
     exit "$1"

@@ -4,8 +4,9 @@ import { suggestsHostFault } from "../../../programs/service/hosts";
 import type { Placement } from "../../../programs/service/placing";
 import { isStuck, reachableTasks } from "../../../programs/service/tasks";
 import { TaskTracker } from "../../../programs/service/taskTracker";
+import type { Waiting } from "../../../programs/sharing/waiting";
 import type { JoinedAgent } from "./joinedAgents";
-import { type MissingAgents, placeAgents } from "./placing";
+import { type MissingAgents, placeAgents, demandOfAgent } from "./placing";
 import {
     type Agent,
     type KillReason,
@@ -173,6 +174,17 @@ export class AgentTracker extends TaskTracker<Agent, MissingAgents> {
                 ? [{ key: `${name} ${generation}`, session: name, generation, spec, count, role: this.config.role }]
                 : [];
         });
+    }
+
+    protected describeMissing({ session, spec, role }: MissingAgents): Omit<Waiting, "count"> {
+        const demand = demandOfAgent(spec, role);
+        const perHost = { field: "hostname", operator: "MAX_PER", value: String(spec.agentsPerHost) } as const;
+        const own = [...this.tasks.values()].filter((agent) => agent.session === session);
+        return {
+            name: `DDS session ${session}`,
+            demand: { ...demand, constraints: [...demand.constraints, perHost] },
+            placedOn: own.flatMap((agent) => this.hostOf(agent) ?? []),
+        };
     }
 
     protected placeTasks(offers: readonly Offer[], nowMs: number): Placement<MissingAgents> {

@@ -1,4 +1,6 @@
+import type { Demand } from "../../../clients/marathon/definitions";
 import type { Offer } from "../../../clients/scheduler";
+import { demandOfContainer } from "../../../programs/service/containers";
 import type { HostRecords } from "../../../programs/service/hosts";
 import { type MissingTasks, type Placement, placeTasks } from "../../../programs/service/placing";
 import type { SessionSpec } from "./settings";
@@ -36,4 +38,22 @@ export function placeAgents(
             countOn(session, offer.agent_id.value) < spec.agentsPerHost && hasAttributes(spec, offer),
         onPlaced: ({ session }, offer) => addAgent(session, offer.agent_id.value),
     });
+}
+
+export function demandOfAgent(
+    session: Pick<SessionSpec, "cpus" | "memMiB" | "diskMiB" | "attributes" | "container" | "volumes">,
+    role: string,
+): Demand {
+    const { cpus, memMiB, diskMiB, attributes, container, volumes } = session;
+    return {
+        instances: 1,
+        cpus,
+        memMiB,
+        diskMiB,
+        gpus: 0,
+        role,
+        constraints: Object.entries(attributes).map(([field, value]) => ({ field, operator: "IS", value })),
+        hostPorts: [],
+        container: demandOfContainer(container && { ...container, containerizer: "mesos" }, volumes.length > 0),
+    };
 }

@@ -1,4 +1,5 @@
 /** A DDS agent as a Mesos task. */
+import { SERVICE_LABEL } from "../../../clients/mesos/tasks";
 import { killPolicy } from "../../../clients/scheduler";
 import { containerInfo } from "../../../programs/service/containers";
 import type { TaskDescription } from "../../../programs/service/framework";
@@ -89,7 +90,7 @@ export function describeAgentTask(
             environment: { variables },
         },
         kill_policy: killPolicy(GRACE_SEC),
-        labels: { labels: [{ key: "dds-session", value: session }] },
+        labels: { labels: [{ key: "dds-session", value: session }, SERVICE_LABEL] },
         container: containerInfo(container && { ...container, containerizer: "mesos", privileged: false }, volumes),
     };
 }

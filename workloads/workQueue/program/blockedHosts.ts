@@ -3,7 +3,7 @@ import { isIP } from "node:net";
 import type { Backlog } from "./demand";
 
 /** `node1` is `node1.example.org`, but `node1.example.com` is not. */
-function isSameHost(a: string, b: string): boolean {
+export function isSameHost(a: string, b: string): boolean {
     if (a === b) return true;
     return isIP(a) === 0 && isIP(b) === 0 && (a === b.split(".")[0] || b === a.split(".")[0]);
 }

@@ -1,4 +1,6 @@
 /** Derives from the managers' queues how many workers of each size each project needs. */
+import { groupBy } from "../../../common/groupBy";
+import type { RunningJob } from "./jobs";
 import type { MissingWorkers } from "./placing";
 import type { Manager, Queue, TaskGroup } from "./records";
 import { describeTaskSize, type Size, sizeFor, tasksPerWorker } from "./sizes";
@@ -12,6 +14,10 @@ export interface Backlog {
     readonly hasAnswered: boolean;
     readonly queue: Queue;
     readonly groups: readonly TaskGroup[];
+    /** @default - the manager has not listed them */
+    readonly jobs?: readonly RunningJob[] | undefined;
+    /** Work of jobs that had to start again. @default 0 */
+    readonly lostCoreSec?: number;
 }
 
 export type ProjectTasks = Pick<Backlog, "project" | "queue" | "groups">;
@@ -121,12 +127,6 @@ function addUsage(total: Usage, usage: Usage): void {
 const fitsBelow = (ceiling: Ceiling, total: Usage, usage: Usage): boolean =>
     DIMENSIONS.every((name) => total[name] + usage[name] <= (ceiling[name] ?? Infinity) + 1e-9);
 
-function countBy<T>(items: readonly T[], keyOf: (item: T) => string): Map<string, number> {
-    const counts = new Map<string, number>();
-    items.forEach((item) => counts.set(keyOf(item), (counts.get(keyOf(item)) ?? 0) + 1));
-    return counts;
-}
-
 /**
  * Workers to start: the demand without existing workers, within the ceiling. If the ceiling is too low for all, the project with the
  * fewest workers always gets the next one.
@@ -138,17 +138,19 @@ export function missingWorkers(
     sizes: readonly Size[],
     ceiling: Ceiling,
 ): Pick<MissingWorkers, "project" | "size" | "count">[] {
-    const byKey = countBy(workers, ({ project, size }) => workerKey(project, size));
-    const byProject = countBy(workers, ({ project }) => project);
-    const workersOf = ({ project }: { readonly project: string }): number => byProject.get(project) ?? 0;
-    const total: Usage = { workers: 0, cpus: 0, memMiB: 0, gpus: 0 };
-    workers.forEach(({ size }) => addUsage(total, usageOfWorker(sizes.find(({ name }) => name === size))));
+    const existing = groupBy(workers, ({ project }) => project);
     const missing = demand.map(({ project, size, workers: needed }) => ({
         project,
         size,
-        needed: needed - (byKey.get(workerKey(project, size.name)) ?? 0),
+        needed: needed - (existing.get(project) ?? []).filter((worker) => worker.size === size.name).length,
         count: 0,
     }));
+    if (DIMENSIONS.every((name) => ceiling[name] === undefined))
+        return missing.flatMap(({ project, size, needed }) => (needed > 0 ? { project, size, count: needed } : []));
+    const byProject = new Map(Array.from(existing, ([project, own]) => [project, own.length]));
+    const workersOf = ({ project }: { readonly project: string }): number => byProject.get(project) ?? 0;
+    const total: Usage = { workers: 0, cpus: 0, memMiB: 0, gpus: 0 };
+    workers.forEach(({ size }) => addUsage(total, usageOfWorker(sizes.find(({ name }) => name === size))));
     for (;;) {
         const [next] = missing
             .filter(({ needed, count, size }) => count < needed && fitsBelow(ceiling, total, usageOfWorker(size)))

@@ -1,5 +1,6 @@
 /** Starts workers for the Work Queue and TaskVine managers that need them. */
 import { type FrameworkParts, type TaskDescription, TaskFramework } from "../../../programs/service/framework";
+import { YieldLoop } from "../../../programs/sharing/yieldLoop";
 import type { MissingWorkers } from "./placing";
 import { QueueWatcher } from "./queueWatcher";
 import { countWorkers, type WorkQueueStatus } from "./report";
@@ -19,6 +20,7 @@ const sumCounts = (items: readonly { readonly count: number }[]): number =>
 
 export class WorkQueueFramework extends TaskFramework<Worker, MissingWorkers, WorkerTracker> {
     private readonly watcher: QueueWatcher;
+    private readonly yieldLoop: YieldLoop;
 
     public constructor(protected override readonly parts: WorkQueueParts) {
         const { config, password } = parts;
@@ -30,6 +32,17 @@ export class WorkQueueFramework extends TaskFramework<Worker, MissingWorkers, Wo
         });
         const { catalogs, staleSec } = config;
         this.watcher = new QueueWatcher({ catalogs, projects: projectPattern(config), staleSec, password });
+        this.yieldLoop = new YieldLoop(parts, this.scheduler, this.tracker);
+    }
+
+    public override async start(): Promise<void> {
+        await super.start();
+        void this.yieldLoop.run();
+    }
+
+    public override stop(): Promise<void> {
+        this.yieldLoop.stop();
+        return super.stop();
     }
 
     protected async updateDemand(): Promise<void> {
@@ -66,6 +79,8 @@ export class WorkQueueFramework extends TaskFramework<Worker, MissingWorkers, Wo
             ...managers.filter(({ error }) => error !== undefined).map(({ project, error }) => `${project}: ${error}`),
             ...this.tracker.describeFaults().values(),
             ...this.tracker.describeMemoryKills(),
+            ...this.yieldLoop.surveyor.listTroubles(Date.now()),
+            ...this.tracker.yielding.listTroubles(Date.now()),
             ...this.tracker.misfits.map(
                 ({ project, count, task }) => `${project}: ${count} tasks fit no size of worker (${task})`,
             ),
@@ -83,6 +98,8 @@ export class WorkQueueFramework extends TaskFramework<Worker, MissingWorkers, Wo
             wanted: demand.map(({ project, size, workers }) => ({ project, size: size.name, count: workers })),
             missing: missing.map(({ project, size, count }) => ({ project, size: size.name, count })),
             misfits,
+            shares: this.tracker.listShares(),
+            clearances: this.tracker.yielding.listClearances(),
             counters,
             waits,
         };

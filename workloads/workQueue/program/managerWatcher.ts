@@ -1,5 +1,6 @@
 /** Follows the queue of one manager, which reports to the catalog only once a minute. */
 import { messageOf } from "../../../programs/service/process";
+import { JobLedger } from "./jobs";
 import { askManager, ManagerError } from "./managers";
 import {
     estimateGroups,
@@ -20,6 +21,8 @@ const ANSWER_MS = 60_000;
 /** A manager's tasks are listed at most so often, and for at most a twentieth of its time. */
 const LIST_INTERVAL_MS = 2000;
 const LIST_PAUSE_FACTOR = 20;
+/** The interval if only the running jobs are of interest. */
+const JOBS_INTERVAL_MS = 15_000;
 /** A manager's last report may arrive this long after it has closed its port. */
 const LAST_REPORT_MS = 5000;
 
@@ -31,6 +34,7 @@ export interface ManagerReport {
     /** Undefined if the manager is to get no workers. */
     readonly groups?: readonly TaskGroup[] | undefined;
     readonly hasAnswered: boolean;
+    readonly ledger: JobLedger;
     readonly error?: string | undefined;
 }
 
@@ -45,6 +49,8 @@ export class ManagerWatcher {
     private taskList: { readonly groups: readonly TaskGroup[]; readonly expiresMs: number } | undefined;
     private failure: ManagerError | undefined;
     private refusedSinceMs: number | undefined;
+    private readonly ledger = new JobLedger();
+    private nextJobsMs = 0;
     private isAsking = false;
 
     public constructor(private readonly password: string | undefined) {}
@@ -82,7 +88,13 @@ export class ManagerWatcher {
         // A manager that refuses connections but keeps reporting is behind a router or a firewall.
         if (failure?.kind === "gone" && heardMs < refusedSinceMs + LAST_REPORT_MS) return undefined;
         const address = answer?.address ?? manager.address;
-        const report = { manager, address, hasAnswered: answer !== undefined, error: failure?.message };
+        const report = {
+            manager,
+            address,
+            hasAnswered: answer !== undefined,
+            error: failure?.message,
+            ledger: this.ledger,
+        };
         if (failure?.kind === "password") {
             return { ...report, queue: { ...manager.queue, waiting: 0, onWorkers: 0, workersConnected: 0 } };
         }
@@ -102,8 +114,11 @@ export class ManagerWatcher {
             this.answer = await Promise.any(addresses.map((address) => this.askForQueue(manager, address)));
             this.failure = undefined;
             this.refusedSinceMs = undefined;
-            if (groupQueue(this.answer.queue).exact) this.taskList = undefined;
-            else await this.listTasks(manager, this.answer.address);
+            const { queue, address } = this.answer;
+            const { exact } = groupQueue(queue);
+            const hasJobs = queue.onWorkers > 0 || (this.ledger.running ?? []).length > 0;
+            if (!exact || (hasJobs && Date.now() >= this.nextJobsMs)) await this.listTasks(manager, address);
+            if (exact) this.taskList = undefined;
         } catch (error) {
             this.failure = this.combineFailures(
                 manager,
@@ -148,16 +163,19 @@ export class ManagerWatcher {
         return { address, queue: parseQueueStatus(status) ?? manager.queue, timeMs: Date.now() };
     }
 
-    /** Lists the tasks one by one, for queues whose sums do not reveal the sizes. This is work for the manager, so it is done rarely. */
+    /** Lists the tasks one by one, for their ages and for sizes that the sums do not reveal. This is work for the manager, so it is done rarely. */
     private async listTasks(manager: Manager, address: string): Promise<void> {
         const startMs = Date.now();
         if (this.taskList !== undefined && this.taskList.expiresMs > startMs) return;
+        this.nextJobsMs = startMs + ANSWER_MS;
         try {
-            const groups = parseTaskStatus(await this.ask(manager, address, "task_status"));
+            const tasks = await this.ask(manager, address, "task_status");
             const endMs = Date.now();
+            this.ledger.update(tasks, endMs);
+            this.nextJobsMs = endMs + Math.max(JOBS_INTERVAL_MS, LIST_PAUSE_FACTOR * (endMs - startMs));
             // A long wait means a busy application rather than a long list.
             const pauseMs = Math.min(ANSWER_MS, Math.max(LIST_INTERVAL_MS, LIST_PAUSE_FACTOR * (endMs - startMs)));
-            this.taskList = { groups, expiresMs: endMs + pauseMs };
+            this.taskList = { groups: parseTaskStatus(tasks), expiresMs: endMs + pauseMs };
         } catch {
             // The last list, or else the sums, serve until the next poll.
         }

@@ -1,6 +1,7 @@
+import type { Resources } from "../../../clients/marathon/definitions";
 import { type Offer, sumScalar } from "../../../clients/scheduler";
 import type { HostRecords } from "../../../programs/service/hosts";
-import { type MissingTasks, type Placement, placeTasks } from "../../../programs/service/placing";
+import { type MissingTasks, type Placement, type PlacementRules, placeTasks } from "../../../programs/service/placing";
 import type { Size } from "./sizes";
 
 /** Memory of the worker itself and of Mesos' executor. */
@@ -12,6 +13,14 @@ export interface MissingWorkers extends MissingTasks {
     /** @default all hosts */
     readonly allowsHost?: (host: string) => boolean;
 }
+
+/** What a worker takes of its agent. */
+export const resourcesOfSize = ({ cpus, memMiB, diskMiB, gpus }: Size): Resources => ({
+    cpus,
+    memMiB: memMiB + OVERHEAD_MIB,
+    diskMiB,
+    gpus,
+});
 
 const resourcesOf = ({ size }: MissingWorkers): Readonly<Record<string, number>> => ({
     cpus: size.cpus,
@@ -30,9 +39,13 @@ export const placeWorkers = (
     offers: readonly Offer[],
     hosts: HostRecords,
     nowMs: number,
+    sharing: Partial<Pick<PlacementRules<MissingWorkers>, "isAllowed" | "shareOf" | "onPlaced">> = {},
 ): Placement<MissingWorkers> =>
     placeTasks([...missing].sort(compareSizes), offers, hosts, nowMs, {
+        ...sharing,
         resourcesOf,
-        isAllowed: ({ size, allowsHost }, { resources, hostname }) =>
-            sumScalar(resources, "gpus") > 0 === size.gpus > 0 && allowsHost?.(hostname) !== false,
+        isAllowed: (kind, offer) =>
+            sumScalar(offer.resources, "gpus") > 0 === kind.size.gpus > 0 &&
+            kind.allowsHost?.(offer.hostname) !== false &&
+            sharing.isAllowed?.(kind, offer) !== false,
     });

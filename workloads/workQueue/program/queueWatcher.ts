@@ -88,8 +88,18 @@ export class QueueWatcher {
         [...this.watchers.keys()].filter((id) => !ids.has(id)).forEach((id) => this.watchers.delete(id));
         const reports = excludeConflicts(answers.flatMap((answer) => answer ?? []));
         this.managers = reports.map(managerState);
-        return reports.flatMap(({ manager, hasAnswered, queue, groups }) =>
-            groups === undefined ? [] : { project: manager.project, manager, hasAnswered, queue, groups },
+        return reports.flatMap(({ manager, hasAnswered, queue, groups, ledger }) =>
+            groups === undefined
+                ? []
+                : {
+                      project: manager.project,
+                      manager,
+                      hasAnswered,
+                      queue,
+                      groups,
+                      jobs: ledger.running,
+                      lostCoreSec: ledger.lostCoreSec,
+                  },
         );
     }
 

@@ -4,9 +4,9 @@ import { formatStatusPage, type FrameworkStatus, statusMetrics } from "../../../
 import { formatSection } from "../../../programs/service/html";
 import { createMetric, formatMetrics, type Sample } from "../../../programs/service/prometheus";
 import type { Misfit } from "./demand";
+import type { Counters, Waits } from "./demandTracker";
 import type { CatalogState, ManagerState } from "./queueWatcher";
 import type { Worker } from "./workers";
-import type { Counters, Waits } from "./workerTracker";
 
 interface WorkerCount {
     readonly project: string;
@@ -49,6 +49,9 @@ function sumByProject(managers: readonly ManagerState[], field: "waiting" | "onW
 const countSamples = (counts: readonly WorkerCount[]): Sample[] =>
     counts.map(({ count, ...labels }) => ({ value: count, labels }));
 
+const shareSamples = ({ shares = [] }: WorkQueueStatus, field: "cpus" | "lostCoreSec"): Sample[] =>
+    shares.map((share) => ({ value: share[field], labels: { role: share.role, project: share.project } }));
+
 export function formatWorkQueueMetrics(status: WorkQueueStatus): string {
     const { catalogs = [], managers = [], workers = [], wanted = [], missing = [], counters, waits } = status;
     return formatMetrics("workqueue_framework_", [
@@ -65,6 +68,13 @@ export function formatWorkQueueMetrics(status: WorkQueueStatus): string {
         ),
         createMetric("gauge", "tasks_waiting", "Work Queue tasks without a worker.", sumByProject(managers, "waiting")),
         createMetric("gauge", "tasks_on_workers", "Work Queue tasks on workers.", sumByProject(managers, "onWorkers")),
+        createMetric("gauge", "project_cpus", "CPUs that the project's workers hold.", shareSamples(status, "cpus")),
+        createMetric(
+            "counter",
+            "project_lost_core_seconds_total",
+            "Work of jobs that had to start again.",
+            shareSamples(status, "lostCoreSec"),
+        ),
         createMetric("gauge", "workers", "Workers of this framework.", countSamples(workers)),
         createMetric(
             "gauge",

@@ -18,6 +18,7 @@ import {
     variableSchema,
     volumeSchema,
 } from "../../../programs/service/settings";
+import { sharingFields } from "../../../programs/sharing/settings";
 import type { Size } from "./sizes";
 
 export { sizeFor } from "./sizes";
@@ -116,8 +117,11 @@ const schema = z
         ceiling: ceilingSchema.default({}),
         /** A worker without tasks exits after this time. */
         idleSec: z.int().min(1).default(30),
-        /** A worker that gets a task after this time exits instead, so that other roles can use its resources. @default no limit */
+        /** After this time, a worker finishes its tasks and exits, so that others can use its resources. @default no limit */
         lifeSec: secondsSchema.optional(),
+        /** Host names of the agents that get workers. @default all */
+        hosts: z.array(z.string()).optional(),
+        ...sharingFields,
 
         /** Program of the worker, on the agents or in the container. */
         worker: z.string().min(1).default("work_queue_worker"),
@@ -191,3 +195,7 @@ export function roleOfProject({ role, roles }: Pick<Config, "role" | "roles">): 
     const patterns = Object.entries(roles).map(([name, pattern]) => ({ name, pattern: wholeName(pattern) }));
     return (project) => patterns.find(({ pattern }) => pattern.test(project))?.name ?? role;
 }
+
+/** Whether workers leave so that other projects get their share. Otherwise they stay while there are tasks. */
+export const takesTurns = ({ lifeSec, filling }: Pick<Config, "lifeSec" | "filling">): boolean =>
+    lifeSec !== undefined || filling !== undefined;

@@ -1,15 +1,19 @@
 /** A worker as a Mesos task. */
 import { createHash } from "node:crypto";
 import { killPolicy, type TaskStatus } from "../../../clients/scheduler";
+import { quoteForShell } from "../../../common/formats/shell";
 import { containerInfo } from "../../../programs/service/containers";
 import type { TaskDescription } from "../../../programs/service/framework";
+import { LEAVING } from "../../../programs/service/jobNotices";
+import mesosTaskScript from "./mesosTask.sh";
 import type { Config } from "./settings";
 import type { Size } from "./sizes";
+import supervisorScript from "./supervisor.sh";
 import { DEBIAN, incompatibleReleases, type Software, type System } from "./versions";
 import { HUNG_SEC, WATCHDOGS } from "./watchdogs";
 import { chooseWorkerProgram } from "./workerProgram";
 
-/** A worker removes its files when it is told to end. */
+/** When Mesos itself ends a worker. The framework's notices have their own grace periods. */
 const GRACE_SEC = 10;
 /** Lives of workers differ by up to this part. */
 const LIFE_SPREAD = 0.2;
@@ -59,75 +63,14 @@ export const wasHung = (status: TaskStatus): boolean => exitedWith(status, HUNG_
 export const couldNotRun = (status: TaskStatus): boolean =>
     exitedWith(status, 1, 126, 127, 139) || status.reason === "REASON_CONTAINER_LAUNCH_FAILED";
 
-/**
- * Runs the worker in the task's sandbox, which Mesos removes later. The password moves from the environment to a file in the sandbox.
- *
- * Only the agent knows the worker's version, so the script checks it: a rejected worker would exit with 0 and no message.
- *
- * Work Queue cannot stop a worker after its current task: `--wall-time` ends it together with its tasks. So when the worker's life is
- * over, the script waits until the worker starts a process that did not exist before. The manager then has the result of the previous
- * task, and gives the new one, which is at most a second old, to another worker.
- */
-const SCRIPT = `cd "\${MESOS_SANDBOX:-.}" || exit 1
-life=$1 workspace=$2 incompatible=$3 memory=$4 patience=$5; shift 5
-if [ -n "\${${PASSWORD}+set}" ]; then
-  (umask 077; printf %s "$${PASSWORD}" >.work-queue-password) || exit 1
-  unset ${PASSWORD}
-fi
-if [ -n "$incompatible" ]; then
-  version=$("$1" --version 2>/dev/null </dev/null)
-  case $version in
-    *" version 8.0.0 "*"Debian build"*) release=${DEBIAN} ;;
-    *) release=\${version#* version }; release=\${release%% *}; release=\${release%.*} ;;
-  esac
-  case " $incompatible " in *" $release "*)
-    echo "this worker does not fit its manager: $version" >&2
-    exit ${INCOMPATIBLE_STATUS} ;;
-  esac
-fi
-echo "the worker's log is worker.log"
-stopping= worker=
-trap 'stopping=yes; [ -z "$worker" ] || kill -TERM $worker' TERM INT
-"$@" -s "$workspace" >worker.log 2>&1 &
-worker=$!
-[ -z "$stopping" ] || kill -TERM $worker
-tasks() {
-  for stat in /proc/[0-9]*/stat; do
-    { read -r line <"$stat"; } 2>/dev/null || continue
-    set -- \${line##*) }
-    [ "$2" != $worker ] || echo "\${line%% *}"
-  done
-}
-watch() {
-  trap 'kill $nap; exit' TERM
-  sleep "$life" & nap=$!
-  wait $nap
-  before=" $(echo $(tasks)) "
-  while kill -0 $worker; do
-    sleep 1 & nap=$!
-    wait $nap
-    for task in $(tasks); do
-      case $before in *" $task "*) ;; *) : >.life-is-over; kill -TERM $worker; exit ;; esac
-    done
-  done
-}
-${WATCHDOGS}
-trap 'kill -KILL $worker; echo "the worker hangs: it has had no contact with a manager for $patience s" >&2; exit ${HUNG_STATUS}' USR1
-guard_memory $memory 2>/dev/null &
-guard_connection $patience >/dev/null 2>&1 &
-watch=
-[ -z "$life" ] || { watch 2>/dev/null & watch=$!; }
-wait $worker
-status=$?
-# The second wait returns 127 if the first one has already returned the worker's status.
-[ -z "$stopping" ] || { wait $worker; again=$?; [ $again -eq 127 ] || status=$again; }
-[ -z "$watch" ] || kill $watch 2>/dev/null
-[ ! -e .life-is-over ] || { echo "lifeSec has passed, and the last task is done"; exit 0; }
-[ $status -ne 0 ] || grep -q "^connected to manager" worker.log || {
-  echo "the worker has never reached its manager" >&2
-  exit ${NO_MANAGER_STATUS}
-}
-exit $status`;
+/** Mesos keeps a copy of the scripts for each task. */
+const compact = (script: string): string => script.replace(/^\s*(#.*\n\s*)*/gm, "");
+
+const CONSTANTS = Object.entries({ DEBIAN, LEAVING, NO_MANAGER_STATUS, INCOMPATIBLE_STATUS, HUNG_STATUS }).map(
+    ([name, value]) => `${name}=${quoteForShell(String(value))}`,
+);
+const MESOS_TASK = compact(mesosTaskScript);
+const SUPERVISOR = compact([...CONSTANTS, WATCHDOGS, supervisorScript].join("\n"));
 
 /** Seconds after which a worker takes no further tasks: a little less than allowed, so that workers do not all exit at once. */
 export function workerLifeSec(id: string, lifeSec: number): number {
@@ -178,8 +121,9 @@ export function describeWorkerTask(
             arguments: [
                 "sh",
                 "-c",
-                SCRIPT,
+                MESOS_TASK,
                 "work-queue-worker",
+                SUPERVISOR,
                 life,
                 workspace,
                 incompatible,

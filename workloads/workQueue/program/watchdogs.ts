@@ -1,5 +1,5 @@
 /** Shell functions that run beside a worker, whose process id is in `$worker`. They need only sh, sleep, ls and grep. */
-import { OUT_OF_MEMORY } from "../../../programs/service/outOfMemory";
+import { OUT_OF_MEMORY } from "../../../programs/service/jobNotices";
 
 /** Time beyond `idleSec` after which a worker without a connection should have exited. */
 export const HUNG_SEC = 20;

@@ -1,9 +1,9 @@
 /** Ids of tasks, files that are read in parts, and the journal. */
 import { MAX_READ_BYTES } from "../../../../clients/mesos/agent";
+import { findOwner, shortenTaskId } from "../../../../clients/mesos/taskOwner";
 import type { MesosTask } from "../../../../clients/mesos/tasks";
 import { parseEntry } from "../../../../operations/observe/logs/journal";
 import { TaskOutput } from "../../../../operations/observe/logs/taskOutput";
-import { findOwner, shortenTaskId } from "../../../../operations/observe/tasks/owner";
 
 const uuid = "6f42aa48-e87a-11f1-8a14-92eacf6ffdfd";
 

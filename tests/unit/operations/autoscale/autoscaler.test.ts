@@ -1,10 +1,10 @@
 /** Rounds of the autoscaler over a simulated site. tests/openstack/elastic.test.ts has the real engine and cloud. */
+import { parseMesosState } from "../../../../clients/mesos/state";
 import { Autoscaler } from "../../../../operations/autoscale/autoscaler";
-import { findWaitingInstances } from "../../../../operations/autoscale/demand";
 import { RunKilled, StackLocked, UpdateFailed } from "../../../../operations/autoscale/engine";
 import type { Journal } from "../../../../operations/autoscale/journal";
-import { parseMesosState } from "../../../../operations/observe/mesosState";
 import { PoolCloud } from "../../../../operations/observe/pools/cloud";
+import { findWaitingInstances } from "../../../../programs/sharing/waiting";
 import { createHolder } from "../../../../provider/lock/holder";
 import { SiteLocked } from "../../../../provider/lock/siteLock";
 import { planSite } from "../../../../site";

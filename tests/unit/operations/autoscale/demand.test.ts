@@ -1,4 +1,5 @@
-import { findWaitingInstances, findWaitingRuns, limitToRoleQuotas } from "../../../../operations/autoscale/demand";
+import { limitToRoleQuotas } from "../../../../operations/autoscale/demand";
+import { findWaitingInstances, findWaitingRuns } from "../../../../programs/sharing/waiting";
 
 test("Marathon's queue counts apps and pods, unless they are delayed after failures", () => {
     const queue = [

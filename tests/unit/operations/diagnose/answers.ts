@@ -1,6 +1,6 @@
 /** Answers in the form in which Mesos 1.11, Marathon 1.11 and Metronome 0.6 give them. */
+import { type MesosAnswers, type MesosState, parseMesosState } from "../../../../clients/mesos/state";
 import type { JsonObject } from "../../../../common/json";
-import { type MesosAnswers, type MesosState, parseMesosState } from "../../../../operations/observe/mesosState";
 
 export const now = Date.parse("2026-12-19T12:00:00Z");
 

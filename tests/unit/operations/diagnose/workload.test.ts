@@ -1,11 +1,11 @@
 /** Why apps and pods of Marathon do not run. */
+import type { MesosState } from "../../../../clients/mesos/state";
 import type { JsonObject } from "../../../../common/json";
 import { type Answer, exitStatusOf, formatAnswer } from "../../../../operations/diagnose/answer";
 import { findQueueEntry } from "../../../../operations/diagnose/launchQueue";
 import { readApp } from "../../../../operations/diagnose/reasons/app";
 import { readPod } from "../../../../operations/diagnose/reasons/pod";
 import { explainWorkload } from "../../../../operations/diagnose/reasons/workload";
-import type { MesosState } from "../../../../operations/observe/mesosState";
 import { app, cluster, lastTaskFailure, now, queue, role, slave, task, unusedOffer, window } from "./answers";
 
 interface Question {

@@ -1,6 +1,6 @@
 /** Productions on bad days. */
 import { createServer } from "node:net";
-import { OUT_OF_MEMORY } from "../../../../programs/service/outOfMemory";
+import { OUT_OF_MEMORY } from "../../../../programs/service/jobNotices";
 import type { Status } from "../../../../workloads/campaigns/program/api";
 import { campaignTest, installations, production, waitFor } from "../../../support/campaignBed";
 

@@ -6,7 +6,7 @@ import { type AddressInfo, createServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TaskStatus } from "../../../../clients/scheduler";
-import { OUT_OF_MEMORY } from "../../../../programs/service/outOfMemory";
+import { OUT_OF_MEMORY } from "../../../../programs/service/jobNotices";
 import { parseQueue } from "../../../../workloads/workQueue/program/records";
 import { describeWorkerTask } from "../../../../workloads/workQueue/program/task";
 import { WorkerTracker } from "../../../../workloads/workQueue/program/workerTracker";

@@ -8,13 +8,14 @@ import time
 from typing import List, Optional, Tuple
 
 from . import audit, files, logs, orders
-from .engine import Outcome
+from .engine import DECLINED, LOST_WORKERS, Outcome
 from .files import Result
 from .flow import Flow
 from .plan import Json
 
 OUT_OF_MEMORY = "out of memory"
 MAX_CAUSE_CHARS = 300
+NOTICE_SEARCH_BYTES = 2**20
 
 
 class Attempt:
@@ -58,13 +59,20 @@ class Attempt:
             if self._keep_results(values):
                 return "done"
             outcome = outcome._replace(error="its results were incomplete when they arrived")
-        if not is_final and (is_excused or self._has_bad_inputs(outcome)):
+        if not is_final and (is_excused or self._has_given_way(outcome) or self._has_bad_inputs(outcome)):
             self._flow.put_back(self.key)
             return "excused"
         values["cause"], values["cause_group"] = self._explain(outcome)
         values["failed_on"] = f"{task['failed_on']} {host if outcome.has_run else ''}".strip()
         self._flow.fail(self.key, is_final, remains=json.dumps(self._keep_remains()), **values)
         return "failed"
+
+    def _has_given_way(self, outcome: Outcome) -> bool:
+        """The youngest job is evicted first, so it can be the same one many times."""
+        if outcome.error != LOST_WORKERS:
+            return False
+        log = logs.read_end(self.order.log, NOTICE_SEARCH_BYTES)
+        return DECLINED in log or self._flow.plan.settings["leavingNotice"] in log
 
     def _has_mark(self, name: str) -> bool:
         return files.is_plain_file(f"{self.order.out_folder}/{name}")
@@ -105,7 +113,7 @@ class Attempt:
 
     def _explain(self, outcome: Outcome) -> Tuple[str, str]:
         """Returns the cause, and the same without what differs between tasks."""
-        lines = logs.last_lines(self.id)
+        lines = [line for line in logs.last_lines(self.id) if line != self._flow.plan.settings["leavingNotice"]]
         if any(line.startswith(self._flow.plan.settings["outOfMemoryMark"]) for line in lines):
             return OUT_OF_MEMORY, OUT_OF_MEMORY
         if outcome.error:

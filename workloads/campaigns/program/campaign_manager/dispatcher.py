@@ -151,6 +151,8 @@ class Dispatcher:
     def survey(self) -> None:
         """Finds out what runs where, and judges the hosts."""
         self.running = {key: place for key, place in self._engine.list_running().items() if key in self.attempts}
+        for key in list(filter(self._engine.is_declined, self.running)):
+            self.take_back(key)
         if self.running:
             self.last_activity = time.time()
         for key in self.health.judge(list(self.running.values())):

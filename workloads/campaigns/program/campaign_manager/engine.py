@@ -1,5 +1,6 @@
 """Work Queue's library, in the versions from Debian 12's to CCTools 7."""
 
+import os
 import sys
 import time
 import types
@@ -20,12 +21,17 @@ MAX_LOST_WORKERS = 25
 # The tasks of an unresponsive worker are reassigned after twice this time.
 KEEPALIVE_SEC = 30
 WITHDRAWN = "withdrawn"
+# Written by task.sh.
+DECLINED = "was declined by a worker that is leaving"
+# The times of files lag behind the clock by less than this.
+CLOCK_TICK_SEC = 0.02
+LOST_WORKERS = f"it lost its worker {MAX_LOST_WORKERS} times"
 
 ERRORS = {
     library.WORK_QUEUE_RESULT_INPUT_MISSING: "an input is missing or unreadable on the campaign's host",
     library.WORK_QUEUE_RESULT_OUTPUT_MISSING: "its files could not be fetched from the worker",
     library.WORK_QUEUE_RESULT_RESOURCE_EXHAUSTION: "it used more than its resources; raise resources.diskMiB",
-    library.WORK_QUEUE_RESULT_MAX_RETRIES: f"it lost its worker {MAX_LOST_WORKERS} times",
+    library.WORK_QUEUE_RESULT_MAX_RETRIES: LOST_WORKERS,
 }
 
 
@@ -135,10 +141,11 @@ class Engine:
 
     def cancel(self, key: int) -> None:
         """The worker kills the task's whole process group, which it does not do for the library's own time limit."""
-        is_waiting = self.is_waiting(key)
+        is_idle = self.is_waiting(key) or self.is_declined(key)
         task = self._tasks.pop(key)
-        if is_waiting:
+        if is_idle:
             # CCTools 7.16 leaves a cancelled task in its queue, and crashes on it. This one fits no worker and expires.
+            # A declined task stays on its worker until that has left, so that the next one is not sent there.
             task.specify_tag(WITHDRAWN)
             task.specify_feature(WITHDRAWN)
             task.specify_end_time(10**7)
@@ -155,6 +162,19 @@ class Engine:
 
     def is_waiting(self, key: int) -> bool:
         return bool(self._queue.task_state(self._tasks[key].id) == library.WORK_QUEUE_TASK_READY)
+
+    def is_declined(self, key: int) -> bool:
+        task = self._tasks[key]
+        line = f"t.{task.id} {DECLINED}\n".encode()
+        try:
+            found = os.stat(task.order.log)
+            # An older line is from a worker that has left.
+            if found.st_size != len(line) or found.st_mtime < task._task.time_when_commit_start / 1e6 - CLOCK_TICK_SEC:
+                return False
+            with open(task.order.log, "rb") as log:
+                return log.read() == line
+        except OSError:
+            return False
 
     def is_executing(self, key: int) -> bool:
         return bool(self._queue.task_state(self._tasks[key].id) == library.WORK_QUEUE_TASK_RUNNING)

@@ -1,9 +1,8 @@
 /** What a leading Mesos master reports about agents, roles, frameworks and maintenance, in the terms of this site. */
-import type { Capacity, Reserved } from "../../clients/marathon/definitions";
-import { roundAmount } from "../../clients/mesos/amounts";
+import type { Capacity, Reserved } from "../marathon/definitions";
+import { roundAmount } from "./amounts";
 import { asNumber, asObject, asString, formatValue, isObject, type JsonObject, objectsIn } from "../../common/json";
 import { type NumberRange, parseRange, subtractRanges } from "../../common/ranges";
-import type { LeadingMaster } from "./status/serviceStatus";
 
 export interface AgentState {
     readonly id: string;
@@ -17,13 +16,19 @@ export interface AgentState {
     readonly total: Capacity;
     /** What no task uses. */
     readonly free: Capacity;
+    /** The CPUs of its tasks, by their roles. */
+    readonly holders?: ReadonlyMap<string, number>;
 }
 
 export interface RoleState {
     readonly name: string;
+    /** @default 1 */
+    readonly weight?: number | undefined;
     /** By the names of Mesos: "cpus", "mem", "disk", "gpus". */
     readonly limits: Readonly<Record<string, number>>;
     readonly guarantees: Readonly<Record<string, number>>;
+    /** What the tasks of the role, and of those below it, hold. */
+    readonly allocated?: Readonly<Record<string, number>>;
     /** What tasks and reservations of the role use of its quota. */
     readonly consumed: Readonly<Record<string, number>>;
 }
@@ -53,8 +58,8 @@ export interface MaintenanceState {
 
 export interface MesosState {
     readonly agents: readonly AgentState[];
-    /** The same agents as `status` reads them. */
-    readonly registered: LeadingMaster["agents"];
+    /** The same agents as `/slaves` lists them. */
+    readonly registered: readonly JsonObject[];
     readonly roles: readonly RoleState[];
     readonly frameworks: readonly FrameworkState[];
     readonly maintenance: readonly MaintenanceState[];
@@ -165,6 +170,15 @@ export function parseAttributes(attributes: unknown): Record<string, string> {
     );
 }
 
+function sumCpusByHolder(resources: unknown): Map<string, number> {
+    const sums = new Map<string, number>();
+    for (const resource of objectsIn(resources).filter(({ name }) => name === "cpus")) {
+        const role = asString(asObject(resource["allocation_info"])["role"]);
+        if (role !== "") sums.set(role, roundAmount((sums.get(role) ?? 0) + parseResource(resource).cpus));
+    }
+    return sums;
+}
+
 function findTrouble({ active, deactivated, drain_info: drain }: JsonObject): AgentState["trouble"] {
     if (isObject(drain)) return drain["state"] === "DRAINED" ? "drained" : "draining";
     if (deactivated === true) return "deactivated";
@@ -199,8 +213,13 @@ function parseAgent(agent: JsonObject, poolOf: (hostname: string) => string | un
         version: asString(agent["version"]),
         total: makeCapacity(base, total),
         free: makeCapacity(base, free),
+        holders: sumCpusByHolder(agent["used_resources_full"]),
     };
 }
+
+/** @param answer of `/slaves` */
+export const parseAgents = (answer: unknown, poolOf: (hostname: string) => string | undefined): AgentState[] =>
+    objectsIn(asObject(answer)["slaves"]).map((agent) => parseAgent(agent, poolOf));
 
 const numbersIn = (amounts: unknown): Record<string, number> =>
     Object.fromEntries(
@@ -213,8 +232,10 @@ function parseRole(role: JsonObject): RoleState {
     const quota = asObject(role["quota"]);
     return {
         name: asString(role["name"]),
+        weight: asNumber(role["weight"]) || undefined,
         limits: numbersIn(quota["limit"]),
         guarantees: numbersIn(quota["guarantee"]),
+        allocated: numbersIn(role["allocated"] ?? role["resources"]),
         consumed: numbersIn(quota["consumed"] ?? role["resources"]),
     };
 }
@@ -258,10 +279,9 @@ export function parseMesosState(
     { slaves, roles, frameworks, schedule, maintenance }: MesosAnswers,
     poolOf: (hostname: string) => string | undefined,
 ): MesosState {
-    const registered = objectsIn(asObject(slaves)["slaves"]);
     return {
-        agents: registered.map((agent) => parseAgent(agent, poolOf)),
-        registered: registered as unknown as LeadingMaster["agents"],
+        agents: parseAgents(slaves, poolOf),
+        registered: objectsIn(asObject(slaves)["slaves"]),
         roles: parseRoles(roles),
         frameworks: objectsIn(asObject(asObject(frameworks)["get_frameworks"])["frameworks"]).map(parseFramework),
         maintenance: parseMaintenance(schedule, maintenance),

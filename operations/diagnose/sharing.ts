@@ -1,0 +1,59 @@
+/** Adds to an answer who holds the room that its work waits for, and whether they are leaving. */
+import { roundAmount } from "../../clients/mesos/amounts";
+import type { MesosState } from "../../clients/mesos/state";
+import { groupBy } from "../../common/groupBy";
+import { formatCount } from "../../common/wording";
+import { joinWords } from "../observe/amounts";
+import type { FrameworkShares } from "../observe/shares/frameworks";
+import type { Answer, Reason } from "./answer";
+import { explainWaiting } from "./reasons/placement";
+
+export const lacksRoom = ({ reasons }: Answer): boolean =>
+    reasons.some(({ code }) => code === "resources" || code === "quota");
+
+function describeHolders({ shares }: FrameworkShares): string[] {
+    const byRole = groupBy(
+        shares.filter(({ cpus }) => cpus > 0),
+        ({ role }) => role,
+    );
+    return Array.from(byRole, ([role, projects]) => {
+        const parts = projects.map(({ project, cpus }) => `${project} holds ${formatCount(roundAmount(cpus), "CPU")}`);
+        return `In role ${role}, ${joinWords(parts)}.`;
+    });
+}
+
+/** @param names of the waiting work, as frameworks call it */
+export function addHolders(answer: Answer, names: readonly string[], frameworks: FrameworkShares): Answer {
+    const own = frameworks.clearances.filter(({ work }) => names.includes(work));
+    const clearing: Reason = {
+        code: "resources",
+        text: "Room is being made for it.",
+        evidence: own.map(({ host, workers }) => `${host}: ${formatCount(workers, "worker")} still to leave`),
+        fix: "wait",
+    };
+    return {
+        ...answer,
+        reasons: own.length === 0 ? answer.reasons : [clearing, ...answer.reasons],
+        notes: [...answer.notes, ...describeHolders(frameworks)],
+    };
+}
+
+/** Waiting for more workers is normal on a full site, so the answer's state stays. */
+export function addMissingWorkers(
+    answer: Answer,
+    project: string,
+    frameworks: FrameworkShares,
+    mesos: MesosState | undefined,
+    nowMs: number,
+): Answer {
+    const own = frameworks.waiting.filter((work) => work.project === project);
+    if (own.length === 0) return answer;
+    const reasons = own.flatMap(({ demand, count, hosts }) =>
+        explainWaiting({ demand, count, hosts, noun: "worker", placedOn: [] }, mesos, nowMs),
+    );
+    return addHolders(
+        { ...answer, reasons: [...answer.reasons, ...reasons] },
+        own.map(({ name }) => name),
+        frameworks,
+    );
+}

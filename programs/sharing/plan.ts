@@ -1,0 +1,154 @@
+/**
+ * Decides which workers make room for which waiting tasks. Each plan starts from what the servers report, so a framework that has just
+ * taken over comes to the same result as its predecessor.
+ */
+import type { AgentState, RoleState } from "../../clients/mesos/state";
+import { EPSILON } from "./amounts";
+import { type Budget, listBudgets } from "./budgets";
+import { type Claim, type Occupant, type Policy, Room } from "./room";
+import { type Holder, Shares } from "./shares";
+import type { Waiting } from "./waiting";
+
+/** A project evicts workers only until it has this part of the site's CPUs. It gets the rest of its share as their jobs end. */
+const HEAD_START = 0.1;
+/** Bounds the time for one plan on a large site: claims times workers and agents. */
+const MAX_EFFORT = 500_000;
+/** What the start of a worker is worth. */
+const START_CORE_SEC = 60;
+
+export interface Situation {
+    readonly agents: readonly AgentState[];
+    readonly roles: readonly RoleState[];
+    readonly occupants: readonly Occupant[];
+    /** The longest wait first. Those with a `project` are the framework's own. */
+    readonly waiting: readonly Waiting[];
+    /** In the order in which they give way. */
+    readonly fillingRoles: readonly string[];
+    /** Of the previous plan. */
+    readonly holds: ReadonlyMap<string, string>;
+    /** Whether an earlier plan has chosen to evict it. */
+    readonly isMarked: (occupant: Occupant) => boolean;
+}
+
+export interface Plan {
+    /** Their occupants leave by a deadline. */
+    readonly evictions: readonly Claim[];
+    /** Their occupants leave when their jobs are done. */
+    readonly turns: readonly Claim[];
+    /** The name of the work for which a host is kept free, by host. */
+    readonly holds: ReadonlyMap<string, string>;
+    readonly budgets: readonly Budget[];
+}
+
+const holderOf = ({ demand: { role }, project = "" }: Waiting): Holder => ({ role, project });
+
+/** Workers that leave anyway come first, and then those with old jobs, which end soonest. */
+const costOfTurn = ({ size, coreSec, isLeaving }: Occupant): number =>
+    size.cpus * ((isLeaving ? 1 : 2) + 1 / (1 + coreSec / size.cpus / 3600));
+
+class Planner implements Plan {
+    public readonly evictions: Claim[] = [];
+    public readonly turns: Claim[] = [];
+    public readonly holds = new Map<string, string>();
+    public readonly budgets: readonly Budget[];
+    private readonly room: Room;
+    private readonly shares: Shares;
+    private readonly counts = new Map<Waiting, number>();
+    private claimsLeft: number;
+
+    public constructor(private readonly situation: Situation) {
+        const { agents, roles, occupants } = situation;
+        this.budgets = listBudgets(agents, roles);
+        this.room = new Room(agents, occupants, this.budgets);
+        this.shares = new Shares(occupants, roles);
+        this.claimsLeft = Math.ceil(MAX_EFFORT / (1 + agents.length + occupants.length));
+    }
+
+    private claim(work: Waiting, policy: Policy, claims: Claim[]): boolean {
+        const count = this.counts.get(work) ?? 0;
+        if (count >= work.count || this.claimsLeft === 0) return false;
+        const surchargeOn = (host: string): number => {
+            if (work.project !== undefined && (this.holds.get(host) ?? work.name) !== work.name) return Infinity;
+            return this.situation.holds.get(host) === work.name ? 0 : EPSILON;
+        };
+        const claim = this.room.claim(work, policy, surchargeOn);
+        if (claim === undefined) return false;
+        claims.push(claim);
+        this.claimsLeft -= 1;
+        this.counts.set(work, count + 1);
+        if (!this.holds.has(claim.host)) this.holds.set(claim.host, work.name);
+        for (const occupant of claim.occupants) this.shares.add(occupant, -occupant.size.cpus);
+        if (work.project !== undefined) this.shares.add(holderOf(work), work.demand.cpus);
+        return true;
+    }
+
+    /** The discount keeps a choice from changing while its deadline runs. */
+    private readonly costOfEviction = (occupant: Occupant): number =>
+        (occupant.coreSec + START_CORE_SEC) * (this.situation.isMarked(occupant) ? 0.01 : 1);
+
+    /** A role is touched only if the roles that give way before it are not enough. */
+    private evictFor(work: Waiting, mayGo: Policy["mayGo"]): boolean {
+        const { fillingRoles } = this.situation;
+        const rank = fillingRoles.indexOf(work.demand.role);
+        const lower = rank < 0 ? fillingRoles : fillingRoles.slice(0, rank);
+        return lower.some((_, index) => {
+            const roles = new Set(lower.slice(0, index + 1));
+            const policy: Policy = {
+                costOf: this.costOfEviction,
+                mayGo: (occupant, chosen) => roles.has(occupant.role) && mayGo(occupant, chosen),
+            };
+            return this.claim(work, policy, this.evictions);
+        });
+    }
+
+    public planOtherWork(): void {
+        const others = this.situation.waiting.filter(({ project }) => project === undefined);
+        const countOf = (work: Waiting): number => this.counts.get(work) ?? 0;
+        serveInOrder(
+            others,
+            (a, b) => countOf(a) - countOf(b),
+            (work) => this.evictFor(work, () => true),
+        );
+    }
+
+    public planProjects(): void {
+        const { shares } = this;
+        const { waiting, agents, occupants } = this.situation;
+        const own = waiting.filter(
+            ({ project }) => project !== undefined && occupants.some((one) => one.project !== project),
+        );
+        const compare = (a: Waiting, b: Waiting): number => shares.compare(holderOf(a), holderOf(b));
+        const isFair = (work: Waiting, occupant: Occupant, chosen: readonly Occupant[]): boolean =>
+            shares.isFair(holderOf(work), work.demand.cpus, occupant, chosen);
+        const headStart = HEAD_START * agents.reduce((cpus, { total }) => cpus + total.cpus, 0);
+        serveInOrder(own, compare, (work) => {
+            const cpus = shares.cpusOf(holderOf(work).project);
+            return (
+                cpus < headStart &&
+                this.evictFor(work, (occupant, chosen) => cpus < EPSILON || isFair(work, occupant, chosen))
+            );
+        });
+        serveInOrder(own, compare, (work) => {
+            const mayGo: Policy["mayGo"] = (occupant, chosen) => occupant.canFinish && isFair(work, occupant, chosen);
+            return this.claim(work, { mayGo, costOf: costOfTurn }, this.turns);
+        });
+    }
+}
+
+/** Serves the first one again and again, and drops it when it cannot be served. */
+function serveInOrder(
+    waiting: readonly Waiting[],
+    compare: (a: Waiting, b: Waiting) => number,
+    serve: (work: Waiting) => boolean,
+): void {
+    const open = [...waiting];
+    for (let [next] = open.sort(compare); next !== undefined; [next] = open.sort(compare))
+        if (!serve(next)) open.shift();
+}
+
+export function planRoom(situation: Situation): Plan {
+    const planner = new Planner(situation);
+    planner.planOtherWork();
+    planner.planProjects();
+    return planner;
+}

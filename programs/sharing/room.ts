@@ -1,0 +1,211 @@
+/** A model of the agents, in which room is found for one waiting task after the other. */
+import {
+    allowsAnother,
+    canStart,
+    type Capacity,
+    hasPorts,
+    type Resources,
+    restrictToRoles,
+} from "../../clients/marathon/definitions";
+import { listUsableRoles, quotaRoleOf } from "../../clients/mesos/roles";
+import type { AgentState } from "../../clients/mesos/state";
+import { groupBy } from "../../common/groupBy";
+import { add, fitsInto, isNothing, NOTHING, RESOURCE_KEYS, shortfall, subtract, sum } from "./amounts";
+import type { Budget } from "./budgets";
+import type { Waiting } from "./waiting";
+
+/** One of the framework's workers. */
+export interface Occupant {
+    readonly id: string;
+    readonly agentId: string;
+    readonly role: string;
+    readonly project: string;
+    readonly size: Resources;
+    /** What its unfinished jobs have computed, and an eviction would lose. */
+    readonly coreSec: number;
+    /** False if it ends its jobs when it is asked to leave. */
+    readonly canFinish: boolean;
+    readonly isLeaving: boolean;
+}
+
+/** Decides who makes room. */
+export interface Policy {
+    /** @param chosen those that already leave for the same task */
+    readonly mayGo: (occupant: Occupant, chosen: readonly Occupant[]) => boolean;
+    readonly costOf: (occupant: Occupant) => number;
+}
+
+/** Room for one task. */
+export interface Claim {
+    readonly work: Waiting;
+    readonly host: string;
+    /** Those in the way. */
+    readonly occupants: readonly Occupant[];
+}
+
+interface Place {
+    readonly agent: AgentState;
+    readonly occupants: readonly Occupant[];
+    /** What earlier claims have freed, less what they take. */
+    balance: Resources;
+}
+
+/** An agent as one kind of task sees it. */
+interface Candidate {
+    readonly place: Place;
+    readonly free: Capacity;
+    /** The part of a task that no reservation covers, and that quotas therefore apply to. */
+    readonly unreserved: Resources;
+    /** Whether the task could use what an occupant leaves behind. */
+    readonly canInherit: (occupant: Occupant) => boolean;
+    /** These occupants, the cheapest first. */
+    readonly orders: Map<Policy["costOf"], readonly Occupant[]>;
+}
+
+interface Gap {
+    readonly missing: Resources;
+    readonly isFilledBy: (role: string) => boolean;
+}
+
+const sumSizes = (occupants: readonly Occupant[], counts: (role: string) => boolean = () => true): Resources =>
+    occupants.reduce((total, { role, size }) => (counts(role) ? add(total, size) : total), NOTHING);
+
+const listOpenGaps = (gaps: readonly Gap[], leaving: readonly Occupant[]): Gap[] =>
+    gaps
+        .map(({ missing, isFilledBy }) => ({ isFilledBy, missing: shortfall(missing, sumSizes(leaving, isFilledBy)) }))
+        .filter(({ missing }) => !isNothing(missing));
+
+const narrowsGap = ({ role, size }: Occupant, { missing, isFilledBy }: Gap): boolean =>
+    isFilledBy(role) && RESOURCE_KEYS.some((key) => missing[key] > 0 && size[key] > 0);
+
+/** @returns undefined if the occupants cannot close the gaps */
+function chooseInOrder(
+    occupants: readonly Occupant[],
+    gaps: readonly Gap[],
+    mayGo: Policy["mayGo"],
+): Occupant[] | undefined {
+    let chosen: Occupant[] = [];
+    let open = listOpenGaps(gaps, []);
+    for (const occupant of occupants) {
+        if (open.length === 0) break;
+        if (!mayGo(occupant, chosen) || !open.some((gap) => narrowsGap(occupant, gap))) continue;
+        chosen.push(occupant);
+        open = listOpenGaps(open, [occupant]);
+    }
+    if (open.length > 0) return undefined;
+    // A large worker may have made smaller ones needless.
+    for (const occupant of chosen.filter(({ size }) => size !== chosen.at(-1)?.size).reverse()) {
+        const others = chosen.filter((other) => other !== occupant);
+        if (listOpenGaps(gaps, others).length === 0) chosen = others;
+    }
+    return chosen;
+}
+
+function toCandidate(place: Place, { demand }: Waiting): Candidate[] {
+    const { total } = place.agent;
+    const roles = new Set(demand.acceptedRoles ?? listUsableRoles([demand.role]));
+    const [free] = restrictToRoles(place.agent.free, roles);
+    // Frameworks leave agents with GPUs to the tasks that need them.
+    const suitsGpus = total.gpus > 0 === demand.gpus > 0;
+    if (free === undefined || !suitsGpus || !fitsInto(demand, total)) return [];
+    if (!canStart(total, demand.container) || !hasPorts(free, demand.hostPorts)) return [];
+    const reserved = free.reserved ?? [];
+    const sourceOf = ({ role }: Occupant): string =>
+        reserved.find((part) => listUsableRoles([role]).includes(part.role))?.role ?? "*";
+    const unreserved = shortfall(demand, sum(reserved.filter(({ role }) => roles.has(role))));
+    return [{ place, free, unreserved, orders: new Map(), canInherit: (occupant) => roles.has(sourceOf(occupant)) }];
+}
+
+const chargeOf = (budget: Budget, { demand, keepsParentQuota }: Waiting, { unreserved }: Candidate): Resources =>
+    budget.chargeFor(keepsParentQuota === true ? quotaRoleOf(demand.role) : demand.role, unreserved);
+
+export class Room {
+    private readonly places: ReadonlyMap<string, Place>;
+    private readonly leaving = new Set<Occupant>();
+    private readonly searches = new Map<Waiting, { readonly candidates: Candidate[]; readonly placed: Capacity[] }>();
+
+    public constructor(
+        agents: readonly AgentState[],
+        occupants: readonly Occupant[],
+        private readonly budgets: readonly Budget[],
+    ) {
+        const byAgent = groupBy(occupants, ({ agentId }) => agentId);
+        // A host can be listed twice, with its old and its new agent.
+        const ordered = [...agents].sort((a, b) => Number(a.trouble === undefined) - Number(b.trouble === undefined));
+        this.places = new Map(
+            ordered.map((agent) => [
+                agent.hostname,
+                { agent, occupants: byAgent.get(agent.id) ?? [], balance: NOTHING },
+            ]),
+        );
+    }
+
+    private searchFor(work: Waiting): { readonly candidates: Candidate[]; readonly placed: Capacity[] } {
+        const known = this.searches.get(work);
+        if (known !== undefined) return known;
+        const excluded = new Set(work.excludedHosts);
+        const candidates = (work.hosts ?? [...this.places.keys()])
+            .flatMap((host) => (excluded.has(host) ? [] : (this.places.get(host) ?? [])))
+            .flatMap((place) => (place.agent.trouble === undefined ? toCandidate(place, work) : []));
+        const placed = (work.placedOn ?? []).flatMap((host) => this.places.get(host)?.agent.total ?? []);
+        this.searches.set(work, { candidates, placed });
+        return { candidates, placed };
+    }
+
+    private chooseOccupants(work: Waiting, candidate: Candidate, policy: Policy): Occupant[] | undefined {
+        const { place, free, canInherit, orders } = candidate;
+        const gaps: Gap[] = [
+            { missing: shortfall(work.demand, add(free, place.balance)), isFilledBy: () => true },
+            ...this.budgets.map((budget) => ({
+                missing: shortfall(chargeOf(budget, work, candidate), budget.left),
+                isFilledBy: budget.isRefundedBy,
+            })),
+        ];
+        const price = (occupant: Occupant): number =>
+            policy.costOf(occupant) / Math.min(occupant.size.cpus, work.demand.cpus || 1);
+        const order =
+            orders.get(policy.costOf) ?? place.occupants.filter(canInherit).sort((a, b) => price(a) - price(b));
+        orders.set(policy.costOf, order);
+        return chooseInOrder(
+            order,
+            gaps,
+            (occupant, chosen) => !this.leaving.has(occupant) && policy.mayGo(occupant, chosen),
+        );
+    }
+
+    /**
+     * Takes the cheapest room for one more task.
+     * @param surchargeOn added to the cost of a host; Infinity rules it out
+     */
+    public claim(work: Waiting, policy: Policy, surchargeOn: (host: string) => number): Claim | undefined {
+        const { constraints, instances, hostPorts } = work.demand;
+        const { candidates, placed } = this.searchFor(work);
+        let best: { candidate: Candidate; occupants: Occupant[]; cost: number } | undefined;
+        for (const candidate of candidates) {
+            const { total, hostname } = candidate.place.agent;
+            const surcharge = surchargeOn(hostname);
+            if (surcharge >= (best?.cost ?? Infinity) || (hostPorts.length > 0 && placed.includes(total))) continue;
+            if (!constraints.every((constraint) => allowsAnother(constraint, total, placed, instances))) continue;
+            const occupants = this.chooseOccupants(work, candidate, policy);
+            if (occupants === undefined) continue;
+            const cost = occupants.reduce((costs, occupant) => costs + policy.costOf(occupant), surcharge);
+            if (best === undefined || cost < best.cost) best = { candidate, occupants, cost };
+        }
+        if (best === undefined) return undefined;
+        const { candidate, occupants } = best;
+        placed.push(candidate.place.agent.total);
+        this.take(work, candidate, occupants);
+        return { work, host: candidate.place.agent.hostname, occupants };
+    }
+
+    private take(work: Waiting, candidate: Candidate, leaving: readonly Occupant[]): void {
+        const { place } = candidate;
+        for (const occupant of leaving) this.leaving.add(occupant);
+        place.balance = subtract(add(place.balance, sumSizes(leaving)), work.demand);
+        for (const budget of this.budgets) {
+            const [charge, refund] = [chargeOf(budget, work, candidate), sumSizes(leaving, budget.isRefundedBy)];
+            budget.left = subtract(add(budget.left, refund), charge);
+            budget.spare = subtract(budget.spare, shortfall(charge, refund));
+        }
+    }
+}

@@ -1,0 +1,165 @@
+/**
+ * Decides when a framework's workers yield: take no new job, finish what they have, and leave. They do so on agents that are being
+ * drained, for fair turns, and by a deadline for urgent work. It has no side effects.
+ */
+import type { Resources } from "../../clients/marathon/definitions";
+import { fitsInto, subtract } from "./amounts";
+import { type Plan, planRoom } from "./plan";
+import type { Claim, Occupant } from "./room";
+import { DEFAULT_GRACE_SEC, type SharingConfig } from "./settings";
+import type { Survey } from "./survey";
+import type { Waiting } from "./waiting";
+import { Waits } from "./waits";
+
+/** Without news from the masters, room is kept free for this long. */
+const PLAN_LIFE_MS = 180_000;
+/** An occupant keeps its deadline if it is not in the way for this long: the servers' answers are not from the same moment. */
+const MARK_LIFE_MS = 30_000;
+const NO_PLAN: Plan = { evictions: [], turns: [], holds: new Map(), budgets: [] };
+
+export interface Notice {
+    readonly occupant: Occupant;
+    /** `finish`: leave after the running jobs. `evict`: leave now. */
+    readonly kind: "finish" | "evict";
+    /** Completes a log line: "for job nightly". */
+    readonly reason: string;
+}
+
+export interface YieldingConfig extends Pick<SharingConfig, "filling" | "closures"> {
+    readonly takesTurns: boolean;
+}
+
+export interface Clearance {
+    readonly host: string;
+    readonly work: string;
+    /** Workers that have yet to leave. */
+    readonly workers: number;
+}
+
+export class Yielding {
+    /** Whether offers that were refused may be usable after the last review. */
+    public hasOpened = false;
+    private plan = NO_PLAN;
+    private plannedMs = 0;
+    /** An earlier leader may have cleared a host, which this one must not fill again. */
+    private needsFirstReview: boolean;
+    private closedHosts: ReadonlySet<string> = new Set();
+    private readonly waits = new Waits();
+    /** When a plan first and last chose to evict an occupant, by its id. */
+    private readonly marks = new Map<string, { readonly firstMs: number; readonly lastMs: number }>();
+
+    public constructor(private readonly config: YieldingConfig) {
+        this.needsFirstReview = config.filling !== undefined || config.closures.length > 0;
+    }
+
+    /** Whether the framework may start a worker for this work on a host. */
+    public admits(name: string, role: string, size: Resources, host: string): boolean {
+        if (this.needsFirstReview || this.closedHosts.has(host)) return false;
+        const { holds, budgets } = this.plan;
+        if (holds.has(host)) return holds.get(host) === name;
+        return holds.size === 0 || budgets.every((budget) => fitsInto(budget.chargeFor(role, size), budget.spare));
+    }
+
+    public noteStart(name: string, role: string, size: Resources, host: string): void {
+        this.waits.noteStart(name);
+        if (this.plan.holds.has(host)) return;
+        for (const budget of this.plan.budgets) budget.spare = subtract(budget.spare, budget.chargeFor(role, size));
+    }
+
+    /**
+     * @param survey undefined if the masters have not answered
+     * @param wanted the framework's own missing workers
+     */
+    public review(
+        survey: Survey | undefined,
+        occupants: readonly Occupant[],
+        wanted: readonly Waiting[],
+        nowMs: number,
+    ): Notice[] {
+        const { plan: before, closedHosts } = this;
+        const closures = this.config.closures.filter(
+            ({ fromMs, untilMs = Infinity }) => fromMs <= nowMs && nowMs < untilMs,
+        );
+        this.closedHosts = new Set(closures.flatMap(({ hosts }) => hosts));
+        if (nowMs - this.plannedMs > PLAN_LIFE_MS) this.plan = NO_PLAN;
+        const notices =
+            survey === undefined
+                ? []
+                : [...this.clearClosed(survey, occupants), ...this.makeRoom(survey, occupants, wanted, nowMs)];
+        this.hasOpened =
+            this.needsFirstReview ||
+            this.closedHosts.size < closedHosts.size ||
+            [...before.holds].some(([host, name]) => this.plan.holds.get(host) !== name) ||
+            [...this.plan.turns, ...this.plan.evictions].some(
+                (claim) => claim.work.project !== undefined && claim.occupants.length === 0,
+            );
+        this.needsFirstReview = false;
+        return notices.filter(({ kind, occupant }) => kind === "evict" || (occupant.canFinish && !occupant.isLeaving));
+    }
+
+    /** A drain deactivates its agent first, and enforces its own deadline. */
+    private clearClosed({ agents }: Survey, occupants: readonly Occupant[]): Notice[] {
+        const reasons = new Map<string, string>();
+        for (const { id, hostname, trouble } of agents)
+            if (trouble === "deactivated") reasons.set(id, `because ${hostname} is being drained`);
+            else if (this.closedHosts.has(hostname)) reasons.set(id, `for the maintenance of ${hostname}`);
+        return occupants.flatMap((occupant) => {
+            const reason = reasons.get(occupant.agentId);
+            return reason === undefined ? [] : { occupant, kind: "finish", reason };
+        });
+    }
+
+    private makeRoom(
+        { agents, roles, waiting }: Survey,
+        occupants: readonly Occupant[],
+        wanted: readonly Waiting[],
+        nowMs: number,
+    ): Notice[] {
+        const { filling, takesTurns } = this.config;
+        if (roles === undefined || !takesTurns) return [];
+        for (const [id, { lastMs }] of this.marks) if (this.plannedMs - lastMs > MARK_LIFE_MS) this.marks.delete(id);
+        this.plan = planRoom({
+            agents: agents.map((agent) =>
+                this.closedHosts.has(agent.hostname) ? { ...agent, trouble: "deactivated" } : agent,
+            ),
+            roles,
+            occupants,
+            waiting: this.waits.update([...waiting, ...wanted], nowMs),
+            fillingRoles: filling?.roles ?? [],
+            holds: this.plan.holds,
+            isMarked: ({ id }) => this.marks.has(id),
+        });
+        this.plannedMs = nowMs;
+        const { evictions, turns } = this.plan;
+        this.waits.noteClaims([...evictions, ...turns], nowMs);
+        return [...evictions.flatMap((claim) => this.applyDeadline(claim, nowMs)), ...turns.flatMap(askToFinish)];
+    }
+
+    /** Even without a grace period, a second survey must confirm the first. */
+    private applyDeadline(claim: Claim, nowMs: number): Notice[] {
+        if (claim.work.isUnconfirmed === true) return [];
+        const graceMs = Math.max(1, (this.config.filling?.graceSec ?? DEFAULT_GRACE_SEC) * 1000);
+        return askToFinish(claim).map((notice) => {
+            const { firstMs = nowMs } = this.marks.get(notice.occupant.id) ?? {};
+            this.marks.set(notice.occupant.id, { firstMs, lastMs: nowMs });
+            return nowMs - firstMs >= graceMs ? { ...notice, kind: "evict" } : notice;
+        });
+    }
+
+    public listClearances(): Clearance[] {
+        const { holds, evictions, turns } = this.plan;
+        const counts = new Map<string, number>();
+        for (const { host, occupants } of [...evictions, ...turns])
+            counts.set(host, (counts.get(host) ?? 0) + occupants.length);
+        return [...holds].map(([host, work]) => ({ host, work, workers: counts.get(host) ?? 0 }));
+    }
+
+    public listTroubles(nowMs: number): string[] {
+        return this.waits
+            .listPaused(nowMs)
+            .map((name) => `${name} has not started although it had room, so no workers leave for it for now`);
+    }
+}
+
+const askToFinish = ({ work, host, occupants }: Claim): Notice[] =>
+    occupants.map((occupant) => ({ occupant, kind: "finish", reason: `to make room on ${host} for ${work.name}` }));

@@ -1,0 +1,117 @@
+/** Warns when a production that does not give way can keep other declared work from starting. */
+import { type Demand, demandOfApp, demandOfJob, demandOfPod } from "../../clients/marathon/definitions";
+import { summarizeNames } from "../../common/wording";
+import type { DeclaredWork, DefinitionReport } from "../../site/checks/definitions/work";
+import { formatPath } from "../../site/fieldPath";
+import { agentShapes } from "../../site/plan/agents";
+import { schedulerRole } from "../../site/plan/schedulers";
+import type { SiteConfig } from "../../site/schema";
+import { listNeeds } from "../../site/workloads/workload";
+import type { WorkQueueConfig } from "../workQueue/plan";
+import { roleOfProject, takesTurns } from "../workQueue/program/settings";
+import { sizeFor, tasksPerWorker } from "../workQueue/program/sizes";
+import { demandOfWorker } from "../workQueue/tasks";
+import { campaignProjectName, type DeclaredCampaign, listCampaigns } from "./plan";
+
+interface Rival {
+    readonly name: string;
+    readonly demand: Demand;
+    /** Those on which it fits. @default all */
+    readonly pools?: readonly string[] | undefined;
+}
+
+const KEYS = ["cpus", "memMiB", "diskMiB"] as const;
+
+/** One worker of a campaign; `instances` is the most that it can have. */
+function findWorkers(
+    site: SiteConfig,
+    queue: WorkQueueConfig,
+    { kind, name, config }: DeclaredCampaign,
+): Demand | undefined {
+    const size = sizeFor(
+        config.resources,
+        queue.sizes.map((one) => ({ ...one, cpus: one.cpus ?? one.cores })),
+    );
+    if (size === undefined) return undefined;
+    const role = roleOfProject({ role: schedulerRole(site, queue), roles: queue.roles })(
+        campaignProjectName(kind, name),
+    );
+    const worker = demandOfWorker(queue, size, role);
+    const jobs = "jobs" in config ? Math.min(config.jobs, config.chunk) : 1;
+    const limits: Partial<Demand>[] = [queue.ceiling, site.quotas[role]?.limits ?? {}];
+    const bounds = limits.flatMap((limit) => KEYS.map((key) => Math.floor((limit[key] ?? Infinity) / worker[key])));
+    const needed = Math.ceil(jobs / tasksPerWorker(config.resources, size));
+    return { ...worker, instances: Math.min(needed, queue.ceiling.workers ?? Infinity, ...bounds) };
+}
+
+/** The fewest workers that leave no agent with room for the rival; Infinity if they cannot, or if none has room anyway. */
+function countBlockers(site: SiteConfig, queue: WorkQueueConfig, worker: Demand, { demand, pools }: Rival): number {
+    const eligible = Object.entries(site.pools).filter(([name]) => pools?.includes(name) ?? true);
+    const counts = eligible.flatMap(([name, pool]) =>
+        agentShapes(pool).map(({ resources }) => {
+            const isOpenTo = (role: string): boolean => ["*", role].includes(pool.defaultRole);
+            if (!isOpenTo(demand.role) || KEYS.some((key) => resources[key] < demand[key])) return 0;
+            const hasWorkers =
+                isOpenTo(worker.role) &&
+                (queue.pools?.includes(name) ?? true) &&
+                (resources.gpus ?? 0) > 0 === worker.gpus > 0;
+            const most = Math.min(...KEYS.map((key) => Math.floor(resources[key] / worker[key])));
+            const enough = Math.min(...KEYS.map((key) => Math.floor((resources[key] - demand[key]) / worker[key]) + 1));
+            return hasWorkers && enough <= most ? enough : Infinity;
+        }),
+    );
+    return counts.reduce((sum, count) => sum + count, 0) || Infinity;
+}
+
+function listRivals({ site, items, jobs }: DeclaredWork): Rival[] {
+    const jobRole = site.metronome === undefined ? "*" : schedulerRole(site, site.metronome);
+    const reserving = Object.values(site.reservations).map(({ role }) => role);
+    const tasks = listNeeds(site, "tasks").filter(({ path }) => !path.startsWith("workloads.workQueue"));
+    return [
+        ...jobs.map(({ definition, pools }) => ({
+            name: `job ${definition.id}`,
+            demand: demandOfJob(definition, jobRole),
+            pools,
+        })),
+        ...items.map(({ kind, definition, pools }) => ({
+            name: `${kind} ${definition.id}`,
+            demand: kind === "app" ? demandOfApp(definition) : demandOfPod(definition),
+            pools,
+        })),
+        ...tasks.map(({ path, demand }) => ({ name: path, demand })),
+    ].filter(({ demand }) => demand.instances > 0 && !reserving.includes(demand.role));
+}
+
+export function checkStarvation(work: DeclaredWork, report: DefinitionReport): void {
+    const { site } = work;
+    const { workQueue: queue } = site.workloads;
+    if (queue === undefined) return;
+    const campaigns = listCampaigns(site).flatMap((campaign) => {
+        const { kind, name } = campaign;
+        const demand = findWorkers(site, queue, campaign);
+        const path = formatPath(["workloads", kind, name]);
+        return demand === undefined
+            ? []
+            : { kind, path, name: campaignProjectName(kind, name), demand, pools: queue.pools };
+    });
+    for (const { kind, path, name, demand: worker } of campaigns) {
+        if (kind !== "productions" || queue.filling?.roles.includes(worker.role) === true) continue;
+        const otherCampaigns = takesTurns(queue) ? [] : campaigns.filter((other) => other.name !== name);
+        const starved = [...listRivals(work), ...otherCampaigns]
+            // Small tasks get the room of the next worker whose life ends.
+            .filter(({ demand }) => queue.lifeSec === undefined || KEYS.some((key) => demand[key] > worker[key]))
+            .filter((rival) => countBlockers(site, queue, worker, rival) <= worker.instances);
+        if (starved.length > 0)
+            report.warn(
+                "WORK_STARVES",
+                path,
+                `its workers can leave no agent with room for ${summarizeNames(
+                    starved.map((rival) => rival.name),
+                    "pieces of work",
+                )}`,
+                {
+                    fix: `add ${worker.role} to workloads.workQueue.filling.roles, or limit workloads.workQueue.pools; see docs/sharing.md`,
+                },
+            );
+    }
+}

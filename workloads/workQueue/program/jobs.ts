@@ -1,0 +1,77 @@
+/** The jobs that run on workers: what an eviction would lose, and what has been lost. */
+import { groupBy } from "../../../common/groupBy";
+import { asNumber, asString, objectsIn } from "../../../common/json";
+import { isSameHost } from "./blockedHosts";
+
+export interface RunningJob {
+    /** As its worker reports it, in lower case. */
+    readonly host: string;
+    /** `address:port` of its worker's connection. */
+    readonly connection: string;
+    readonly cores: number;
+    /** By our clock. */
+    readonly beganMs: number;
+    /** Differs for each start. */
+    readonly attempt: number;
+}
+
+/** Follows one manager's jobs. A job that was running, and then waits or has started again, has lost its work. */
+export class JobLedger {
+    /** Undefined until the manager has listed them. */
+    public running: readonly RunningJob[] | undefined;
+    public lostCoreSec = 0;
+    public listedMs = 0;
+    private byId = new Map<number, RunningJob>();
+
+    /** @param answer to `task_status`, of Work Queue or TaskVine */
+    public update(answer: unknown, nowMs: number): void {
+        const before = this.byId;
+        this.byId = new Map();
+        for (const task of objectsIn(answer)) {
+            const id = asNumber(task["taskid"] ?? task["task_id"]);
+            const host = asString(task["host"]).toLowerCase();
+            const attempt = asNumber(task["time_when_commit_start"]);
+            // A campaign leaves withdrawn tasks on leaving workers, to fill their places.
+            if (task["tag"] === "withdrawn") continue;
+            const earlier = before.get(id);
+            const isRepeated =
+                host === "" ? /^(waiting|ready)$/i.test(asString(task["state"])) : attempt !== earlier?.attempt;
+            if (earlier !== undefined && isRepeated) this.lostCoreSec += sumCoreSec([earlier], this.listedMs);
+            if (host === "" || attempt === 0) continue;
+            this.byId.set(id, {
+                host,
+                connection: asString(task["address_port"] ?? task["addrport"]),
+                cores: Math.max(1, asNumber(task["cores"])),
+                beganMs: nowMs - Math.max(0, asNumber(task["current_time"]) - attempt) / 1000,
+                attempt,
+            });
+        }
+        this.running = [...this.byId.values()];
+        this.listedMs = nowMs;
+    }
+}
+
+const sumCoreSec = (jobs: readonly RunningJob[], nowMs: number): number =>
+    jobs.reduce((sum, { cores, beganMs }) => sum + (cores * (nowMs - beganMs)) / 1000, 0);
+
+const shortName = (host: string): string => host.split(".")[0] ?? host;
+
+/** Finds what each of a project's workers on a host has computed, the most first. */
+export function indexWork(
+    jobs: readonly RunningJob[],
+    nowMs: number,
+): (host: string, address: string | undefined) => number[] {
+    const workers = [...groupBy(jobs, ({ connection }) => connection)].map(([connection, own]) => ({
+        host: own[0]?.host ?? "",
+        address: connection.slice(0, connection.lastIndexOf(":")),
+        coreSec: sumCoreSec(own, nowMs),
+    }));
+    const byName = groupBy(workers, ({ host }) => shortName(host));
+    const byAddress = groupBy(workers, ({ address }) => address);
+    return (host, address = "") => {
+        const name = host.toLowerCase();
+        const found =
+            byName.get(shortName(name))?.filter((worker) => isSameHost(worker.host, name)) ?? byAddress.get(address);
+        return (found ?? []).map(({ coreSec }) => coreSec).sort((a, b) => b - a);
+    };
+}

@@ -1,0 +1,23 @@
+#!/bin/sh
+# The process that Mesos starts for a worker. Its first argument is the text of supervisor.sh, which gets the others.
+#
+# A framework can tell a task only one thing: to end within a grace period. Mesos then sends SIGTERM to all descendants of this process, and
+# to their sessions (`killtree` in src/launcher/executor.cpp). So the worker runs outside both, and the signal only asks it to leave.
+cd "${MESOS_SANDBOX:-.}" || exit 1
+export WORKER_LEAVE_FILE="$PWD/.leave"
+trap 'echo asked >"$WORKER_LEAVE_FILE"' TERM INT
+trap : USR2
+script=$1
+shift
+detach=$(command -v setsid) || echo "setsid is missing, so this worker cannot finish its jobs when it is asked to leave" >&2
+(
+    $detach /bin/sh -c "$script" work-queue-supervisor $$ "$@" &
+    echo $! >.supervisor
+)
+read -r supervisor <.supervisor
+while [ ! -s .status ] && kill -0 "$supervisor" 2>/dev/null; do
+    sleep 5 >/dev/null 2>&1 &
+    wait $!
+done
+read -r status <.status
+exit "${status:-1}"

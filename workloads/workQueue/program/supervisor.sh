@@ -1,0 +1,114 @@
+#!/bin/sh
+# Runs a worker in the task's sandbox, which Mesos removes later. task.ts puts its constants and the watchdogs in front of this text.
+mesos_task=$1 life=$2 workspace=$3 incompatible=$4 memory=$5 patience=$6
+shift 6
+trap 'echo $? >.status; kill -USR2 $mesos_task 2>/dev/null' EXIT
+
+if [ -n "${WORK_QUEUE_PASSWORD+set}" ]; then
+    (umask 077 && printf %s "$WORK_QUEUE_PASSWORD" >.work-queue-password) || exit 1
+    unset WORK_QUEUE_PASSWORD
+fi
+
+# Only the agent knows the worker's version. A rejected worker would exit with 0 and no message.
+if [ -n "$incompatible" ]; then
+    version=$("$1" --version 2>/dev/null </dev/null)
+    case $version in
+    *" version 8.0.0 "*"Debian build"*) release=$DEBIAN ;;
+    *) release=${version#* version } && release=${release%% *} && release=${release%.*} ;;
+    esac
+    case " $incompatible " in *" $release "*)
+        echo "this worker does not fit its manager: $version" >&2
+        exit "$INCOMPATIBLE_STATUS"
+        ;;
+    esac
+fi
+
+# Sets $folders. A job has one until the manager has fetched its result (work_queue_process.c, vine_process.c).
+list_jobs() {
+    folders=
+    for folder in worker-*/t.* workspace/task.* workspace/func.* workspace/worker-*/task.* workspace/worker-*/func.*; do
+        [ ! -d "$folder" ] || [ -e "$folder/_declined" ] || folders="$folders $folder"
+    done
+}
+
+# FOLDER. Work Queue cannot close a worker to new jobs. A suspended job fills its place, and returns to the queue when the worker has left.
+suspend_job() {
+    case "$suspended " in *" $1 "*) return ;; esac
+    # A campaign's job declines by itself.
+    [ ! -e "$1/_task.sh" ] || return
+    for process in /proc/[0-9]*; do
+        # shellcheck disable=SC3013
+        [ "$process/cwd" -ef "$1" ] || continue
+        kill -STOP "-${process#/proc/}" "${process#/proc/}"
+        suspended="$suspended $1"
+    done
+}
+
+# A campaign does not hold the loss of this worker against its jobs.
+warn_jobs() {
+    [ -s "$WORKER_LEAVE_FILE" ] && [ -z "$warned" ] || return
+    warned=yes
+    for folder in $begun; do
+        [ ! -e "$folder/_task.sh" ] || printf '\n%s\n' "$LEAVING" >>"$folder/_log"
+    done
+    # Makes the worker send the logs now.
+    kill -CHLD "$worker"
+}
+
+wait_for_notice() {
+    IFS=. read -r born _ </proc/uptime
+    while [ ! -e "$WORKER_LEAVE_FILE" ] && sleep 2 && kill -0 "$mesos_task"; do
+        IFS=. read -r now _ </proc/uptime
+        [ -z "$life" ] || [ $((now - born)) -lt "$life" ] || : >>"$WORKER_LEAVE_FILE"
+    done
+}
+
+# At the deadline, Mesos kills its task.
+wait_for_jobs() {
+    list_jobs
+    begun=$folders busy=$folders suspended='' warned=''
+    while [ -n "$busy" ] && kill -0 "$mesos_task"; do
+        warn_jobs
+        sleep 1
+        list_jobs
+        busy=
+        for job in $folders; do
+            case "$begun " in *" $job "*) busy=yes ;; *) suspend_job "$job" ;; esac
+        done
+    done
+}
+
+leave_when_due() {
+    wait_for_notice
+    wait_for_jobs
+    : >.left
+    kill -TERM "$worker"
+    # The worker waits for jobs that it fails to kill.
+    sleep 5
+    # shellcheck disable=SC2046
+    family $(cd /proc && echo [0-9]*) | while read -r pid _; do kill -KILL "$pid"; done
+    sleep 30
+    kill -KILL "$worker"
+}
+
+echo "the worker's log is worker.log"
+"$@" -s "$workspace" >worker.log 2>&1 &
+worker=$!
+trap 'kill -KILL $worker $leaver; echo "the worker hangs: it has had no contact with a manager for $patience s" >&2; exit $HUNG_STATUS' USR1
+guard_memory "$memory" 2>/dev/null &
+guard_connection "$patience" >/dev/null 2>&1 &
+leave_when_due >/dev/null 2>&1 &
+leaver=$!
+wait $worker
+status=$?
+kill $leaver 2>/dev/null
+
+if [ -e .left ]; then
+    echo "the worker has left to make room"
+    exit 0
+fi
+if [ $status -eq 0 ] && ! grep -q "^connected to manager" worker.log; then
+    echo "the worker has never reached its manager" >&2
+    exit "$NO_MANAGER_STATUS"
+fi
+exit $status
