@@ -26,6 +26,7 @@ module.exports = [
     "unit/programs/discovery/balancer",
     "unit/programs/discovery/protection",
     "unit/programs/discovery/running",
+    "unit/workloads/workQueue/leaving",
     "unit/workloads/workQueue/settings",
     "unit/workloads/workQueue/watchdogs",
     "unit/components/releasedTypes",

@@ -9,8 +9,12 @@ import { type Claim, type Occupant, type Policy, Room } from "./room";
 import { type Holder, Shares } from "./shares";
 import type { Waiting } from "./waiting";
 
-/** A project evicts workers only until it has this part of the site's CPUs. It gets the rest of its share as their jobs end. */
+/** A project may evict workers until it has this part of the site's CPUs. It gets the rest of its share as their jobs end. */
 const HEAD_START = 0.1;
+/** Beyond its head start, it evicts only jobs that are younger than this. */
+const FRESH_SEC = 300;
+/** Makes a worker the first choice. */
+const DISCOUNT = 0.01;
 /** Bounds the time for one plan on a large site: claims times workers and agents. */
 const MAX_EFFORT = 500_000;
 /** What the start of a worker is worth. */
@@ -64,40 +68,45 @@ class Planner implements Plan {
         this.claimsLeft = Math.ceil(MAX_EFFORT / (1 + agents.length + occupants.length));
     }
 
-    private claim(work: Waiting, policy: Policy, claims: Claim[]): boolean {
+    private claim(work: Waiting, policy: Policy): Claim | undefined {
         const count = this.counts.get(work) ?? 0;
-        if (count >= work.count || this.claimsLeft === 0) return false;
+        if (count >= work.count || this.claimsLeft === 0) return undefined;
         const surchargeOn = (host: string): number => {
             if (work.project !== undefined && (this.holds.get(host) ?? work.name) !== work.name) return Infinity;
             return this.situation.holds.get(host) === work.name ? 0 : EPSILON;
         };
         const claim = this.room.claim(work, policy, surchargeOn);
-        if (claim === undefined) return false;
-        claims.push(claim);
+        if (claim === undefined) return undefined;
         this.claimsLeft -= 1;
         this.counts.set(work, count + 1);
         if (!this.holds.has(claim.host)) this.holds.set(claim.host, work.name);
         for (const occupant of claim.occupants) this.shares.add(occupant, -occupant.size.cpus);
         if (work.project !== undefined) this.shares.add(holderOf(work), work.demand.cpus);
-        return true;
+        return claim;
     }
 
     /** The discount keeps a choice from changing while its deadline runs. */
     private readonly costOfEviction = (occupant: Occupant): number =>
-        (occupant.coreSec + START_CORE_SEC) * (this.situation.isMarked(occupant) ? 0.01 : 1);
+        (occupant.coreSec + START_CORE_SEC) * (this.situation.isMarked(occupant) ? DISCOUNT : 1);
+
+    private listLowerRoles({ demand }: Waiting): readonly string[] {
+        const { fillingRoles } = this.situation;
+        const rank = fillingRoles.indexOf(demand.role);
+        return rank < 0 ? fillingRoles : fillingRoles.slice(0, rank);
+    }
 
     /** A role is touched only if the roles that give way before it are not enough. */
     private evictFor(work: Waiting, mayGo: Policy["mayGo"]): boolean {
-        const { fillingRoles } = this.situation;
-        const rank = fillingRoles.indexOf(work.demand.role);
-        const lower = rank < 0 ? fillingRoles : fillingRoles.slice(0, rank);
+        const lower = this.listLowerRoles(work);
         return lower.some((_, index) => {
             const roles = new Set(lower.slice(0, index + 1));
             const policy: Policy = {
                 costOf: this.costOfEviction,
                 mayGo: (occupant, chosen) => roles.has(occupant.role) && mayGo(occupant, chosen),
             };
-            return this.claim(work, policy, this.evictions);
+            const claim = this.claim(work, policy);
+            if (claim !== undefined) this.evictions.push(claim);
+            return claim !== undefined;
         });
     }
 
@@ -118,20 +127,41 @@ class Planner implements Plan {
             ({ project }) => project !== undefined && occupants.some((one) => one.project !== project),
         );
         const compare = (a: Waiting, b: Waiting): number => shares.compare(holderOf(a), holderOf(b));
-        const isFair = (work: Waiting, occupant: Occupant, chosen: readonly Occupant[]): boolean =>
-            shares.isFair(holderOf(work), work.demand.cpus, occupant, chosen);
         const headStart = HEAD_START * agents.reduce((cpus, { total }) => cpus + total.cpus, 0);
         serveInOrder(own, compare, (work) => {
             const cpus = shares.cpusOf(holderOf(work).project);
             return (
                 cpus < headStart &&
-                this.evictFor(work, (occupant, chosen) => cpus < EPSILON || isFair(work, occupant, chosen))
+                this.evictFor(work, (occupant, chosen) => cpus < EPSILON || this.isFair(work, occupant, chosen))
             );
         });
-        serveInOrder(own, compare, (work) => {
-            const mayGo: Policy["mayGo"] = (occupant, chosen) => occupant.canFinish && isFair(work, occupant, chosen);
-            return this.claim(work, { mayGo, costOf: costOfTurn }, this.turns);
-        });
+        const takers = new Map(own.map((work) => [work, this.prepareTurns(work)]));
+        serveInOrder(own, compare, (work) => takers.get(work)?.() === true);
+    }
+
+    /** @returns a function that claims room for one more of the project's workers */
+    private prepareTurns(work: Waiting): () => boolean {
+        const lower = this.listLowerRoles(work);
+        // Waiting for a job that has just begun would keep the cores beside it idle for its whole length.
+        const isCheap = (occupant: Occupant): boolean =>
+            lower.includes(occupant.role) &&
+            (occupant.coreSec < FRESH_SEC * occupant.size.cpus || this.situation.isMarked(occupant));
+        const policy: Policy = {
+            mayGo: (occupant, chosen) => occupant.canFinish && this.isFair(work, occupant, chosen),
+            costOf: (occupant) => costOfTurn(occupant) * (isCheap(occupant) ? DISCOUNT : 1),
+        };
+        return () => {
+            const claim = this.claim(work, policy);
+            if (claim === undefined) return false;
+            const [cheap, others] = [claim.occupants.filter(isCheap), claim.occupants.filter((one) => !isCheap(one))];
+            if (cheap.length > 0) this.evictions.push({ ...claim, occupants: cheap });
+            this.turns.push({ ...claim, occupants: others });
+            return true;
+        };
+    }
+
+    private isFair(work: Waiting, occupant: Occupant, chosen: readonly Occupant[]): boolean {
+        return this.shares.isFair(holderOf(work), work.demand.cpus, occupant, chosen);
     }
 }
 

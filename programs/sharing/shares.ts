@@ -40,8 +40,8 @@ export class Shares {
     }
 
     /**
-     * A move is fair if the giver still has as much as the taker afterwards, so it is never undone by the next one. Every project is
-     * entitled to one worker.
+     * A move is fair if it brings giver and taker closer together, so it is never undone by the next one. Every project is entitled to one
+     * worker.
      * @param others those that leave for the same worker
      */
     public isFair(taker: Holder, cpus: number, giver: Occupant, others: readonly Occupant[]): boolean {
@@ -50,10 +50,11 @@ export class Shares {
         const keptByProject = this.cpusOf(project) - size.cpus - sumCpus(others, (other) => other.project === project);
         if (keptByProject < EPSILON) return false;
         const hasNothing = this.cpusOf(taker.project) < EPSILON;
-        if (role === taker.role) return hasNothing || this.cpusOf(taker.project) + cpus <= keptByProject + EPSILON;
+        if (role === taker.role) return hasNothing || this.cpusOf(taker.project) + EPSILON < keptByProject;
         const given = size.cpus + sumCpus(others, (other) => other.role === role);
         const { guarantees = {}, consumed = {} } = this.roles.get(role) ?? {};
         if ((consumed["cpus"] ?? 0) - given < (guarantees["cpus"] ?? -Infinity)) return false;
-        return hasNothing || this.shareOf(taker.role, cpus) <= this.shareOf(role, -given) + EPSILON;
+        const half = Math.max(cpus, given) / 2;
+        return hasNothing || this.shareOf(taker.role, half) + EPSILON < this.shareOf(role, half - given);
     }
 }

@@ -66,6 +66,17 @@ export class Yielding {
         for (const budget of this.plan.budgets) budget.spare = subtract(budget.spare, budget.chargeFor(role, size));
     }
 
+    /** Keeps a host for this work until the next review, unless it is being cleared for urgent work. */
+    public keepFree(name: string, host: string): void {
+        const { evictions, turns, holds, budgets } = this.plan;
+        if (this.plan !== NO_PLAN && !evictions.some((claim) => claim.host === host))
+            this.plan = { evictions, turns, budgets, holds: new Map(holds).set(host, name) };
+    }
+
+    public get keepsHostsFree(): boolean {
+        return this.plan.holds.size > 0;
+    }
+
     /**
      * @param survey undefined if the masters have not answered
      * @param wanted the framework's own missing workers

@@ -50,6 +50,7 @@ module.exports = {
     selfHealing: "disasters: the leaders' hosts lose their power",
     services: "settings, reservations and volumes of Marathon and Metronome, each by several runs",
     serving: "bad updates, a lost leader, a hundred apps; the ordinary update is in `life`",
+    sharing: "fills the site with a production, and waits for evictions and a drain",
     standIns: "the lab's own stand-ins, which `life` uses",
     stockHosts: "hosts are made for it, with needrestart and ufw; the tier `processes` has the real apt",
     takeOver: "happens once in a cluster's life",

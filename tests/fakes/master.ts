@@ -65,6 +65,7 @@ export class FakeMaster {
     }
 
     private async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+        if (request.method === "GET") return void response.writeHead(404).end();
         const chunks: Buffer[] = [];
         for await (const chunk of request) {
             chunks.push(chunk as Buffer);

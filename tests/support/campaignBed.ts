@@ -62,7 +62,7 @@ export class CampaignBed {
     private readonly others: CampaignBed[] = [];
 
     private constructor(
-        private readonly bin: string,
+        public readonly bin: string,
         public readonly port: number,
         private readonly statusPort: number,
     ) {

@@ -12,7 +12,7 @@ export const [FIRST, SECOND, METRONOME_HOST] = QUORUM;
 export const SERVERS = [FIRST, SECOND] as const;
 export const MARATHON_PORT = 8180;
 export const METRONOME_PORT = 9180;
-const FOLDERS = { apps: "e2e-apps", jobs: "e2e-jobs" };
+export const FOLDERS = { apps: "e2e-apps", jobs: "e2e-jobs" };
 
 /** Writes a definition into the stack's folder of apps or jobs. */
 export function write(folder: keyof typeof FOLDERS, name: string, definition: unknown): void {

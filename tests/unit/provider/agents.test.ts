@@ -157,13 +157,13 @@ test("an agent is drained before the key of its executors changes, and keeps its
     });
     const host = renewed("/etc/mesos/executor-key");
     expect(await strategy.prepareChange(host)).toEqual([]);
-    expect(master.calls).toEqual(["drain S0 30"]);
+    expect(master.calls).toEqual(["deactivate S0", "drain S0 30"]);
     await strategy.waitUntilHealthy(host);
-    expect(master.calls).toEqual(["drain S0 30", "reactivate S0"]);
+    expect(master.calls).toEqual(["deactivate S0", "drain S0 30", "reactivate S0"]);
 });
 
 test.each([
-    ["old", "serving", ["drain S0 30"]],
+    ["old", "serving", ["deactivate S0", "drain S0 30"]],
     ["new", "serving", []],
     ["old", "down", []],
 ] as const)("an adopted agent that has the %s key of executors and is %s gets %j", async (key, role, calls) => {
@@ -198,7 +198,7 @@ test("an agent is drained, and keeps its id, before a TLS step that its executor
         { ...agentService, tlsMode: "required" },
     );
     expect(await strategy.prepareChange(host)).toEqual([]);
-    expect(master.calls).toEqual(["drain S0 30"]);
+    expect(master.calls).toEqual(["deactivate S0", "drain S0 30"]);
     expect(messages[0]).toBe("executors that were started before TLS was offered use plain text");
     expect(strategy.previewChange(host.config, host.before ?? host.config)).toBe(
         "drains, then restarts: executors that were started before TLS was offered use plain text",
@@ -225,7 +225,7 @@ test("an incompatible change drains the agent first and removes its id", async (
     });
     const { host, messages } = prepared(agentService, incompatible);
     expect(await strategy.prepareChange(host)).toEqual(["/var/lib/mesos/agent/meta/slaves/latest"]);
-    expect(master.calls).toEqual(["drain S0 30"]);
+    expect(master.calls).toEqual(["deactivate S0", "drain S0 30"]);
     expect(messages).toEqual([
         "needs a new agent id: attribute rack changes from r1 to r2",
         "drains (tasks have up to 30 s to end)",
@@ -254,7 +254,7 @@ describe("where the site's Marathon is known", () => {
 
     test("it is not asked about an agent without any of its tasks", async () => {
         const { master, strategy } = begin();
-        master.held = [{ id: "worker-7", framework: "queue", state: "TASK_RUNNING" }];
+        master.held = [{ id: "worker-7", framework: "queue", state: "TASK_RUNNING", isService: true }];
         await strategy.prepareChange(known(prepared(agentService, incompatible).host));
         expect(master.calls).toEqual(["deactivate S0", "drain S0 30"]);
     });
@@ -438,7 +438,7 @@ describe("an agent that is declared drained", () => {
         const { host, messages } = prepared(agentService, drained, { restarts: false, drift: [] });
         await strategy.prepareChange(host);
         await strategy.waitUntilHealthy(host);
-        expect(master.calls).toEqual(["drain S0 30"]);
+        expect(master.calls).toEqual(["deactivate S0", "drain S0 30"]);
         expect(messages).toEqual(["registered as S0", "drains (tasks have up to 30 s to end)", "drained"]);
     });
 
@@ -500,7 +500,7 @@ test("an agent that is removed is drained first and marked gone last", async () 
     const { host } = prepared(agentService, agentService);
     await strategy.prepareRemoval([host], false);
     await strategy.finishRemoval(host);
-    expect(master.calls).toEqual(["drain S0 30", "gone S0"]);
+    expect(master.calls).toEqual(["deactivate S0", "drain S0 30", "gone S0"]);
 });
 
 test("an agent that cannot be drained is removed only if that is confirmed", async () => {
@@ -548,4 +548,47 @@ test("agents that are declared drained take turns, after all have stopped taking
     const waves = await strategy.planWaves(["a1", "a2", "a3"].map(drainedOn));
     expect(waves.map((wave) => wave.map(({ host }) => host))).toEqual([["a1", "a2"], ["a3"]]);
     expect(master.calls).toEqual(Array(3).fill("deactivate S0"));
+});
+
+describe("running work", () => {
+    const uuid = "0123abcd-0123-4567-89ab-0123456789ab";
+    const running = (id: string, framework: string): HeldTask => ({ id, framework, state: "TASK_RUNNING" });
+    const services = [
+        running(`web.instance-${uuid}._app.1`, "apps"),
+        { ...running("s.1", "dds"), isService: true as const },
+    ];
+    const jobs = [running(`nightly_20300101010000abcde.${uuid}`, "metronome"), running("small.1.a", "workqueue")];
+
+    /** @returns the messages, and the polls before Mesos was told to kill */
+    async function drain(held: HeldTask[], endsAtPoll = Infinity): Promise<[string, number]> {
+        let waited = 0;
+        const { master, strategy } = setUp((polled, polls) => {
+            if (polls === endsAtPoll) polled.held = services;
+            if (polled.agent?.drain === undefined) waited = polls;
+            else polled.change({ drain: "DRAINED" });
+        });
+        master.held = held;
+        const { host, messages } = prepared(agentService, { ...agentService, drainGraceSec: 600 });
+        await strategy.drainAgent(host);
+        expect(master.calls).toEqual(["deactivate S0", "drain S0 600"]);
+        return [messages.join("\n"), waited];
+    }
+
+    test("does not include services", async () => expect((await drain(services))[1]).toBe(0));
+
+    test("is named, and may finish before Mesos drains", async () => {
+        const [text, polls] = await drain([...services, ...jobs], 7);
+        expect(text).toMatch(/waits up to 10 min for 1 task of workqueue, job nightly\ndrained$/);
+        expect(polls).toBe(7);
+    });
+
+    test("is ended after drainGraceSec, or at once with the consent that the wait names", async () => {
+        const [text, polls] = await drain(jobs);
+        expect([text.includes("ends unfinished work: 1 task"), polls]).toEqual([true, 200]);
+        const env = jest.replaceProperty(process, "env", {
+            ...process.env,
+            PULUMI_MESOS_CONFIRM: /CONFIRM=(\S+)/.exec(text)?.[1],
+        });
+        expect((await drain(jobs).finally(() => env.restore()))[1]).toBe(0);
+    });
 });

@@ -41,6 +41,7 @@ suspend_job() {
         [ "$process/cwd" -ef "$1" ] || continue
         kill -STOP "-${process#/proc/}" "${process#/proc/}"
         suspended="$suspended $1"
+        echo "process ${process#/proc/} of the new job ${1##*/} is suspended"
     done
 }
 
@@ -67,6 +68,7 @@ wait_for_notice() {
 wait_for_jobs() {
     list_jobs
     begun=$folders busy=$folders suspended='' warned=''
+    echo "the worker is leaving; jobs to finish:${begun:- none}"
     while [ -n "$busy" ] && kill -0 "$mesos_task"; do
         warn_jobs
         sleep 1
@@ -97,14 +99,14 @@ worker=$!
 trap 'kill -KILL $worker $leaver; echo "the worker hangs: it has had no contact with a manager for $patience s" >&2; exit $HUNG_STATUS' USR1
 guard_memory "$memory" 2>/dev/null &
 guard_connection "$patience" >/dev/null 2>&1 &
-leave_when_due >/dev/null 2>&1 &
+leave_when_due >leaving.log 2>/dev/null &
 leaver=$!
 wait $worker
 status=$?
 kill $leaver 2>/dev/null
 
 if [ -e .left ]; then
-    echo "the worker has left to make room"
+    echo "the worker has left; see leaving.log"
     exit 0
 fi
 if [ $status -eq 0 ] && ! grep -q "^connected to manager" worker.log; then

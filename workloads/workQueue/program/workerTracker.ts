@@ -1,5 +1,5 @@
 /** Decides where the missing workers start, and which workers make room for other work. It has no side effects. */
-import type { Offer } from "../../../clients/scheduler";
+import type { Offer, TaskStatus } from "../../../clients/scheduler";
 import { demandOfContainer } from "../../../programs/service/containers";
 import type { ProjectShare } from "../../../programs/service/frameworkStatus";
 import type { Placement } from "../../../programs/service/placing";
@@ -14,6 +14,7 @@ import { describeOccupants } from "./occupants";
 import { type MissingWorkers, placeWorkers, resourcesOfSize } from "./placing";
 import { type Config, rolesOf, takesTurns } from "./settings";
 import { chooseWorkerProgram } from "./workerProgram";
+import type { Worker } from "./workers";
 
 const nameOf = ({ project, size }: MissingWorkers): string => `project ${project} (${size.name} workers)`;
 
@@ -30,7 +31,7 @@ export class WorkerTracker extends DemandTracker implements YieldingTracker {
     }
 
     public get isBusy(): boolean {
-        return this.tasks.size > 0 || this.missing.length > 0;
+        return this.tasks.size > 0 || this.missing.length > 0 || this.yielding.keepsHostsFree;
     }
 
     private sumCpusByProject(): Map<string, number> {
@@ -62,6 +63,18 @@ export class WorkerTracker extends DemandTracker implements YieldingTracker {
                 this.yielding.noteStart(nameOf(kind), kind.role, resourcesOfSize(kind.size), hostname);
             },
         });
+    }
+
+    /** Small workers would take a large one's place at once, and it would take hours to clear it again. */
+    protected override onTaskEnded(worker: Worker, status: TaskStatus, nowMs: number): void {
+        super.onTaskEnded(worker, status, nowMs);
+        const successor = this.missing.find(
+            ({ project, size }) => project === worker.project && size.name === worker.size,
+        );
+        const host = this.hostOf(worker);
+        if (successor === undefined || host === undefined) return;
+        if (this.missing.some(({ size }) => size.cpus < successor.size.cpus))
+            this.yielding.keepFree(nameOf(successor), host);
     }
 
     protected describeMissing(kind: MissingWorkers): Omit<Waiting, "count"> {

@@ -38,7 +38,8 @@ describe("a manager", () => {
         const one = await startManager();
         one.queue = [SAME];
         expect(await askManager(one.address, "queue_status", OPTIONS)).toEqual([SAME]);
-        expect(one.questions).toEqual(["queue_status"]);
+        await watcher.readBacklogs();
+        expect(one.questions).toEqual(["queue_status", "task_status", "queue_status"]);
     });
     test("with a password answers only to the same password", async () => {
         const one = await startManager("word\n");

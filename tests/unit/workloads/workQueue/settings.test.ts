@@ -241,7 +241,7 @@ describe("the task", () => {
         expect(command?.arguments).toContain("/new/worker");
         expect(container).toMatchObject({ docker: { image: "new" } });
     });
-    test("passes SIGTERM to the worker, and waits for its end", () => {
+    test("ends an idle worker on SIGTERM, and waits for it", () => {
         const dir = mkdtempSync(join(tmpdir(), "worker-"));
         try {
             const worker = join(dir, "worker");
@@ -255,7 +255,7 @@ describe("the task", () => {
                 cwd: dir,
                 env: { ...process.env, MESOS_SANDBOX: dir },
             });
-            expect([status, stdout.toString().split("\n").at(-2)]).toEqual([9, "bye"]);
+            expect([status, stdout.toString().split("\n").at(-2)]).toEqual([0, "bye"]);
         } finally {
             rmSync(dir, { recursive: true });
         }
@@ -283,11 +283,6 @@ for sec in ${tasks}; do sleep $sec & task=$!; wait $task; echo done $sec >>event
             rmSync(dir, { recursive: true });
         }
     };
-    test("ends the worker after lifeSec, when it gets its next task", () => {
-        const { status, events, sec } = runTasks(1, "3.5 30");
-        expect([status, events]).toEqual([0, ["done 3.5", "stopped"]]);
-        expect(sec).toBeLessThan(15);
-    });
     test("ends with the worker if there is no lifeSec, or before it has passed", () => {
         expect(runTasks(undefined, "1 1")).toMatchObject({ status: 0, events: ["done 1", "done 1"] });
         const { status, events, sec } = runTasks(600, "0.1");

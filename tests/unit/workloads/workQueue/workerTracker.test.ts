@@ -239,7 +239,15 @@ describe("workers", () => {
         for (const project of ["alirelval_x", "a.b/c d", "ü%", "..", "a\nb"]) {
             const id = createWorkerId("small", "1a2b", project);
             expect(id).toMatch(/^[^/\\\s]+$/);
-            expect(parseWorkerId(id)).toEqual({ size: "small", project });
+            expect(parseWorkerId(id)).toEqual({
+                size: "small",
+                project,
+                launchedMs: expect.closeTo(Date.now(), -5) as number,
+            });
+            expect(parseWorkerId(`small.0a1b2c3d4e.${encodeURIComponent(project)}`)).toEqual({
+                size: "small",
+                project,
+            });
         }
         expect(["x", "a.b", "a..c", "a.b.%"].map(parseWorkerId)).toEqual([undefined, undefined, undefined, undefined]);
     });

@@ -1,0 +1,80 @@
+/** `filling` and `pools` in the stack file: what hosts get, and what `check` says. */
+import { join } from "node:path";
+import { planSite } from "../../../../site";
+import { loadStack } from "../../../../site/load";
+import { listAudiences } from "../../../../site/plan/audiences";
+import { masterAcls } from "../../../../site/plan/principals";
+import { planWork } from "../../../../site/plan/work";
+import { readConfig } from "../../../../workloads/workQueue/program/settings";
+import { changed, faultsOf, textOf, type Tree } from "../../site/sites";
+
+const { config: declared } = loadStack(join(__dirname, "../../../../Pulumi.prod.yaml"));
+const model = (changes: Tree): Tree => changed(changes, structuredClone(declared) as Tree);
+const queue = "workloads workQueue";
+const withoutFilling = { [`${queue} filling`]: undefined };
+
+function planModel(changes: Tree = {}) {
+    const result = planSite(model(changes));
+    if ("issues" in result) throw new Error(JSON.stringify(result.issues));
+    const members = result.plan.workloads.workQueue?.members ?? [];
+    return {
+        ...result,
+        files: members[0]?.files,
+        settings: readConfig(textOf(members, "/etc/mesos-workqueue/config.json")),
+    };
+}
+
+test("only a framework that evicts may ask the other schedulers", () => {
+    const { site, files, settings } = planModel();
+    expect(settings.queues.map(({ kind }) => kind)).toEqual(["marathon", "metronome", "framework", "framework"]);
+    expect(files?.[settings.queues[0]?.passwordFile ?? ""]).toMatchObject({ mode: "0600", owner: "workqueue" });
+    expect(JSON.stringify(listAudiences(site).metronomeClients)).toContain("alimesos02");
+    const viewsRoles = '{"principals":{"values":["workqueue"]},"roles":{"type":"ANY"}}';
+    expect(masterAcls(site)).toContain(viewsRoles);
+    const plain = planModel({ ...withoutFilling, [`${queue} lifeSec`]: undefined });
+    expect([plain.settings.queues, Object.keys(plain.files ?? {}).filter((path) => path.includes("marathon"))]).toEqual(
+        [[], []],
+    );
+    expect(masterAcls(plain.site)).not.toContain(viewsRoles);
+});
+
+test("pools limit the hosts, and a host closes one drainGraceSec before its maintenance", () => {
+    const maintenance = { switch: { hosts: ["alirelval01"], start: "2030-01-01T12:00:00Z", durationSec: 60 } };
+    const { settings } = planModel({ [`${queue} pools`]: ["relval"], maintenance });
+    expect(settings.hosts).toHaveLength(4);
+    expect(settings.closures).toEqual([
+        {
+            hosts: settings.hosts?.slice(0, 1),
+            fromMs: Date.parse("2030-01-01T10:00:00Z"),
+            untilMs: Date.parse("2030-01-01T12:01:00Z"),
+        },
+    ]);
+});
+
+test.each<[Tree, RegExp]>([
+    [{ [`${queue} pools`]: ["relvl"] }, /WORKQUEUE_POOL.*relval/],
+    [{ [`${queue} filling roles`]: ["builds"] }, /no workers run in this role/],
+    [{ [`${queue} filling roles`]: ["relval", "relval"] }, /listed twice/],
+    [{ "quotas montecarlo": { guarantees: { cpus: 8 } } }, /has a guarantee/],
+])("%j is refused", (changes, pattern) => {
+    expect(faultsOf(model(changes)).map((issue) => JSON.stringify(issue))).toEqual([expect.stringMatching(pattern)]);
+});
+
+test.each<[string, Tree, boolean]>([
+    ["that gives way", {}, false],
+    ["with a limit of 300 CPUs", { ...withoutFilling, "quotas montecarlo": { limits: { cpus: 300 } } }, true],
+    ["with two workers for each builder", { ...withoutFilling, [`${queue} ceiling`]: { workers: 24 } }, true],
+    ["with one worker fewer", { ...withoutFilling, [`${queue} ceiling`]: { workers: 23 } }, false],
+    ["on other pools", { ...withoutFilling, [`${queue} pools`]: ["relval"] }, false],
+])("check knows whether a production %s can starve the nightly build", (_, changes, starves) => {
+    const { site, plan } = planModel({ ...changes, backup: undefined });
+    const result = planWork(
+        site,
+        plan,
+        { apps: [], jobs: [], config: () => undefined, hasSecret: () => true },
+        (names) => names,
+    );
+    if ("issues" in result) throw new Error(JSON.stringify(result.issues));
+    const warnings = result.work.warnings.filter(({ code }) => code === "WORK_STARVES");
+    expect(warnings.some(({ message }) => message.includes("builds.daily"))).toBe(starves);
+});
