@@ -170,13 +170,13 @@
                     </execution>
                 </executions>
             </plugin>
-            <!-- For the tests: Marathon's libraries, and Metronome's older mesos.jar. -->
+            <!-- For the tests: Marathon's libraries, Metronome's older mesos.jar, and a shaded 1.4 like Spark's. -->
             <plugin>
                 <artifactId>maven-dependency-plugin</artifactId>
                 <version>3.8.1</version>
                 <executions>
                     <execution>
-                        <id>metronome</id>
+                        <id>older</id>
                         <configuration>
                             <outputDirectory>${project.build.directory}/metronome</outputDirectory>
                             <artifactItems>
@@ -184,6 +184,13 @@
                                     <groupId>org.apache.mesos</groupId>
                                     <artifactId>mesos</artifactId>
                                     <version>1.7.0</version>
+                                </artifactItem>
+                                <artifactItem>
+                                    <groupId>org.apache.mesos</groupId>
+                                    <artifactId>mesos</artifactId>
+                                    <version>1.4.0</version>
+                                    <classifier>shaded-protobuf</classifier>
+                                    <outputDirectory>${project.build.directory}/spark</outputDirectory>
                                 </artifactItem>
                             </artifactItems>
                         </configuration>

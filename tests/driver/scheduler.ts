@@ -40,7 +40,7 @@ interface Events {
 
 export interface SchedulerOptions {
     /** Whose mesos.jar. @default "marathon" */
-    readonly libraries?: "marathon" | "metronome";
+    readonly libraries?: "marathon" | "metronome" | "spark";
     /** Changes to {@link FRAMEWORK}. */
     readonly framework?: object;
     readonly credential?: typeof CREDENTIAL;
@@ -66,9 +66,9 @@ const JAR = join(ROOT, "programs/driver/mesos-http-driver.jar");
 const running: ChildProcessWithoutNullStreams[] = [];
 
 /** Without Marathon's mesos.jar, which would supply the classes that the older one lacks. */
-function metronomeClassPath(): string {
+function olderClassPath(libraries: string): string {
     const shared = readdirSync(join(BUILD_DIR, "dependency")).filter((name) => !name.startsWith("mesos-"));
-    const paths = ["metronome/*", "test-classes", ...shared.map((name) => `dependency/${name}`)];
+    const paths = [`${libraries}/*`, "test-classes", ...shared.map((name) => `dependency/${name}`)];
     return paths.map((path) => join(BUILD_DIR, path)).join(":");
 }
 
@@ -81,9 +81,9 @@ export class Scheduler {
 
     public constructor(
         master: string,
-        { libraries, framework, javaOptions = [], env, ...more }: SchedulerOptions = {},
+        { libraries = "marathon", framework, javaOptions = [], env, ...more }: SchedulerOptions = {},
     ) {
-        const classPath = libraries === "metronome" ? metronomeClassPath() : CLASS_PATH;
+        const classPath = libraries === "marathon" ? CLASS_PATH : olderClassPath(libraries);
         const options = { master, credential: CREDENTIAL, framework: { ...FRAMEWORK, ...framework }, ...more };
         const args = [
             ...SMALL_JVM,

@@ -14,7 +14,7 @@ beforeAll(async () => {
 afterEach(killSchedulers);
 afterAll(() => cluster.remove());
 
-test.each(["marathon", "metronome"] as const)(
+test.each(["marathon", "metronome", "spark"] as const)(
     "a task is launched, reconciled and killed with the libraries of %s",
     async (libraries) => {
         const scheduler = new Scheduler(master.address, { libraries });

@@ -40,6 +40,11 @@ final class Calls {
                 .build();
     }
 
+    /** By the field's name, because Spark's mesos.jar does not have it. */
+    static boolean hasId(Offer.Operation operation) {
+        return operation.getAllFields().keySet().stream().anyMatch(field -> "id".equals(field.getName()));
+    }
+
     static Call.Builder decline(OfferID offer, Filters filters) {
         return of(Call.Type.DECLINE)
                 .setDecline(Call.Decline.newBuilder().addOfferIds(offer).setFilters(filters));

@@ -111,7 +111,7 @@ public class HttpSchedulerDriver implements SchedulerDriver {
 
     @Override
     public Status acceptOffers(Collection<OfferID> offers, Collection<Offer.Operation> operations, Filters filters) {
-        if (operations.stream().anyMatch(Offer.Operation::hasId)) {
+        if (operations.stream().anyMatch(Calls::hasId)) {
             throw new IllegalArgumentException("an operation must have no id: there is no callback for its status");
         }
         return lifecycle.send(() -> Calls.accept(offers, operations, filters));

@@ -3,6 +3,7 @@ package pulumimesos.driver;
 import java.io.DataInputStream;
 import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.instrument.ClassFileTransformer;
 import java.lang.instrument.Instrumentation;
 import java.net.URI;
@@ -26,6 +27,7 @@ public final class JavaAgent implements ClassFileTransformer {
     private static final String JNI_SYMBOL = "Java_org_apache_mesos_MesosSchedulerDriver_initialize";
 
     private final Map<String, byte[]> replacements = new HashMap<>();
+    private final boolean isShaded = ShadedProtobuf.isInUse();
 
     private JavaAgent(JarFile jar) throws IOException {
         for (JarEntry entry : Collections.list(jar.entries())) {
@@ -80,6 +82,13 @@ public final class JavaAgent implements ClassFileTransformer {
 
     @Override
     public byte[] transform(ClassLoader loader, String name, Class<?> old, ProtectionDomain domain, byte[] code) {
+        if (isShaded && name != null && name.startsWith("pulumimesos/")) {
+            try {
+                return ShadedProtobuf.relocate(code);
+            } catch (IOException error) {
+                throw new UncheckedIOException(error);
+            }
+        }
         return replacements.get(name + ".class");
     }
 }
