@@ -47,6 +47,8 @@ final class Session {
     private final ExecutorService sender = Threads.serial("calls");
     private volatile String streamId;
     private volatile boolean closed;
+    /** The master ends the stream after a TEARDOWN, possibly before it answers the call. */
+    private volatile boolean tearingDown;
 
     Session(URI master, Credential credential, Tls tls, Listener listener) {
         this.master = master;
@@ -77,7 +79,9 @@ final class Session {
                     throw new IOException(response.toString());
             }
         } catch (IOException error) {
-            closeAfter(error);
+            if (!tearingDown) {
+                closeAfter(error);
+            }
         } finally {
             close();
             listener.ended();
@@ -96,6 +100,7 @@ final class Session {
                 return;
             }
             try {
+                tearingDown = call.getType() == Call.Type.TEARDOWN;
                 checkResponse(call, calls.post(call, streamId));
             } catch (IOException error) {
                 // The call may have arrived, so it is not repeated. Schedulers reconcile after a disconnection.
