@@ -139,7 +139,9 @@ config:
     frameworks:
       marathon: {roles: [services, jenkins], users: [task-marathon, root]} # root for the apps in images
       metronome: {roles: [builds]}
-      jenkins: {roles: [ci]} # its Mesos plug-in, which starts Jenkins' agents
+      jenkins: # its Mesos plug-in, which starts Jenkins' agents, has no login and connects through a relay
+        roles: [ci]
+        relay: {hosts: [alijenkins01], users: [1000]} # the user in Jenkins' image
       workqueue: {roles: [relval, montecarlo]}
       dds: {roles: [dds]}
       analysis: {roles: [analysis]}

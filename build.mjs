@@ -14,6 +14,7 @@
 //   bin/programs/*.js                   the workloads' programs, which `up` copies to hosts; they run on Debian 12's Node.js
 //   bin/host/autoscaler.js              the autoscaler's service, which `up` copies too
 //   bin/host/exporter.js                the exporter of Mesos and ZooKeeper for Prometheus; also for Debian 12's Node.js
+//   bin/host/relay.js                   logs in to the masters for other people's frameworks; also for Debian 12's Node.js
 //   bin/host/discovery.js               the programs beside HAProxy and for DNS names; also for Debian 12's Node.js
 //   bin/labSite.js                      writes the lab's stack file, and runs the examples
 //   bin/lab/*-stand-in.js               the lab's substitutes for Marathon and Metronome
@@ -138,6 +139,7 @@ export const bundles = {
     "bin/host/autoscaler.js": { entry: "cli/autoscale/service.ts", ...lean },
     "bin/host/discovery.js": { entry: "programs/discovery/main.ts", ...debian12 },
     "bin/host/exporter.js": { entry: "programs/exporter/main.ts", ...debian12 },
+    "bin/host/relay.js": { entry: "programs/relay/main.ts", ...debian12 },
     "bin/plugin/demo.js": { entry: "cli/demo/plugin.ts", ...lean },
     "bin/plugin/plugin.js": { entry: "toolchain/start/plugin.ts" },
     "bin/plugin/provider.js": { entry: "plugin.ts", ...lean },

@@ -11,6 +11,7 @@ import { mastersSchema } from "./schema/masters";
 import { monitoringSchema } from "./schema/monitoring";
 import { openstackSchema } from "./schema/openstack";
 import { poolSchema } from "./schema/pools";
+import { relaySchema } from "./schema/relay";
 import { secretsSchema } from "./schema/secrets";
 import {
     definitionFolders,
@@ -66,6 +67,7 @@ const frameworkSchema = z
             "Let the framework read its tasks from the masters, as mesos-compose does. Mesos grants this by user, so it also sees other frameworks of its `users`.",
             false,
         ),
+        relay: relaySchema.optional(),
     })
     .describe("A framework's principal and its rights. Its secret is generated.");
 

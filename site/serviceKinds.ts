@@ -73,6 +73,15 @@ const kindsBeforeWorkloads: Readonly<Record<string, ServiceKind>> = {
 };
 
 const kindsAfterWorkloads: Readonly<Record<string, ServiceKind>> = {
+    relay: {
+        title: "relay",
+        servers: "independent",
+        resource: "relay",
+        securityGroup: "workloads",
+        restartSec: 5,
+        job: { name: "relay", from: "exporter" },
+        hasNamedInstances: true,
+    },
     autoscaler: {
         title: "autoscaler",
         servers: "independent",

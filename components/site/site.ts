@@ -15,6 +15,7 @@ import { MarathonWork } from "../marathon/marathonWork";
 import { type AgentPoolArgs, type IAgentPool, waitForAgents } from "../mesos/agents";
 import type { IMesosMasters, MesosMastersArgs } from "../mesos/masters";
 import { OperatorSettings } from "../mesos/operatorSettings";
+import { FrameworkRelays } from "../mesos/frameworkRelays";
 import { MetronomeFirewall } from "../metronome/metronomeFirewall";
 import { MetronomeWork } from "../metronome/metronomeWork";
 import type { MonitoringArgs } from "../monitoring/monitors";
@@ -209,7 +210,7 @@ export class Site<P extends Pool = Pool> {
         );
     }
 
-    /** Backups, monitoring and the autoscaler. */
+    /** Backups, relays, monitoring and the autoscaler. */
     private createServicesBesideMesos(): void {
         const { plan, scoped } = this;
         const options = this.optionsFor("masters");
@@ -217,6 +218,8 @@ export class Site<P extends Pool = Pool> {
         if (plan.backups.length > 0) new HostBackups(scoped("backups"), { members: plan.backups, ...args }, options);
         if (plan.dataBackups !== undefined)
             new HostBackups(scoped("data-backups"), { ...args, members: plan.dataBackups, after: [] }, this.options);
+        if (plan.relays !== undefined)
+            new FrameworkRelays(scoped("relays"), { members: plan.relays, ...args }, options);
         if (plan.autoscaler !== undefined)
             new Autoscaler(scoped("autoscaler"), { members: [plan.autoscaler], ...args }, options);
         if (plan.monitoring !== undefined) this.layout.monitoring({ ...plan.monitoring, ...args }, options);

@@ -53,6 +53,17 @@ function checkListeners({ site, uses }: CheckInput, report: Report): void {
 }
 
 /** @param path of the list of ranges */
+export function checkPortRanges(path: string, ports: readonly string[], report: Report): void {
+    ports.map(parseRange).forEach(([low, high], index) => {
+        if (low < 1 || high > 65535 || low > high)
+            report.addError("PORTS_RANGE", `${path}[${index}]`, "is not a range of ports", {
+                value: ports[index],
+                allowed: "low-high, both 1..65535",
+            });
+    });
+}
+
+/** @param path of the list of ranges */
 function checkOfferedPorts(
     { site, uses }: CheckInput,
     pool: string,
@@ -61,13 +72,7 @@ function checkOfferedPorts(
     report: Report,
 ): void {
     const ranges = ports.map(parseRange);
-    ranges.forEach(([low, high], index) => {
-        if (low < 1 || high > 65535 || low > high)
-            report.addError("PORTS_RANGE", `${path}[${index}]`, "is not a range of ports", {
-                value: ports[index],
-                allowed: "low-high, both 1..65535",
-            });
-    });
+    checkPortRanges(path, ports, report);
     const merged = mergeRanges(ranges);
     if (merged.length < ranges.length)
         report.addError("PORTS_OVERLAP", path, "the ranges overlap or are adjacent", {

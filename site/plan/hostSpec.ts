@@ -224,6 +224,7 @@ export interface AccessKinds {
     readonly monitoring: true;
     readonly nodeExporter: true;
     readonly autoscaler: true;
+    readonly relay: true;
 }
 
 /** Marathon, Metronome or one of the site's own frameworks: one server leads, the others stand by. */

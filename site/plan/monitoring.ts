@@ -87,9 +87,11 @@ function planExporterJobs(site: SiteConfig, plan: ServicesPlan): ExporterJobs {
         } else if (servers === "independent") {
             const access: AccessService = { ...(service as AccessService), members: [] };
             const certificates = service.kind === "loadBalancer" ? listProbedCertificates(site) : undefined;
-            (jobs[job.name] ??= []).push({
+            const targets = (jobs[job.name] ??= []);
+            targets.push({
                 kind: "access",
-                host,
+                // A host can have the relays of several frameworks.
+                host: targets.some((other) => other.host === host) ? `${host}:${access.port}` : host,
                 address,
                 port: access.port,
                 service: access,

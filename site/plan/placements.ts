@@ -169,6 +169,30 @@ function placeAutoscaler({ autoscaler }: SiteConfig): Placement[] {
     ];
 }
 
+const placeRelays = ({ frameworks }: SiteConfig): Placement[] =>
+    Object.entries(frameworks).flatMap(([principal, { relay }]) =>
+        placeOn(
+            "relay",
+            ["frameworks", principal, "relay"],
+            ["hosts", relay?.hosts],
+            [
+                {
+                    field: "port",
+                    value: relay?.port,
+                    audience: "monitors",
+                    protection: "other hosts can only read its health",
+                },
+                ...(relay?.schedulerPorts ?? []).map((value): Port => ({
+                    field: "schedulerPorts",
+                    value,
+                    audience: "hosts",
+                    title: `scheduler of ${principal}`,
+                    protection: "up to the framework",
+                })),
+            ],
+        ),
+    );
+
 function placePool({ masters, authentication }: SiteConfig, name: string, pool: PoolConfig): Placement[] {
     const login = authentication.http === false ? "no login" : "passwords";
     const protection = withTls(login, masters.tls?.mode === "required");
@@ -200,5 +224,6 @@ export const listPlacements = (site: SiteConfig): Placement[] => [
     ...placeDiscovery(site),
     ...placeMonitors(site),
     ...listNeeds(site, "placements"),
+    ...placeRelays(site),
     ...Object.entries(site.pools).flatMap(([name, pool]) => placePool(site, name, pool)),
 ];

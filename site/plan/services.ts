@@ -5,7 +5,7 @@ import type { HostSpec, NamedAgent, SitePlan } from "./types";
 export type ServicesPlan = Pick<
     SitePlan,
     | ("cluster" | "zookeeper" | "masters" | "pools" | "schedulers" | "loadBalancers" | "nameServers")
-    | ("workloads" | "backups" | "dataBackups" | "endpoints" | "monitoring" | "autoscaler" | "firewalls")
+    | ("workloads" | "backups" | "dataBackups" | "endpoints" | "monitoring" | "autoscaler" | "firewalls" | "relays")
 >;
 
 /** Every service of a site, in the order in which they are created. */
@@ -19,6 +19,7 @@ export function listServices(plan: ServicesPlan): HostSpec[] {
         ...plan.loadBalancers,
         ...plan.nameServers,
         ...listParts(plan, "services"),
+        ...(plan.relays ?? []),
         ...(plan.autoscaler === undefined ? [] : [plan.autoscaler]),
         ...plan.backups,
         ...(plan.dataBackups ?? []),

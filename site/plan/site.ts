@@ -17,6 +17,7 @@ import { mesosClientTls } from "./mesosTls";
 import { planMonitoring } from "./monitoring";
 import { planOpenStack } from "./openstack";
 import { operatorPrincipal, principalSecret } from "./principals";
+import { planRelays } from "./relays";
 import { planSchedulers } from "./schedulers";
 import { listServices, type ServicesPlan } from "./services";
 import type { Endpoint, PoolPlan, SitePlan, WorkloadsPlan } from "./types";
@@ -83,6 +84,7 @@ function planServices(context: PlanContext): ServicesPlan {
         loadBalancers: planLoadBalancers(context, schedulers),
         nameServers: planNameServers(context, schedulers),
         workloads: ofWorkloads,
+        relays: planRelays(context),
         backups: planBackups(context, frameworks),
         dataBackups: planDataBackups(context, pools),
         pools,

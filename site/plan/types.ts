@@ -253,6 +253,8 @@ export interface SitePlan {
     readonly loadBalancers: readonly HostSpec[];
     readonly nameServers: readonly HostSpec[];
     readonly workloads: WorkloadsPlan;
+    /** @default - no framework has a `relay` */
+    readonly relays?: readonly HostSpec[];
     /** Rules that guard Metronome. @default - none */
     readonly firewalls?: readonly HostSpec[];
     readonly backups: readonly HostSpec[];

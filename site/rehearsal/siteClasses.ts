@@ -153,7 +153,9 @@ export const siteClasses = (): FieldClass =>
         masters,
         pools: each(pool),
         autoscaler: dropped(),
-        frameworks: each(keep("roles users reserve viewTasks")),
+        frameworks: each(
+            keep("roles users reserve viewTasks", { relay: keep("hosts users port schedulerPorts healthTimeoutSec") }),
+        ),
         readers: each(keep("agents")),
         marathon,
         metronome: keep(SCHEDULER, { ...scheduler, access: keep("restricted networks users") }),

@@ -147,6 +147,12 @@ export const declared = [
         why: "it runs beside HAProxy and as name server",
     },
     { word: /\bmonitoring\b/, places: inPlans, needs: ["bin/host/exporter.js"], why: "it runs beside Prometheus" },
+    {
+        word: /\brelay\b/,
+        places: inPlans,
+        needs: ["bin/host/relay.js", "programs/driver/mesos-http-driver.jar"],
+        why: "a relay's hosts get them",
+    },
     { word: /\bautoscaler\b/, places: inPlans, needs: ["bin/host/autoscaler.js"], why: "it resizes elastic pools" },
 ];
 

@@ -185,8 +185,8 @@ describe("the model site", () => {
         );
 
     test.each([
-        [{}, [56, 30]],
-        [withAddressGroups, [57, 23]],
+        [{}, [57, 33]],
+        [withAddressGroups, [58, 24]],
     ])("with %j it has %j rules, and new hosts add none", (security, counts) => {
         const { cloud } = planModel(security);
         expect(countRules(cloud)).toEqual(counts);
