@@ -37,6 +37,7 @@ module.exports = {
     monitoring: "waits for alerts to come and go",
     newSite: "a second site from nothing, with a registry and Docker",
     onCall: "breaks work and hosts, and waits for the status to follow",
+    otherFrameworks: "installs Spark on two agents, and runs its jobs",
     pipeline: "a pipeline on bad days, with the state in S3",
     program: "a second site from nothing; the engine tier runs such programs on fake hosts",
     pullChecks: "builds real software",

@@ -33,7 +33,8 @@ export function listRecipes(): Recipe[] {
         .filter(({ blocks }) => blocks.length > 0);
 }
 
-function merge(present: Json | undefined, added: Json): Json {
+/** Merges a part of a stack file as a reader would: lists are replaced. */
+export function merge(present: Json | undefined, added: Json): Json {
     if (!isObject(present) || !isObject(added)) return added;
     const merged = Object.entries(added).map(([key, value]) => [key, merge(present[key], value)]);
     return { ...present, ...(Object.fromEntries(merged) as JsonObject) };
