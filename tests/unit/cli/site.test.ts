@@ -42,7 +42,7 @@ beforeAll(() => {
     for (const folder of ["programs", "workloads"]) symlinkSync(join(repository, folder), join(root, folder));
     for (const folder of ["host", "programs"]) mkdirSync(join(root, "bin", folder));
     const programs = ["analysis", "builds", "campaign", "dds", "workqueue"].map((name) => `programs/mesos-${name}`);
-    for (const name of ["host/discovery", "host/exporter", ...programs])
+    for (const name of ["host/discovery", "host/exporter", "host/relay", ...programs])
         writeFileSync(join(root, "bin", `${name}.js`), "");
     writeFileSync(join(root, "Pulumi.faulty.yaml"), faulty);
 });
