@@ -17,7 +17,7 @@ test("every bundle fills the registries that it has", async () => {
         bundle: true,
         platform: "node",
         packages: "external",
-        loader: { ".j2": "text", ".py": "text" },
+        loader: { ".j2": "text", ".py": "text", ".sh": "text" },
         outdir: "unused",
         write: false,
         logLevel: "error",
