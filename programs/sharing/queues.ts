@@ -4,14 +4,20 @@ import { type Endpoint, HttpGroup, type HttpTimeouts } from "../../clients/http/
 import { MarathonClient } from "../../clients/marathon/client";
 import { isResident } from "../../clients/marathon/definitions/defaults";
 import { listInstances } from "../../clients/marathon/instances";
+import { findOwner } from "../../clients/mesos/taskOwner";
 import { MetronomeClient } from "../../clients/metronome/client";
 import { readSecretFile } from "../../clients/scheduler";
-import { asObject, asString, type JsonObject } from "../../common/json";
+import { asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import type { QueueSettings } from "./settings";
 import { findWaitingRuns, findWaitingTasks, listQueueEntries, parseQueueEntry, type Waiting } from "./waiting";
 
 /** The next survey asks again. */
 const TIMEOUTS: HttpTimeouts = { answerMs: 5000, failoverMs: 1000, retryMs: 300 };
+
+const MAX_STAGING_TASKS = 500;
+
+/** Reads an endpoint of the leading master. */
+export type MasterReader = (path: string) => Promise<unknown>;
 
 export interface Queue {
     readonly title: string;
@@ -34,6 +40,26 @@ async function readEntry(client: MarathonClient, entry: JsonObject): Promise<Wai
     };
 }
 
+/**
+ * Metronome lists a run's task only after its first status update (TaskState.scala), which can follow a long download of an image. The
+ * master knows such tasks, and sorts them first (`TaskComparator` in readonly_handler.cpp).
+ */
+export async function findUnplacedRuns(
+    jobs: readonly JsonObject[],
+    role: string,
+    readMaster: MasterReader,
+): Promise<Waiting[]> {
+    if (findWaitingRuns(jobs, role).every(({ count }) => count === 0)) return [];
+    const { tasks } = asObject(await readMaster(`/tasks?order=asc&limit=${MAX_STAGING_TASKS}`));
+    const owners = objectsIn(tasks).map(({ id }) => findOwner(asString(id), "", false));
+    const placed = new Set(owners.flatMap((owner) => (owner.kind === "job" ? owner.run : [])));
+    const withoutPlaced = (job: JsonObject): JsonObject => ({
+        ...job,
+        activeRuns: objectsIn(job["activeRuns"]).filter(({ id }) => !placed.has(asString(id))),
+    });
+    return findWaitingRuns(jobs.map(withoutPlaced), role);
+}
+
 async function readLeader(members: readonly HttpGroup[]): Promise<Waiting[]> {
     const answers = await Promise.all(members.map((member) => member.tryGet("/status.json", TIMEOUTS.answerMs)));
     const leader = answers.find((status) => asObject(status)["master"] !== undefined);
@@ -41,15 +67,10 @@ async function readLeader(members: readonly HttpGroup[]): Promise<Waiting[]> {
     return findWaitingTasks(leader);
 }
 
-export function connectQueue({
-    title,
-    kind,
-    urls,
-    role = "*",
-    user,
-    passwordFile,
-    authoritiesFile,
-}: QueueSettings): Queue {
+export function connectQueue(
+    { title, kind, urls, role = "*", user, passwordFile, authoritiesFile }: QueueSettings,
+    readMaster: MasterReader,
+): Queue {
     const endpoint: Endpoint = {
         urls,
         username: user,
@@ -67,7 +88,7 @@ export function connectQueue({
         }
         case "metronome": {
             const client = new MetronomeClient(endpoint, TIMEOUTS);
-            return { title, read: async () => findWaitingRuns(await client.listJobsWithRuns(), role) };
+            return { title, read: async () => findUnplacedRuns(await client.listJobsWithRuns(), role, readMaster) };
         }
         case "framework": {
             const members = urls.map((url) => new HttpGroup(title, { urls: [url] }, TIMEOUTS));

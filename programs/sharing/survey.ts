@@ -2,7 +2,7 @@
 import type { ContainerSupport } from "../../clients/marathon/definitions";
 import { type AgentState, parseAgents, parseRoles, type RoleState } from "../../clients/mesos/state";
 import { lookUp } from "../../common/lookup";
-import type { Queue } from "./queues";
+import type { MasterReader, Queue } from "./queues";
 import type { SharingConfig } from "./settings";
 import type { Waiting } from "./waiting";
 
@@ -18,8 +18,7 @@ export interface Survey {
 }
 
 export interface SurveyorParts extends Pick<SharingConfig, "agentKinds"> {
-    /** Reads an endpoint of the leading master. */
-    readonly readMaster: (path: string) => Promise<unknown>;
+    readonly readMaster: MasterReader;
     readonly readsRoles: boolean;
     readonly queues: readonly Queue[];
 }

@@ -43,10 +43,11 @@ export class YieldLoop {
         private readonly scheduler: Pick<Scheduler, "master" | "killTask">,
         private readonly tracker: YieldingTracker,
     ) {
+        const readMaster = (path: string): Promise<unknown> => this.readMaster(path);
         this.surveyor = new Surveyor({
-            readMaster: (path) => this.readMaster(path),
+            readMaster,
             readsRoles: tracker.takesTurns,
-            queues: parts.config.queues.map(connectQueue),
+            queues: parts.config.queues.map((queue) => connectQueue(queue, readMaster)),
             agentKinds: parts.config.agentKinds,
         });
     }

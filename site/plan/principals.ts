@@ -218,8 +218,11 @@ export function masterAcls(site: SiteConfig): string {
         addAcl("destroy_volumes", { principals, creator_principals: principals });
     }
     if (hasMonitorPrincipal(site)) addAcl("view_roles", { principals: entities(monitorPrincipal), roles: anybody });
-    for (const { config, viewsRoles } of listNeeds(site, "frameworks"))
-        if (viewsRoles) addAcl("view_roles", { principals: entities(config.principal), roles: anybody });
+    for (const { config, viewsRoles, viewsTasks } of listNeeds(site, "frameworks")) {
+        const principals = entities(config.principal);
+        if (viewsRoles) addAcl("view_roles", { principals, roles: anybody });
+        if (viewsTasks) for (const action of taskViews) addAcl(action, { principals, users: anybody });
+    }
     if (!authentication.frameworks) {
         addAcl("register_frameworks", { principals: anybody, roles: anybody });
         addAcl("run_tasks", { principals: anybody, users: anybody });

@@ -43,6 +43,8 @@ export interface DeclaredFramework {
     readonly growsPools?: true;
     /** It reads the weights, quotas and usage of all roles. @default false */
     readonly viewsRoles?: boolean;
+    /** It lists the tasks of all frameworks. @default false */
+    readonly viewsTasks?: boolean;
     /** @param status the leader's `/status.json` */
     readonly listMissingTasks: (status: JsonObject) => MissingTasks[];
 }

@@ -48,6 +48,7 @@ function listNeeds(site: SiteConfig): Partial<Needs> {
                 ...framework,
                 growsPools: true,
                 viewsRoles: takesTurns(config),
+                viewsTasks: config.filling !== undefined,
                 listMissingTasks: (status) => listMissingWorkers(status, site),
             },
         ],

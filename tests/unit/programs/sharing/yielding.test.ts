@@ -3,6 +3,7 @@ import fc from "fast-check";
 import type { Demand } from "../../../../clients/marathon/definitions";
 import type { AgentState, RoleState } from "../../../../clients/mesos/state";
 import { add, fitsInto, subtract, sum } from "../../../../programs/sharing/amounts";
+import { findUnplacedRuns } from "../../../../programs/sharing/queues";
 import type { Occupant } from "../../../../programs/sharing/room";
 import { Surveyor } from "../../../../programs/sharing/survey";
 import type { Waiting } from "../../../../programs/sharing/waiting";
@@ -205,7 +206,7 @@ test("room that Mesos holds back for a guarantee does not count, and evicted wor
 });
 
 test("a new project evicts for a tenth of the site, and waits for the rest", () => {
-    const site = new Site(full(0, 10).map(() => full(5)));
+    const site = new Site(full(0, 10).map(() => full(50)));
     expect(site.evict(work(4, { project: "v", count: 100 }, { role: "relval" }))).toHaveLength(8);
     expect(site.occupants.filter(({ isLeaving }) => isLeaving)).toHaveLength(32);
 });
@@ -259,4 +260,11 @@ test("a survey does not take silence, or hidden roles, for an empty answer", asy
     expect(surveyor.listTroubles(200_000).join()).toMatch(/view_roles.*what waits in Metronome/);
     readMaster.mockRejectedValue(new Error("HTTP 503"));
     expect(await surveyor.survey(201_000)).toBeUndefined();
+});
+
+test("a run whose image is still being pulled does not wait for room", async () => {
+    const activeRuns = ["20300101010000abcde", "20300101010000fghij"].map((id) => ({ id, tasks: [] }));
+    const tasks = [{ id: "nightly_20300101010000abcde.0123abcd-0123-4567-89ab-0123456789ab" }];
+    const waiting = await findUnplacedRuns([{ id: "nightly", activeRuns }], "builds", () => Promise.resolve({ tasks }));
+    expect(waiting).toMatchObject([{ name: "job nightly", count: 1 }]);
 });
