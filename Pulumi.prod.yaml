@@ -151,7 +151,7 @@ config:
       ci: {limits: {cpus: 80}}
       dds: {limits: {cpus: 64}}
       analysis: {limits: {cpus: 120}}
-    weights: {relval: 4, analysis: 2} # a release that waits for its validation comes first
+    weights: {relval: 3, analysis: 2} # a release that waits for its validation comes first
     # ---- Services and scheduled jobs
     marathon:
       members: ["alimesos[01-03]"]

@@ -117,7 +117,7 @@ export async function measurePart(): Promise<PartResult> {
     ];
     const [master, limit] = [unpackMaster(), new ConcurrencyLimit(SIDE_BY_SIDE)];
     const cases = sides.flatMap((side) =>
-        JOB_HOURS.flatMap((hours) => SEEDS.map((seed) => ({ ...side, hours, seed }))),
+        SEEDS.flatMap((seed) => JOB_HOURS.map((hours) => ({ ...side, hours, seed }))),
     );
     const weeks = await Promise.all(
         cases.map(async ({ commit, program, yields, settings, hours, seed }) => {

@@ -1,4 +1,5 @@
 /** The tests' own framework: it launches tasks where it is told to, and notes everything that it hears of them. */
+import { SERVICE_LABEL } from "../../../clients/mesos/tasks";
 import {
     isTerminal,
     launchTasks,
@@ -99,6 +100,8 @@ export class Framework {
             resources: found.taken,
             command: { shell: true, value: wish.command },
             container: wish.container,
+            // These tasks run until they are ended.
+            labels: { labels: [SERVICE_LABEL] },
         };
         await this.scheduler.acceptOffers([id], [launchTasks(task)], { refuse_seconds: 1 });
     }
