@@ -22,6 +22,10 @@ function describeHolders({ shares }: FrameworkShares): string[] {
     });
 }
 
+/** Nobody needs to end work or add agents while workers are leaving. */
+const withoutAdvice = (reason: Reason): Reason =>
+    reason.code === "resources" ? { ...reason, fix: undefined } : reason;
+
 /** @param names of the waiting work, as frameworks call it */
 export function addHolders(answer: Answer, names: readonly string[], frameworks: FrameworkShares): Answer {
     const own = frameworks.clearances.filter(({ work }) => names.includes(work));
@@ -33,7 +37,7 @@ export function addHolders(answer: Answer, names: readonly string[], frameworks:
     };
     return {
         ...answer,
-        reasons: own.length === 0 ? answer.reasons : [clearing, ...answer.reasons],
+        reasons: own.length === 0 ? answer.reasons : [clearing, ...answer.reasons.map(withoutAdvice)],
         notes: [...answer.notes, ...describeHolders(frameworks)],
     };
 }

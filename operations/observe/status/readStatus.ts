@@ -126,7 +126,8 @@ export async function readStatus(options: StatusOptions): Promise<SiteStatus> {
         zones: zonesOf(services),
         load: sumLoads(services.flatMap(({ service }) => service.load ?? [])),
         tasks: metrics && {
-            running: asNumber(metrics["master/tasks_running"]),
+            // A worker that is leaving can run for hours in the state "killing".
+            running: asNumber(metrics["master/tasks_running"]) + asNumber(metrics["master/tasks_killing"]),
             staging: asNumber(metrics["master/tasks_staging"]),
         },
         frameworks: metrics && asNumber(metrics["master/frameworks_active"]),
