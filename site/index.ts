@@ -3,8 +3,7 @@ import type { Issue } from "../common/issue";
 import { mergeRepeated } from "./checks/report";
 import { checkStockQuotas } from "./checks/stockQuotas";
 import { readFolders } from "./definitionFolders";
-import { keepDeployedDefaults } from "./deployed/defaults";
-import { chooseMesosDnsDefaults } from "./deployed/mesosDns";
+import { chooseDefaults } from "./deployed/defaults";
 import { type Place, readPlace } from "./deployed/place";
 import { addRepositories } from "./deployed/repositories";
 import type { ReadResources, StackState } from "./deployed/state";
@@ -27,7 +26,14 @@ export type { HostSetupPlan, SetupStepPlan } from "./plan/setup";
 export type { WorkPlan } from "./plan/work";
 
 /** A plan with the declaration, including defaults, that it was made from; or all errors in the declaration. */
-export type PlanResult = { readonly plan: SitePlan; readonly site: SiteConfig } | { readonly issues: readonly Issue[] };
+export type PlanResult =
+    | {
+          readonly plan: SitePlan;
+          readonly site: SiteConfig;
+          /** The earlier defaults that the site keeps, for the state. @default - the state cannot be read, so they are unknown */
+          readonly keptDefaults?: readonly string[];
+      }
+    | { readonly issues: readonly Issue[] };
 
 /**
  * Validates the value of `pulumi-mesos:site` and plans the site.
@@ -47,15 +53,16 @@ export function planSite(
     const read = root === undefined ? undefined : readSiteFiles(site, root);
     const faults = [...issues, ...(read?.issues ?? []), ...checkRehearsedState(site, readResources)];
     if (faults.length > 0) return { issues: faults };
-    const kept = keepDeployedDefaults(site, hosts, readResources);
-    const allWarnings = [...warnings, ...kept.warnings];
-    const chosen = chooseMesosDnsDefaults(kept.site, readResources, allWarnings);
-    const place = chosen.openstack && readPlace(readResources() ?? []);
+    const resources = readResources();
+    const { site: chosen, kept, warnings: ofDefaults } = chooseDefaults(site, hosts, resources);
+    const allWarnings = [...warnings, ...ofDefaults];
+    const place = chosen.openstack && readPlace(resources ?? []);
     const planned =
         place === undefined
             ? { plan: makePlan(chosen, hosts, allWarnings, read?.files), site: chosen }
             : placeSite(chosen, { ...place, addresses: addresses ?? place.addresses }, allWarnings, read?.files);
-    return { ...planned, plan: addRepositories(planned.plan, chosen, hosts, readResources) };
+    const plan = addRepositories(planned.plan, chosen, hosts, () => resources, kept);
+    return { site: planned.site, plan, keptDefaults: resources && kept.toRecord() };
 }
 
 /** Plans a valid site with the addresses and regions that it has in OpenStack. */

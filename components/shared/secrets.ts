@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { GeneratedSecret, type GeneratedSecretArgs } from "../../provider/sdk";
+import { KEPT_DEFAULTS } from "../../site/deployed/keptDefaults";
 import type { LeavingServer } from "../../site/deployed/leaving";
 import { SECRETS_TYPE } from "../../site/deployed/record";
 import { fillSecrets, secretsIn, valuesIn } from "../../site/plan/secrets";
@@ -34,6 +35,7 @@ export class SiteSecrets extends pulumi.ComponentResource {
      * @param created values from other resources, such as certificates, by the names in their marks. @default - none
      * @param leaving by the name of a secret, the servers that have it and are being removed. @default - none
      * @param opts options of the resource
+     * @param keptDefaults recorded here, because every site has this component. @default - they are unknown
      */
     public constructor(
         name: string,
@@ -42,6 +44,7 @@ export class SiteSecrets extends pulumi.ComponentResource {
         created: ReadonlyMap<string, pulumi.Output<string>> = new Map(),
         leaving: ReadonlyMap<string, readonly LeavingServer[]> = new Map(),
         opts?: pulumi.ComponentResourceOptions,
+        keptDefaults?: readonly string[],
     ) {
         super(SECRETS_TYPE, name, {}, opts);
         const notRenewable: string[] = [];
@@ -57,7 +60,7 @@ export class SiteSecrets extends pulumi.ComponentResource {
             );
         }
         for (const [mark, value] of created) this.values.set(mark, value);
-        this.registerOutputs({});
+        this.registerOutputs({ [KEPT_DEFAULTS]: keptDefaults });
     }
 
     private generate(name: string, args: GeneratedSecretArgs): pulumi.Output<string> {

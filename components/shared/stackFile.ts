@@ -81,7 +81,7 @@ export function readSite({ declaration, secrets, state, addresses, locate: locat
     if (addresses === undefined)
         logWarnings(locate([...(source?.stack.warnings ?? merged.warnings), ...result.plan.warnings]));
     const plan = fitMesosLaunchers(result.plan, secrets.text(zookeeperSecret));
-    return { site: result.site, plan, source, secrets, state, locate, addresses };
+    return { ...result, plan, source, secrets, state, locate, addresses };
 }
 
 function warnOfJobDeletions(work: WorkPlan, state: StackState): void {

@@ -145,6 +145,7 @@ export class Site<P extends Pool = Pool> {
             certificates?.values,
             findLeavingServers(plan, recorded),
             options,
+            site.keptDefaults,
         );
         const packages = new DeployedPackages(readRecorded(findScope(layout.owner)));
         const hosts = { plan, packages, secrets: this.secrets, lacksAddresses: !missing.isEmpty, ...machines };

@@ -4,7 +4,11 @@ import { distributionOf, mesosInstall } from "../plan/distribution";
 import type { Host } from "../plan/hosts";
 import type { HostSpec, SitePlan } from "../plan/types";
 import type { SiteConfig } from "../schema";
+import type { KeptDefaults } from "./keptDefaults";
 import type { ReadResources } from "./state";
+
+/** In the record of kept defaults: an earlier version has installed one of them on this host without the repository. */
+export const ownSourceName = (host: string): string => `hosts.${host}.repository`;
 
 /** Such a host has a source of its own, and apt refuses a second entry for one repository with another key. */
 function isDeployedWithout(
@@ -26,14 +30,16 @@ export function addRepositories(
     site: SiteConfig,
     hosts: ReadonlyMap<string, Host>,
     readResources: ReadResources,
+    kept: KeptDefaults,
 ): SitePlan {
     const addRepository = (spec: HostSpec, name = ""): HostSpec => {
         const hasMaster = plan.masters.members.some(({ host }) => host === spec.host);
         if (hasMaster || !spec.packages.some((one) => one.name === name)) return spec;
         const { files, repositoryKey } = mesosInstall(distributionOf(site, hosts.get(spec.host)));
         const paths = Object.keys(files);
-        if (paths.every((path) => path in spec.files) || isDeployedWithout(spec, name, paths, readResources))
-            return spec;
+        const hasOwnSource =
+            isDeployedWithout(spec, name, paths, readResources) && kept.keeps(ownSourceName(spec.host));
+        if (hasOwnSource || paths.every((path) => path in spec.files)) return spec;
         const shared = Object.entries(files).map(([path, file]) => [path, { ...file, isShared: true }] as const);
         return { ...spec, repositoryKey, files: { ...spec.files, ...Object.fromEntries(shared) } };
     };

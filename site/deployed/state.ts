@@ -2,7 +2,7 @@
 import type { RecordedResource } from "../../clients/pulumiState";
 import { asObject, asString, type JsonObject } from "../../common/json";
 
-/** Called only when the result matters, because reading takes time. @returns undefined if the state cannot be read */
+/** @returns undefined if the state cannot be read */
 export type ReadResources = () => readonly RecordedResource[] | undefined;
 
 export interface StackState {

@@ -1,10 +1,11 @@
 /** A kind of work, as the core sees it. The core loops over the registry and names no workload. */
+import type { RecordedResource } from "../../clients/pulumiState";
 import type { Definition } from "../../clients/definitions/files";
 import type { Issue } from "../../common/issue";
 import { Registry } from "../../common/registry";
 import type { DeclaredWork, DefinitionReport } from "../checks/definitions/work";
 import type { Check } from "../checks/report";
-import type { ReadResources } from "../deployed/state";
+import type { KeptDefaults } from "../deployed/keptDefaults";
 import type { Alert } from "../plan/alerts";
 import type { PlanContext } from "../plan/context";
 import type { Endpoint, HostSpec, PoolPlan, SchedulerPlan, SitePlan, WorkloadsPlan } from "../plan/types";
@@ -54,8 +55,10 @@ export interface Workload extends WorkloadFields {
     readonly name: string;
     /** Fills in what follows from it elsewhere in the site, such as the rights of principals. It precedes the checks. */
     readonly complete?: (site: SiteConfig, declared: SiteDeclaration) => SiteConfig;
-    /** Sets the fields whose default depends on what is deployed. It follows the checks, and must not add faults. */
-    readonly chooseDefaults?: (site: SiteConfig, readResources: ReadResources, warnings: Issue[]) => SiteConfig;
+    /** Sets the fields whose default differs between versions. It follows the checks, and must not add faults. */
+    readonly chooseDefaults?: (site: SiteConfig, kept: KeptDefaults, warnings: Issue[]) => SiteConfig;
+    /** The names of its earlier defaults whose values are deployed, in a state without a record of them. */
+    readonly inferDefaults?: (resources: readonly RecordedResource[]) => readonly string[];
     /** What a rehearsal does with each of its fields. Whatever acts by itself is dropped. */
     readonly rehearsal: FieldClasses;
     /** The site may have faults. */

@@ -125,7 +125,6 @@ describe("clients do not notice", () => {
             const { code, text } = await tryVerb("reboot", QUORUM[0]);
             expect([code, text]).toEqual([1, expect.stringMatching(/unfinished updates:\s+\/web: /)]);
             writeApp("web", `${++version}`);
-            // Back to the default. Without the field, the deployed value would be kept.
             await changeSite((site) => setFields(site, "marathon", { onFailure: "rollBack" }));
             await waitForVersion(clients);
         }));

@@ -89,6 +89,13 @@ const releases = [
         changes: [...agentUpdates("bm4", "bm5", "bm6"), balancerUpdate("bm3"), ...campaignUpdates("bm6")].sort(),
     },
     {
+        commit: "d138a8f",
+        project: "pulumi-mesos",
+        zookeeperNodes: 50,
+        backups: "lab-work/backups",
+        changes: [...agentUpdates("bm4", "bm5", "bm6"), balancerUpdate("bm3"), ...campaignUpdates("bm6")].sort(),
+    },
+    {
         commit: "c5ccdbd",
         project: "pulumi-mesos",
         zookeeperNodes: 44,
@@ -119,7 +126,9 @@ describe.each(releases)("the lab of $commit", ({ commit, project, zookeeperNodes
         const { ok, text } = stack.pulumi("preview", "--stack", "lab", "--json");
         expect({ ok, text }).toMatchObject({ ok: true });
         expect(text.includes("warning USER_NOBODY")).toBe(["09ab702", "52f782f"].includes(commit));
-        expect(text.includes("warning DEFAULT_KEPT at pools.build.taskOutput")).toBe(commit !== "c5ccdbd");
+        expect(text.includes("warning DEFAULT_KEPT at pools.build.taskOutput")).toBe(
+            !["d138a8f", "c5ccdbd"].includes(commit),
+        );
         expect(text).not.toMatch(/bm[45]: (restarts mesos-agent|drains)/);
         const { steps } = JSON.parse(text.slice(0, text.lastIndexOf("}") + 1)) as Preview;
         return steps

@@ -7,7 +7,7 @@ import type { Needs } from "../../site/workloads/needs";
 import type { Parts, Workload } from "../../site/workloads/workload";
 import { listAnalysts, notebookAppId, notebookHostName, withAnalystRights } from "./analysts";
 import { checkAnalysis } from "./checks";
-import { chooseTls } from "./defaults";
+import { chooseTls, inferTls } from "./defaults";
 import { checkAnalystUsers } from "./definitionChecks";
 import { analysisSecrets, notebookDefinitions, planAnalysis, withAnalysisFiles } from "./plan";
 import { analysisClasses } from "./rehearsal";
@@ -65,6 +65,7 @@ export const analysis: Workload = {
     complete: withAnalystRights,
     rehearsal: { analysis: analysisClasses },
     chooseDefaults: chooseTls,
+    inferDefaults: inferTls,
     listNeeds,
     check: checkAnalysis,
     referencedSections: { ANALYSIS_POOL: "pools" },

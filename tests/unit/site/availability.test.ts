@@ -55,7 +55,7 @@ test.each<Tree>([
     { "marathon crashLoopSec": 0 },
     { "marathon taskKilling": false, "marathon logDefinitions": true },
     { "loadBalancer drainSec": 600 },
-])("a site that was deployed with %j stays as it is", (earlier) => {
+])("a site that an earlier version has deployed with %j stays as it is", (earlier) => {
     const { state } = deploy(earlier);
     const next = deploy({}, state);
     expect(next.state).toEqual(state);
