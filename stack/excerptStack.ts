@@ -1,7 +1,8 @@
 import type { RecordedResource } from "../clients/pulumiState";
 import type { ProcessResult } from "../common/process";
 import type { HeadStart } from "./headStart";
-import { type CommandOptions, PulumiStack } from "./pulumiStack";
+import type { CommandOptions } from "./engine/stackCommands";
+import { PulumiStack } from "./pulumiStack";
 import type { StackFiles } from "./stackFiles";
 
 /** A stack for queries. Its exports may lack most agents and node exporters, and show secrets, so they must never be stored or imported. */

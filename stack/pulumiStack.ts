@@ -4,20 +4,29 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { findPulumiProject, stackFileOf } from "../clients/pulumiProject";
-import { type ExportedState, parseExport, parseState, type RecordedResource } from "../clients/pulumiState";
+import { parseExport, parseState, type RecordedResource } from "../clients/pulumiState";
 import { UserError } from "../common/errors";
 import { asObject, asString, type Json } from "../common/json";
 import { type ProcessResult, runProcess } from "../common/process";
 import { PROJECT_DIR } from "../common/project";
-import { type RunContext, runContextEnv } from "../common/runContext";
+import { runContextEnv } from "../common/runContext";
 import { nameOf } from "../provider/urn";
 import { listSiteRecords, ownConfigKey, qualifyName, selectSiteResources } from "../site/deployed/record";
 import { operatorPrincipal, principalSecret } from "../site/plan/principals";
+import { type Deployment, formatTargets, formatUp, scopeOf } from "./deploy/deployment";
+import { clearCreations, listPendingCreations, recover } from "./deploy/interrupted";
 import { composeMessage, findLastDeployment, type Update } from "./deploy/lastDeployment";
 import { says } from "./engine/formats";
 import { areLocksStale } from "./engine/killedRuns";
 import { commandError, countChanges, hasOnlyDeferredDeletions, isUnknownStack, titleOf } from "./engine/results";
-import { COMMAND_SEC, type StartEngine, startEngine, type StartOptions } from "./engine/start";
+import {
+    type CommandOptions,
+    DEPLOYMENT_SEC,
+    type StackCommands,
+    type StackState,
+    UNATTENDED,
+} from "./engine/stackCommands";
+import { COMMAND_SEC, type StartEngine, startEngine } from "./engine/start";
 import type { StackLocation } from "./location";
 import { askForPassphrase, isInTerminal } from "./passphrase";
 import { type EngineEvent, parseEvents } from "./preview/events";
@@ -33,10 +42,7 @@ export interface StateResource {
     readonly outputs?: Readonly<Record<string, unknown>>;
 }
 
-export interface StackState extends ExportedState {
-    /** Output of `pulumi stack export`, secrets encrypted. */
-    readonly text: string;
-}
+export type { StackState };
 
 export interface StackOutputs {
     readonly operator?: { readonly principal: string; readonly secret: string };
@@ -44,11 +50,9 @@ export interface StackOutputs {
     readonly authorities?: string;
 }
 
-export const UNATTENDED = ["--yes", "--non-interactive", "--skip-preview", "--suppress-outputs"];
 const READING_COMMANDS = ["pulumi stack export", "pulumi stack history", "pulumi config", "pulumi config get"];
 /** These runs change no app and remove no agent, so the check of persistent volumes is left to the last one. */
 const REPAIR: CommandOptions = { showOutput: true, context: { purpose: "repair" } };
-export const DEPLOYMENT_SEC = 4 * 3600;
 
 export const findResource = (
     resources: readonly StateResource[],
@@ -62,13 +66,9 @@ export const listIds = (resources: readonly StateResource[], type: string): { na
         .filter((resource) => resource.type === type)
         .flatMap(({ urn, id }) => (id === undefined ? [] : [{ name: nameOf(urn), id }]));
 
-export interface CommandOptions extends Partial<
-    Pick<StartOptions, "isExcerpt" | "input" | "env" | "timeoutSec" | "showOutput" | "showErrors">
-> {
-    readonly context?: RunContext;
-}
+type LoggedResult = ProcessResult & { readonly events: EngineEvent[] };
 
-export class PulumiStack {
+export class PulumiStack implements StackCommands {
     protected isReadOnly = false;
     /** @default - all resources count */
     protected scope: Pick<StackLocation, "recorded"> | undefined;
@@ -105,7 +105,7 @@ export class PulumiStack {
     }
 
     private get machineTargets(): string[] {
-        return listMachineTargets(this.scope?.recorded).flatMap((pattern) => ["--target", pattern]);
+        return listMachineTargets(this.scope?.recorded);
     }
 
     /** In a terminal, it asks for a missing passphrase. */
@@ -144,10 +144,7 @@ export class PulumiStack {
     }
 
     /** Runs a command with an event log. That has secrets, so only this user can read it, and it is deleted at the end. */
-    public async tryWithEvents(
-        args: readonly string[],
-        options: CommandOptions,
-    ): Promise<ProcessResult & { readonly events: EngineEvent[] }> {
+    public async tryWithEvents(args: readonly string[], options: CommandOptions): Promise<LoggedResult> {
         const dir = mkdtempSync(join(tmpdir(), "pulumi-mesos-events-"));
         try {
             const log = join(dir, "events.json");
@@ -216,8 +213,22 @@ export class PulumiStack {
 
     public async refreshResources(urns: readonly string[]): Promise<void> {
         if (urns.length === 0) return;
-        const targets = urns.flatMap((urn) => ["--target", urn]);
-        await this.runCommand(["refresh", ...UNATTENDED, ...targets], { timeoutSec: DEPLOYMENT_SEC });
+        const { code, stderr } = await recover(this);
+        if (code !== 0) throw new UserError(stderr.trim());
+        await this.runCommand(["refresh", ...UNATTENDED, ...formatTargets(urns)], { timeoutSec: DEPLOYMENT_SEC });
+    }
+
+    /** Runs `pulumi up` for a verb, and finishes what a killed run has begun, as `runUp` does for the user. */
+    public async tryUp(deployment: Deployment, options: CommandOptions): Promise<LoggedResult> {
+        const scope = scopeOf(deployment);
+        const { before, context, ...recovery } = await recover(this, scope);
+        if (recovery.code !== 0) return { ...recovery, stdout: Buffer.alloc(0), events: [] };
+        const args = formatUp({ ...deployment, message: deployment.message ?? (await composeMessage(this.folder)) });
+        const result = await this.tryWithEvents(args, { ...options, context: { ...options.context, ...context } });
+        if (result.code !== 0 || scope.isTargeted || listPendingCreations(before).length === 0) return result;
+        const state = await this.exportState();
+        if (state !== undefined) await clearCreations(this, state);
+        return result;
     }
 
     /**
@@ -226,17 +237,10 @@ export class PulumiStack {
      * @param options `showOutput` shows the engine's messages while it runs
      * @returns the number of changed resources
      */
-    public async deploy(args: readonly string[], options: CommandOptions): Promise<number> {
-        const all = [
-            "up",
-            ...UNATTENDED,
-            "--suppress-permalink=true",
-            `--message=${await composeMessage(this.folder)}`,
-            ...args,
-        ];
-        const result = await this.tryWithEvents(all, options);
+    public async deploy(deployment: Deployment, options: CommandOptions): Promise<number> {
+        const result = await this.tryUp(deployment, options);
         if (result.code !== 0) {
-            if (!hasOnlyDeferredDeletions(result.events)) throw commandError(all, result, options);
+            if (!hasOnlyDeferredDeletions(result.events)) throw commandError(["up"], result, options);
             process.stderr.write("These errors are expected: a later step removes what is no longer declared.\n");
         }
         return countChanges(result.events);
@@ -244,13 +248,12 @@ export class PulumiStack {
 
     /** Runs `pulumi up` for these resources only. @returns the number of changed resources */
     public async repairResources(urns: readonly string[]): Promise<number> {
-        const targets = urns.flatMap((urn) => ["--target", urn]);
-        return urns.length === 0 ? 0 : this.deploy(targets, REPAIR);
+        return urns.length === 0 ? 0 : this.deploy({ targets: urns }, REPAIR);
     }
 
     /** Creates missing virtual machines again, and changes nothing else. */
     public async recreateMachines(): Promise<void> {
-        await this.deploy(["--refresh", ...this.machineTargets], REPAIR);
+        await this.deploy({ targets: this.machineTargets, isRefreshed: true }, REPAIR);
     }
 
     /**
@@ -261,11 +264,10 @@ export class PulumiStack {
      */
     public async adoptMachines(port: number): Promise<{ readonly code: number; readonly output: string }> {
         await this.selectOrCreate();
-        const args = ["up", ...this.machineTargets, "--continue-on-error", ...UNATTENDED];
-        const { code, stdout, stderr } = await this.tryCommand(args, {
+        const deployment = { targets: this.machineTargets, continuesOnError: true };
+        const { code, stdout, stderr } = await this.tryUp(deployment, {
             env: { ...process.env, PULUMI_DEBUG_PROVIDERS: `openstack:${port}` },
             context: { purpose: "adopt" },
-            timeoutSec: DEPLOYMENT_SEC,
         });
         return { code, output: `${stdout.toString()}\n${stderr}`.trim() };
     }

@@ -12,7 +12,8 @@ import { readSourceFile } from "../../common/source/sourceFile";
 import { expandRange } from "../../site/hostRanges";
 import { preparePulumi, previewEnv } from "../../stack/engine/run";
 import { renderProject } from "../../stack/projectFile";
-import { DEPLOYMENT_SEC, PulumiStack } from "../../stack/pulumiStack";
+import { DEPLOYMENT_SEC } from "../../stack/engine/stackCommands";
+import { PulumiStack } from "../../stack/pulumiStack";
 
 export const EXAMPLE_STACK = "prod";
 export const STACK_FILE = `Pulumi.${EXAMPLE_STACK}.yaml`;

@@ -6,11 +6,13 @@ import { UserError } from "../../common/errors";
 import type { ProcessResult } from "../../common/process";
 import type { SitePlan } from "../../site";
 import type { Resize } from "../../site/plan/elastic";
-import { forgetCreations, listPendingCreations } from "../../stack/deploy/interrupted";
+import { formatTargets } from "../../stack/deploy/deployment";
+import { forgetCreations, listPendingCreations, recover, type Recovery } from "../../stack/deploy/interrupted";
 import { RESIZE_MESSAGE } from "../../stack/deploy/lastDeployment";
 import { says } from "../../stack/engine/formats";
+import type { CommandOptions } from "../../stack/engine/stackCommands";
 import { readPreview } from "../../stack/preview/steps";
-import { type CommandOptions, PulumiStack, UNATTENDED } from "../../stack/pulumiStack";
+import type { PulumiStack } from "../../stack/pulumiStack";
 import { belongsToHosts, findForbiddenSteps, listTargets } from "./guard";
 
 const TIMEOUT_SEC = 24 * 3600;
@@ -56,12 +58,18 @@ export class ResizeEngine {
         return { resources: state.resources, pendingCreates: listPendingCreations(state).map(({ urn }) => urn) };
     }
 
+    private async recover(): Promise<Recovery> {
+        const recovery = await recover(this.stack);
+        if (recovery.code !== 0) throw new StackLocked(recovery.stderr.trim());
+        return recovery;
+    }
+
     /**
      * Forgets the creations that an interrupted run has begun for these hosts. The next `up` deletes what they have left in the cloud.
      * The engine can only forget all creations, so nothing is done if there are others.
      */
     public async clearPendingCreates(plan: SitePlan, hosts: readonly string[]): Promise<void> {
-        const pending = listPendingCreations(await this.stack.exportState());
+        const pending = listPendingCreations((await this.recover()).before);
         if (pending.length > 0 && pending.every(({ urn }) => belongsToHosts(urn, plan, hosts)))
             await forgetCreations(this.stack, pending);
     }
@@ -74,32 +82,25 @@ export class ResizeEngine {
      * @throws {Error} when the plan is refused, or a command fails
      */
     public async apply(plan: SitePlan, resize: Resize, confirm: () => Promise<boolean>): Promise<boolean> {
+        // Before the preview: its plan must be for the state that the `up` finds.
+        const context = { ...(await this.recover()).context, purpose: "autoscale", resize } as const;
         const folder = mkdtempSync(join(tmpdir(), "pulumi-mesos-autoscale-"));
         try {
             const saved = join(folder, "plan.json");
             // Plans are an option that has to be switched on.
             const env = { ...process.env, PULUMI_EXPERIMENTAL: "true" };
-            const options: CommandOptions = { env, context: { purpose: "autoscale", resize }, timeoutSec: TIMEOUT_SEC };
-            const targets = listTargets(plan, resize).flatMap((target) => ["--target", target]);
+            const options: CommandOptions = { env, context, timeoutSec: TIMEOUT_SEC };
+            const targets = listTargets(plan, resize);
             const preview = await this.stack.tryWithEvents(
-                ["preview", "--non-interactive", "--suppress-outputs", "--save-plan", saved, ...targets],
+                ["preview", "--non-interactive", "--suppress-outputs", "--save-plan", saved, ...formatTargets(targets)],
                 options,
             );
             requireSuccess("preview", preview);
             const forbidden = findForbiddenSteps(readPreview(preview.events).steps, plan, resize);
             if (forbidden.length > 0) throw new Error(`the plan is refused: ${forbidden.join("; ")}`);
             if (!(await confirm())) return false;
-            const args = [
-                "up",
-                ...UNATTENDED,
-                "--suppress-progress",
-                "--message",
-                RESIZE_MESSAGE,
-                "--plan",
-                saved,
-                ...targets,
-            ];
-            requireSuccess("up", await this.stack.tryCommand(args, { ...options, showOutput: true }));
+            const deployment = { targets, planFile: saved, message: RESIZE_MESSAGE, hidesProgress: true };
+            requireSuccess("up", await this.stack.tryUp(deployment, { ...options, showOutput: true }));
             return true;
         } finally {
             rmSync(folder, { recursive: true, force: true });

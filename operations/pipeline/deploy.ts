@@ -153,7 +153,6 @@ export async function deployCheckout(options: StepOptions & { readonly accept?: 
     const { code, stderr } = await runGuarded(args, {
         consents,
         context: { unreachable: "keep" },
-        recordsEachStep: true,
         changes: { steps: plan.preview.steps, isRefreshed: args.includes("--refresh") },
         isLockStale: (message) => isOfEarlierJob(message) || accepted.includes(identifyLocks(message)),
         backUp: (deployed) =>

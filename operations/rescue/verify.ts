@@ -122,10 +122,10 @@ async function verifySite(context: RescueContext): Promise<string[]> {
  */
 export async function completeSite(context: RescueContext, isReadable: boolean): Promise<string[]> {
     const { site, stack, progress } = context;
-    const comparing = ["--refresh", ...limitRehearsal(site)];
+    const targets = limitRehearsal(site);
     await progress.runStep(
         "everything else",
-        () => stack.deploy(isReadable ? comparing : limitRehearsal(site), { showOutput: true }),
+        () => stack.deploy({ targets, isRefreshed: isReadable }, { showOutput: true }),
         (changes) => (isReadable ? `${describeChanges(changes)}; ${AS_DECLARED}` : describeChanges(changes)),
     );
     const problems = await verifySite(context);
@@ -133,7 +133,7 @@ export async function completeSite(context: RescueContext, isReadable: boolean):
     try {
         await progress.runStep(
             "compared with the declaration",
-            () => stack.deploy(comparing, { showOutput: false }),
+            () => stack.deploy({ targets, isRefreshed: true }, { showOutput: false }),
             (changes) => (changes === 0 ? AS_DECLARED : `${changes} resources corrected`),
         );
     } catch (error) {

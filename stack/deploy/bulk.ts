@@ -12,7 +12,7 @@ import type { Step } from "../preview/steps";
 import { editResources } from "../stateEdit";
 
 /** With fewer, the writes cost too little to start the engine for a separate preview. */
-const LARGE_SITE_HOSTS = 100;
+export const LARGE_SITE_HOSTS = 100;
 /** The marks cost about as much as the writes for that many hosts. */
 const MANY_UPDATES = 10;
 const NUMEROUS_KINDS = ["mesosAgent", "nodeExporter"];

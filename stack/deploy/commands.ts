@@ -18,9 +18,11 @@ import { startPrepared } from "../engine/start";
 import { askForPassphrase, isInTerminal } from "../passphrase";
 import { PulumiStack } from "../pulumiStack";
 import { checkCheckout, deploy, DeploymentRefused, type DeployRequest } from "./deploy";
+import { parseScope, parseUp } from "./deployment";
 import { checkDestroy } from "./destroyCheck";
+import { preparePreview, recover } from "./interrupted";
 import { readOfflineHosts } from "./offlineHosts";
-import { isTargeted, runUp, type UpOptions } from "./up";
+import { runUp, type UpOptions } from "./up";
 
 const UP_COMMANDS = ["up", "update"];
 /** Whether the command ends a key that only Pulumi Cloud has, while a running site or a kept file still needs it. */
@@ -42,12 +44,6 @@ async function requirePassphrase(
         ? { PULUMI_CONFIG_PASSPHRASE: await askForPassphrase(stack.name) }
         : {};
 }
-
-const isUnattended = (given: EngineArguments): boolean =>
-    hasFlag(given, "--yes", "y") ||
-    hasFlag(given, "--skip-preview", "f") ||
-    hasFlag(given, "--non-interactive") ||
-    Boolean(process.env["PULUMI_SKIP_CONFIRMATIONS"]);
 
 export type GuardOptions = UpOptions & Pick<DeployRequest, "backUp" | "consents">;
 
@@ -71,21 +67,27 @@ async function runOnStack(
     const env = await requirePassphrase(given, prepared);
     const run: StackRun["run"] = (all, more) =>
         prepared.run(all, { ...more, env: { ...env, ...runContextEnv(), ...more?.env } });
-    if (command === "refresh" || hasFlag(given, "--refresh", "r"))
-        updateRunContext({ offline: readOfflineHosts(file) });
+    const scope = parseScope(given);
+    if (scope.isRefreshed) updateRunContext({ offline: readOfflineHosts(file) });
     // Of a part of the stack, the plugin checks each step.
-    if (command === "destroy" && !isTargeted(given)) Object.assign(env, await checkDestroy(stack, location));
-    if (PREVIEW_COMMANDS.includes(command)) await checkCheckout(location, stack, "warn");
-    if (PREVIEW_COMMANDS.includes(command) || hasFlag(given, "--preview-only")) return run(args);
+    if (command === "destroy" && !scope.isTargeted) Object.assign(env, await checkDestroy(stack, location));
+    if (PREVIEW_COMMANDS.includes(command)) {
+        const [context] = await Promise.all([preparePreview(stack), checkCheckout(location, stack, "warn")]);
+        return run(args, { env: runContextEnv(context) });
+    }
+    if (hasFlag(given, "--preview-only")) return run(args);
     const request = { ...options, location, stack, verb: command };
-    // Unattended runs only get the warning: a rollback is a deployment from an older commit too.
-    if (UP_COMMANDS.includes(command))
-        return deploy({ ...request, staleCheckout: isUnattended(given) ? "warn" : "ask" }, (isLockLost) =>
-            runUp(args, { ...options, stack, run, isLockLost }),
-        );
+    if (UP_COMMANDS.includes(command)) {
+        const up = parseUp(args, given);
+        // Unattended runs only get the warning: a rollback is a deployment from an older commit too.
+        const staleCheckout = up.isApproved || !up.isInteractive ? "warn" : "ask";
+        return deploy({ ...request, staleCheckout }, (isLockLost) => runUp(up, { ...options, stack, run, isLockLost }));
+    }
     // A site that is half destroyed must not become the one that a restore brings back.
     const backUp = command === "destroy" ? () => Promise.resolve() : options.backUp;
-    return deploy({ ...request, backUp, staleCheckout: "ignore" }, async () => {
+    return deploy({ ...request, backUp, staleCheckout: "ignore" }, async (isLockLost) => {
+        const { code, stderr } = await recover(stack);
+        if (code !== 0 || isLockLost()) return { code, stderr, hasSucceeded: false };
         const result = await stack.passStaleLock(() => run(args, { keepsErrors: true }));
         return { ...result, hasSucceeded: result.code === 0 };
     });

@@ -1,17 +1,20 @@
 /** What a killed run has begun. The engine forgets its updates, and warns of its creations for ever without removing anything. */
-import { addResources, type ExportedState, type RecordedResource } from "../../clients/pulumiState";
+import { addResources, type ExportedState, parseState, type RecordedResource } from "../../clients/pulumiState";
 import { consentTo, readRunConsents } from "../../common/consent";
 import { asObject, asString } from "../../common/json";
 import type { ProcessResult } from "../../common/process";
+import type { RunContext } from "../../common/runContext";
 import { formatNames } from "../../common/wording";
 import { nameOf } from "../../provider/urn";
-import { warn } from "../lock/hold";
-import { DEPLOYMENT_SEC, PulumiStack, type StackState, UNATTENDED } from "../pulumiStack";
+import { says } from "../engine/formats";
+import { DEPLOYMENT_SEC, type StackCommands, type StackState, UNATTENDED } from "../engine/stackCommands";
+import type { RunScope } from "./deployment";
 import { CLEARING_MESSAGE } from "./lastDeployment";
 
 /** A second attempt finds what the first has made, or deletes it. Of other cloud resources there may be two now, so their warning stays. */
 const REPEATABLE_TYPES = /^(mesos:|command:|pulumi:providers:|openstack:(compute\/instance|networking\/port):)/;
 
+const warn = (line: string): void => void process.stderr.write(`warning: ${line}\n`);
 const toTargets = (resources: readonly RecordedResource[]): string[] => resources.map(({ urn }) => `--target=${urn}`);
 const listNames = (resources: readonly RecordedResource[]): string =>
     formatNames(resources.map(({ urn }) => nameOf(urn)));
@@ -48,35 +51,72 @@ export function listLeftovers(state: ExportedState | undefined): RecordedResourc
     return [...new Map(unknown.map((resource) => [resource.urn, resource])).values()];
 }
 
-/**
- * Records the updates and deletions of a killed run as unfinished. A revert would otherwise find nothing to do.
- *
- * @param isRefreshed the run reads all hosts anyway
- * @returns the result of the engine, if it was needed
- */
-export async function recordInterrupted(
-    stack: PulumiStack,
-    state: ExportedState | undefined,
-    isRefreshed: boolean,
-): Promise<Omit<ProcessResult, "stdout">> {
-    const types = isRefreshed
-        ? /^mesos:index:Marathon(App|Pod)$/
-        : /^mesos:index:(HostConfig$|Marathon|Metronome|Mesos)/;
-    const begun = (state?.pending ?? [])
+/** With this, the plugin takes over what a killed run was creating. */
+const contextOf = (state: ExportedState | undefined): RunContext => ({
+    interrupted: listPendingCreations(state).map(({ urn }) => urn),
+});
+
+const READABLE_TYPES = /^mesos:index:(HostConfig$|Marathon|Metronome|Mesos)/;
+
+const listBegunChanges = (state: ExportedState | undefined, types = READABLE_TYPES): RecordedResource[] =>
+    (state?.pending ?? [])
         .filter(({ type, resource }) => type !== "creating" && types.test(resource.type))
         .map(({ resource }) => resource);
-    if (begun.length === 0) return { code: 0, stderr: "" };
+
+/** @returns undefined if it cannot be read, which the engine itself reports */
+const tryExport = (stack: StackCommands): Promise<StackState | undefined> =>
+    stack.exportState().then(
+        (state) => state ?? { resources: [], text: "" },
+        () => undefined,
+    );
+
+/** A preview records nothing, so it only names what `up` would read first. @returns its context */
+export async function preparePreview(stack: StackCommands): Promise<RunContext> {
+    const state = await tryExport(stack);
+    const begun = [...listBegunChanges(state), ...listLeftovers(state)];
+    if (begun.length > 0)
+        warn(
+            `a run has begun to change ${listNames(begun)}; if it was interrupted, up also makes these as declared, or removes them`,
+        );
+    return contextOf(state);
+}
+
+/** `code` is 0 unless the state is locked. The run must not start then. */
+export interface Recovery extends Omit<ProcessResult, "stdout"> {
+    /** Undefined if it cannot be read. */
+    readonly before: StackState | undefined;
+    /** For the run. */
+    readonly context: RunContext;
+}
+
+/**
+ * Records the updates and deletions of a killed run as unfinished. It must precede every run that writes the state: the engine forgets
+ * them there, and a revert would then find nothing to do.
+ *
+ * @param scope of that run. @default - it may leave out any resource
+ */
+export async function recover(stack: StackCommands, scope?: RunScope): Promise<Recovery> {
+    const before = await tryExport(stack);
+    const ready = { code: 0, stderr: "", before, context: contextOf(before) };
+    const readsAll = scope?.isRefreshed === true && !scope.isTargeted;
+    const begun = listBegunChanges(before, readsAll ? /^mesos:index:Marathon(App|Pod)$/ : READABLE_TYPES);
+    if (begun.length === 0) return ready;
     process.stderr.write(`reading what an interrupted run was changing: ${listNames(begun)}\n`);
-    const context = { purpose: "recover", interrupted: begun.map(({ urn }) => urn) } as const;
-    return stack.tryCommand(["refresh", ...UNATTENDED, "--skip-pending-creates", ...toTargets(begun)], {
-        context,
-        timeoutSec: DEPLOYMENT_SEC,
-        showErrors: true,
-    });
+    const { code, stderr } = await stack.tryCommand(
+        ["refresh", ...UNATTENDED, "--skip-pending-creates", ...toTargets(begun)],
+        {
+            context: { purpose: "recover", interrupted: begun.map(({ urn }) => urn) },
+            timeoutSec: DEPLOYMENT_SEC,
+            showErrors: true,
+        },
+    );
+    if (says(stderr, "lockedState")) return { ...ready, code, stderr };
+    if (code !== 0) warn("that could not be read; to find what is left of it, run up with --refresh");
+    return ready;
 }
 
 /** The engine can only forget all pending creations. */
-export async function forgetCreations(stack: PulumiStack, pending: readonly RecordedResource[]): Promise<void> {
+export async function forgetCreations(stack: StackCommands, pending: readonly RecordedResource[]): Promise<void> {
     await stack.runCommand(["refresh", ...UNATTENDED, "--clear-pending-creates", "--target=**pulumi:pulumi:Stack::*"], {
         timeoutSec: DEPLOYMENT_SEC,
     });
@@ -89,15 +129,18 @@ export async function forgetCreations(stack: PulumiStack, pending: readonly Reco
  *
  * @returns whether the state has changed
  */
-export async function clearCreations(stack: PulumiStack, state: StackState): Promise<boolean> {
-    const pending = listPendingCreations(state);
+export async function clearCreations(stack: StackCommands, exported: StackState): Promise<boolean> {
+    const pending = listPendingCreations(exported);
+    if (pending.length === 0) return false;
+    // The exported resources may be those of one site only.
+    const state = parseState(exported.text);
     const existing = new Set(state.resources.map(({ urn }) => urn));
     const doubtful = pending.filter(
         ({ urn, type }) => !REPEATABLE_TYPES.test(type) || (type.startsWith("openstack:") && !existing.has(urn)),
     );
     const leftovers = listLeftovers(state);
     if (leftovers.length === 0) {
-        if (pending.length > 0 && doubtful.length === 0) await forgetCreations(stack, pending);
+        if (doubtful.length === 0) await forgetCreations(stack, pending);
         return false;
     }
     if (doubtful.length > 0) warn(`an interrupted run may have left these in the cloud: ${listNames(doubtful)}`);
@@ -116,7 +159,7 @@ export async function clearCreations(stack: PulumiStack, state: StackState): Pro
         };
     });
     process.stderr.write(`removing what an interrupted run was creating: ${listNames(records)}\n`);
-    await stack.runCommand(["stack", "import"], { input: addResources(state.text, records) });
+    await stack.runCommand(["stack", "import"], { input: addResources(exported.text, records) });
     // No preview has shown these steps, so a host that is down must not fail the run.
     const consents = records.flatMap(({ inputs: { cluster, host } = {} }) =>
         typeof host === "string" ? consentTo(asString(cluster), "forget", host) : [],

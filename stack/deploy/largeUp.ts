@@ -2,21 +2,17 @@
 import type { RecordedResource } from "../../clients/pulumiState";
 import type { BulkRun } from "../../common/runContext";
 import { formatNames } from "../../common/wording";
-import { hasFlag, readArguments } from "../engine/arguments";
 import { previewEnv } from "../engine/checkpoints";
 import type { ForegroundResult, StackRun } from "../engine/run";
+import { DEPLOYMENT_SEC } from "../engine/stackCommands";
 import { warn } from "../lock/hold";
 import { askLine, isInTerminal } from "../passphrase";
 import type { EngineEvent } from "../preview/events";
 import { readPreview } from "../preview/steps";
-import { DEPLOYMENT_SEC, type PulumiStack, type StackState } from "../pulumiStack";
+import type { PulumiStack, StackState } from "../pulumiStack";
 import { type Changes, isLargeSite, markHosts, planWrites } from "./bulk";
 import { EVENT_FILE_OPTION, openEventFile, readEvents } from "./changeSummary";
-
-const APPROVALS = ["--yes", "-y", "--skip-preview", "-f"];
-/** These mean the same to `preview` as to `up`, and select no resources. */
-const SHARED_OPTION =
-    /^(-[sCrmp]|--(stack|cwd|refresh|message|parallel|diff|color|non-interactive|suppress-\w+|policy-pack(-config)?))(=|$)/;
+import { APPROVALS, type UpCommand } from "./deployment";
 
 interface LargeUp extends Pick<StackRun, "run"> {
     readonly stack: PulumiStack;
@@ -62,21 +58,17 @@ async function askToUpdate(args: readonly string[], up: LargeUp): Promise<boolea
 }
 
 /** Previews and asks in the engine's place, and marks the hosts if they can be updated in bulk. */
-export async function prepareLargeUp(args: readonly string[], up: LargeUp): Promise<PreparedUp> {
+export async function prepareLargeUp(command: UpCommand, up: LargeUp): Promise<PreparedUp> {
     const { stack, state } = up;
-    const given = readArguments(args);
-    const isPlain = given.options.every((option) => APPROVALS.includes(option) || SHARED_OPTION.test(option));
+    const { args, isPlain, isApproved } = command;
     const isChosen = Object.keys(process.env).some((name) => /^PULUMI_(SKIP_CHECKPOINTS$|OPTION_)/.test(name));
     if (!isPlain || isChosen || !isLargeSite(state)) return AS_GIVEN;
-    const isApproved =
-        given.options.some((option) => APPROVALS.includes(option)) ||
-        /^(true|1)$/i.test(process.env["PULUMI_SKIP_CONFIRMATIONS"] ?? "");
     // The engine refuses such a run.
-    if (!isApproved && (!isInTerminal() || hasFlag(given, "--non-interactive"))) return AS_GIVEN;
+    if (!isApproved && (!isInTerminal() || !command.isInteractive)) return AS_GIVEN;
 
     let { changes } = up;
     if (changes === undefined) {
-        if (hasFlag(given, "--skip-preview", "f")) {
+        if (command.skipsPreview) {
             warn(
                 "without a preview, the whole state is written twice for each changed host; for many hosts, leave out --skip-preview",
             );

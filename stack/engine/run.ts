@@ -7,7 +7,7 @@ import { UserError } from "../../common/errors";
 import { importModule, importSteps } from "../../common/importModule";
 import { DEPLOYING_COMMANDS, readArguments, WRITING_COMMANDS } from "./arguments";
 import { checkBackend, type CommandStack, findStateFile, type QueryEngine, writeRecord } from "./backends";
-import { checkpointEnv, memoryEnv, previewEnv } from "./checkpoints";
+import { memoryEnv, previewEnv } from "./checkpoints";
 import {
     acquisitionEnv,
     type FindBackend,
@@ -21,7 +21,7 @@ import { clearKilledRuns } from "./killedRuns";
 import { endOnAbort, forwardSignals } from "./signals";
 import { explainSize, explainSyntax } from "./stackFileFaults";
 
-export { checkpointEnv, clearKilledRuns, previewEnv };
+export { clearKilledRuns, previewEnv };
 
 export interface PreparedEngine {
     /** The path of the program. */
@@ -189,7 +189,6 @@ export async function runPulumi(args: readonly string[], { runOnStack }: RunOpti
         // A first deployment may grow to any size.
         ...memoryEnv(stateBytes < EMPTY_STATE_BYTES ? Infinity : stateBytes),
         ...previewEnv(args, process.env, stateBytes),
-        ...checkpointEnv(args),
     };
     const run: StackRun["run"] = (all, options) => runInForeground({ ...engine, env: commandEnv }, all, options);
     const code =

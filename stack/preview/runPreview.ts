@@ -2,6 +2,7 @@
 import { chmodSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import type { RunContext } from "../../common/runContext";
+import { preparePreview } from "../deploy/interrupted";
 import { PulumiStack } from "../pulumiStack";
 import { type EngineEvent, factOf, parseEvents, removeFormatting } from "./events";
 import { findUnreadableInstances } from "./refreshErrors";
@@ -21,6 +22,7 @@ export interface PreviewOptions {
     readonly folder: string;
     /** The engine's messages are not passed on. @default false */
     readonly isQuiet?: boolean;
+    /** @default - that of an `up`, from the state */
     readonly context?: RunContext;
 }
 
@@ -71,7 +73,9 @@ async function runOnce(options: PreviewOptions, refreshOptions: readonly string[
  *
  * @throws {Error} when the preview did not start: there is no such stack, it is locked, or the passphrase is wrong
  */
-export async function runPreview(options: PreviewOptions): Promise<Preview> {
+export async function runPreview(given: PreviewOptions): Promise<Preview> {
+    const context = given.context ?? (await preparePreview(new PulumiStack(given.folder, given.stack)));
+    const options = { ...given, context };
     const first = await runOnce(options, options.look === "no" ? [] : ["--refresh"]);
     const { failed, steps, refreshed, errors } = first;
     // An unreachable part of OpenStack ends the refresh before the program runs.

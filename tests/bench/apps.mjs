@@ -6,7 +6,6 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parse, stringify } from "yaml";
 import { addressOf } from "../../lab/settings.mjs";
-import { loadEngineRunner } from "../../toolchain/pulumi.mjs";
 import { ssh } from "../../lab/hosts.mjs";
 import { onFreshSite, settings, stackText, UP } from "./lab.mjs";
 import { best, engine, measure, note, project, ratio, round, scratch } from "./lib.mjs";
@@ -84,8 +83,7 @@ async function ourStack(password) {
         });
     const folder = join(p.dir, "apps");
     const go = async (args, changes) => {
-        const { checkpointEnv } = await loadEngineRunner();
-        const result = await p.run(args, { timeoutSec: 1200, more: checkpointEnv(args, p.dir) });
+        const result = await p.run(args, { timeoutSec: 1200 });
         if (!changes.test(result.output)) throw new Error(`not what was to be done:\n${result.output.slice(-3000)}`);
         return result;
     };

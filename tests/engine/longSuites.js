@@ -13,5 +13,6 @@ module.exports = {
     plainPulumi: "a project is begun once",
     production: "reports on a large site; `report` has a small one",
     teamEvents: "a search through merges, cancelled jobs and dead hosts, with dozens of runs",
+    reverts: "a hundred apps, and a killed run before each kind of deployment",
     routes: "rare ways to deploy: a restore, an interrupted replacement, a revert after a kill",
 };

@@ -26,6 +26,7 @@ const EDITS = {
     }),
     offline: (now) => ({ offline: listDead(now) }),
     confirm: () => ({ confirm: "team" }),
+    fleet: () => ({ fleetFlag: (100 + ++serial) / 1000 }),
     sickApp: ({ apps }) => ({ apps: { ...apps, web: "sick" } }),
     newSickApp: ({ apps }) => ({ apps: { ...apps, extra: "sick" } }),
 } satisfies Record<string, (now: Declaration) => Partial<Declaration>>;
@@ -33,7 +34,7 @@ type Edit = keyof typeof EDITS;
 
 type TeamEvent =
     | readonly ["merge" | "push" | "laptop", Edit]
-    /** A job or a laptop's `up` is killed after so many writes of the state, or when it waits for an app in vain, or has just set up a host. */
+    /** A job or a laptop's `up` is killed after so many writes of the state, or when it waits for an app in vain, has just set up a host, or is half-way through the large pool. */
     | readonly ["cancel" | "killLaptop", Edit, number]
     | readonly ["dies" | "returns", string]
     | readonly ["revert" | "renameHost"];
@@ -79,6 +80,7 @@ function afterWrites(count: number): () => boolean {
     return () =>
         times.add(site.readStateTime()).size > count ||
         bare.some((host) => site.wasSetUp(host)) ||
+        (main.fleetFlag !== undefined && site.readFleetFlags().length > 1) ||
         isSick(site.readApps());
 }
 
@@ -89,7 +91,8 @@ const repair = (declaration: Declaration): Declaration => ({
 });
 
 async function play(event: TeamEvent): Promise<void> {
-    const up = () => team.onLaptop("up", "--yes", "--skip-preview");
+    // Only a run with a preview updates in bulk.
+    const up = () => team.onLaptop("up", main.fleetFlag === undefined ? "--skip-preview" : "--yes");
     switch (event[0]) {
         case "merge":
             return merge(applyEdit(event[1]));
@@ -142,7 +145,7 @@ async function runUnreviewed(before?: string): Promise<void> {
     if (outcome.text.includes("## Skipped")) noteFault("the job gave way to an unmerged branch", outcome);
 }
 
-const allEdits = Object.keys(EDITS) as Edit[];
+const allEdits = (Object.keys(EDITS) as Edit[]).filter((edit) => edit !== "fleet");
 const sound = fc.constantFrom(...allEdits.filter((edit) => !/sick/i.test(edit)));
 const anyEvent: fc.Arbitrary<TeamEvent> = fc.oneof(
     fc.tuple(fc.constant("merge"), sound),
@@ -155,10 +158,16 @@ const anyEvent: fc.Arbitrary<TeamEvent> = fc.oneof(
     fc.tuple(fc.constantFrom("dies", "dies", "returns"), fc.constantFrom(...AGENTS)),
     fc.tuple(fc.constantFrom("revert", "revert", "renameHost")),
 );
-const random = fc.sample(fc.noBias(fc.array(anyEvent, { minLength: 4, maxLength: 6 })), {
-    seed: Number(process.env["PULUMI_MESOS_SEED"] ?? 1),
-    numRuns: countRuns(3, 20),
-});
+const fleetEvent: fc.Arbitrary<TeamEvent> = fc.oneof(
+    fc.tuple(fc.constantFrom("merge", "laptop"), fc.constant("fleet")),
+    fc.tuple(fc.constantFrom("cancel", "killLaptop"), fc.constant("fleet"), fc.integer({ min: 1, max: 3 })),
+);
+const drawSequences = (event: fc.Arbitrary<TeamEvent>, numRuns: number): TeamEvent[][] =>
+    fc.sample(fc.noBias(fc.array(event, { minLength: 4, maxLength: 6 })), {
+        seed: Number(process.env["PULUMI_MESOS_SEED"] ?? 1),
+        numRuns,
+    });
+const random = drawSequences(anyEvent, countRuns(3, 20));
 
 /** A few random ones would rarely have these. */
 const known: TeamEvent[][] = [
@@ -184,7 +193,7 @@ afterAll(() => Promise.all([team.stop(), site.stop()]));
 const name = (kind: string) => (events: TeamEvent[]) =>
     [`${kind}: ${events.map((event) => event.join(" ")).join(", ")}`, events] as const;
 
-test.each([...known.map(name("known")), ...random.map(name("random"))])("%s", async (_, events) => {
+async function playSequence(_name: string, events: readonly TeamEvent[]): Promise<void> {
     faults = [];
     for (const host of AGENTS) site.setDead(host, false);
     for (const event of events) await play(event);
@@ -196,7 +205,10 @@ test.each([...known.map(name("known")), ...random.map(name("random"))])("%s", as
     expect(checked.map((host) => [host, site.readRack(host)])).toEqual(
         checked.map((host) => [host, main.agents.includes(host) ? main.rack : undefined]),
     );
-});
+    if (main.fleetFlag !== undefined) expect(site.readFleetFlags()).toEqual([main.fleetFlag]);
+}
+
+test.each([...known.map(name("known")), ...random.map(name("random"))])("%s", playSequence);
 
 test("a run that loses the site's lock writes no state", async () => {
     await team.onBranch(
@@ -211,4 +223,17 @@ test("a run that loses the site's lock writes no state", async () => {
             expect(site.readStateTime()).toBe(written);
         },
     );
+});
+
+describe("on a site so large that writes of the state are skipped", () => {
+    beforeAll(async () => {
+        await merge(repair(applyEdit("fleet")), true);
+        expect(site.readFleetFlags()).toEqual([main.fleetFlag]);
+        previous = main;
+    });
+
+    test.each([
+        name("known")([["cancel", "fleet", 99], ["revert"], ["killLaptop", "fleet", 99]]),
+        ...drawSequences(fc.oneof(fleetEvent, anyEvent), countRuns(1, 5)).map(name("random")),
+    ])("%s", playSequence);
 });

@@ -2,6 +2,8 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { listTree } from "../../common/listTree";
+import { expandRanges } from "../../site/hostRanges";
+import { LARGE_SITE_HOSTS } from "../../stack/deploy/bulk";
 import { writeLockSsh } from "../fakes/lockHosts";
 import { FakeMarathon } from "../fakes/marathon";
 import { createAgeKey } from "../support/team";
@@ -19,9 +21,12 @@ export interface Declaration {
     readonly confirm?: string;
     /** That of the certificate authority. @default - no TLS */
     readonly generation?: number;
+    /** `gcDiskHeadroom` of a further pool, large enough to be updated in bulk. @default - there is no such pool */
+    readonly fleetFlag?: number;
 }
 
 export const AGENTS = ["w1", "w2", "w3", "w4"];
+const FLEET = `f[1-${LARGE_SITE_HOSTS}]`;
 const addressOf = (host: string): string => `192.0.2.1${host.slice(-1)}`;
 
 export class TeamSite {
@@ -48,7 +53,8 @@ export class TeamSite {
         this.stack.remove();
     }
 
-    public write({ apps, agents, offline, rack, principals, confirm, generation }: Declaration): void {
+    public write({ apps, agents, offline, rack, principals, confirm, generation, fleetFlag }: Declaration): void {
+        const resources = { cpus: 4, memMiB: 4096, diskMiB: 4096 };
         const describeHost = (host: string) =>
             [
                 host,
@@ -58,12 +64,17 @@ export class TeamSite {
             cluster: "team",
             confirm,
             distribution: { kind: "installed" },
-            hosts: { m2: { kind: "bareMetal", address: "192.0.2.2" }, ...Object.fromEntries(agents.map(describeHost)) },
+            hosts: {
+                m2: { kind: "bareMetal", address: "192.0.2.2" },
+                ...Object.fromEntries(agents.map(describeHost)),
+                [FLEET]: fleetFlag && { kind: "bareMetal", address: `198.51.100.[1-${LARGE_SITE_HOSTS}]` },
+            },
             zookeeper: { members: { m2: 1 } },
             masters: { members: ["m2"], tls: generation && { mode: "required" } },
             certificates: generation && { authority: { generation, overlapHours: 0 } },
             pools: {
-                work: { hosts: agents, attributes: { rack }, resources: { cpus: 4, memMiB: 4096, diskMiB: 4096 } },
+                work: { hosts: agents, attributes: { rack }, resources },
+                fleet: fleetFlag && { hosts: [FLEET], resources, maxUnavailable: 20, gcDiskHeadroom: fleetFlag },
             },
             frameworks: Object.fromEntries(principals.map((name) => [name, { roles: [name] }])),
             marathon: { existing: { urls: [this.url] } },
@@ -120,6 +131,12 @@ export class TeamSite {
     public readRack(host: string): string | undefined {
         if (!this.wasSetUp(host)) return undefined;
         return /rack:(\w+)/.exec(this.stack.readFile(host, "/etc/mesos/agent.env"))?.[1];
+    }
+
+    /** The different values on the hosts of the large pool. */
+    public readFleetFlags(): number[] {
+        const texts = expandRanges([FLEET]).map((host) => readFileSync(join(this.stack.hosts, `${host}.json`), "utf8"));
+        return [...new Set(texts.flatMap((text) => /GC_DISK_HEADROOM=([\d.]+)/.exec(text)?.[1] ?? []).map(Number))];
     }
 
     /** What runs, and the consents and marks that the state has. */

@@ -46,7 +46,7 @@ export function copyIdentity(site: RescueSite, all: readonly RecordedResource[])
     return renameStack(markAddresses(kept, addresses), shortStackName(site.stack));
 }
 
-/** @returns arguments of `up` that leave out a program's own resources, such as its jobs and DNS records */
+/** @returns targets of `up` that leave out a program's own resources, such as its jobs and DNS records */
 export function limitRehearsal(site: RescueSite): string[] {
     const { recorded } = site;
     if (recorded === undefined || site.site.rehearsal === undefined) return [];
@@ -57,7 +57,7 @@ export function limitRehearsal(site: RescueSite): string[] {
         `**pulumi-mesos:*:*$**::${qualifyName(recorded.name, "**")}`,
         ...recorded.resources.filter(({ custom }) => custom !== true).map(({ urn }) => `**::${withoutStack(urn)}`),
         ...apps.map(({ urn }) => `**::${withoutStack(urn)}`),
-    ].flatMap((pattern) => ["--target", pattern]);
+    ];
 }
 
 /** Even without Mesos, Marathon would check the health of the original's tasks, and forward requests to the original's leader. */

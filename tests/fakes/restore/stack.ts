@@ -5,6 +5,7 @@ import { nameOf } from "../../../provider/urn";
 import { listServices } from "../../../site/plan/services";
 import type { HostSpec, SitePlan } from "../../../site/plan/types";
 import { resourcePrefix } from "../../../site/serviceKinds";
+import type { Deployment } from "../../../stack/deploy/deployment";
 import type { StateEdit } from "../../../stack/stateEdit";
 import type { FakeSite } from "./site";
 
@@ -77,9 +78,9 @@ export class FakeStack {
         return repaired.length;
     }
 
-    public up(flags: readonly string[]): number {
+    public up({ isRefreshed }: Deployment = {}): number {
         const { site, services, apps } = this;
-        if (flags.includes("--refresh")) this.refresh(services.map(urnOf));
+        if (isRefreshed) this.refresh(services.map(urnOf));
         const changes = this.repair(services.map(urnOf));
         const findLive = (app: JsonObject) => site.listApps().find(({ id }) => id === app["id"]);
         for (const app of apps) if (findLive(app) === undefined) site.putApp(asString(app["id"]), app);
@@ -112,6 +113,6 @@ export class FakeStack {
         readSecrets: (names: readonly string[]) => new Map(names.map((name) => [name, "secret"])),
         refreshResources: (urns: readonly string[]) => this.refresh(urns),
         repairResources: (urns: readonly string[]) => this.repair(urns),
-        deploy: (flags: readonly string[]) => this.up(flags),
+        deploy: (deployment: Deployment) => this.up(deployment),
     };
 }

@@ -28,7 +28,7 @@ writeFileSync(join(root, "toolchain", "pulumi.mjs"), standIn);
 const stack = new PulumiStack(root, "lab", startScript(join(root, "toolchain", "pulumi.mjs")));
 
 test("replaced resources count as changed, unchanged and read ones do not", async () => {
-    expect(await stack.deploy([], { showOutput: false })).toBe(3);
+    expect(await stack.deploy({}, { showOutput: false })).toBe(3);
 });
 
 test("a state is imported into a stack that is created if necessary", async () => {

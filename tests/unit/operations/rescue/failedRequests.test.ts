@@ -120,7 +120,7 @@ interface Disaster {
 const emptyCluster: Disaster = {
     title: "an empty cluster runs everything again",
     lost: SERVERS,
-    after: (stack) => stack.up(["--refresh"]),
+    after: (stack) => stack.up({ isRefreshed: true }),
     options: { replace: true },
 };
 
@@ -175,10 +175,10 @@ class Trial {
         const { site, stack, cloud } = this;
         for (const [, step] of cloud.listSteps()) step();
         stack.apps = BACKED_UP;
-        stack.up(["--refresh"]);
+        stack.up({ isRefreshed: true });
         this.openBackup = backUp(site, stack);
         stack.apps = DECLARED;
-        stack.up([]);
+        stack.up();
         this.tasks = site.instances.filter(({ isRunning }) => isRunning);
         for (const name of disaster.lost) site.hosts.set(name, new FakeHost());
         cloud.servers.clear();
