@@ -24,6 +24,8 @@ export interface RunContext {
     readonly purpose?: "repair" | "adopt" | "autoscale" | "review" | "recover";
     /** The command that has the site's lock. */
     readonly holder?: JsonObject;
+    /** `USER@MACHINE` of earlier holders with the same verb. None are known for a stack without hosts, or if no host answers. */
+    readonly predecessors?: readonly string[];
     /** Hosts that elastic pools gain and lose. */
     readonly resize?: { readonly add: readonly string[]; readonly remove: readonly string[] };
     /** A refresh is to `keep` the state of all that cannot be read, or to `fail` even for hosts that `up` would leave pending. */

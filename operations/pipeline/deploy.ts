@@ -3,13 +3,13 @@ import { createHash } from "node:crypto";
 import { hostname } from "node:os";
 import { shortStackName } from "../../clients/pulumiProject";
 import { firstLine, UsageError, UserError } from "../../common/errors";
-import { describeUser } from "../../provider/lock/holder";
+import { readRunContext } from "../../common/runContext";
 import { prepareCloudVariables } from "../../stack/cloudVariables";
 import { runGuarded } from "../../stack/deploy/commands";
 import { parseStateLocks, says, type StateLock } from "../../stack/engine/formats";
 import { areLocksStale } from "../../stack/engine/killedRuns";
 import { locateStack, type StackLocation } from "../../stack/location";
-import { isSiteLockGranted, warn } from "../../stack/lock/hold";
+import { warn } from "../../stack/lock/hold";
 import { listConsents } from "../../stack/preview/steps";
 import { PulumiStack } from "../../stack/pulumiStack";
 import { formatMarkdown } from "../report/markdownText";
@@ -52,14 +52,15 @@ const identifyLocks = (message: string): string =>
         .slice(0, 8)}`;
 
 /**
- * Jobs run one at a time, under one user name but each on a machine of its own. Whoever else changes the site needs its lock, which
- * this job has.
+ * A job that has had the site's lock before this one has ended, or has lost its engine with that lock. A user name proves nothing: a
+ * plain `pulumi up` takes the site's lock only at its first change.
  */
 function isOfEarlierJob(message: string): boolean {
     const locks = parseStateLocks(message);
+    const { predecessors = [] } = readRunContext();
     const isOfRunner = ({ user, host }: StateLock): boolean =>
-        describeUser().startsWith(`${user}@`) && host !== hostname();
-    return areLocksStale(message) || (isSiteLockGranted() && locks.length > 0 && locks.every(isOfRunner));
+        predecessors.includes(`${user}@${host}`) && host !== hostname();
+    return areLocksStale(message) || (locks.length > 0 && locks.every(isOfRunner));
 }
 
 function describeFailure(stack: string, plan: Plan, stderr: string): Block[] {

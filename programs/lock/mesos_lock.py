@@ -12,12 +12,15 @@ import os
 import signal
 import sys
 import tempfile
-from typing import Any, Dict, Iterator, Optional
+from typing import Any, Dict, Iterator, List, Optional
 
 # In memory, so it works with a full disk.
 FOLDER = "/run/pulumi-mesos-lock"
 # The last holder that has gone on to change the site. Others only had a share while they tried for the rest.
 OWNER = FOLDER + "/owner"
+# Verb and user of the latest owners, each pair once.
+HISTORY = FOLDER + "/history"
+MAX_HISTORY = 50
 
 Holder = Dict[str, Any]
 
@@ -43,10 +46,23 @@ def read_shares() -> Dict[str, Holder]:
     return shares
 
 
+def write_json(path: str, value: object) -> None:
+    with open(path + ".new", "w") as file:
+        json.dump(value, file)
+    os.replace(path + ".new", path)
+
+
+def read_history() -> List[Holder]:
+    with contextlib.suppress(FileNotFoundError), open(HISTORY) as file:
+        return list(json.load(file))
+    return []
+
+
 def write_owner(holder: Holder) -> None:
-    with open(OWNER + ".new", "w") as file:
-        json.dump(holder, file)
-    os.replace(OWNER + ".new", OWNER)
+    entry = {"verb": holder["verb"], "user": holder["user"]}
+    others = [other for other in read_history() if other != entry]
+    write_json(HISTORY, [entry, *others][:MAX_HISTORY])
+    write_json(OWNER, holder)
 
 
 def answer(rival: Optional[Holder]) -> None:
@@ -54,7 +70,7 @@ def answer(rival: Optional[Holder]) -> None:
     with contextlib.suppress(FileNotFoundError), open(OWNER) as file:
         owner = json.load(file)
     # The login shell may have printed something.
-    print("\npulumi-mesos lock: " + json.dumps({"rival": rival, "owner": owner}), flush=True)
+    print("\npulumi-mesos lock: " + json.dumps({"rival": rival, "owner": owner, "history": read_history()}), flush=True)
 
 
 def serve(action: str, holder: Holder, lease_sec: int) -> None:

@@ -5,7 +5,7 @@ import type { Connection } from "../../clients/ssh/connection";
 import { pythonCommand, RUN_FIRST_LINE } from "../../clients/ssh/python";
 import { commandArguments, startSsh } from "../../clients/ssh/ssh";
 import { firstLine } from "../../common/errors";
-import { asObject, type Json } from "../../common/json";
+import { asObject, type Json, objectsIn } from "../../common/json";
 import { endGroup } from "../../common/process";
 import program from "../../programs/lock/mesos_lock.py";
 import { toPython } from "../host/library";
@@ -31,18 +31,23 @@ const ANSWER_SEC = 30;
 const CLOSE_MS = 2000;
 const ANSWER = "pulumi-mesos lock: ";
 
-function parseAnswer(text: string): ShareState {
+function parseAnswer(text: string): Pick<Share, "state" | "history"> {
     try {
         const answer = asObject(JSON.parse(text) as Json);
         const [owner, rival] = [parseHolder(answer["owner"]), parseHolder(answer["rival"])];
-        return rival === undefined ? { kind: "granted", owner } : { kind: "busy", owner, rival };
+        return {
+            state: rival === undefined ? { kind: "granted", owner } : { kind: "busy", owner, rival },
+            history: objectsIn(answer["history"]).flatMap((entry) => parseHolder(entry) ?? []),
+        };
     } catch {
-        return { kind: "unknown", reason: "its answer is not valid JSON" };
+        return { state: { kind: "unknown", reason: "its answer is not valid JSON" }, history: [] };
     }
 }
 
 export class Share {
     public state: ShareState = { kind: "connecting" };
+    /** The latest owners since the host's boot. */
+    public history: readonly Pick<Holder, "verb" | "user">[] = [];
     public readonly startedMs = Date.now();
     /** Never rejects. */
     public readonly ended: Promise<void>;
@@ -79,7 +84,9 @@ export class Share {
         createInterface({ input: child.stdout }).on("line", (line) => {
             if (!line.startsWith(ANSWER)) return;
             clearTimeout(timer);
-            this.state = parseAnswer(line.slice(ANSWER.length));
+            const { state, history } = parseAnswer(line.slice(ANSWER.length));
+            this.state = state;
+            this.history = history;
         });
         child.stdin.write(`${JSON.stringify(`${program}\n${call}\n`)}\n`);
         await new Promise((resolve) => child.on("close", resolve));

@@ -73,8 +73,12 @@ export class SiteLock {
         return Array.from(this.shares.values(), ({ state }) => state);
     }
 
-    public get isGranted(): boolean {
-        return this.count("granted") > 0;
+    /** `USER@MACHINE` of the commands with the same verb that have had the lock, and have it no longer. */
+    public listPredecessors(): string[] {
+        const earlier = [...this.shares.values()].flatMap(({ state, history }) =>
+            state.kind === "granted" ? history : [],
+        );
+        return [...new Set(earlier.filter(({ verb }) => verb === this.holder.verb).map(({ user }) => user))];
     }
 
     /** Notices a suspension at once, even before the timers have run. */

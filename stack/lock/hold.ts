@@ -1,5 +1,5 @@
 /** Runs the work of a verb under the site's lock. */
-import { readRunContext, updateRunContext } from "../../common/runContext";
+import { updateRunContext } from "../../common/runContext";
 import { type Holder, readInheritedHolder } from "../../provider/lock/holder";
 import type { LockHost } from "../../provider/lock/share";
 import { SiteLock } from "../../provider/lock/siteLock";
@@ -30,11 +30,11 @@ export async function holdLock<T>(
     const inherited = readInheritedHolder();
     const lock = new SiteLock(inherited ?? holder, { onLost: stopProcess, waitSec });
     await lock.acquire(hosts, warn);
-    updateRunContext({ holder: { ...(inherited ?? holder), isGranted: lock.isGranted } });
+    updateRunContext({ holder: { ...(inherited ?? holder) }, predecessors: lock.listPredecessors() });
     try {
         return await work();
     } finally {
-        if (inherited === undefined) updateRunContext({ holder: undefined });
+        if (inherited === undefined) updateRunContext({ holder: undefined, predecessors: undefined });
         await lock.release();
     }
 }
@@ -49,6 +49,3 @@ export function holdMachines<T>(
         ? work()
         : holdLock(listLockHosts(plan), holder, work);
 }
-
-/** False for a stack without hosts, or if none of them answered: then other commands may be running. */
-export const isSiteLockGranted = (): boolean => readRunContext().holder?.["isGranted"] === true;

@@ -27,14 +27,15 @@ beforeAll(async () => {
 });
 afterAll(() => Promise.all([team.stop(), site.stop()]));
 
-test("the lock of a colleague's killed run is removed only on request", async () => {
+test("the lock of a colleague's run is removed only on request, even under the user name of the jobs", async () => {
+    site.moveLocks();
     await team.onBranch(
         () => site.write({ ...first, apps: { web: "sick" } }),
         () => cancelWhen(team.onLaptop("up", "--yes", "--skip-preview"), () => site.readApps()["web"] === "sick"),
     );
-    site.moveLocks("colleague");
+    site.moveLocks("laptop");
     const refusal = await merge({ apps: { web: "v1" } });
-    expect(refusal.text).toMatch(/## Nothing was deployed[^]*locked by colleague\W+runner-0/);
+    expect(refusal.text).toMatch(/## Nothing was deployed[^]*locked by \S+laptop/);
     expect(site.readApps()).toEqual({ web: "sick" });
     expect(await team.accept(refusal).succeed()).toContain("## Deployed test");
     expect(site.readApps()).toEqual({ web: "v1" });

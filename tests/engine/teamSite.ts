@@ -1,5 +1,6 @@
 /** The simulated site of `teamEvents`: the real command and engine, fake hosts with the real lock, and the lab's Marathon. */
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { hostname } from "node:os";
 import { join } from "node:path";
 import { listTree } from "../../common/listTree";
 import { expandRanges } from "../../site/hostRanges";
@@ -107,13 +108,17 @@ export class TeamSite {
         return statSync(this.stateFile, { throwIfNoEntry: false })?.mtimeMs;
     }
 
-    /** As if the killed job had run on a machine that is gone. @param user by default, the same */
-    public moveLocks(user?: string): void {
+    /** As if all runs so far had been on another machine. */
+    public moveLocks(machine = "runner-0"): void {
+        for (const name of listTree(this.stack.tools).filter((one) => one.endsWith("/history"))) {
+            const file = join(this.stack.tools, name);
+            writeFileSync(file, readFileSync(file, "utf8").replaceAll(`@${hostname()}"`, `@${machine}"`));
+        }
         const folder = this.pathOf("state/.pulumi/locks");
         for (const name of existsSync(folder) ? listTree(folder).filter((one) => one.endsWith(".json")) : []) {
             const file = join(folder, name);
-            const lock = JSON.parse(readFileSync(file, "utf8")) as { username: string };
-            writeFileSync(file, JSON.stringify({ ...lock, hostname: "runner-0", username: user ?? lock.username }));
+            const lock = JSON.parse(readFileSync(file, "utf8")) as object;
+            writeFileSync(file, JSON.stringify({ ...lock, hostname: machine }));
         }
     }
 

@@ -71,6 +71,12 @@ lockTest("a refusal names holder, verb and age; the holder's own runs share the 
     expect(lines).toEqual([]);
 });
 
+lockTest("the hosts remember who has run the same verb, whatever has run since", async () => {
+    const earlier = { "root@runner-1": "ci deploy", "root@laptop": "up", "root@m1": "backup" };
+    for (const [user, verb] of Object.entries(earlier)) await (await take({ ...createHolder(verb), user })).release();
+    expect((await take("ci deploy")).listPredecessors()).toEqual(["root@runner-1"]);
+});
+
 lockTest("of commands that start together, exactly one goes on", async () => {
     const results = await Promise.allSettled(["a", "b", "c"].map((verb) => take(verb)));
     expect(results.map(({ status }) => status).sort()).toEqual(["fulfilled", "rejected", "rejected"]);
