@@ -11,7 +11,6 @@ import { keepScale } from "../../clients/marathon/definitions/autoscaled";
 import { isResident } from "../../clients/marathon/definitions/defaults";
 import { outgrowsGroups } from "../../clients/marathon/definitions/upgrade";
 import { UNKNOWN } from "../../common/json";
-import { isRunFor } from "../../common/runContext";
 import { findDifferences, type Properties } from "../wire";
 import type { MarathonDependencies } from "./marathonServer";
 import { createState, DefinitionStep, isDeployed, parseInputs } from "./marathonStep";
@@ -27,15 +26,49 @@ function diffDefinitions(before: Properties, after: Properties): DiffResult {
     return { changes, replaces: changes.map(({ path }) => path), deleteBeforeReplace: true };
 }
 
-function describeCreation(definition: App, isRunning: boolean): string {
-    // The engine does not tell the plugin about that option.
-    if (isRunning)
-        return `is taken over: nothing restarts${isResident(definition) ? ", unless --replace names it" : ""}`;
-    const count = instancesOf(definition);
-    return `starts ${Number.isNaN(count) ? "its" : count} task${count === 1 ? "" : "s"}`;
+interface Effect {
+    readonly restartedTasks: number;
+    readonly text: string;
 }
 
-function describeUpdate(live: App, next: App, facts: MarathonFacts): { restartedTasks: number; text: string } {
+function describeStart(definition: App, condition = ""): Effect {
+    const count = instancesOf(definition);
+    return {
+        restartedTasks: 0,
+        text: `starts ${Number.isNaN(count) ? "its" : count} task${count === 1 ? "" : "s"}${condition}`,
+    };
+}
+
+/** @throws {UserError} if `up` would refuse it */
+async function previewCreation(step: DefinitionStep): Promise<Effect> {
+    const { definition } = step.inputs;
+    const live = await step.findRunning(definition.id);
+    if (live === undefined) {
+        await step.requireFreeId();
+        return describeStart(definition);
+    }
+    if (isDeployed(definition, live)) {
+        // The engine does not tell the plugin about that option.
+        const exception = isResident(definition) ? ", unless --replace names it" : "";
+        return { restartedTasks: 0, text: `is taken over: nothing restarts${exception}` };
+    }
+    if (JSON.stringify(definition).includes(UNKNOWN))
+        return {
+            restartedTasks: 0,
+            text: "exists already: up takes it over only if its definition turns out the same",
+        };
+    // One with volumes may be about to be replaced, and is then deleted first.
+    if (isResident(live) || isResident(definition))
+        return describeStart(
+            definition,
+            " if this run replaces it; otherwise up refuses it, because it exists with another definition",
+        );
+    step.mustUpdate(live);
+    const { restartedTasks, text } = describeUpdate(live, step.fitToLive(definition, live), await step.readFacts());
+    return { restartedTasks, text: `is taken over, and ${text}` };
+}
+
+function describeUpdate(live: App, next: App, facts: MarathonFacts): Effect {
     const { kind, tasks, text } = classifyChange(live, next);
     if (kind === "scale" && outgrowsGroups(live, instancesOf(next), facts))
         return {
@@ -60,17 +93,11 @@ export function marathonDefinitionType(kind: DefinitionKind, dependencies: Marat
         async create(properties, preview, context): Promise<State> {
             if (!preview) return openStep(properties, context).inTurn((step) => step.create());
             const { definition } = parseInputs(properties);
-            const step = properties["definition"] === UNKNOWN ? undefined : openStep(properties, context);
-            const live = await step?.findRunning(definition.id);
-            // One with volumes may be about to be replaced, and is then deleted first.
-            const isCertain =
-                live !== undefined &&
-                !isResident(live) &&
-                !isResident(definition) &&
-                !JSON.stringify(definition).includes(UNKNOWN);
-            if (isCertain && isRunFor("review")) step?.mustUpdate(live);
-            const text = describeCreation(definition, live !== undefined && isDeployed(definition, live));
-            context.log("info", `${definition.id}: ${text}`, { kind: "workEffect", restartedTasks: 0, text });
+            const effect =
+                properties["definition"] === UNKNOWN
+                    ? describeStart(definition)
+                    : await previewCreation(openStep(properties, context));
+            context.log("info", `${definition.id}: ${effect.text}`, { kind: "workEffect", ...effect });
             return createState(definition, UNKNOWN);
         },
 

@@ -34,6 +34,7 @@ import { type LiveDefinition, MarathonDeployer, readOwnDeployments, recordDeploy
 import { type MarathonConnection, type MarathonDependencies, parseServer, type ServerInputs } from "./marathonServer";
 import { checkOrphanedVolumes, checkRename, checkVolumeLoss } from "./marathonVolumes";
 import { type MastersInputs, mastersOf } from "./mesosOperator";
+import { describeOtherDefinition, requireFreeId } from "./occupiedIds";
 import {
     type CheckFailure,
     type CheckResult,
@@ -79,9 +80,11 @@ export function createState(definition: App, version = ""): State {
 /** Sorts the lists whose order has no meaning, so that a preview does not show them as changed. */
 const sortUnordered = (app: App): App => sortLists(app, unorderedAppFields) as App;
 
+const listDifferences = (definition: App, live: App): readonly string[] =>
+    classifyChange(live, keepScale(keepAssignedPorts(definition, live), live)).causes;
+
 /** Whether the server already has this definition. */
-export const isDeployed = (definition: App, live: App): boolean =>
-    classifyChange(live, keepScale(keepAssignedPorts(definition, live), live)).causes.length === 0;
+export const isDeployed = (definition: App, live: App): boolean => listDifferences(definition, live).length === 0;
 
 type Failure = Exclude<Outcome, { kind: "done" }>;
 
@@ -216,10 +219,13 @@ export class DefinitionStep {
     /** Whether a creation changes what runs, which must then be this stack's own. @throws {UserError} if it is not */
     public mustUpdate(live: App): boolean {
         if (isMarkedAsRestored(live) || wasInterrupted(this.context.urn)) return true;
-        if (isDeployed(this.inputs.definition, live)) return false;
-        throw new UserError(
-            `${live.id} exists already, with another definition; it was not changed\n  fix: import it first: pulumi import mesos:index:Marathon${this.kind === "app" ? "App" : "Pod"} ${this.context.name} ${live.id}, or delete it`,
-        );
+        const fields = listDifferences(this.inputs.definition, live);
+        if (fields.length === 0) return false;
+        throw new UserError(describeOtherDefinition(live.id, fields));
+    }
+
+    public requireFreeId(): Promise<void> {
+        return requireFreeId(this.connection.client, this.kind, formatValue(this.inputs.definition["id"]));
     }
 
     /** The declared definition with what the server and an autoscaler have chosen. */

@@ -17,11 +17,12 @@ import { checkJobVersion, fitsEveryVersion } from "../../clients/metronome/versi
 import { realClock } from "../../common/clock";
 import { UserError } from "../../common/errors";
 import { formatIssues } from "../../common/issue";
-import { type JsonObject, asObject, objectsIn, formatValue } from "../../common/json";
+import { type JsonObject, asObject, objectsIn, formatValue, UNKNOWN } from "../../common/json";
 import { wasInterrupted } from "../../common/runContext";
 import type { Properties } from "../wire";
 import { parseServer, SERVER_PROPERTIES } from "./marathonServer";
 import type { MetronomePreview } from "./metronomePreview";
+import { describeOtherDefinition } from "./occupiedIds";
 import {
     type CheckResult,
     checkThat,
@@ -109,6 +110,8 @@ function logTakeOver(subject: string, context: Context): void {
     context.log("info", `${subject} ${text}`, { kind: "workEffect", restartedTasks: 0, text });
 }
 
+const isKnown = (definition: JsonObject): boolean => !JSON.stringify(definition).includes(UNKNOWN);
+
 export function metronomeJobType(dependencies: MetronomeDependencies): ResourceType {
     return {
         check(properties, _previous, context) {
@@ -136,8 +139,10 @@ export function metronomeJobType(dependencies: MetronomeDependencies): ResourceT
             if (preview) {
                 const previewed = openPreview(dependencies, properties);
                 const running = await previewed.findJob(id);
-                if (running && changedFields(normalizeJob(running), job).length === 0)
-                    logTakeOver(`job ${id}`, context);
+                const fields = running ? changedFields(normalizeJob(running), job) : [];
+                if (fields.length > 0 && isKnown(job) && !wasInterrupted(context.urn))
+                    throw new UserError(describeOtherDefinition(`job ${id}`, fields));
+                if (running && fields.length === 0) logTakeOver(`job ${id}`, context);
                 else await previewed.createJob(job, context);
                 return state;
             }
@@ -148,10 +153,9 @@ export function metronomeJobType(dependencies: MetronomeDependencies): ResourceT
                 await client.createJob(job);
             } else if (wasInterrupted(context.urn)) {
                 await client.updateJob(job);
-            } else if (changedFields(normalizeJob(present), job).length > 0) {
-                throw new UserError(
-                    `job ${id} exists already, with another definition; it was not changed\n  fix: import it first: pulumi import mesos:index:MetronomeJob ${context.name} ${id}, or delete it`,
-                );
+            } else {
+                const fields = changedFields(normalizeJob(present), job);
+                if (fields.length > 0) throw new UserError(describeOtherDefinition(`job ${id}`, fields));
             }
             return state;
         },
@@ -244,6 +248,14 @@ export function metronomeScheduleType(dependencies: MetronomeDependencies): Reso
             if (preview) {
                 const previewed = openPreview(dependencies, properties);
                 const [running] = objectsIn((await previewed.findJob(jobId))?.["schedules"]);
+                // One with another id may be about to be replaced.
+                if (running?.["id"] === scheduleId && isKnown(schedule) && !isSameSchedule(running, schedule))
+                    throw new UserError(
+                        describeOtherDefinition(
+                            `the schedule of job ${jobId}`,
+                            changedFields(scheduleToSend(running), schedule),
+                        ),
+                    );
                 if (
                     running &&
                     isSameSchedule(running, schedule) &&

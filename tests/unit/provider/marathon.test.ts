@@ -140,12 +140,34 @@ describe("an app", () => {
 
     test("that exists already is left alone, unless an interrupted run has created it", async () => {
         await create(app, web);
-        await expect(create(app, { ...web, cmd: "other" })).rejects.toThrow(
-            /exists already.*\n.*pulumi import mesos:index:MarathonApp web \/shop\/web/,
-        );
+        const other = await checked(app, inputs({ ...web, cmd: "other" }));
+        for (const isPreview of [true, false])
+            await expect(app.create(other, isPreview, context)).rejects.toThrow(
+                /exists already, with another cmd;.*\n.*capture/,
+            );
         const changes = fake.changes.length;
         await create(app, web);
         expect(fake.changes).toHaveLength(changes);
+    });
+
+    test.each([
+        ["/shop", "rejected"],
+        ["/shop/web/main", "rejected"],
+        ["/shop/web2", "fulfilled"],
+        ["/sho", "fulfilled"],
+    ])("with the id %s beside /shop/web is %s by the preview, as by the server", async (id, status) => {
+        await create(app, web);
+        const other = await checked(app, inputs({ ...web, id }));
+        for (const isPreview of [true, false])
+            expect(await Promise.allSettled([app.create(other, isPreview, context)])).toMatchObject([{ status }]);
+    });
+
+    test("gets the id of a group once that is empty", async () => {
+        const [properties, { id, outputs }] = await create(app, web);
+        await app.delete(id, properties, outputs, context);
+        const renamed = await checked(app, inputs({ ...web, id: "/shop" }));
+        for (const isPreview of [true, false]) await app.create(renamed, isPreview, context);
+        expect(fake.readyInstances("/shop")).toHaveLength(3);
     });
 
     test("is refused by the check, with the path of each fault", async () => {

@@ -153,9 +153,11 @@ test("a cycle never reaches the server", async () => {
 test("a job that exists already is left alone, unless it is the same", async () => {
     await create(job, jobInputs(backup));
     await create(job, jobInputs(backup));
-    await expect(create(job, jobInputs({ ...backup, description: "other" }))).rejects.toThrow(
-        /pulumi import mesos:index:MetronomeJob/,
-    );
+    const other = jobInputs(normalizeJob({ ...backup, description: "other" }));
+    for (const isPreview of [true, false])
+        await expect(job.create(other, isPreview, context)).rejects.toThrow(
+            "exists already, with another description;",
+        );
 });
 
 test("a new id replaces a job, and a schedule only after the old one is deleted", () => {

@@ -1,0 +1,44 @@
+/** Why something that runs keeps a declared app, pod or job from being created. */
+import type { DefinitionKind, MarathonClient } from "../../clients/marathon/client";
+import { UserError } from "../../common/errors";
+import { asObject, asString, objectsIn } from "../../common/json";
+import { formatNames } from "../../common/wording";
+
+/** @param fields those that differ. Their values may be passwords */
+export const describeOtherDefinition = (subject: string, fields: readonly string[]): string =>
+    `${subject} exists already, with another ${formatNames(fields)}; it was not changed\n` +
+    "  fix: declare it as it runs, and change it in a later run: pulumi-mesos capture writes its file once you have moved yours away. Or delete it on the server";
+
+type KindsById = ReadonlyMap<string, DefinitionKind>;
+
+/** A preview changes nothing, so one answer serves all of its steps. */
+const runningIds = new WeakMap<MarathonClient, Promise<KindsById>>();
+const LIST_TIMEOUT_MS = 30_000;
+
+async function readRunningIds(client: MarathonClient): Promise<KindsById> {
+    const kinds = new Map<string, DefinitionKind>();
+    if ((await client.getFacts()) === undefined) return kinds;
+    const [apps, pods] = await Promise.all(
+        ["/v2/apps", "/v2/pods"].map((path) => client.http.tryGet(path, LIST_TIMEOUT_MS)),
+    );
+    for (const { id } of objectsIn(asObject(apps)["apps"])) kinds.set(asString(id), "app");
+    for (const { id } of objectsIn(pods)) kinds.set(asString(id), "pod");
+    return kinds;
+}
+
+/**
+ * For previews. Marathon gives an id to only one app, pod or group with members (the validators in Group.scala), and the engine deletes
+ * what is no longer declared after it has created the rest.
+ *
+ * @throws {UserError} if the server would refuse the id
+ */
+export async function requireFreeId(client: MarathonClient, kind: DefinitionKind, id: string): Promise<void> {
+    const running = runningIds.get(client) ?? readRunningIds(client);
+    runningIds.set(client, running);
+    for (const [other, otherKind] of await running)
+        if (other === id ? otherKind !== kind : other.startsWith(`${id}/`) || id.startsWith(`${other}/`))
+            throw new UserError(
+                `${kind} ${id} cannot be created while the ${otherKind} ${other} exists: an id names only one app, pod or group\n` +
+                    `  fix: choose another id; or remove ${other} in one run, and add ${id} in the next`,
+            );
+}
