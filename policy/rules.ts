@@ -198,7 +198,9 @@ export function checkHeadroom(
 ): Violation[] {
     const apps = findDefinitions(all).filter(({ type }) => !type.endsWith("MetronomeJob"));
     const [first] = apps;
-    if (first === undefined) return [];
+    // Without pools, the apps run on agents that the stack does not know.
+    const hasAgents = findHostConfigs(all).some((host) => serviceOf(host)["kind"] === "mesosAgent");
+    if (first === undefined || !hasAgents) return [];
     const zones = new Map<string, Capacity>();
     for (const host of findHostConfigs(all)) {
         const { kind, drained, resources } = serviceOf(host);

@@ -64,6 +64,13 @@ function readAgent(step: Step, side: Side, zones: ReadonlyMap<string, string>): 
     return [{ pool, zone, agents: 1, cpus: asNumber(resources.cpus), memMiB: asNumber(resources.memMiB) }];
 }
 
+/** False for a stack without pools, whose apps run on agents of unknown capacity. */
+export const hasOwnAgents = ({ steps }: Preview): boolean =>
+    steps.some(
+        ({ type, before, after }) =>
+            type === hostConfigType && knownInputs((after ?? before)?.inputs)?.service.kind === "mesosAgent",
+    );
+
 type Definition = ReturnType<typeof definitionOf>;
 
 /** The resources of all instances of an app or pod. */

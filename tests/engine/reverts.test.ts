@@ -85,6 +85,10 @@ describe("a killed run on a stack of apps", () => {
         expect(readCommands()).toEqual(["good", undefined]);
     });
 
+    test("leaves a report without dangers, although the stack has no agents", async () => {
+        expect(await run("report", "--fail-on", "danger").succeed()).not.toContain("do not fit");
+    });
+
     test.each<[string, () => Promise<unknown>]>([
         ["a refresh of something else", () => run("refresh", "--yes", "--target=**:Stack::*").succeed()],
         ["a step of a restore", () => openStack(stack).repairResources(["**:Stack::*"])],

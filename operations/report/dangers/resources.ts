@@ -6,7 +6,7 @@ import { splitRecorded } from "../../../provider/unfinishedReason";
 import { nameOf } from "../../../provider/urn";
 import { describeSecretRenewal } from "../../../site/change/secretChange";
 import type { Step } from "../../../stack/preview/steps";
-import { type Amount, worstZones } from "../capacity";
+import { type Amount, hasOwnAgents, worstZones } from "../capacity";
 import { authorityType } from "../certificates";
 import { type Changes, type Danger, dangersOf } from "./danger";
 
@@ -133,8 +133,8 @@ function findShortages(needed: Resources, available: Resources): string[] {
     ];
 }
 
-export function capacityDangers({ capacity }: Changes): Danger[] {
-    if (capacity === undefined) return [];
+export function capacityDangers({ preview, capacity }: Changes): Danger[] {
+    if (capacity === undefined || !hasOwnAgents(preview)) return [];
     const { before, after } = capacity;
     const shortages = findShortages(after.declared, after.total);
     const zones = shortages.length > 0 ? [] : worstZones(after);

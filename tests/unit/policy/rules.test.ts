@@ -151,6 +151,7 @@ describe("headroom", () => {
         const drained = [agent("w1", "a", 10, 1000, true), ...agents.slice(1)];
         expect(checkHeadroom([...drained, web(6, 1)], { sparePercent: 0 })).toHaveLength(1);
         const job = resource("mesos:index:MetronomeJob", "job", { definition: { cpus: 1000 } });
+        expect(checkHeadroom([web(6, 1)], { sparePercent: 0 })).toEqual([]);
         expect(checkHeadroom([...agents, job], { sparePercent: 0 })).toEqual([]);
         const container = { resources: { cpus: 3, mem: 1 } };
         const pod = resource("mesos:index:MarathonPod", "pod", {
