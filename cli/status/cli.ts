@@ -130,7 +130,9 @@ export async function showStatus({
     const plan = await connectBastion(declared, state);
     let secrets = await readStackSecrets(location, plan, state);
     let connect = await prepareServers(location, site, secrets, state);
-    const readBackups = createBackupReader({ ...location, site, plan }, openSsh);
+    const readBackups = createBackupReader({ ...location, site, plan }, openSsh, async () =>
+        selectSiteResources(location.recorded?.name, (await readState()) ?? []),
+    );
     let isRefused = false;
     const read = async (): Promise<SiteStatus> => {
         // An `up` in the meantime may have replaced the credential.

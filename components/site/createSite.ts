@@ -1,6 +1,7 @@
 /** Checks and plans a site, and has it registered. The stack file, `MesosSite` and the single components all come here. */
 import * as pulumi from "@pulumi/pulumi";
 import { parseConsents } from "../../common/consent";
+import { readRunContext } from "../../common/runContext";
 import { encodeFact } from "../../provider/facts";
 import { requirePlugin } from "../../provider/sdk/pluginEntry";
 import { checkRenames } from "../../site/change/hostRename";
@@ -9,6 +10,7 @@ import { routeToScheduler } from "../../site/plan/routes";
 import { readMembers } from "../autoscale/members";
 import type { SiteCloud } from "../openstack";
 import { warnAboutLostWork } from "../shared/lostWork";
+import { hasEngine } from "../shared/ownState";
 import { guardPackages } from "../shared/packageGuard";
 import { guardRemovals } from "../shared/removalGuard";
 import { findScope } from "../shared/scope";
@@ -59,6 +61,15 @@ function openCloud(
     });
 }
 
+/** `pulumi-mesos` holds the site's lock during a deployment, and backs up the state afterwards. */
+function remindOfBackup({ site: { backup, rehearsal } }: PlannedSite): void {
+    const isPlainUp = hasEngine() && !pulumi.runtime.isDryRun() && readRunContext().holder === undefined;
+    if (isPlainUp && backup !== undefined && rehearsal === undefined)
+        void pulumi.log.warn(
+            `plain pulumi does not back up the state and its secrets\n  fix: after a change, run pulumi-mesos backup -s ${pulumi.getStack()}`,
+        );
+}
+
 /** Keeps placeholders out of the inputs of all the site's resources. */
 function tieInputs<P extends Pool>(layout: Layout<P>, { tie }: MissingAddresses): Layout<P> {
     const scope = findScope(layout.owner);
@@ -99,6 +110,7 @@ export function createSite<P extends Pool>(
     const draft = completePlans(site, members);
     requireSecrets(draft.plan, draft.work, source.secrets);
     requireOwnKeys(site);
+    remindOfBackup(site);
 
     const missing = new MissingAddresses();
     const isWaiting = listAssigned(draft.plan.openstack).length > 0;

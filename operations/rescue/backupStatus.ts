@@ -1,5 +1,6 @@
 /** The latest backup of each part of a site, whether the hosts' timer or `pulumi-mesos backup` has made it. */
 import type { BackupStore } from "../../clients/backups/backupStore";
+import type { RecordedResource } from "../../clients/pulumiState";
 import type { Ssh } from "../../clients/ssh/ssh";
 import { firstLine } from "../../common/errors";
 import { planSite } from "../../site";
@@ -11,6 +12,7 @@ import { type DataAge, readDataAges } from "./data/dataBackups";
 import { hostParts, type Part } from "./manifest";
 import { findMembers, type RescueSite } from "./site";
 import { connectMachines, openSiteStore } from "./siteStore";
+import { isModifiedAfter, listStores } from "./stateBackup";
 
 export interface BackupStatus {
     readonly part: Part | `data ${string}`;
@@ -74,8 +76,16 @@ function describeData({ name, timeMs, trouble }: DataAge, now: Date): BackupStat
 
 export type BackupReader = (now: Date) => Promise<BackupStatus[]>;
 
-/** Asks the hosts and `backup.to`. State and secrets are read only once, however often it is called. */
-export function createBackupReader(declared: Omit<RescueSite, "members">, ssh: Ssh): BackupReader {
+/**
+ * Asks the hosts and `backup.to`. State and secrets are read only once, however often it is called.
+ *
+ * @param readDeployed the site's resources, to compare the backup of the state with. @default - it is not compared
+ */
+export function createBackupReader(
+    declared: Omit<RescueSite, "members">,
+    ssh: Ssh,
+    readDeployed?: () => Promise<readonly RecordedResource[]>,
+): BackupReader {
     const { site, plan, folder, stack } = declared;
     const { backup } = site;
     if (backup === undefined || site.rehearsal !== undefined) return () => Promise.resolve([]);
@@ -84,10 +94,22 @@ export function createBackupReader(declared: Omit<RescueSite, "members">, ssh: S
         stack: new PulumiStack(folder, stack).readOnly(),
     };
     let connected: RescueSite | undefined;
-    let store: BackupStore | undefined;
-    const readStore = async (): Promise<BackupRecord[]> => {
-        store ??= await openSiteStore(context, backup.to, storeTimeoutSec);
+    const stores = new Map<string, BackupStore>();
+    const readStore = async (location = backup.to): Promise<BackupRecord[]> => {
+        const store = stores.get(location) ?? (await openSiteStore(context, location, storeTimeoutSec));
+        stores.set(location, store);
         return readStoreRecords(store, plan.cluster);
+    };
+    const compareState = async (status: BackupStatus): Promise<BackupStatus> => {
+        if (status.part !== "pulumi" || status.at === undefined || readDeployed === undefined) return status;
+        const resources = await readDeployed();
+        if (!isModifiedAfter(resources, Date.parse(status.at))) return status;
+        // A colleague's deployment may be in the timer's store only. A store that cannot be read proves nothing.
+        const records = await Promise.all(listStores(context.site, false).map(readStore)).catch(() => undefined);
+        const isCurrent = ({ part, time }: BackupRecord): boolean =>
+            part === "pulumi" && !isModifiedAfter(resources, time * 1000);
+        if (records === undefined || records.flat().some(isCurrent)) return status;
+        return { ...status, isOptional: false, trouble: "older than the last deployment; run pulumi-mesos backup" };
     };
     return async (now) => {
         // Without the state, the failures of single hosts are reported.
@@ -96,7 +118,7 @@ export function createBackupReader(declared: Omit<RescueSite, "members">, ssh: S
             readBackups(connected?.plan ?? plan, ssh, now, readStore()),
             readDataAges(connected ?? declared, ssh),
         ]);
-        return [...parts, ...data.map((age) => describeData(age, now))];
+        return [...(await Promise.all(parts.map(compareState))), ...data.map((age) => describeData(age, now))];
     };
 }
 

@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { isAbsolute } from "node:path/posix";
 import type { BackupStore } from "../../clients/backups/backupStore";
 import { manifestName, storeKindOf } from "../../clients/backups/location";
+import type { RecordedResource } from "../../clients/pulumiState";
 import { UserError } from "../../common/errors";
 import { groupBy } from "../../common/groupBy";
 import { asObject } from "../../common/json";
@@ -28,7 +29,7 @@ const isRelative = (location: string): boolean => storeKindOf(location) === "fol
  * A folder of the checkout is on one machine only, so the state then also goes to the store of the hosts' timer.
  * @param isPipeline its checkout is discarded
  */
-function listStores({ site: { backup, rehearsal } }: RescueSite, isPipeline: boolean): string[] {
+export function listStores({ site: { backup, rehearsal } }: RescueSite, isPipeline: boolean): string[] {
     if (backup === undefined || rehearsal !== undefined) return [];
     const { to, timer } = backup;
     if (!isRelative(to)) return [to];
@@ -114,6 +115,10 @@ export async function backUpDeployed(deployed: Deployed, isPipeline = false): Pr
     if (failures.length > 0) throw new UserError(failures.join("\n"));
 }
 
+/** It misses deletions, but needs neither a digest nor the whole state. Backups record their time to the second. */
+export const isModifiedAfter = (resources: readonly RecordedResource[], backupMs: number): boolean =>
+    resources.some(({ modified = "" }) => Date.parse(modified) >= backupMs + 1000);
+
 /** For a pipeline. @returns why the present state could not be restored */
 export async function findStateBackupFaults(location: StackLocation): Promise<string[]> {
     const stack = new PulumiStack(location.folder, location.stack).readOnly();
@@ -131,7 +136,7 @@ export async function findStateBackupFaults(location: StackLocation): Promise<st
                 if (newest === undefined) faults.push(`${store} has none`);
                 else if (
                     newest.digest === undefined
-                        ? state.resources.some(({ modified = "" }) => Date.parse(modified) > newest.ms)
+                        ? isModifiedAfter(state.resources, newest.ms)
                         : newest.digest !== identifyState(state.resources).digest
                 )
                     faults.push(`${newest.name} is older than the last deployment`);

@@ -5,8 +5,9 @@ import { ResizeEngine } from "../../operations/autoscale/engine";
 import { findDefaultsRecord } from "../../site/deployed/keptDefaults";
 import { startPrepared } from "../../stack/engine/start";
 import { PulumiStack } from "../../stack/pulumiStack";
+import { writeLockSsh } from "../fakes/lockHosts";
 import { FakeMarathon } from "../fakes/marathon";
-import { cancelWhen } from "../support/team";
+import { cancelWhen, createAgeKey } from "../support/team";
 import { changed, planOf } from "../unit/site/sites";
 import { Command, GIVEN_SECRETS, HOSTLESS_SITE } from "./command";
 import { shared } from "./shared";
@@ -119,4 +120,32 @@ describe("a killed run on a stack of apps", () => {
         await up().succeed();
         expect(readCommands()).toEqual(["good", undefined]);
     });
+});
+
+test("after plain Pulumi, the run and status ask for a backup of the state", async () => {
+    const stack = new Stack({}, { hasOwnProcesses: true });
+    const run = async (...args: string[]): Promise<string> =>
+        (await new Command(args, stack.dir, stack.env()).ended).text;
+    const backup = { recipients: [createAgeKey(join(stack.dir, "age.key"))], to: join(stack.dir, "backups") };
+    const site = {
+        cluster: "one",
+        distribution: { kind: "installed" },
+        hosts: { m1: { kind: "bareMetal", address: "127.0.0.1" } },
+        zookeeper: { members: { m1: 1 } },
+        masters: { members: ["m1"] },
+        backup,
+    };
+    const [reminder, problem] = ["run pulumi-mesos backup -s test", "backup of pulumi: older than the last deployment"];
+    try {
+        writeLockSsh(stack.tools);
+        stack.declare(site);
+        expect(await run("up", "--skip-preview")).not.toContain(reminder);
+        stack.declare({ ...site, frameworks: { spark: { roles: ["spark"] } } });
+        expect(stack.up().text).toContain(reminder);
+        expect(await run("status")).toContain(problem);
+        expect(await run("up", "--skip-preview")).toContain("the state is backed up");
+        expect(await run("status")).not.toContain(problem);
+    } finally {
+        stack.remove();
+    }
 });
