@@ -5,6 +5,8 @@ import { stringify } from "yaml";
 import { REFERENCE } from "../../clients/definitions/references";
 import type { MarathonClient } from "../../clients/marathon/client";
 import { factsFromInfo } from "../../clients/marathon/definitions";
+import { dependenciesOf } from "../../clients/marathon/definitions/paths";
+import { dependenciesOf as listJobDependencies } from "../../clients/metronome/dependents";
 import { findPulumiProject } from "../../clients/pulumiProject";
 import { firstLine, UsageError, UserError } from "../../common/errors";
 import { asObject, asString, type JsonObject, objectsIn } from "../../common/json";
@@ -62,9 +64,27 @@ async function listRunning({ marathon, metronome }: SiteServers): Promise<Runnin
     ];
 }
 
+const isIn = ({ id }: Running, wanted: string): boolean => `${id}/`.startsWith(wanted.replace(/\/*$/, "/"));
+
+/** Adds what they depend on, directly or not: a stack with an undeclared dependency is invalid. */
+function addDependencies(
+    chosen: readonly Running[],
+    all: readonly Running[],
+    declared: ReadonlySet<string>,
+): Running[] {
+    const found = new Set(chosen);
+    for (const { kind, id, live } of found)
+        for (const dependency of kind === "job" ? listJobDependencies(live) : dependenciesOf(live, id)) {
+            const members = all.filter((one) => isIn(one, dependency));
+            if (members.some((one) => declared.has(one.id) || found.has(one))) continue;
+            if (members.length > 0) print(`${id} depends on ${dependency}, so that is captured too`);
+            for (const member of members) found.add(member);
+        }
+    return [...found];
+}
+
 /** @throws {UsageError} when nothing has one of the ids */
 function selectRunning(all: readonly Running[], ids: readonly string[]): readonly Running[] {
-    const isIn = ({ id }: Running, wanted: string): boolean => `${id}/`.startsWith(wanted.replace(/\/*$/, "/"));
     const unknown = ids.find((id) => !all.some((one) => isIn(one, id)));
     if (unknown !== undefined) {
         const advice =
@@ -181,7 +201,7 @@ function warnOfErrors({ location, site, declared }: OpenSite): void {
     if (issues.length === 0) return;
     process.stderr.write(`${formatIssues(stack.locate(issues, file))}\n`);
     warn(
-        `check and up refuse the stack with ${formatCount(issues.length, "error")}\n  fix: correct the new files, capture what they depend on, or delete them: what no file has declared keeps running`,
+        `check and up refuse the stack with ${formatCount(issues.length, "error")}\n  fix: correct the new files, or delete them: what no file has declared keeps running`,
     );
 }
 
@@ -200,13 +220,14 @@ export async function captureWork(ids: readonly string[], options: CaptureOption
     const declared = new Set(Object.values(listDeclaredIds(work)).flat());
     const all = await listRunning(servers);
     const running = selectRunning(all, ids);
-    const undeclared = running.filter(({ id }) => !declared.has(id));
+    const chosen = running.filter(({ id }) => !declared.has(id));
+    const undeclared = addDependencies(chosen, all, declared);
     const written =
         undeclared.length === 0
             ? 0
             : await writeFiles(undeclared, open, await collectPasswords(all, open, work), options.dryRun === true);
     print(
-        `${options.dryRun ? "would write" : "wrote"} ${formatCount(written, "file")}; ${running.length - undeclared.length} declared already`,
+        `${options.dryRun ? "would write" : "wrote"} ${formatCount(written, "file")}; ${running.length - chosen.length} declared already`,
     );
     for (const field of new Set(undeclared.map(fieldOf)))
         if (site[field].length === 0) print(`add \`${field}: [${field}]\` to the site`);

@@ -13,7 +13,7 @@ const declareCapture = () =>
             3: "the stack has errors, or a server could not be read",
         },
     })
-        .argument("[ID...]", "only these apps, pods, groups or jobs")
+        .argument("[ID...]", "only these apps, pods, groups or jobs, and what they depend on")
         .option("--dry-run", "list the files and secrets, and write nothing")
         .addOption(clusterOption());
 

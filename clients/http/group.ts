@@ -4,6 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { sendChange } from "../../common/changeTracker";
 import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { UnreachableError, UserError } from "../../common/errors";
+import { joinUrl } from "../../common/formats/url";
 import { authorizationHeader } from "../credential";
 import type { Route } from "../ssh/connection";
 import { type HttpRequest, type RequestError, requestText, sendRequest } from "./request";
@@ -112,7 +113,7 @@ export class HttpGroup {
 
     /** @param server its index. @default - the current one */
     public resolveUrl(path: string, server = this.current): string {
-        return new URL(path, this.endpoint.urls[server % this.endpoint.urls.length]).href;
+        return joinUrl(this.endpoint.urls[server % this.endpoint.urls.length] ?? "", path);
     }
 
     /** Indexes of all servers, the current one first. */

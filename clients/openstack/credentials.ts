@@ -218,11 +218,26 @@ function adviseToken(cloud: JsonObject, auth: Auth, env: Environment["env"]): st
 /** Keystone's URL with its version. */
 const formatAuthUrl = (url: string): string => `${url.replace(/\/+$/, "").replace(/\/v3$/, "")}/v3`;
 
+/**
+ * A shell keeps the carriage returns of an openrc file in the values. Removing them here would not help the OpenStack plugin, and the
+ * shell may have skipped other lines.
+ *
+ * @param used values that the login needs
+ */
+function refuseCarriageReturns(used: readonly unknown[], env: Environment["env"]): void {
+    const names = Object.keys(env).filter((name) => name.startsWith("OS_") && env[name]?.endsWith("\r"));
+    if (names.some((name) => used.includes(env[name])))
+        throw new UserError(
+            `a carriage return ends ${names.sort().join(", ")}: the openrc file has Windows line ends\n  fix: tr -d '\\r' <FILE >openrc.sh, and source that in a new shell`,
+        );
+}
+
 /** @throws {UserError} when something is missing; the message never contains a secret */
 export function readCloudSettings(ref: CloudRef, environment = currentEnvironment()): CloudSettings {
     const { env } = environment;
     const cloudName = ref.cloud ?? (ref.authUrl === undefined ? env["OS_CLOUD"] || undefined : undefined);
     const requestedRegion = textOrUndefined(ref.region ?? env["OS_REGION_NAME"]);
+    refuseCarriageReturns([cloudName, requestedRegion], env);
     const cloud = cloudName === undefined ? {} : readCloud(cloudName, requestedRegion, environment);
     const declared = readAuth(cloud);
     // The name of the project, in the stack file or in clouds.yaml, says more than an id that the shell still has.
@@ -237,6 +252,7 @@ export function readCloudSettings(ref: CloudRef, environment = currentEnvironmen
                   project_id: ref.tenant === undefined ? declared["project_id"] : undefined,
               };
     const authUrl = ref.authUrl ?? auth["auth_url"];
+    refuseCarriageReturns(Object.values({ ...auth, auth_url: authUrl }), env);
     if (authUrl === undefined)
         throw new UserError("the address of Keystone is missing: set auth_url in clouds.yaml, or OS_AUTH_URL");
     // A password is tried whatever `auth_type` says, as the OpenStack plugin does.

@@ -10,3 +10,14 @@ export const encodeUrlLogin = (text: string): string =>
 /** Encodes the value of a parameter, unless it is valid there already. */
 export const encodeUrlParameter = (text: string): string =>
     /^([\w.~!$'()*,=:@/?-]|%[\da-f]{2})*$/i.test(text) ? text : encodeURIComponent(text);
+
+/**
+ * Appends a path to the URL of a server, which may have a prefix behind a reverse proxy. The URL of Marathon's or Metronome's own pages
+ * or API stands for that of the server.
+ *
+ * @param path begins with a slash
+ */
+export function joinUrl(base: string, path: string): string {
+    const prefix = new URL(base).pathname.replace(/\/+/g, "/").replace(/^\/(ui|v1|v2)(\/.*)?$|\/$/, "");
+    return new URL(prefix + path, base).href;
+}

@@ -32,5 +32,8 @@ export function suggestType(field: string, value: unknown, types: readonly strin
     if (types.includes("boolean") && /^(y|yes|on|true)$/i.test(value)) return "true";
     if (types.includes("boolean") && /^(n|no|off|false)$/i.test(value)) return "false";
     if (types.includes("number") || types.includes("integer")) return suggestNumber(field, value);
-    return types.includes("array") ? formatList(splitList(hideUrlCredentials(value))) : undefined;
+    if (!types.includes("array")) return undefined;
+    // Mesos writes ranges of ports in brackets, and a whole list may have been quoted.
+    const items = /^\s*\[(.*)\]\s*$/.exec(value)?.[1] ?? value;
+    return formatList(splitList(hideUrlCredentials(/^[^[]*\]/.test(items) ? value : items)));
 }

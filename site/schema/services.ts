@@ -20,10 +20,16 @@ const existingServers = (title: string, examplePort: number) =>
     z
         .strictObject({
             urls: z
-                .array(z.string().regex(/^https?:\/\/[^/\s?#@]+\/?$/, { error: "must be like http://host:port" }))
+                .array(
+                    z
+                        .string()
+                        .regex(/^https?:\/\/[^/\s?#@]+(\/[\w.~%-]+)*\/?$/, {
+                            error: "must be like http://host:port or https://proxy/path",
+                        }),
+                )
                 .min(1)
                 .describe(
-                    `URLs of all ${title} servers, e.g. \`http://10.0.0.1:${examplePort}\`. The leader is found automatically.`,
+                    `URLs of all ${title} servers, e.g. \`http://10.0.0.1:${examplePort}\`. Behind a reverse proxy, they may have a path. The leader is found automatically.`,
                 ),
             user: nonEmptyText("User for HTTP basic authentication. Default: none.").optional(),
             passwordSecret: secretName

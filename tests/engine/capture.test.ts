@@ -90,8 +90,18 @@ test("a second run skips what is declared, and overwrites no file", async () => 
     });
 });
 
+test("a group comes with what it depends on, so the stack stays valid", async () => {
+    const apps = { "/disk/nfs": [], "/data/db": ["/disk"], "/data/cache": [], "/shop/web": ["../data/db", "/team1"] };
+    for (const [id, dependencies] of Object.entries(apps))
+        await request(`${services.marathon}/v2/apps`, { id, cmd: "serve", ...resources, dependencies });
+    expect(await run("capture", "/shop")).toContain("wrote 3 files");
+    expect(await run("capture", "/data")).toContain("wrote 1 file; 1 declared already");
+});
+
 test("a later run uses the stack's secrets, and names the files that check refuses", async () => {
     await request(`${services.marathon}/v2/apps`, { id: "/needy", cmd: "serve t0ken", dependencies: ["/late"] });
-    expect(await run("capture", "/needy")).toMatch(/apps\/needy.yaml.*\nerror APP_DEPENDENCY_UNKNOWN[^]*fix: correct/);
+    expect((await start("capture", "/needy").ended).text).toMatch(
+        /apps\/needy.yaml.*\nerror APP_DEPENDENCY_UNKNOWN[^]*fix: correct/,
+    );
     expect(readFileSync(join(stack.dir, "apps/needy.yaml"), "utf8")).toContain("serve ${secret:job-backup-cmd:raw}");
 });

@@ -68,7 +68,10 @@ describe("a killed run on a stack of apps", () => {
     }
 
     beforeAll(async () => {
-        stack.declare({ ...HOSTLESS_SITE, marathon: { existing: { urls: [await marathon.start()] } }, apps: ["apps"] });
+        const url = await marathon.start();
+        // No master answers there, so the agents stay unknown.
+        const masters = { ...HOSTLESS_SITE.masters, port: Number(new URL(url).port) };
+        stack.declare({ ...HOSTLESS_SITE, masters, marathon: { existing: { urls: [url] } }, apps: ["apps"] });
         stack.pulumi("config", "set-all", "-s", "test", ...GIVEN_SECRETS);
         mkdirSync(join(stack.dir, "apps"));
     });
@@ -130,7 +133,9 @@ test("after plain Pulumi, the run and status ask for a backup of the state", asy
     const site = {
         cluster: "one",
         distribution: { kind: "installed" },
-        hosts: { m1: { kind: "bareMetal", address: "127.0.0.1" } },
+        hosts: { m1: { kind: "bareMetal", address: "m1.invalid" } },
+        // Every request of status ends at the fake ssh.
+        ssh: { proxyJump: "gate.invalid" },
         zookeeper: { members: { m1: 1 } },
         masters: { members: ["m1"] },
         backup,

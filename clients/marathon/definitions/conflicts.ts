@@ -108,7 +108,7 @@ function checkDependencies(all: readonly DeclaredApp[], known: ReadonlySet<strin
             const isKnown = ids.some((other) => other === dependency || other.startsWith(`${dependency}/`));
             if (!isKnown && !known.has(dependency))
                 findings.refuse("APP_DEPENDENCY_UNKNOWN", id, `depends on ${dependency}, which is not declared`, {
-                    fix: suggestName(dependency, ids),
+                    fix: suggestName(dependency, ids) ?? "declare it, or remove it from `dependencies`",
                 });
         }
     // An app that depends on itself is refused by its own checks.

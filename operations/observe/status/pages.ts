@@ -1,4 +1,5 @@
 /** The web pages that a site's own services serve. */
+import { joinUrl } from "../../../common/formats/url";
 import type { HostSpec, SitePlan } from "../../../site/plan/types";
 import type { SiteConfig } from "../../../site/schema";
 import { serviceKinds } from "../../../site/serviceKinds";
@@ -28,7 +29,7 @@ function memberPages(members: readonly HostSpec[], urls: readonly string[], path
 /** Marathon and Metronome servers that the stack does not run. */
 function existingPages({ marathon, metronome }: SiteConfig): ServicePage[] {
     const pagesOf = (title: string, urls: readonly string[] = [], path = "/"): ServicePage[] =>
-        urls.map((base) => ({ title: `${title} at ${new URL(base).host}`, url: new URL(path, base).href }));
+        urls.map((base) => ({ title: `${title} at ${new URL(base).host}`, url: joinUrl(base, path) }));
     return [
         ...pagesOf(serviceKinds().marathon.title, marathon?.existing?.urls),
         ...pagesOf(serviceKinds().metronome.title, metronome?.existing?.urls, METRONOME_PAGE),

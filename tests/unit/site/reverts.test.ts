@@ -30,7 +30,7 @@ function deploy(declaration: Tree, before: State) {
     const { onFailure, crashLoopSec } = result.site.marathon ?? {};
     const app = "mesos:index:MarathonApp";
     const state: State = [
-        { urn: "", type: SECRETS_TYPE, outputs: { [KEPT_DEFAULTS]: result.keptDefaults } as JsonObject },
+        { urn: "", type: SECRETS_TYPE, outputs: { [KEPT_DEFAULTS]: [...(result.keptDefaults ?? [])] } },
         {
             urn: `pulumi-mesos:marathon:MarathonWork$${app}::web`,
             type: app,

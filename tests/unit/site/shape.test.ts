@@ -1,3 +1,4 @@
+import { parse } from "yaml";
 import { changed, faultsOf } from "./sites";
 
 test.each([
@@ -148,4 +149,16 @@ test("reports an empty site as one error", () => {
     expect(faultsOf(undefined as never)).toEqual([
         { code: "MISSING", path: "pulumi-mesos:site", message: '"pulumi-mesos:site" is missing', allowed: "a map" },
     ]);
+});
+
+test.each([
+    ["pools work resources ports", "[21000-22000,31000-32000]"],
+    ["pools work resources ports", "[21000-22000, 31000-32000]"],
+    ["pools work resources ports", "21000-22000,31000-32000"],
+    ["pools work containerizers", "[docker,mesos]"],
+])("the list that is advised for %s: %s passes the next check", (path, text) => {
+    const [{ fix = "" } = {}] = faultsOf(changed({ [path]: text }));
+    const list: unknown = parse(fix);
+    expect(list).toHaveLength(2);
+    expect(faultsOf(changed({ [path]: list }))).toEqual([]);
 });
