@@ -3,6 +3,7 @@ import { groupBy } from "../common/groupBy";
 import { hostUses } from "./checks/hostUses";
 import { effectiveAudience } from "./plan/audiences";
 import { metronomeNetworks } from "./plan/firewall";
+import { formatPort, listFurtherPorts } from "./plan/furtherPorts";
 import type { SitePlan } from "./plan/types";
 import { type Audience, valueOf } from "./ports";
 import type { SiteConfig } from "./schema";
@@ -59,6 +60,11 @@ export function listOpenPorts(site: SiteConfig, plan: SitePlan): OpenPorts[] {
                 protection: port.protection,
             })),
     );
+    for (const { name, ports, hosts, from } of listFurtherPorts(site)) {
+        if (![...hosts].some((host) => grouped.has(host))) continue;
+        const openTo = from.map((source) => (source === "hosts" ? audiences.hosts : source)).join(", ");
+        for (const port of ports) entries.push({ service: name, port: formatPort(port), openTo, protection: "up to its program" });
+    }
     const lines = groupBy(entries, ({ service, openTo, protection }) => [service, openTo, protection].join("\n"));
     return [...lines.values()].map((line) => {
         const { service, openTo, protection } = line[0];

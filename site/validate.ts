@@ -9,6 +9,7 @@ import { checkDiscovery } from "./checks/discovery";
 import { checkDistributions } from "./checks/distributions";
 import { checkFlags } from "./checks/flags";
 import { checkFrameworks } from "./checks/frameworks";
+import { checkFurtherPorts } from "./checks/furtherPorts";
 import { checkHostnames } from "./checks/hostnames";
 import { checkBastions, checkHosts } from "./checks/hosts";
 import { hostUses } from "./checks/hostUses";
@@ -59,6 +60,7 @@ const checks: readonly Check[] = [
     checkDomains,
     checkOpenStack,
     checkClientNetworks,
+    checkFurtherPorts,
     checkVirtualMachines,
     checkZooKeeper,
     checkMasters,

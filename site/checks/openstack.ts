@@ -136,7 +136,7 @@ function checkSecurity({ security }: OpenStackConfig, report: Report): void {
             allowed: "the networks of the administrators and of the machine that runs Pulumi",
             fix: "e.g. admins: [10.0.0.0/8]; or use your own security groups, with manage: false",
         });
-    for (const field of ["webClients", "hostNetworks", "addressGroups"] as const)
+    for (const field of ["webClients", "hostNetworks", "addressGroups", "ports"] as const)
         if (!manage && security[field] !== undefined)
             report.addWarning("GROUPS_UNMANAGED", `openstack.security.${field}`, "has no effect with `manage: false`", {
                 fix: "remove it",

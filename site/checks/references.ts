@@ -12,7 +12,7 @@ import type { CheckInput, Report } from "./report";
 import { valueAt } from "./shape";
 
 /** A range that cannot be read stands for no host, which must not remain unnoticed. */
-function checkRange(range: string, path: string, report: Report): void {
+export function checkRange(range: string, path: string, report: Report): void {
     const { fault } = expandRange(range);
     if (fault !== undefined)
         report.addError("RANGE_SYNTAX", path, `the range cannot be read: ${fault}`, {

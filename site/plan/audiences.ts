@@ -20,11 +20,22 @@ const ofNetworks = (cidrs: readonly string[] = []): Source[] => cidrs.map((cidr)
 export const effectiveAudience = ({ openstack }: SiteConfig, audience: Audience): Audience =>
     audience === "web" && (openstack?.security.webClients ?? []).length === 0 ? "everybody" : audience;
 
+/** The audiences that a stack file can name. */
+export const SOURCE_NAMES: readonly string[] = ["hosts", "admins", "clients", "webClients"];
+
+/** @param source one of {@link SOURCE_NAMES}, or a network */
+export function listSources({ openstack }: SiteConfig, source: string): Source[] {
+    const security = openstack?.security;
+    if (source === "hosts") return [...ofTiers(COMMON_TIER), ...ofNetworks(security?.hostNetworks)];
+    const isField = source === "admins" || source === "clients" || source === "webClients";
+    return ofNetworks(isField ? security?.[source] : [source]);
+}
+
 export function listAudiences(site: SiteConfig): Audiences {
     const security = site.openstack?.security;
     const admins = ofNetworks(security?.admins);
     const clients = ofNetworks(security?.clients);
-    const siteHosts = [...ofTiers(COMMON_TIER), ...ofNetworks(security?.hostNetworks)];
+    const siteHosts = listSources(site, "hosts");
     const { existing } = site.masters;
     const masters = existing ? ofNetworks(coveringNetworks(Object.values(existing.addresses))) : ofTiers("masters");
     const operators = [...admins, ...ofTiers("bastions", "autoscaler")];

@@ -19,8 +19,10 @@ import {
     effectiveAudience,
     type GroupTier,
     listAudiences,
+    listSources,
     type Source,
 } from "./audiences";
+import { type FurtherPorts, listFurtherPorts } from "./furtherPorts";
 import { listPlacements, nodeExporterPort } from "./placements";
 import { makeRules, mergeRules, openPorts, type Remote, removeRepeated } from "./securityRules";
 import type { AddressGroupPlan, SecurityGroupPlan, SecurityRulePlan } from "./types";
@@ -64,6 +66,8 @@ export class ProjectGroups {
     private readonly isCompact: boolean;
     /** The group of each tier that has machines in the project. */
     private readonly names: ReadonlyMap<GroupTier, string>;
+    /** The further ports on machines of the project, with the group that has their rules. */
+    private readonly further: readonly (FurtherPorts & { readonly group: string })[];
     private readonly audiences: Audiences;
     private readonly remotes = new Map<keyof Audiences, readonly Remote[]>();
 
@@ -77,15 +81,35 @@ export class ProjectGroups {
         this.members = hosts.filter((host) => host.project === project);
         this.audiences = listAudiences(site);
         this.names = this.nameGroups();
-        this.securityGroups = [...new Set(this.names.values())].map((name) => {
-            const rules = [...this.names].flatMap(([tier, group]) => (group === name ? this.planRules(tier) : []));
+        this.further = listFurtherPorts(site)
+            .filter((entry) => this.members.some(({ name }) => entry.hosts.has(name)))
+            .map((entry) => ({ ...entry, group: this.chooseGroup(entry) }));
+        const groups = new Set([...this.names.values(), ...this.further.map(({ group }) => group)]);
+        this.securityGroups = [...groups].map((name) => {
+            const rules = [
+                ...[...this.names].flatMap(([tier, group]) => (group === name ? this.planRules(tier) : [])),
+                ...this.further.flatMap((entry) => (entry.group === name ? this.planFurtherRules(entry) : [])),
+            ];
             return { name, project, rules: this.isCompact ? mergeRules(rules) : removeRepeated(rules) };
         });
     }
 
     /** Names of the groups of a machine. */
     public groupsOf(host: GroupedHost): string[] {
-        return [...new Set([...this.names].flatMap(([tier, name]) => (isInTier(host, tier) ? name : [])))];
+        const ofTiers = [...this.names].flatMap(([tier, name]) => (isInTier(host, tier) ? name : []));
+        const ofPorts = this.further.filter(({ hosts }) => hosts.has(host.name)).map(({ group }) => group);
+        return [...new Set([...ofTiers, ...ofPorts])];
+    }
+
+    /** Groups are scarce, so one with exactly these machines is used if there is one. */
+    private chooseGroup({ name, hosts }: FurtherPorts): string {
+        const same = [...this.names].findLast(([tier]) => this.members.every((host) => isInTier(host, tier) === hosts.has(host.name)));
+        return same?.[1] ?? `${this.site.cluster}-ports-${name}`;
+    }
+
+    private planFurtherRules({ name, ports, from }: FurtherPorts): SecurityRulePlan[] {
+        const remotes = this.planRemotes(`ports-${name}`, from.flatMap((source) => listSources(this.site, source)));
+        return ports.flatMap(({ protocol, range }) => makeRules(protocol, range, remotes));
     }
 
     /**
@@ -130,12 +154,15 @@ export class ProjectGroups {
     private readonly remotesOf = (audience: keyof Audiences): readonly Remote[] => {
         const remotes =
             this.remotes.get(audience) ??
-            (this.isCompact
-                ? this.compactRemotes(audience)
-                : this.audiences[audience].flatMap((source) => this.plainRemotes(source)));
+this.planRemotes(audience, this.audiences[audience]);
         this.remotes.set(audience, remotes);
         return remotes;
     };
+
+    /** @param audience names the address group, if one is needed */
+    private planRemotes(audience: string, sources: readonly Source[]): Remote[] {
+        return this.isCompact ? this.compactRemotes(audience, sources) : sources.flatMap((source) => this.plainRemotes(source));
+    }
 
     /** The hosts of a source that no group of the project stands for. */
     private listUngrouped(source: Source): GroupedHost[] {
@@ -154,9 +181,8 @@ export class ProjectGroups {
         return group === undefined ? others : [{ group }, ...others];
     }
 
-    private compactRemotes(audience: keyof Audiences): Remote[] {
+    private compactRemotes(audience: string, sources: readonly Source[]): Remote[] {
         const { site, project } = this;
-        const sources = this.audiences[audience];
         const declared = sources.flatMap((source) => ("cidr" in source ? source.cidr : []));
         const networks = [...mergeNetworks(declared), ...declared.filter((cidr) => parseCidr(cidr) === undefined)];
         const sourceTiers = sources.flatMap((source) => ("tier" in source ? source.tier : []));

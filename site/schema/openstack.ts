@@ -1,6 +1,6 @@
 /** `openstack`: projects, networks, failure domains, images and key pairs to which hosts of kind `openstack` refer by name. */
 import * as z from "zod";
-import { booleanField, integerField, nonEmptyText } from "./values";
+import { booleanField, integerField, nonEmptyText, portRange } from "./values";
 
 export const uuidPattern = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
 
@@ -87,6 +87,25 @@ const keyPairSchema = z
 /** Policies of server groups, as Nova names them. */
 export const serverGroupPolicy = z.enum(["none", "soft-anti-affinity", "anti-affinity", "soft-affinity", "affinity"]);
 
+const portList = (protocol: string) =>
+    z
+        .array(z.union([z.int().min(1).max(65535), portRange]))
+        .optional()
+        .describe(`${protocol} ports, or ranges such as \`20000-22000\`. Default: none.`);
+
+const furtherPortsSchema = z
+    .strictObject({
+        tcp: portList("TCP"),
+        udp: portList("UDP"),
+        hosts: z.array(z.string().min(1)).optional().describe("Hosts on which they are opened, by name or range. Default: none."),
+        pools: z.array(z.string().min(1)).optional().describe("Pools on whose hosts they are opened. Default: none."),
+        from: z
+            .array(z.string().min(1))
+            .min(1)
+            .describe("Who may connect: `hosts` for the site's own, `admins`, `clients`, `webClients`, or networks such as `10.1.2.0/24`."),
+    })
+    .describe("Ports of a program that the site does not run itself.");
+
 const securitySchema = z
     .strictObject({
         manage: booleanField(
@@ -123,6 +142,10 @@ const securitySchema = z
             .describe(
                 "Keep the sources of rules in Neutron's address groups, so that a new host needs no rule. Some clouds accept such rules but then admit everybody: read docs/openstack.md first. Default: `false`.",
             ),
+        ports: z
+            .record(z.string(), furtherPortsSchema)
+            .optional()
+            .describe("Further ports to open, by names of your choice. Default: none."),
         groups: z
             .array(uuidText("Id."))
             .default([])
