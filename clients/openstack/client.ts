@@ -8,6 +8,8 @@ export interface CloudResource {
     readonly name: string;
     /** The owner of a resource of Neutron. */
     readonly project_id?: string;
+    /** Of a network, the default for its ports. Missing in a cloud without that extension. */
+    readonly port_security_enabled?: boolean;
 }
 
 export interface Server extends CloudResource {

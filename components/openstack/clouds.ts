@@ -61,6 +61,12 @@ export async function checkClouds(plan: OpenStackPlan, run: CloudRun): Promise<C
                 void pulumi.log.warn(
                     `project ${project}: the network ${network} belongs to another project, so most clouds refuse the addresses declared for ${abbreviateList(ports.map(({ host }) => host)).join(", ")}\n  fix: remove their \`address\`, and OpenStack assigns one`,
                 );
+    // Not an error: plugins other than ML2 turn it on for a port with groups (neutron/db/portsecurity_db.py).
+    for (const { project, unsecuredNetworks = [] } of results)
+        for (const network of unsecuredNetworks)
+            void pulumi.log.warn(
+                `project ${project}: the network ${network} has no port security, so most clouds refuse ports with security groups there\n  fix: have its owner run \`openstack network set --enable-port-security ${network}\`; or leave the machines unfiltered, with \`manage: false\` and no \`groups\` in openstack.security`,
+            );
     const problems = results.flatMap((result) => result.problems);
     if (problems.length > 0)
         throw new pulumi.RunError(

@@ -18,8 +18,10 @@ import {
     type RequiredNetworking,
 } from "./cloudQuotas";
 import {
+    adviseImages,
     checkAddressGroups,
     findForeignNetworks,
+    findUnsecuredNetworks,
     type MachineReferences,
     readReferences,
     type ReferenceCheck,
@@ -57,6 +59,8 @@ export interface CheckCloudArgs {
     readonly reservedPorts?: readonly string[];
     /** Ids or names of networks whose owner matters. @default - none */
     readonly networks?: readonly string[];
+    /** Ids or names of networks that get new ports with security groups. @default - none */
+    readonly securedNetworks?: readonly string[];
     /** @default false */
     readonly needsAddressGroups?: boolean;
 }
@@ -84,6 +88,8 @@ export interface CheckCloudResult {
     readonly problems: readonly string[];
     /** Those of `networks` that belong to another project. @default - none */
     readonly foreignNetworks?: readonly string[];
+    /** Those of `securedNetworks` without port security. @default - none */
+    readonly unsecuredNetworks?: readonly string[];
     /** The existing servers of the plan's hosts. */
     readonly servers: readonly ServerSummary[];
 }
@@ -122,7 +128,7 @@ async function readComputeFacts(
     { machines }: CheckCloudArgs,
     onMissing: (reason: string) => void,
 ): Promise<ComputeFacts> {
-    const images = [...new Set(machines.flatMap(({ image, recorded }) => (recorded && image) ?? []))];
+    const images = [...new Set(machines.flatMap(({ image }) => image ?? []))];
     const [flavors, usage, exist, references] = await Promise.all([
         api.listFlavors(),
         api.getUsage(onMissing),
@@ -265,7 +271,7 @@ const summarizeServers = (servers: Servers, facts: Lookup<ComputeFacts>): Server
 
 /** Checks one project. Failed requests are part of the result, not an error. */
 export async function inspectProject(openstack: () => OpenStack, args: CheckCloudArgs): Promise<CheckCloudResult> {
-    const { machines, project, networks = [] } = args;
+    const { machines, project, networks = [], securedNetworks = [] } = args;
     const unchecked: string[] = [];
     const onMissing = (reason: string): void => void unchecked.push(reason);
     const session = Promise.resolve().then(openstack);
@@ -297,7 +303,8 @@ export async function inspectProject(openstack: () => OpenStack, args: CheckClou
         ({ name, recorded }) => recorded?.isOutdated === true || (servers.get(name)?.status ?? "ERROR") === "ERROR",
     );
     const missing = new Set(created.flatMap((machine) => findMissingPart(machine, facts.value) ?? []));
-    const { references } = facts.value;
+    const { references, missingImages } = facts.value;
+    const advice = created.some(({ image = "" }) => missingImages.has(image)) ? [await adviseImages(api)] : [];
     const obstacles = [
         // A refresh in this run may yet create a port or a server group again. Otherwise the gate refuses the deletion.
         ...created.map(({ keyPair, zone, bootVolumeType }) =>
@@ -310,7 +317,8 @@ export async function inspectProject(openstack: () => OpenStack, args: CheckClou
     return {
         unchecked: unchecked[0],
         foreignNetworks: networks.length === 0 ? undefined : await findForeignNetworks(api, networks),
-        problems: [...missing, ...listShortfalls("least")].map((problem) => `project ${project}: ${problem}`),
+        unsecuredNetworks: securedNetworks.length === 0 ? undefined : await findUnsecuredNetworks(api, securedNetworks),
+        problems: [...missing, ...advice, ...listShortfalls("least")].map((problem) => `project ${project}: ${problem}`),
         servers: summarizeServers(servers, facts),
     };
 }

@@ -98,3 +98,20 @@ export async function checkAddressGroups(api: OpenStack): Promise<Obstacle | und
         fix: "in openstack.security, replace `addressGroups` with `hostNetworks`",
     };
 }
+
+/** @param networks ids or names @returns those that are known to have port security turned off */
+export async function findUnsecuredNetworks(api: OpenStack, networks: readonly string[]): Promise<string[]> {
+    const found = await lookUp(api.listResources("network"));
+    const unsecured = found.kind === "unknown" ? [] : found.value.filter((network) => network.port_security_enabled === false);
+    return networks.filter((network) => unsecured.some(({ id, name }) => id === network || name === network));
+}
+
+/** For an image that the cloud has retired. */
+export async function adviseImages(api: OpenStack): Promise<string> {
+    const found = await lookUp(api.listResources("image"));
+    const known =
+        found.kind === "unknown"
+            ? `its images cannot be listed: ${found.reason}`
+            : `its images are ${listNames(found.value.map(({ id, name }) => `${name} (${id})`).sort()) || "none"}`;
+    return `${known}\n  fix: declare one in openstack.images. If the entry has been deployed, also raise its generation, which replaces the machines that still have the old image`;
+}

@@ -51,6 +51,21 @@ export function listChosenAddresses(
     return groupBy(ports, ({ network }) => network);
 }
 
+/** Ids or names of the existing networks in which new ports get security groups. */
+function listSecuredNetworks(project: string, { instances, networks, extraGroups }: OpenStackPlan, { recorded }: CloudQuestion): string[] {
+    const used = instances
+        .filter((instance) => instance.project === project && instance.securityGroups.length + extraGroups.length > 0)
+        .flatMap(({ host, failureDomain, extraNetworks }) => [
+            { port: host, network: failureDomain.network },
+            ...extraNetworks.map(({ network }) => ({ port: `${host}-${network}`, network })),
+        ])
+        .filter(({ port }) => !recorded.has(`${port}-port`));
+    return networks.flatMap(({ name, existing }) => {
+        if (existing === undefined || !used.some(({ network }) => network === name)) return [];
+        return "id" in existing ? existing.id : existing.name;
+    });
+}
+
 /** Nova would have refused such a key pair. cloud-init accepts it, and nobody can log in. */
 const isDamaged = (keys: readonly string[] | undefined): boolean => keys?.every(isWholeKey) === false;
 
@@ -127,5 +142,6 @@ export const describeRequirements = (
     surroundings: requiredNetworking(project, plan, question),
     reservedPorts: plan.reserved?.filter((one) => one.project === project.name).map(({ host }) => host),
     networks: [...listChosenAddresses(project.name, plan, question).keys()],
+    securedNetworks: listSecuredNetworks(project.name, plan, question),
     needsAddressGroups: plan.addressGroups?.some((group) => group.project === project.name),
 });

@@ -159,3 +159,12 @@ test("a changed volume type is named, with the way to apply it", async () => {
         /w1: the type of its data volume stays standard, although io1 is declared.*--type io1 w1-data/,
     );
 });
+
+test("a network without port security is named before it gets a new port", async () => {
+    const site = assigned({ pool: { hosts: ["w[1-4]"] } });
+    simulation.world.networks = Object.values(site.openstack.networks).map(({ id }) => ({ id, name: "flat", port_security_enabled: false }));
+    await simulation.up(assigned(), { isPreview: true });
+    expect(printed()).not.toContain("port security");
+    await simulation.up({ ...site, hosts: { ...site.hosts, w4: site.hosts["w[1-3]"] } }, { isPreview: true });
+    expect(printed()).toContain("--enable-port-security");
+});

@@ -8,7 +8,7 @@ import { localName } from "../../../site/deployed/place";
 import type { RescueSite } from "../site";
 import type { Connect } from "./adoptMachines";
 
-/** @throws {UserError} if a project lacks a quota, a flavor, a zone or a key pair */
+/** @throws {UserError} if a project lacks a quota, a flavor, an image, a zone or a key pair */
 export async function requireRoom(
     { plan, recorded }: RescueSite,
     resources: readonly RecordedResource[],

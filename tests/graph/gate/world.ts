@@ -1,7 +1,7 @@
 /** A cloud, its hosts and their servers as plain data, and the plugin's clients for them. */
 import type { Agent } from "../../../clients/mesos/client";
 import { CloudUnreachable } from "../../../clients/openstack/api";
-import type { Flavor, OpenStack, Port, Server } from "../../../clients/openstack/client";
+import type { CloudResource, Flavor, OpenStack, Port, Server } from "../../../clients/openstack/client";
 import { HostError, HostUnreachableError, UnreachableError, UserError } from "../../../common/errors";
 import type { HostJob } from "../../../provider/host/change";
 import type { HostConfigInputs } from "../../../provider/host/config";
@@ -24,6 +24,7 @@ export interface World {
     /** Those of the current user. */
     keyPairs: string[];
     zones: string[];
+    networks: CloudResource[];
     ports: Port[];
     servers: (Server & { readonly port?: string })[];
     /** By host and kind. */
@@ -47,6 +48,7 @@ export const createWorld = (): World => ({
     ramQuotaMiB: 65_536,
     keyPairs: ["admin"],
     zones: ["az1", "az2"],
+    networks: [],
     ports: [],
     servers: [],
     services: {},
@@ -104,7 +106,7 @@ export function connectCloud(world: World, requests: Requests): OpenStack {
         listPorts: () => ask("ports", () => world.ports),
         listKeyPairs: () => ask("key pairs", () => world.keyPairs),
         listZones: () => ask("zones", () => world.zones),
-        listResources: () => ask("resources", () => []),
+        listResources: (kind) => ask("resources", () => (kind === "network" ? world.networks : [])),
         listVolumes: () => ask("volumes", () => []),
         hasImage: () => ask("image", () => true),
         getUsage: () => ask("quotas", () => ({ ramMiB: { limit: world.ramQuotaMiB, used: usedRamMiB(world) } })),
