@@ -52,24 +52,26 @@ export function specOf(kind: Spec["kind"], definition: App, version = ""): Spec 
     return { kind, id: definition.id, definition, version, lastScalingAt: version, lastConfigChangeAt: version };
 }
 
-const isGroup = (marathon: Marathon, id: string): boolean =>
-    marathon.groups.has(id) || [...marathon.specs.keys()].some((specId) => specId.startsWith(`${id}/`));
+const isNested = (a: string, b: string): boolean => a.startsWith(`${b}/`) || b.startsWith(`${a}/`);
 
 /** Checks definitions against each other: dependencies, and ids of apps and groups. @throws {Refused} */
-export function checkDefinitions(marathon: Marathon, { specs }: Draft, changed: readonly string[]): void {
+export function checkDefinitions({ specs }: Draft, changed: readonly string[]): void {
     const refuseObject = (error: string): never =>
         refuse(422, { message: "Object is not valid", details: [{ path: "/", errors: [error] }] });
     const nodes = [...specs.values()].map(({ id, definition }) => ({ id, dependencies: dependenciesOf(definition, id) }));
     if (findCycles(nodes).length > 0) {
         refuseObject("Dependency graph has cyclic dependencies.");
     }
-    if (changed.some((id) => specs.has(id) && isGroup(marathon, id))) {
+    if (changed.some((id) => specs.has(id) && [...specs.keys()].some((other) => isNested(id, other)))) {
         refuseObject("Groups and Applications may not have the same identifier.");
     }
 }
 
-/** Adds the groups that contain an app. */
+/** Adds the groups that contain an app. It replaces an empty group with its id, as `updateApp` in RootGroup.scala does. */
 export function addParentGroups(draft: Draft, id: string, version: string): void {
+    for (const group of draft.groups.keys()) {
+        if (draft.specs.has(id) && `${group}/`.startsWith(`${id}/`)) draft.groups.delete(group);
+    }
     for (let at = id.lastIndexOf("/"); at > 0; at = id.lastIndexOf("/", at - 1)) {
         const group = id.slice(0, at);
         if (!draft.groups.has(group)) {
@@ -123,7 +125,7 @@ export class AppsApi {
                 }
                 const draft = marathon.createDraft();
                 draft.specs.set(id, specOf("app", app));
-                checkDefinitions(marathon, draft, [id]);
+                checkDefinitions(draft, [id]);
                 addParentGroups(draft, id, "");
                 const { deploymentId, version } = marathon.applyDraft(draft, { force });
                 this.emitPost(request, { ...app, version });
@@ -141,7 +143,7 @@ export class AppsApi {
                 const draft = marathon.createDraft();
                 const partial = isTrue(request.query, "partialUpdate", true);
                 const ids = list.map((app) => this.putApp(draft, absoluteId(isObject(app) ? formatValue(app["id"]) : ""), app, partial, request.method === "PUT"));
-                checkDefinitions(marathon, draft, ids);
+                checkDefinitions(draft, ids);
                 const result = marathon.applyDraft(draft, { force });
                 await marathon.flushWrites();
                 return respondDeployed(200, result);
@@ -226,7 +228,7 @@ export class AppsApi {
                 const draft = marathon.createDraft();
                 const partial = request.method === "PATCH" || isTrue(request.query, "partialUpdate", true);
                 this.putApp(draft, id, parseJson(request.text), partial, creates);
-                checkDefinitions(marathon, draft, [id]);
+                checkDefinitions(draft, [id]);
                 const result = marathon.applyDraft(draft, { force });
                 const spec = marathon.specs.get(id);
                 if (spec !== undefined) {

@@ -199,7 +199,7 @@ export class GroupsApi {
             draft.specs.set(member, specOf("pod", validatePod(marathon, { ...definition, id: member }, parentOf(member))));
             addParentGroups(draft, member, "");
         }
-        checkDefinitions(marathon, draft, []);
+        checkDefinitions(draft, []);
         return draft;
     }
 

@@ -48,7 +48,7 @@ export class PodsApi {
         const draft = marathon.createDraft();
         const known = draft.specs.get(pod.id);
         draft.specs.set(pod.id, known === undefined ? specOf("pod", pod) : { ...known, kind: "pod", definition: pod });
-        checkDefinitions(marathon, draft, [pod.id]);
+        checkDefinitions(draft, [pod.id]);
         addParentGroups(draft, pod.id, "");
         const { deploymentId } = marathon.applyDraft(draft, { force: isTrue(request.query, "force") });
         marathon.events.emitEvent(event, { clientIp: request.remoteAddress, uri: request.path });
