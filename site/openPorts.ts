@@ -63,7 +63,8 @@ export function listOpenPorts(site: SiteConfig, plan: SitePlan): OpenPorts[] {
     for (const { name, ports, hosts, from } of listFurtherPorts(site)) {
         if (![...hosts].some((host) => grouped.has(host))) continue;
         const openTo = from.map((source) => (source === "hosts" ? audiences.hosts : source)).join(", ");
-        for (const port of ports) entries.push({ service: name, port: formatPort(port), openTo, protection: "up to its program" });
+        for (const port of ports)
+            entries.push({ service: name, port: formatPort(port), openTo, protection: "up to its program" });
     }
     const lines = groupBy(entries, ({ service, openTo, protection }) => [service, openTo, protection].join("\n"));
     return [...lines.values()].map((line) => {

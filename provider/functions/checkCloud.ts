@@ -318,7 +318,9 @@ export async function inspectProject(openstack: () => OpenStack, args: CheckClou
         unchecked: unchecked[0],
         foreignNetworks: networks.length === 0 ? undefined : await findForeignNetworks(api, networks),
         unsecuredNetworks: securedNetworks.length === 0 ? undefined : await findUnsecuredNetworks(api, securedNetworks),
-        problems: [...missing, ...advice, ...listShortfalls("least")].map((problem) => `project ${project}: ${problem}`),
+        problems: [...missing, ...advice, ...listShortfalls("least")].map(
+            (problem) => `project ${project}: ${problem}`,
+        ),
         servers: summarizeServers(servers, facts),
     };
 }

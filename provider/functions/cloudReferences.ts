@@ -102,7 +102,8 @@ export async function checkAddressGroups(api: OpenStack): Promise<Obstacle | und
 /** @param networks ids or names @returns those that are known to have port security turned off */
 export async function findUnsecuredNetworks(api: OpenStack, networks: readonly string[]): Promise<string[]> {
     const found = await lookUp(api.listResources("network"));
-    const unsecured = found.kind === "unknown" ? [] : found.value.filter((network) => network.port_security_enabled === false);
+    const unsecured =
+        found.kind === "unknown" ? [] : found.value.filter((network) => network.port_security_enabled === false);
     return networks.filter((network) => unsecured.some(({ id, name }) => id === network || name === network));
 }
 

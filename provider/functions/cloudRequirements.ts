@@ -52,7 +52,11 @@ export function listChosenAddresses(
 }
 
 /** Ids or names of the existing networks in which new ports get security groups. */
-function listSecuredNetworks(project: string, { instances, networks, extraGroups }: OpenStackPlan, { recorded }: CloudQuestion): string[] {
+function listSecuredNetworks(
+    project: string,
+    { instances, networks, extraGroups }: OpenStackPlan,
+    { recorded }: CloudQuestion,
+): string[] {
     const used = instances
         .filter((instance) => instance.project === project && instance.securityGroups.length + extraGroups.length > 0)
         .flatMap(({ host, failureDomain, extraNetworks }) => [

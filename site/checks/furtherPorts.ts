@@ -15,7 +15,8 @@ import type { CheckInput, Report } from "./report";
 const pathOf = (...keys: readonly PropertyKey[]): string => formatPath(["openstack", "security", "ports", ...keys]);
 
 function checkNumbers({ name, ports }: FurtherPorts, report: Report): void {
-    if (ports.length === 0) report.addError("EMPTY", pathOf(name), "opens no port", { fix: "set `tcp` or `udp`, e.g. tcp: [9123]" });
+    if (ports.length === 0)
+        report.addError("EMPTY", pathOf(name), "opens no port", { fix: "set `tcp` or `udp`, e.g. tcp: [9123]" });
     for (const port of ports) {
         const [first, last] = port.range;
         if (first < 1 || first > last || last > 65535)
@@ -30,10 +31,18 @@ function checkNumbers({ name, ports }: FurtherPorts, report: Report): void {
 function checkListeners({ site, hosts: known }: CheckInput, { name, hosts: all }: FurtherPorts, report: Report): void {
     const { hosts = [], pools = [] } = site.openstack?.security.ports?.[name] ?? {};
     const errorCount = report.errors.length;
-    if (hosts.length + pools.length === 0) report.addError("EMPTY", pathOf(name), "names no host", { fix: "set `hosts` or `pools`" });
+    if (hosts.length + pools.length === 0)
+        report.addError("EMPTY", pathOf(name), "names no host", { fix: "set `hosts` or `pools`" });
     for (const [index, pool] of pools.entries())
         if (!Object.hasOwn(site.pools, pool))
-            reportUnknownName("POOL_UNKNOWN", pathOf(name, "pools", index), "pool", pool, Object.keys(site.pools), report);
+            reportUnknownName(
+                "POOL_UNKNOWN",
+                pathOf(name, "pools", index),
+                "pool",
+                pool,
+                Object.keys(site.pools),
+                report,
+            );
     for (const [index, range] of hosts.entries()) {
         const path = pathOf(name, "hosts", index);
         checkRange(range, path, report);
@@ -45,9 +54,14 @@ function checkListeners({ site, hosts: known }: CheckInput, { name, hosts: all }
             });
     }
     if (report.errors.length === errorCount && [...all].every((host) => known.get(host)?.vm === undefined))
-        report.addWarning("GROUPS_UNMANAGED", pathOf(name), "has no effect, because only virtual machines have security groups", {
-            fix: "remove it",
-        });
+        report.addWarning(
+            "GROUPS_UNMANAGED",
+            pathOf(name),
+            "has no effect, because only virtual machines have security groups",
+            {
+                fix: "remove it",
+            },
+        );
 }
 
 function checkSources({ site }: CheckInput, { name, from }: FurtherPorts, report: Report): void {
@@ -57,9 +71,12 @@ function checkSources({ site }: CheckInput, { name, from }: FurtherPorts, report
             report.addError("PORT_SOURCE", path, "is neither an audience nor a network", {
                 value,
                 allowed: `${SOURCE_NAMES.join(", ")}, or a network without bits beyond its prefix`,
-                fix: suggestName(value, SOURCE_NAMES) ?? "write a network like 10.1.2.0/24, and one address like 10.1.2.3/32",
+                fix:
+                    suggestName(value, SOURCE_NAMES) ??
+                    "write a network like 10.1.2.0/24, and one address like 10.1.2.3/32",
             });
-        else if (value === "0.0.0.0/0") report.addWarning("OPEN_TO_ALL", path, "allows access from everywhere", { value });
+        else if (value === "0.0.0.0/0")
+            report.addWarning("OPEN_TO_ALL", path, "allows access from everywhere", { value });
         else if (listSources(site, value).length === 0)
             report.addWarning("PORT_SOURCE", path, "admits nobody", { value, fix: `set openstack.security.${value}` });
     }

@@ -103,12 +103,17 @@ export class ProjectGroups {
 
     /** Groups are scarce, so one with exactly these machines is used if there is one. */
     private chooseGroup({ name, hosts }: FurtherPorts): string {
-        const same = [...this.names].findLast(([tier]) => this.members.every((host) => isInTier(host, tier) === hosts.has(host.name)));
+        const same = [...this.names].findLast(([tier]) =>
+            this.members.every((host) => isInTier(host, tier) === hosts.has(host.name)),
+        );
         return same?.[1] ?? `${this.site.cluster}-ports-${name}`;
     }
 
     private planFurtherRules({ name, ports, from }: FurtherPorts): SecurityRulePlan[] {
-        const remotes = this.planRemotes(`ports-${name}`, from.flatMap((source) => listSources(this.site, source)));
+        const remotes = this.planRemotes(
+            `ports-${name}`,
+            from.flatMap((source) => listSources(this.site, source)),
+        );
         return ports.flatMap(({ protocol, range }) => makeRules(protocol, range, remotes));
     }
 
@@ -152,16 +157,16 @@ export class ProjectGroups {
     }
 
     private readonly remotesOf = (audience: keyof Audiences): readonly Remote[] => {
-        const remotes =
-            this.remotes.get(audience) ??
-this.planRemotes(audience, this.audiences[audience]);
+        const remotes = this.remotes.get(audience) ?? this.planRemotes(audience, this.audiences[audience]);
         this.remotes.set(audience, remotes);
         return remotes;
     };
 
     /** @param audience names the address group, if one is needed */
     private planRemotes(audience: string, sources: readonly Source[]): Remote[] {
-        return this.isCompact ? this.compactRemotes(audience, sources) : sources.flatMap((source) => this.plainRemotes(source));
+        return this.isCompact
+            ? this.compactRemotes(audience, sources)
+            : sources.flatMap((source) => this.plainRemotes(source));
     }
 
     /** The hosts of a source that no group of the project stands for. */

@@ -26,7 +26,9 @@ const openstack = keep("serverGroups", {
     failureDomains: each(keep("zone volumeZone network subnet")),
     images: each(keep("project id name generation")),
     keyPairs: each(keep("publicKey publicKeyFile")),
-    security: keep("manage admins clients webClients hostNetworks addressGroups groups", { ports: each(keep("tcp udp hosts pools from")) }),
+    security: keep("manage admins clients webClients hostNetworks addressGroups groups", {
+        ports: each(keep("tcp udp hosts pools from")),
+    }),
 });
 
 /** `restore` refuses addresses and host names that lead to the original, and hosts that already have services. */

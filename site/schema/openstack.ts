@@ -97,12 +97,17 @@ const furtherPortsSchema = z
     .strictObject({
         tcp: portList("TCP"),
         udp: portList("UDP"),
-        hosts: z.array(z.string().min(1)).optional().describe("Hosts on which they are opened, by name or range. Default: none."),
+        hosts: z
+            .array(z.string().min(1))
+            .optional()
+            .describe("Hosts on which they are opened, by name or range. Default: none."),
         pools: z.array(z.string().min(1)).optional().describe("Pools on whose hosts they are opened. Default: none."),
         from: z
             .array(z.string().min(1))
             .min(1)
-            .describe("Who may connect: `hosts` for the site's own, `admins`, `clients`, `webClients`, or networks such as `10.1.2.0/24`."),
+            .describe(
+                "Who may connect: `hosts` for the site's own, `admins`, `clients`, `webClients`, or networks such as `10.1.2.0/24`.",
+            ),
     })
     .describe("Ports of a program that the site does not run itself.");
 

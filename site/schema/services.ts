@@ -21,11 +21,9 @@ const existingServers = (title: string, examplePort: number) =>
         .strictObject({
             urls: z
                 .array(
-                    z
-                        .string()
-                        .regex(/^https?:\/\/[^/\s?#@]+(\/[\w.~%-]+)*\/?$/, {
-                            error: "must be like http://host:port or https://proxy/path",
-                        }),
+                    z.string().regex(/^https?:\/\/[^/\s?#@]+(\/[\w.~%-]+)*\/?$/, {
+                        error: "must be like http://host:port or https://proxy/path",
+                    }),
                 )
                 .min(1)
                 .describe(

@@ -162,7 +162,11 @@ test("a changed volume type is named, with the way to apply it", async () => {
 
 test("a network without port security is named before it gets a new port", async () => {
     const site = assigned({ pool: { hosts: ["w[1-4]"] } });
-    simulation.world.networks = Object.values(site.openstack.networks).map(({ id }) => ({ id, name: "flat", port_security_enabled: false }));
+    simulation.world.networks = Object.values(site.openstack.networks).map(({ id }) => ({
+        id,
+        name: "flat",
+        port_security_enabled: false,
+    }));
     await simulation.up(assigned(), { isPreview: true });
     expect(printed()).not.toContain("port security");
     await simulation.up({ ...site, hosts: { ...site.hosts, w4: site.hosts["w[1-3]"] } }, { isPreview: true });

@@ -400,11 +400,17 @@ test("a deleted image stops only the machines that need another instance", async
             machines: [wanted("a", { image: "i1", recorded: { id: "1", isOutdated } })],
         });
     expect(await check(false)).toMatchObject({ problems: [], servers: [{ name: "a", id: "1" }] });
-    expect((await check(true)).problems).toEqual(["project p: there is no image i1", expect.stringContaining("raise its generation")]);
+    expect((await check(true)).problems).toEqual([
+        "project p: there is no image i1",
+        expect.stringContaining("raise its generation"),
+    ]);
 });
 
 test("a retired image stops a machine that the state does not have, and the others are listed", async () => {
-    const api = cloud({ hasImage: () => Promise.resolve(false), listResources: () => Promise.resolve([{ id: "i2", name: "debian-13" }]) });
+    const api = cloud({
+        hasImage: () => Promise.resolve(false),
+        listResources: () => Promise.resolve([{ id: "i2", name: "debian-13" }]),
+    });
     const args = { project: "p", cloud: {}, surroundings: NOTHING_AROUND, machines: [wanted("a", { image: "i1" })] };
     const { problems } = await inspectProject(() => api, args);
     expect(problems.join("\n")).toMatch(/there is no image i1\n.*its images are debian-13 \(i2\)/);

@@ -21,7 +21,12 @@ const declare = (ports: Tree | undefined, security: Tree = {}): Tree =>
     changed({
         openstack: openstackSection(),
         "openstack projects q": { cloud: "other" },
-        "openstack security": { admins: ["10.9.0.0/16"], clients: ["10.8.0.0/16"], webClients: ["10.7.0.0/16"], ...security },
+        "openstack security": {
+            admins: ["10.9.0.0/16"],
+            clients: ["10.8.0.0/16"],
+            webClients: ["10.7.0.0/16"],
+            ...security,
+        },
         "openstack security ports": ports,
         "hosts vm[1-3]": { kind: "openstack", project: "p", flavor: "small", address: "10.0.1.[1-3]", zone: "a" },
         "hosts far": { kind: "openstack", project: "q", flavor: "small", address: "10.0.2.1", zone: "a" },
@@ -34,13 +39,17 @@ function listReached({ instances, openstack }: SitePlan, sender: string, protoco
     const { securityGroups = [], addressGroups = [] } = openstack ?? {};
     const resolve = (project: string, group: string): readonly string[] =>
         addressGroups.find((one) => one.project === project && one.name === group)?.networks ??
-        instances.filter((one) => one.project === project && one.securityGroups.includes(group)).map(({ address }) => `${address}/32`);
+        instances
+            .filter((one) => one.project === project && one.securityGroups.includes(group))
+            .map(({ address }) => `${address}/32`);
     const reached = instances.filter(({ project, securityGroups: names }) =>
         securityGroups
             .filter((group) => group.project === project && names.includes(group.name))
             .flatMap(({ rules }) => rules)
             .filter((rule) => rule.protocol === protocol && rule.ports[0] <= port && port <= rule.ports[1])
-            .some(({ remote }) => isWithin(`${sender}/32`, "cidr" in remote ? [remote.cidr] : resolve(project, remote.group))),
+            .some(({ remote }) =>
+                isWithin(`${sender}/32`, "cidr" in remote ? [remote.cidr] : resolve(project, remote.group)),
+            ),
     );
     return reached.map(({ host }) => host).sort();
 }
@@ -55,11 +64,15 @@ test("a port is reached on the declared machines, from the declared sources, and
         .filter(({ hosts, pools }) => hosts.length + pools.length > 0);
     const forms = fc.constantFrom<Tree>({}, { hostNetworks: ["10.0.0.0/23"] }, { addressGroups: true });
     const property = fc.property(entry, entry, forms, (one, two, form) => {
-        const plan = planOf(declare({ one: { ...one, tcp: [9123], udp: ["600-700"] }, two: { ...two, tcp: [9123] } }, form));
+        const plan = planOf(
+            declare({ one: { ...one, tcp: [9123], udp: ["600-700"] }, two: { ...two, tcp: [9123] } }, form),
+        );
         for (const [source, senders] of Object.entries(SENDERS)) {
             const expected = (...entries: (typeof one)[]): string[] => {
                 const open = entries.filter(({ from }) => from.includes(source));
-                return [...new Set(open.flatMap(({ hosts, pools }) => [...hosts, ...pools.flatMap((pool) => POOLS[pool])]))].sort();
+                return [
+                    ...new Set(open.flatMap(({ hosts, pools }) => [...hosts, ...pools.flatMap((pool) => POOLS[pool])])),
+                ].sort();
             };
             for (const sender of senders) {
                 expect(listReached(plan, sender, "tcp", 9123)).toEqual(expected(one, two));
@@ -90,7 +103,11 @@ test("a further group is needed only where none has exactly those machines", () 
 test("check lists the ports", () => {
     const result = planSite(declare({ manager: { ...manager, udp: ["600-700"], from: ["hosts", "admins"] } }));
     expect("plan" in result && listOpenPorts(result.site, result.plan)).toContainEqual(
-        expect.objectContaining({ service: "manager", ports: ["9123", "600-700/udp"], openTo: "the site's hosts, admins" }),
+        expect.objectContaining({
+            service: "manager",
+            ports: ["9123", "600-700/udp"],
+            openTo: "the site's hosts, admins",
+        }),
     );
 });
 
@@ -113,7 +130,9 @@ test.each<[Tree, string]>([
     const site = declare({ manager: { ...manager, ...change } }, { clients: [] });
     const prefix = "openstack.security.ports.manager";
     const messages = Object.entries({ error: faultsOf(site), warning: warningsOf(site) }).flatMap(([kind, issues]) =>
-        issues.filter(({ path }) => path.startsWith(prefix)).map(({ code, path }) => `${kind} ${code}${path.slice(prefix.length)}`),
+        issues
+            .filter(({ path }) => path.startsWith(prefix))
+            .map(({ code, path }) => `${kind} ${code}${path.slice(prefix.length)}`),
     );
     expect(messages).toEqual([expected]);
 });
