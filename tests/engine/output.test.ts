@@ -4,6 +4,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import { quoteForShell } from "../../common/formats/shell";
+import { writeLockSsh } from "../fakes/lockHosts";
 import { type Services, startServices } from "./services";
 import { shared } from "./shared";
 import { type Site, siteOf, Stack } from "./stack";
@@ -20,6 +21,8 @@ const writeApp = (definition: object): void =>
 
 beforeAll(async () => {
     stack = new Stack(lab);
+    // A real ssh would take the lock of a lab that runs on this machine.
+    writeLockSsh(stack.tools);
     services = await startServices();
     site = { ...lab, marathon: { existing: { urls: [services.marathon] } }, apps: ["apps"] };
     mkdirSync(join(stack.dir, "apps"));

@@ -93,7 +93,7 @@ const releases = [
         project: "pulumi-mesos",
         zookeeperNodes: 50,
         backups: "lab-work/backups",
-        changes: [...agentUpdates("bm4", "bm5", "bm6"), balancerUpdate("bm3"), ...campaignUpdates("bm6")].sort(),
+        changes: [balancerUpdate("bm3"), ...campaignUpdates("bm6")].sort(),
     },
     {
         commit: "c5ccdbd",

@@ -133,11 +133,11 @@ test("after plain Pulumi, the run and status ask for a backup of the state", asy
     const site = {
         cluster: "one",
         distribution: { kind: "installed" },
-        hosts: { m1: { kind: "bareMetal", address: "m1.invalid" } },
+        hosts: { m2: { kind: "bareMetal", address: "192.0.2.2" } },
         // Every request of status ends at the fake ssh.
         ssh: { proxyJump: "gate.invalid" },
-        zookeeper: { members: { m1: 1 } },
-        masters: { members: ["m1"] },
+        zookeeper: { members: { m2: 1 } },
+        masters: { members: ["m2"] },
         backup,
     };
     const [reminder, problem] = ["run pulumi-mesos backup -s test", "backup of pulumi: older than the last deployment"];
@@ -146,7 +146,7 @@ test("after plain Pulumi, the run and status ask for a backup of the state", asy
         stack.declare(site);
         expect(await run("up", "--skip-preview")).not.toContain(reminder);
         stack.declare({ ...site, frameworks: { spark: { roles: ["spark"] } } });
-        expect(stack.up().text).toContain(reminder);
+        expect(stack.up()).toEqual({ ok: true, text: expect.stringContaining(reminder) as string });
         expect(await run("status")).toContain(problem);
         expect(await run("up", "--skip-preview")).toContain("the state is backed up");
         expect(await run("status")).not.toContain(problem);
