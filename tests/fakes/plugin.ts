@@ -2,7 +2,7 @@
  * The plugin with the real protocol, resources and rollout, over hosts that are files in a folder: for the engine tier,
  * where no host is. `FAKE_HOSTS` names the folder; a JSON file for each host is what is on it, `log` what was done, in order.
  */
-import { appendFileSync, existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { appendFileSync, existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Agent, Framework } from "../../clients/mesos/client";
 import type { OpenStack } from "../../clients/openstack/client";
@@ -27,6 +27,13 @@ import { zookeeperOwnerType } from "../../provider/resources/zookeeperOwner";
 import { zookeeperRootType } from "../../provider/resources/zookeeperRoot";
 import { type Clients, hostDependencies } from "../../provider/rollout/tiers";
 import { ProviderServer } from "../../provider/server";
+
+/** In one step, as on a real host: tests kill the plugin at any moment. */
+function replaceFile(path: string, text: string): void {
+    const draft = `${path}.${process.pid}`;
+    writeFileSync(draft, text);
+    renameSync(draft, path);
+}
 import "../../workloads/traits";
 
 interface FakeHost {
@@ -115,7 +122,7 @@ function converge({ config, remove, forget, left }: HostJob): void {
             files: without(files, Object.keys(config.files)),
             units: without(units, Object.keys(config.units)),
         };
-        writeFileSync(fileOf(config.host), JSON.stringify({ ...kept, ...left }));
+        replaceFile(fileOf(config.host), JSON.stringify({ ...kept, ...left }));
         note(`remove ${config.rollout.tier} ${config.host}`);
         return;
     }
@@ -132,8 +139,8 @@ function converge({ config, remove, forget, left }: HostJob): void {
         packages: [...new Set([...there.packages, ...config.packages.map(({ name }) => name)])],
         users: [...new Set([...there.users, ...config.users.map(({ name }) => name)])],
     };
-    writeFileSync(fileOf(config.host), JSON.stringify(host));
-    writeFileSync(noteOf(config.connection.address), config.host);
+    replaceFile(fileOf(config.host), JSON.stringify(host));
+    replaceFile(noteOf(config.connection.address), config.host);
     note(`converge ${config.rollout.tier} ${config.host}`);
 }
 
