@@ -1,7 +1,10 @@
 /** The simulated site of `teamEvents`: the real command and engine, fake hosts with the real lock, and the lab's Marathon. */
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { hostname } from "node:os";
 import { join } from "node:path";
 import { listTree } from "../../common/listTree";
+import { expandRanges } from "../../site/hostRanges";
+import { LARGE_SITE_HOSTS } from "../../stack/deploy/bulk";
 import { writeLockSsh } from "../fakes/lockHosts";
 import { FakeMarathon } from "../fakes/marathon";
 import { createAgeKey } from "../support/team";
@@ -19,9 +22,12 @@ export interface Declaration {
     readonly confirm?: string;
     /** That of the certificate authority. @default - no TLS */
     readonly generation?: number;
+    /** `gcDiskHeadroom` of a further pool, large enough to be updated in bulk. @default - there is no such pool */
+    readonly fleetFlag?: number;
 }
 
 export const AGENTS = ["w1", "w2", "w3", "w4"];
+const FLEET = `f[1-${LARGE_SITE_HOSTS}]`;
 const addressOf = (host: string): string => `192.0.2.1${host.slice(-1)}`;
 
 export class TeamSite {
@@ -48,7 +54,8 @@ export class TeamSite {
         this.stack.remove();
     }
 
-    public write({ apps, agents, offline, rack, principals, confirm, generation }: Declaration): void {
+    public write({ apps, agents, offline, rack, principals, confirm, generation, fleetFlag }: Declaration): void {
+        const resources = { cpus: 4, memMiB: 4096, diskMiB: 4096 };
         const describeHost = (host: string) =>
             [
                 host,
@@ -58,12 +65,17 @@ export class TeamSite {
             cluster: "team",
             confirm,
             distribution: { kind: "installed" },
-            hosts: { m2: { kind: "bareMetal", address: "192.0.2.2" }, ...Object.fromEntries(agents.map(describeHost)) },
+            hosts: {
+                m2: { kind: "bareMetal", address: "192.0.2.2" },
+                ...Object.fromEntries(agents.map(describeHost)),
+                [FLEET]: fleetFlag && { kind: "bareMetal", address: `198.51.100.[1-${LARGE_SITE_HOSTS}]` },
+            },
             zookeeper: { members: { m2: 1 } },
             masters: { members: ["m2"], tls: generation && { mode: "required" } },
             certificates: generation && { authority: { generation, overlapHours: 0 } },
             pools: {
-                work: { hosts: agents, attributes: { rack }, resources: { cpus: 4, memMiB: 4096, diskMiB: 4096 } },
+                work: { hosts: agents, attributes: { rack }, resources },
+                fleet: fleetFlag && { hosts: [FLEET], resources, maxUnavailable: 20, gcDiskHeadroom: fleetFlag },
             },
             frameworks: Object.fromEntries(principals.map((name) => [name, { roles: [name] }])),
             marathon: { existing: { urls: [this.url] } },
@@ -96,13 +108,17 @@ export class TeamSite {
         return statSync(this.stateFile, { throwIfNoEntry: false })?.mtimeMs;
     }
 
-    /** As if the killed job had run on a machine that is gone. @param user by default, the same */
-    public moveLocks(user?: string): void {
+    /** As if all runs so far had been on another machine. */
+    public moveLocks(machine = "runner-0"): void {
+        for (const name of listTree(this.stack.tools).filter((one) => one.endsWith("/history"))) {
+            const file = join(this.stack.tools, name);
+            writeFileSync(file, readFileSync(file, "utf8").replaceAll(`@${hostname()}"`, `@${machine}"`));
+        }
         const folder = this.pathOf("state/.pulumi/locks");
         for (const name of existsSync(folder) ? listTree(folder).filter((one) => one.endsWith(".json")) : []) {
             const file = join(folder, name);
-            const lock = JSON.parse(readFileSync(file, "utf8")) as { username: string };
-            writeFileSync(file, JSON.stringify({ ...lock, hostname: "runner-0", username: user ?? lock.username }));
+            const lock = JSON.parse(readFileSync(file, "utf8")) as object;
+            writeFileSync(file, JSON.stringify({ ...lock, hostname: machine }));
         }
     }
 
@@ -120,6 +136,12 @@ export class TeamSite {
     public readRack(host: string): string | undefined {
         if (!this.wasSetUp(host)) return undefined;
         return /rack:(\w+)/.exec(this.stack.readFile(host, "/etc/mesos/agent.env"))?.[1];
+    }
+
+    /** The different values on the hosts of the large pool. */
+    public readFleetFlags(): number[] {
+        const texts = expandRanges([FLEET]).map((host) => readFileSync(join(this.stack.hosts, `${host}.json`), "utf8"));
+        return [...new Set(texts.flatMap((text) => /GC_DISK_HEADROOM=([\d.]+)/.exec(text)?.[1] ?? []).map(Number))];
     }
 
     /** What runs, and the consents and marks that the state has. */
