@@ -22,9 +22,11 @@ function describeHolders({ shares }: FrameworkShares): string[] {
     });
 }
 
-/** Nobody needs to end work or add agents while workers are leaving. */
-const withoutAdvice = (reason: Reason): Reason =>
-    reason.code === "resources" ? { ...reason, fix: undefined } : reason;
+const SHARES_ADVICE = "if its share is too small, see docs/sharing.md#fair-turns";
+
+/** The usual advice for a shortage is to ask for less, or to end other work. */
+const replaceAdvice = (reason: Reason, fix: string | undefined): Reason =>
+    reason.code === "resources" ? { ...reason, fix } : reason;
 
 /** @param names of the waiting work, as frameworks call it */
 export function addHolders(answer: Answer, names: readonly string[], frameworks: FrameworkShares): Answer {
@@ -37,7 +39,10 @@ export function addHolders(answer: Answer, names: readonly string[], frameworks:
     };
     return {
         ...answer,
-        reasons: own.length === 0 ? answer.reasons : [clearing, ...answer.reasons.map(withoutAdvice)],
+        reasons:
+            own.length === 0
+                ? answer.reasons
+                : [clearing, ...answer.reasons.map((reason) => replaceAdvice(reason, undefined))],
         notes: [...answer.notes, ...describeHolders(frameworks)],
     };
 }
@@ -56,7 +61,7 @@ export function addMissingWorkers(
         explainWaiting({ demand, count, hosts, noun: "worker", placedOn: [] }, mesos, nowMs),
     );
     return addHolders(
-        { ...answer, reasons: [...answer.reasons, ...reasons] },
+        { ...answer, reasons: [...answer.reasons, ...reasons.map((reason) => replaceAdvice(reason, SHARES_ADVICE))] },
         own.map(({ name }) => name),
         frameworks,
     );

@@ -91,7 +91,7 @@ test("a large job starts on the full site, for the workers of one agent", async 
         expect((await run.ended).code).toBe(0);
     });
     expect(evicted).toBe(3);
-    await eventually("the loss is counted", async () => (await readLostCoreSec()) > 3 * 30 || undefined);
+    await eventually("the loss is counted", async () => (await readLostCoreSec()) > 0.9 * 30 || undefined);
 });
 
 test("it also starts when the framework's leader dies meanwhile", async () => {
@@ -160,6 +160,5 @@ test("Prometheus has the used and the lost core-hours", async () => {
     expect((role?.used ?? 0) / coverage).toBeLessThan(FULL * 0.3 + 0.3);
     expect(projects.reduce((sum, { used }) => sum + used, 0) / (role?.used ?? 0)).toBeCloseTo(1, 0);
     expect(role?.lost).toBeGreaterThan(0);
-    // A job's core is only 0.3 of Mesos' CPUs here.
-    expect(0.3 * (role?.lost ?? 0)).toBeLessThan(role?.used ?? 0);
+    expect(role?.lost).toBeLessThan(role?.used ?? 0);
 });

@@ -30,8 +30,8 @@ export class WorkQueueFramework extends TaskFramework<Worker, MissingWorkers, Wo
             tasksName: "workers",
             logsFinishedTasks: false,
         });
-        const { catalogs, staleSec } = config;
-        this.watcher = new QueueWatcher({ catalogs, projects: projectPattern(config), staleSec, password });
+        const { catalogs, staleSec, sizes } = config;
+        this.watcher = new QueueWatcher({ catalogs, projects: projectPattern(config), staleSec, password, sizes });
         this.yieldLoop = new YieldLoop(parts, this.scheduler, this.tracker);
     }
 

@@ -1,13 +1,16 @@
 /** The jobs that run on workers: what an eviction would lose, and what has been lost. */
 import { groupBy } from "../../../common/groupBy";
-import { asNumber, asString, objectsIn } from "../../../common/json";
+import { asNumber, asString, type JsonObject, objectsIn } from "../../../common/json";
 import { isSameHost } from "./blockedHosts";
+import { parseSize } from "./records";
+import { type Size, sizeFor, tasksPerWorker } from "./sizes";
 
 export interface RunningJob {
     /** As its worker reports it, in lower case. */
     readonly host: string;
     /** `address:port` of its worker's connection. */
     readonly connection: string;
+    /** Its part of the CPUs that its worker holds in Mesos. */
     readonly cores: number;
     /** By our clock. */
     readonly beganMs: number;
@@ -22,6 +25,14 @@ export class JobLedger {
     public lostCoreSec = 0;
     public listedMs = 0;
     private byId = new Map<number, RunningJob>();
+
+    public constructor(private readonly sizes: readonly Size[] = []) {}
+
+    private countCpus({ cores, memory, disk, gpus }: JsonObject): number {
+        const task = parseSize(cores, memory, disk, gpus);
+        const size = sizeFor(task, this.sizes);
+        return size === undefined ? (task.cores ?? 1) : size.cpus / tasksPerWorker(task, size);
+    }
 
     /** @param answer to `task_status`, of Work Queue or TaskVine */
     public update(answer: unknown, nowMs: number): void {
@@ -41,7 +52,7 @@ export class JobLedger {
             this.byId.set(id, {
                 host,
                 connection: asString(task["address_port"] ?? task["addrport"]),
-                cores: Math.max(1, asNumber(task["cores"])),
+                cores: this.countCpus(task),
                 beganMs: nowMs - Math.max(0, asNumber(task["current_time"]) - attempt) / 1000,
                 attempt,
             });

@@ -1,6 +1,6 @@
 /** Follows the queue of one manager, which reports to the catalog only once a minute. */
 import { messageOf } from "../../../programs/service/process";
-import { JobLedger } from "./jobs";
+import type { JobLedger } from "./jobs";
 import { askManager, ManagerError } from "./managers";
 import {
     estimateGroups,
@@ -49,11 +49,13 @@ export class ManagerWatcher {
     private taskList: { readonly groups: readonly TaskGroup[]; readonly expiresMs: number } | undefined;
     private failure: ManagerError | undefined;
     private refusedSinceMs: number | undefined;
-    private readonly ledger = new JobLedger();
     private nextJobsMs = 0;
     private isAsking = false;
 
-    public constructor(private readonly password: string | undefined) {}
+    public constructor(
+        private readonly password: string | undefined,
+        private readonly ledger: JobLedger,
+    ) {}
 
     /**
      * @param manager its newest record

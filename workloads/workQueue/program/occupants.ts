@@ -25,11 +25,9 @@ const UNKNOWN_SIZE = { cpus: 0.001, memMiB: 0, diskMiB: 0, gpus: 0 };
  * by their age and size. Without a list of jobs, a worker's whole life counts.
  */
 export function describeOccupants(workers: readonly Worker[], facts: WorkerFacts, nowMs: number): Occupant[] {
-    const sizes = new Map(
-        facts.sizes.map((size) => [size.name, { cores: size.cores, resources: resourcesOfSize(size) }]),
-    );
+    const sizes = new Map(facts.sizes.map((size) => [size.name, resourcesOfSize(size)]));
     const lifeCoreSec = ({ size, launchedMs, since }: Worker): number =>
-        ((sizes.get(size)?.cores ?? 1) * Math.max(0, nowMs - (launchedMs ?? since))) / 1000;
+        ((sizes.get(size)?.cpus ?? 1) * Math.max(0, nowMs - (launchedMs ?? since))) / 1000;
     return [...groupBy(workers, ({ project }) => project)].flatMap(([project, own]) => {
         const role = facts.roleOf(project);
         const findWork = indexWork(facts.backlogs.get(project)?.flatMap(({ jobs = [] }) => jobs) ?? [], nowMs);
@@ -42,7 +40,7 @@ export function describeOccupants(workers: readonly Worker[], facts: WorkerFacts
                     agentId: worker.agentId ?? "",
                     role,
                     project,
-                    size: sizes.get(worker.size)?.resources ?? UNKNOWN_SIZE,
+                    size: sizes.get(worker.size) ?? UNKNOWN_SIZE,
                     coreSec: work.length === 0 ? lifeCoreSec(worker) : (work[rank] ?? 0),
                     canFinish: worker.launchedMs !== undefined,
                     isLeaving: worker.isLeaving === true,

@@ -1,9 +1,11 @@
 /** Reads the queues of all managers that the catalogs list. */
 import { messageOf } from "../../../programs/service/process";
 import type { Backlog } from "./demand";
+import { JobLedger } from "./jobs";
 import { askCatalog } from "./managers";
 import { type ManagerReport, ManagerWatcher } from "./managerWatcher";
 import { type Manager, managerId, newestManagers, parseManagers } from "./records";
+import type { Size } from "./sizes";
 import { describeSoftware, protocolOf } from "./versions";
 
 const TIMEOUT_MS = 2000;
@@ -18,6 +20,8 @@ export interface WatcherOptions {
     /** Managers that have not reported to a catalog for so long are ignored. */
     readonly staleSec: number;
     readonly password?: string | undefined;
+    /** Of the workers. @default - jobs count with their declared cores */
+    readonly sizes?: readonly Size[];
 }
 
 export interface CatalogState {
@@ -123,7 +127,9 @@ export class QueueWatcher {
     }
 
     private readManager(manager: Manager): Promise<ManagerReport | undefined> {
-        const watcher = this.watchers.get(managerId(manager)) ?? new ManagerWatcher(this.options.password);
+        const watcher =
+            this.watchers.get(managerId(manager)) ??
+            new ManagerWatcher(this.options.password, new JobLedger(this.options.sizes));
         this.watchers.set(managerId(manager), watcher);
         return watcher.read(manager);
     }

@@ -62,7 +62,7 @@ function parseAmount(value: unknown): number {
 }
 
 /** Work Queue omits sizes that a task does not declare, or writes -1. */
-const parseSize = (cores: unknown, memory: unknown, disk: unknown, gpus: unknown): TaskSize => ({
+export const parseSize = (cores: unknown, memory: unknown, disk: unknown, gpus: unknown): TaskSize => ({
     cores: parseAmount(cores) || undefined,
     memMiB: parseAmount(memory) || undefined,
     diskMiB: parseAmount(disk) || undefined,
