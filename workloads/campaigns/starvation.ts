@@ -87,16 +87,20 @@ export function checkStarvation(work: DeclaredWork, report: DefinitionReport): v
     const { workQueue: queue } = site.workloads;
     if (queue === undefined) return;
     const campaigns = listCampaigns(site).flatMap((campaign) => {
-        const { kind, name } = campaign;
+        const { kind, name, config } = campaign;
+        const source = "inputsFrom" in config ? config.inputsFrom : undefined;
+        const follows = source && campaignProjectName("productions", source);
         const demand = findWorkers(site, queue, campaign);
         const path = formatPath(["workloads", kind, name]);
         return demand === undefined
             ? []
-            : { kind, path, name: campaignProjectName(kind, name), demand, pools: queue.pools };
+            : { kind, path, follows, name: campaignProjectName(kind, name), demand, pools: queue.pools };
     });
     for (const { kind, path, name, demand: worker } of campaigns) {
         if (kind !== "productions" || queue.filling?.roles.includes(worker.role) === true) continue;
-        const otherCampaigns = takesTurns(queue) ? [] : campaigns.filter((other) => other.name !== name);
+        const otherCampaigns = takesTurns(queue)
+            ? []
+            : campaigns.filter((other) => other.name !== name && other.follows !== name);
         const starved = [...listRivals(work), ...otherCampaigns]
             // Small tasks get the room of the next worker whose life ends.
             .filter(({ demand }) => queue.lifeSec === undefined || KEYS.some((key) => demand[key] > worker[key]))

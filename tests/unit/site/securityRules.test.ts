@@ -185,7 +185,7 @@ describe("the model site", () => {
         );
 
     test.each([
-        [{}, [57, 33]],
+        [{}, [59, 33]],
         [withAddressGroups, [58, 24]],
     ])("with %j it has %j rules, and new hosts add none", (security, counts) => {
         const { cloud } = planModel(security);

@@ -38,8 +38,7 @@ describe("a manager", () => {
         const one = await startManager();
         one.queue = [SAME];
         expect(await askManager(one.address, "queue_status", OPTIONS)).toEqual([SAME]);
-        await watcher.readBacklogs();
-        expect(one.questions).toEqual(["queue_status", "task_status", "queue_status"]);
+        expect(one.questions).toEqual(["queue_status"]);
     });
     test("with a password answers only to the same password", async () => {
         const one = await startManager("word\n");
@@ -79,7 +78,8 @@ describe("the watcher", () => {
         const watcher = createWatcher(catalog);
         expect(await watcher.readBacklogs()).toMatchObject([{ project: "alirelval_same", groups: [{ count: 6 }] }]);
         expect(watcher.managers).toMatchObject([{ waiting: 4, onWorkers: 2 }]);
-        expect(one.questions).toEqual(["queue_status"]);
+        await watcher.readBacklogs();
+        expect(one.questions).toEqual(["queue_status", "task_status", "queue_status"]);
     });
     test("lists tasks of different sizes, but rarely", async () => {
         const [catalog, one] = [await startCatalog(), await startManager()];
