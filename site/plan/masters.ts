@@ -2,6 +2,7 @@
 import { omitUndefined } from "../../common/json";
 import type { SiteConfig } from "../schema";
 import { masterDefaults } from "../schema/masters";
+import { listNeeds } from "../workloads/workload";
 import { isDnsName } from "./addresses";
 import type { PlanContext } from "./context";
 import { distributionOf, mesosInstall } from "./distribution";
@@ -88,7 +89,7 @@ function serviceFiles(site: SiteConfig, servers: readonly string[], host: Host):
     return {
         [paths.zk]: managedFile(mesosZkUrl(site, servers), "0600"),
         [paths.credentials]: jsonFile({ credentials: masterPrincipals(site).map(mesosCredential) }),
-        [paths.acls]: managedFile(masterAcls(site)),
+        [paths.acls]: managedFile(masterAcls(site, listNeeds(site, "frameworks"))),
         ...mesosUnitFiles(site, {
             kind: "master",
             distribution: distributionOf(site, host),

@@ -1,6 +1,6 @@
 /** Principals of Mesos: their secrets, credentials and ACLs. */
 import type { SiteConfig } from "../schema";
-import { listNeeds } from "../workloads/workload";
+import type { DeclaredFramework } from "../workloads/needs";
 import { secretMark } from "./secrets";
 import type { SecretPlan } from "./types";
 
@@ -184,7 +184,7 @@ export function formatAcls(acls: Acls): string {
 }
 
 /** ACLs of the masters. They deny everything that is not listed. */
-export function masterAcls(site: SiteConfig): string {
+export function masterAcls(site: SiteConfig, ownFrameworks: readonly DeclaredFramework[] = []): string {
     const { frameworks } = site;
     const authentication = requiredByMasters(site);
     const acls = operatorAcls(site, masterRights, authentication.http);
@@ -218,7 +218,7 @@ export function masterAcls(site: SiteConfig): string {
         addAcl("destroy_volumes", { principals, creator_principals: principals });
     }
     if (hasMonitorPrincipal(site)) addAcl("view_roles", { principals: entities(monitorPrincipal), roles: anybody });
-    for (const { config, viewsRoles, viewsTasks } of listNeeds(site, "frameworks")) {
+    for (const { config, viewsRoles, viewsTasks } of ownFrameworks) {
         const principals = entities(config.principal);
         if (viewsRoles) addAcl("view_roles", { principals, roles: anybody });
         if (viewsTasks) for (const action of taskViews) addAcl(action, { principals, users: anybody });

@@ -57,7 +57,7 @@ test("every declared service is monitored, under its host's name", () => {
     );
 });
 
-test("the exporter has its own credentials, which only allow it to read metrics", () => {
+test("the exporter has its own credentials, which only allow it to read metrics and roles", () => {
     const plan = planOf(changed(whole));
     const [monitor] = plan.monitoring?.monitors ?? [];
     expect(monitor?.files["/etc/pulumi-mesos/exporter-mesos"]).toMatchObject({
@@ -74,6 +74,7 @@ test("the exporter has its own credentials, which only allow it to read metrics"
             "get_endpoints",
             expect.arrayContaining([{ principals: { values: ["monitor"] }, paths: { values: ["/metrics/snapshot"] } }]),
         ],
+        ["view_roles", expect.arrayContaining([{ principals: { values: ["monitor"] }, roles: { type: "ANY" } }])],
     ]);
 });
 

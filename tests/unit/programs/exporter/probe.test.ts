@@ -43,7 +43,7 @@ test("Mesos is probed with the monitor's login; a refusal and a missing server a
     const probe = () => probeTarget(target, (line) => void lines.push(line));
     const samples = await probe();
     expect([valueOf(samples, "probe_success"), valueOf(samples, "mesos_master_elected"), lines]).toEqual([1, 1, []]);
-    expect(seen).toEqual([`Basic ${Buffer.from("monitor:s3cret").toString("base64")}`]);
+    expect([...new Set(seen)]).toEqual([`Basic ${Buffer.from("monitor:s3cret").toString("base64")}`]);
     status = 401;
     expect(valueOf(await probe(), "probe_success")).toBe(0);
     await new Promise((resolve) => server.close(resolve));

@@ -3,7 +3,6 @@ import { join } from "node:path";
 import { planSite } from "../../../../site";
 import { loadStack } from "../../../../site/load";
 import { listAudiences } from "../../../../site/plan/audiences";
-import { masterAcls } from "../../../../site/plan/principals";
 import { planWork } from "../../../../site/plan/work";
 import { readConfig } from "../../../../workloads/workQueue/program/settings";
 import { changed, faultsOf, textOf, type Tree } from "../../site/sites";
@@ -19,23 +18,24 @@ function planModel(changes: Tree = {}) {
     const members = result.plan.workloads.workQueue?.members ?? [];
     return {
         ...result,
+        acls: textOf(result.plan.masters.members, "/etc/mesos/acls.json"),
         files: members[0]?.files,
         settings: readConfig(textOf(members, "/etc/mesos-workqueue/config.json")),
     };
 }
 
 test("only a framework that evicts may ask the other schedulers", () => {
-    const { site, files, settings } = planModel();
+    const { site, acls, files, settings } = planModel();
     expect(settings.queues.map(({ kind }) => kind)).toEqual(["marathon", "metronome", "framework", "framework"]);
     expect(files?.[settings.queues[0]?.passwordFile ?? ""]).toMatchObject({ mode: "0600", owner: "workqueue" });
     expect(JSON.stringify(listAudiences(site).metronomeClients)).toContain("alimesos02");
     const viewsRoles = '{"principals":{"values":["workqueue"]},"roles":{"type":"ANY"}}';
-    expect(masterAcls(site)).toContain(viewsRoles);
+    expect(acls).toContain(viewsRoles);
     const plain = planModel({ ...withoutFilling, [`${queue} lifeSec`]: undefined });
     expect([plain.settings.queues, Object.keys(plain.files ?? {}).filter((path) => path.includes("marathon"))]).toEqual(
         [[], []],
     );
-    expect(masterAcls(plain.site)).not.toContain(viewsRoles);
+    expect(plain.acls).not.toContain(viewsRoles);
 });
 
 test("pools limit the hosts, and a host closes one drainGraceSec before its maintenance", () => {
