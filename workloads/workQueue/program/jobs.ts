@@ -73,7 +73,7 @@ export function indexWork(
     nowMs: number,
 ): (host: string, address: string | undefined) => number[] {
     const workers = [...groupBy(jobs, ({ connection }) => connection)].map(([connection, own]) => ({
-        host: own[0]?.host ?? "",
+        host: own[0].host,
         address: connection.slice(0, connection.lastIndexOf(":")),
         coreSec: sumCoreSec(own, nowMs),
     }));
