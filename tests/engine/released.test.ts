@@ -15,6 +15,10 @@ interface Preview {
 
 const RELEASED = join(__dirname, "..", "released");
 
+const MASTERS = ["bm1", "bm2", "bm3"];
+/** The exporter may read the roles. */
+const masterUpdates = MASTERS.map((host) => `update master-${host} files["/etc/mesos/acls.json"].content`);
+
 /** Metronome's second port. No service restarts for it. */
 const firewallUpdates = ["bm2", "bm3"].map(
     (host) => `update firewall-${host} files["/etc/pulumi-mesos/firewall.nft"].content`,
@@ -76,6 +80,7 @@ const releases = [
         changes: [
             ...firewallUpdates,
             ...frontendUpdates,
+            ...masterUpdates,
             ...copies,
             ...campaignUpdates("bm3"),
             ...agentUpdates("bm4", "bm5"),
@@ -119,6 +124,13 @@ describe.each(releases)("the lab of $commit", ({ commit, project, zookeeperNodes
         cpSync(files, stack.dir, { recursive: true });
         const projectFile = join(stack.dir, "Pulumi.yaml");
         writeFileSync(projectFile, readFileSync(projectFile, "utf8").replace(/^name: .*/m, `name: ${project}`));
+        // A preview refuses to restart masters that have lost their registry.
+        const directories = { "/var/lib/mesos/master": { mode: "0755", owner: "root", group: "root" } };
+        for (const host of MASTERS)
+            writeFileSync(
+                join(stack.hosts, `${host}.json`),
+                JSON.stringify({ files: {}, directories, units: {}, packages: [], users: [] }),
+            );
     });
     afterAll(() => stack.remove());
 

@@ -27,6 +27,7 @@ import { zookeeperOwnerType } from "../../provider/resources/zookeeperOwner";
 import { zookeeperRootType } from "../../provider/resources/zookeeperRoot";
 import { type Clients, hostDependencies } from "../../provider/rollout/tiers";
 import { ProviderServer } from "../../provider/server";
+import "../../workloads/traits";
 
 /** In one step, as on a real host: tests kill the plugin at any moment. */
 function replaceFile(path: string, text: string): void {
@@ -34,7 +35,6 @@ function replaceFile(path: string, text: string): void {
     writeFileSync(draft, text);
     renameSync(draft, path);
 }
-import "../../workloads/traits";
 
 interface FakeHost {
     files: Record<string, { content: string; mode: string; owner: string; group: string }>;
