@@ -1,6 +1,10 @@
 /** Hosts to which a manager sends no tasks. It knows them by the names that their workers report, or by their addresses. */
 import { isIP } from "node:net";
-import type { Backlog } from "./demand";
+import type { Queue } from "./records";
+
+interface Backlog {
+    readonly queue: Queue;
+}
 
 /** `node1` is `node1.example.org`, but `node1.example.com` is not. */
 export function isSameHost(a: string, b: string): boolean {
