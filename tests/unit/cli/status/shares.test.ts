@@ -8,7 +8,10 @@ test("a role is listed if it uses something or waits, with its projects", () => 
     const roles = parseRoles({
         roles: [{ name: "idle" }, { name: "mc", weight: 2, allocated: { cpus: 30, mem: 2048 } }],
     });
-    const activeRuns = [{ createdAt: "2030-01-01T01:00:00.000+0000", tasks: [] }, { createdAt: "2030-01-01T00:00:00.000+0000", tasks: [{}] }];
+    const activeRuns = [
+        { createdAt: "2030-01-01T01:00:00.000+0000", tasks: [] },
+        { createdAt: "2030-01-01T00:00:00.000+0000", tasks: [{}] },
+    ];
     const waiting = findWaitingRuns([{ id: "nightly", run: { cpus: 20 }, activeRuns }, { id: "quiet" }], "builds");
     const shares = [{ role: "mc", project: "production-a", cpus: 30, lostCoreSec: 0 }];
     const status: Partial<SiteStatus> = {
