@@ -1,4 +1,4 @@
-/** Adds to an answer who holds the room that its work waits for, and whether they are leaving. */
+/** Extends an answer with the projects that hold the room, and the workers that are leaving. */
 import { roundAmount } from "../../clients/mesos/amounts";
 import type { MesosState } from "../../clients/mesos/state";
 import { groupBy } from "../../common/groupBy";

@@ -30,7 +30,7 @@ export interface Occupant {
 
 /** Decides who makes room. */
 export interface Policy {
-    /** @param chosen those that already leave for the same task */
+    /** @param chosen those that are already leaving for the same task */
     readonly mayGo: (occupant: Occupant, chosen: readonly Occupant[]) => boolean;
     readonly costOf: (occupant: Occupant) => number;
 }
@@ -58,7 +58,7 @@ interface Candidate {
     readonly unreserved: Resources;
     /** Whether the task could use what an occupant leaves behind. */
     readonly canInherit: (occupant: Occupant) => boolean;
-    /** These occupants, the cheapest first. */
+    /** The occupants whose room it could use, sorted by each policy's cost. */
     readonly orders: Map<Policy["costOf"], readonly Occupant[]>;
 }
 
@@ -93,7 +93,7 @@ function chooseInOrder(
         open = listOpenGaps(open, [occupant]);
     }
     if (open.length > 0) return undefined;
-    // A large worker may have made smaller ones needless.
+    // A large worker may have made the departure of smaller ones unnecessary.
     for (const occupant of chosen.filter(({ size }) => size !== chosen.at(-1)?.size).reverse()) {
         const others = chosen.filter((other) => other !== occupant);
         if (listOpenGaps(gaps, others).length === 0) chosen = others;

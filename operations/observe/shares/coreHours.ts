@@ -41,7 +41,7 @@ interface Series {
 }
 
 /** @param server a Prometheus (docs/querying/api.md there) */
-export async function queryCoreHours(server: HttpGroup, { lengthSec, endSec }: Period): Promise<CoreHoursReport> {
+async function queryCoreHours(server: HttpGroup, { lengthSec, endSec }: Period): Promise<CoreHoursReport> {
     const ask = async (query: string): Promise<Series[]> => {
         const parameters = new URLSearchParams({ query, time: String(endSec) });
         const { status, body } = await server.requestJson("GET", `/api/v1/query?${parameters.toString()}`);

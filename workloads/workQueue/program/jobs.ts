@@ -23,7 +23,7 @@ export class JobLedger {
     /** Undefined until the manager has listed them. */
     public running: readonly RunningJob[] | undefined;
     public lostCoreSec = 0;
-    public listedMs = 0;
+    private listedMs = 0;
     private byId = new Map<number, RunningJob>();
 
     public constructor(private readonly sizes: readonly Size[] = []) {}

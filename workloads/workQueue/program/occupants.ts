@@ -1,4 +1,4 @@
-/** Describes workers for the decision which of them make room. */
+/** Describes what each worker holds, and what its eviction would lose. */
 import { groupBy } from "../../../common/groupBy";
 import type { Occupant } from "../../../programs/sharing/room";
 import type { Backlog } from "./demand";
