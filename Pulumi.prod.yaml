@@ -41,6 +41,8 @@ config:
         clients: [203.0.113.64/26] # the grid's gateways, and the login nodes for dds-submit
         webClients: [203.0.113.128/25] # physicists: the load balancers and the pages only
         hostNetworks: [198.51.100.0/24] # virtual machines and bare metal
+        ports: # on all agents of the project, whose group this shares: a stock quota has no further one
+          jenkins-agents: {tcp: [50000], pools: [jenkins, build], from: [hosts]}
     hosts:
       "alimesos[01-03]":
         kind: openstack

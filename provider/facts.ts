@@ -39,6 +39,8 @@ export type Fact =
           readonly isConfirmed: boolean;
           readonly losses: readonly Omit<VolumeLoss, "owner">[];
       }
+    /** The program has found drift that belongs to no resource's refresh. */
+    | { readonly kind: "drift"; readonly name: string }
     /** The declaration has `confirm`. */
     | { readonly kind: "consents"; readonly consents: readonly string[] }
     /** The change has a further step, which a later run takes. */

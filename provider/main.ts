@@ -16,6 +16,7 @@ import { listRefreshed } from "./functions/listRefreshed";
 import { readServiceStatus } from "./host/lostWork";
 import { InstallationSimulator } from "./host/simulation";
 import { createPluginLock, lockChanges } from "./lock/lockedTypes";
+import { authorizedKeysType } from "./resources/authorizedKeys";
 import { certificateType } from "./resources/certificate";
 import { certificateAuthorityType } from "./resources/certificateAuthority";
 import { cloudProjectType } from "./resources/cloudProject";
@@ -59,6 +60,7 @@ async function startPlugin(): Promise<void> {
             createPluginLock(() => dependencies.stop()),
             {
                 HostConfig: hostConfigType(dependencies, readServiceStatus),
+                AuthorizedKeys: authorizedKeysType(sessionSsh),
                 Certificate: certificateType(),
                 CertificateAuthority: certificateAuthorityType(),
                 GeneratedSecret: generatedSecretType(sessionSsh),

@@ -6,7 +6,7 @@ import { certificatesSchema } from "./schema/certificates";
 import { discoverySchema, loadBalancerSchema } from "./schema/discovery";
 import { distributionSchema, pythonSchema, releaseArchive } from "./schema/distribution";
 import { hostFilesSchema } from "./schema/hostFiles";
-import { hostsSchema, sshSchema } from "./schema/hosts";
+import { hostsSchema, siteSshSchema } from "./schema/hosts";
 import { mastersSchema } from "./schema/masters";
 import { monitoringSchema } from "./schema/monitoring";
 import { openstackSchema } from "./schema/openstack";
@@ -96,7 +96,7 @@ const fieldsBeforeWorkloads = {
     confirm: nonEmptyText(
         "Consents to refused changes, as the refusals print them, separated by commas. Remove them afterwards.",
     ).optional(),
-    ssh: sshSchema.prefault({}).describe("How the hosts are reached over SSH. A host can have its own settings."),
+    ssh: siteSshSchema.prefault({}).describe("How the hosts are reached over SSH. A host can have its own settings."),
     distribution: distributionSchema,
     nodejs: releaseArchive(
         "Archive of Node.js for the site's own programs. It is installed below `/opt/pulumi-mesos`, and only on hosts whose system has no Node.js 18 or newer. Default: an official release of Node.js 22, which these hosts download.",

@@ -1,6 +1,7 @@
 /** Checks a whole stack file at once. */
 import { describeConsentForm, isNarrowConsent, parseConsents } from "../common/consent";
 import type { Issue } from "../common/issue";
+import { checkAuthorizedKeys } from "./checks/authorizedKeys";
 import { checkAutoscale } from "./checks/autoscale";
 import { checkBackup } from "./checks/backup";
 import { checkBackupData } from "./checks/backupData";
@@ -56,6 +57,7 @@ const checks: readonly Check[] = [
     checkHostnames,
     checkDistributions,
     checkBastions,
+    checkAuthorizedKeys,
     checkReferences,
     checkDomains,
     checkOpenStack,

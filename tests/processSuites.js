@@ -30,6 +30,7 @@ module.exports = [
     "unit/workloads/workQueue/settings",
     "unit/workloads/workQueue/watchdogs",
     "unit/components/releasedTypes",
+    "unit/provider/authorizedKeys",
     "unit/provider/certificates",
     "unit/provider/definitionTypes",
     "unit/provider/schema/packageReader",

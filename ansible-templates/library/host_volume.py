@@ -1,7 +1,9 @@
-"""Finds, formats and mounts the data volume."""
+"""Finds, formats, mounts and grows the data volume."""
 import os
+import re
 import shutil
 import stat
+import time
 
 from host_base import ROOT_FILE, must, read_bytes, run, write_file
 
@@ -98,6 +100,61 @@ def write_mount_unit(volume, device):
     return name
 
 
+def device_gib(device: str) -> int:
+    with open(device, "rb") as f:
+        return round(f.seek(0, os.SEEK_END) / 2**30)
+
+
+def filesystem_gib(mount: str) -> int:
+    """Rounded, because a filesystem may leave the last blocks unused. statvfs would leave out its own structures."""
+    device = mounted_source(mount)
+    if filesystem(device).get("TYPE") == "xfs":
+        numbers = re.findall(r"^data +=.*bsize=(\d+) +blocks=(\d+)", must("xfs_growfs", "-n", mount), re.M)[0]
+    else:
+        numbers = re.findall(r"^Block (?:count|size): +(\d+)", must("env", "LC_ALL=C", "dumpe2fs", "-h", device), re.M)
+    return round(int(numbers[0]) * int(numbers[1]) / 2**30)
+
+
+def wait_for_size(device: str, size_gib: int) -> None:
+    """Cinder reports the new size before Nova has told the machine, and a SCSI disk has to be asked for it."""
+    rescan = "/sys/class/block/%s/device/rescan" % os.path.basename(device)
+    for _ in range(60):
+        if device_gib(device) >= size_gib:
+            return
+        if os.access(rescan, os.W_OK):
+            with open(rescan, "w") as f:
+                f.write("1")
+        time.sleep(1)
+    raise RuntimeError("the machine still sees %d of the volume's %d GiB; stop and start it, then run up"
+                       % (device_gib(device), size_gib))
+
+
+def grow_filesystem(mount: str, changes: list) -> None:
+    """Makes a mounted filesystem fill its device."""
+    device = mounted_source(mount)
+    if filesystem_gib(mount) >= device_gib(device):
+        return
+    if filesystem(device).get("TYPE") == "xfs":
+        must("xfs_growfs", "-d", mount)
+    else:
+        must("resize2fs", device)
+    changes.append("file system on %s grown to %d GiB" % (mount, device_gib(device)))
+
+
+def fit_volume(volume: dict, may_grow: bool) -> dict:
+    """The size of the filesystem and what has changed, or the fault. Empty if the volume is not mounted."""
+    device, changes = mounted_source(volume["mount"]), []
+    try:
+        if device is None or volume_state(volume)["state"] != "mounted":
+            return {}
+        if may_grow:
+            wait_for_size(device, volume["sizeGiB"])
+            grow_filesystem(volume["mount"], changes)
+        return {"sizeGiB": filesystem_gib(volume["mount"]), "changes": changes}
+    except (OSError, RuntimeError) as error:
+        return {"fault": str(error)}
+
+
 def mount_volume(volume, changes):
     """Mounts the volume now and at every boot. Formats it only if it is blank."""
     state = volume_state(volume)
@@ -119,6 +176,7 @@ def mount_volume(volume, changes):
         raise RuntimeError("the data volume %s is not mounted on %s: %s"
                            % (volume["id"], volume["mount"], state["detail"]))
     changes.append("data volume mounted on %s" % volume["mount"])
+    grow_filesystem(volume["mount"], changes)
 
 
 def release_volume(volume, changes):

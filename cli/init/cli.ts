@@ -1,15 +1,17 @@
 /** `pulumi-mesos init`: creates the files of a new site, and helps with its first connection. */
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
-import { homedir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { createInterface } from "node:readline/promises";
 import { readOffer } from "../../clients/openstack/offer";
 import { findPulumiProject, type PulumiProject, stackFileOf } from "../../clients/pulumiProject";
+import { resolveHome } from "../../clients/ssh/connection";
 import { UsageError } from "../../common/errors";
 import { quoteForShell } from "../../common/formats/shell";
 import { PROJECT_DIR } from "../../common/project";
+import { readSourceFile } from "../../common/source/sourceFile";
 import { isExampleAddress } from "../../site/checks/placeholders";
 import { parseCidr } from "../../site/plan/addresses";
+import { parsePublicKeys } from "../../site/plan/publicKeys";
 import { renderProject } from "../../stack/projectFile";
 import { exampleAnswers, type SiteAnswers } from "./answers";
 import { chooseFromCloud } from "./cloudChoice";
@@ -103,8 +105,7 @@ function writeSharedFiles(folder: string): readonly string[] {
 }
 
 function explainMissingKey(file: string, hasRegisteredHosts: boolean): string {
-    const path = file.replace(/^~(?=\/)/, homedir());
-    if (existsSync(path)) return "";
+    if (existsSync(resolveHome(file))) return "";
     if (!hasRegisteredHosts) return `\n${file} does not exist. Create it:\n  ssh-keygen -t ed25519 -f ${file}\n`;
     return `\n${file} does not exist. Create it and allow it on each registered host:\n  ssh-keygen -t ed25519 -f ${file}\n  ssh-copy-id -i ${file}.pub USER@ADDRESS\n`;
 }
@@ -167,7 +168,9 @@ async function readCloudSite(
         process.stderr.write(
             `warning: openstack.security.admins is an example; replace ${text} with your own network\n`,
         );
-    return renderStack(answers, renderVirtualParts(answers, { ...choice, project, admins }));
+    const keyFile = resolveHome(`${answers.privateKeyFile}.pub`);
+    const publicKey = existsSync(keyFile) ? parsePublicKeys(readSourceFile(keyFile))?.[0] : undefined;
+    return renderStack(answers, renderVirtualParts(answers, { ...choice, project, admins, publicKey }));
 }
 
 async function proposeStack(answers: SiteAnswers, options: InitOptions, folder: string): Promise<string> {

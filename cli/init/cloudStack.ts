@@ -10,6 +10,8 @@ export interface CloudAnswers extends CloudChoice {
     readonly project: CloudRef;
     /** Networks that may use SSH. */
     readonly admins: readonly string[];
+    /** @default - the user has yet to create it */
+    readonly publicKey?: string;
 }
 
 const PRIVATE_CIDR = "10.55.0.0/24";
@@ -26,9 +28,12 @@ const renderProject = (project: CloudRef): string =>
         .flatMap(([field, value]) => (value === undefined ? [] : `${field}: ${quote(value)}`))
         .join(", ");
 
+const renderKeyPair = (name: string, privateKeyFile: string): string =>
+    `      keyPairs: {${name}-admin: {publicKeyFile: ${quote(`${privateKeyFile}.pub`)}}} # a team uses ssh.authorizedKeys instead: docs/teamwork.md\n`;
+
 const renderSection = (
     { name, privateKeyFile, masters, agents }: SiteAnswers,
-    { project, admins, zones, image, network }: CloudAnswers,
+    { project, admins, zones, image, network, publicKey }: CloudAnswers,
 ): string => `    openstack: # docs/openstack.md
       projects: {main: {${renderProject(project)}}}
       networks:
@@ -36,8 +41,7 @@ const renderSection = (
       failureDomains: {${zones.map((zone) => `${quote(zone)}: {}`).join(", ")}}
       images:
         base: {id: ${quote(image.id)}} # ${quote(image.name ?? "")}
-      keyPairs: {${name}-admin: {publicKeyFile: ${quote(`${privateKeyFile}.pub`)}}}
-      security:
+${publicKey === undefined ? renderKeyPair(name, privateKeyFile) : ""}      security:
         admins: [${admins.join(", ")}] # the machine that runs Pulumi must be in one of these networks
         hostNetworks: [${suggestNetworks([], [...masters, ...agents]).join(", ")}] # of registered hosts; every address in them may reach the ports for the site's hosts
 `;
@@ -75,5 +79,6 @@ export function renderVirtualParts(site: SiteAnswers, cloud: CloudAnswers): Virt
         pool: renderPool(flavor),
         masterCount,
         bastion,
+        publicKey: cloud.publicKey,
     };
 }

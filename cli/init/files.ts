@@ -50,6 +50,8 @@ export interface VirtualParts {
     readonly masterCount: number;
     /** @default - all hosts are reached directly */
     readonly bastion?: string;
+    /** @default - the section names the key's file */
+    readonly publicKey?: string;
 }
 
 const noMachines: VirtualParts = { section: "", hosts: "", pool: "", masterCount: 0 };
@@ -74,10 +76,11 @@ export function renderStack(
     const members = Array.from({ length: masterCount }, (_, index) => `mesos${index + 1}: ${index + 1}`).join(", ");
     const knownHosts = knownHostsFile === undefined ? "" : `, knownHostsFile: ${quote(knownHostsFile)}`;
     const bastion = virtual.bastion === undefined ? "" : `, bastion: ${virtual.bastion}`;
+    const keys = virtual.publicKey === undefined ? "" : `, authorizedKeys: {admin: ${quote(virtual.publicKey)}}`;
     return `${stackHeader}config:
   pulumi-mesos:site:
     cluster: ${readPlainScalar(name) === name ? name : quote(name)}
-    ssh: {user: ${quote(user)}, privateKeyFile: ${quote(privateKeyFile)}${knownHosts}${bastion}}
+    ssh: {user: ${quote(user)}, privateKeyFile: ${quote(privateKeyFile)}${knownHosts}${bastion}${keys}}
     taskUsers: separate # the tasks of each framework run as a user of their own
 ${renderDistribution(system)}${virtual.section}    hosts:
 ${virtual.hosts}${hosts.join("")}    frameworks: {marathon: {roles: [services]}, metronome: {roles: [jobs]}} # their logins and roles in Mesos

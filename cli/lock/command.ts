@@ -2,14 +2,14 @@
 import { isUsageError, UserError } from "../../common/errors";
 import { createHolder, describeHolder } from "../../provider/lock/holder";
 import { Share } from "../../provider/lock/share";
-import { SiteLocked } from "../../provider/lock/siteLock";
+import { LockRefused, SiteLocked } from "../../provider/lock/siteLock";
 import { locateStack, type StackLocation } from "../../stack/location";
 import { holdLock, warn } from "../../stack/lock/hold";
 import { findLockHosts } from "../../stack/lock/hosts";
 import type { SiteChange } from "../siteChange";
 import type { UnlockOptions } from "./verb";
 
-/** Runs a verb's action, or sets the exit status to 1 if another command has the lock. */
+/** Runs a verb's action, or sets the exit status to 1 if it cannot have the lock. */
 export async function runLocked(verb: string, change: SiteChange, action: () => Promise<void>): Promise<void> {
     let location: StackLocation;
     try {
@@ -22,7 +22,7 @@ export async function runLocked(verb: string, change: SiteChange, action: () => 
     try {
         await holdLock(await findLockHosts(location, warn), createHolder(verb, change.isRoutine), action);
     } catch (error) {
-        if (!(error instanceof SiteLocked)) throw error;
+        if (!(error instanceof SiteLocked || error instanceof LockRefused)) throw error;
         process.stderr.write(`error: nothing was changed: ${error.message}\n`);
         process.exitCode = 1;
     }

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { openSsh } from "../../clients/ssh/ssh";
 import { firstLine, UsageError } from "../../common/errors";
 import { locateQueriedSite, readPasswords } from "../../operations/observe/connect";
+import { readMachineStates } from "../../operations/observe/machines";
 import { readAutoscalerStatus } from "../../operations/observe/pools/status";
 import { SiteServers } from "../../operations/observe/servers";
 import { readCoreHours } from "../../operations/observe/shares/coreHours";
@@ -23,6 +24,7 @@ import { keepMembers } from "../../site/plan/elastic";
 import { routeToOthers } from "../../site/plan/routes";
 import { schedulerServer } from "../../site/plan/schedulers";
 import type { SiteConfig } from "../../site/schema";
+import { prepareCloudVariables } from "../../stack/cloudVariables";
 import { connectBastion } from "../../stack/connections";
 import { planDeclaredWork } from "../../stack/declaredWork";
 import { ExcerptStack } from "../../stack/excerptStack";
@@ -134,6 +136,7 @@ export async function showStatus({
         () => deployed && selectSiteResources(location.recorded?.name, deployed),
     );
     requireAddresses(declared, location);
+    if (site.openstack !== undefined) Object.assign(process.env, prepareCloudVariables(location, "preview"));
     const plan = await connectBastion(declared, state);
     if (period !== undefined) {
         const report = await readCoreHours(plan, period);
@@ -142,9 +145,8 @@ export async function showStatus({
     }
     let secrets = await readStackSecrets(location, plan, state);
     let connect = await prepareServers(location, site, secrets, state);
-    const readBackups = createBackupReader({ ...location, site, plan }, openSsh, async () =>
-        selectSiteResources(location.recorded?.name, (await readState()) ?? []),
-    );
+    const readOwnState = async () => selectSiteResources(location.recorded?.name, (await readState()) ?? []);
+    const readBackups = createBackupReader({ ...location, site, plan }, openSsh, readOwnState);
     let isRefused = false;
     const read = async (): Promise<SiteStatus> => {
         // An `up` in the meantime may have replaced the credential.
@@ -165,6 +167,7 @@ export async function showStatus({
             routeToOthers: routeToOthers({ site, plan }),
             readBackups,
             readPending: async () => listPendingHosts((await readState()) ?? [], plan.cluster),
+            readMachines: (hosts) => readMachineStates(plan, hosts, readOwnState),
             readUndeclared: () => readUndeclared(servers, location.recorded?.workIds),
             readWork: () => readWork(servers, location.recorded?.workIds),
             readShares: () => readShares(servers),

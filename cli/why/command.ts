@@ -1,7 +1,10 @@
 /** `pulumi-mesos why`: why something does not run. */
 import { exitStatusOf, formatAnswer } from "../../operations/diagnose/answer";
+import { addMachineStates, listSuspectHosts } from "../../operations/diagnose/machines";
 import { answerQuestion } from "../../operations/diagnose/question";
 import { connectServers, openSite } from "../../operations/observe/connect";
+import { readMachineStates } from "../../operations/observe/machines";
+import { prepareCloudVariables } from "../../stack/cloudVariables";
 import { hasColors } from "../commandLine";
 import { withProgressLine } from "../progressLine";
 import type { WhyOptions } from "./verb";
@@ -9,8 +12,14 @@ import type { WhyOptions } from "./verb";
 /** @returns the exit status */
 export async function showAnswer(query: string, { kind, json, ...options }: WhyOptions): Promise<number> {
     const wantedKind = kind === "agent" ? "host" : kind;
-    const servers = await connectServers(await openSite(options, query));
-    const answer = await withProgressLine(() => answerQuestion(servers, query, wantedKind, Date.now()));
+    const site = await openSite(options, query);
+    if (site.plan.openstack !== undefined) Object.assign(process.env, prepareCloudVariables(site.location, "preview"));
+    const servers = await connectServers(site);
+    const answer = await withProgressLine(async () => {
+        const found = await answerQuestion(servers, query, wantedKind, Date.now());
+        const readState = async () => (await site.state.exportState())?.resources ?? [];
+        return addMachineStates(found, await readMachineStates(site.plan, listSuspectHosts(found, servers), readState));
+    });
     // If Marathon or Metronome could not be read, the answer says so where it matters.
     const mastersFailure = servers.failures.get("Mesos");
     if (mastersFailure !== undefined) process.stderr.write(`continuing without Mesos: ${mastersFailure}\n`);

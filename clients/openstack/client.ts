@@ -46,6 +46,7 @@ export interface Volume extends CloudResource {
 export interface SecurityGroupRule {
     readonly id: string;
     readonly direction: string;
+    readonly ethertype?: string;
     readonly protocol: string | null;
     readonly port_range_min: number | null;
     readonly port_range_max: number | null;
@@ -106,6 +107,8 @@ export interface OpenStack {
     getPort(id: string): Promise<Port | undefined>;
     /** The ports that connect a router to a subnet. */
     listRouterPorts(routerId: string, subnetId: string): Promise<CloudResource[]>;
+    /** Other properties stay as they are. */
+    updateMetadata(serverId: string, metadata: Server["metadata"], removed: readonly string[]): Promise<void>;
     deleteServer(id: string): Promise<void>;
     deletePort(id: string): Promise<void>;
     /** @returns the ids of the volumes */
@@ -260,6 +263,17 @@ export class HttpOpenStack implements OpenStack {
     public listRouterPorts(routerId: string, subnetId: string): Promise<CloudResource[]> {
         const query = `device_id=${routerId}&fixed_ips=${encodeURIComponent(`subnet_id=${subnetId}`)}`;
         return this.api.listAll("network", `/ports?${query}`, "ports");
+    }
+
+    public async updateMetadata(
+        serverId: string,
+        metadata: Server["metadata"],
+        removed: readonly string[],
+    ): Promise<void> {
+        const path = `/servers/${serverId}/metadata`;
+        for (const name of removed)
+            await this.api.requestIfExists("compute", `${path}/${encodeURIComponent(name)}`, { method: "DELETE" });
+        await this.api.request("compute", path, { method: "POST", body: { metadata } });
     }
 
     public async deleteServer(id: string): Promise<void> {

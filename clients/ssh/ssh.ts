@@ -192,6 +192,32 @@ export async function checkLogin(host: string, connection: Connection, step: str
     if (result.code !== 0) throw await explainResult(host, connection, result, options);
 }
 
+/**
+ * The key with which ssh logs in. Only its log tells which of the agent's keys and files that is (`sign_and_send_pubkey` in OpenSSH's
+ * sshconnect2.c).
+ *
+ * @returns `SHA256:…`; undefined for a login without a key, such as by Kerberos
+ * @throws {HostError} when the host does not accept a login, or the log does not name the key
+ */
+export async function findLoginKey(host: string, connection: Connection, step: string): Promise<string | undefined> {
+    const options = { step, stdin: "", timeoutSec: 3 * CONNECT_TIMEOUT_SEC };
+    const args = [
+        "-vvv",
+        ...asOptions(["ControlPath=none", "FingerprintHash=sha256"]),
+        ...(await loginArguments(host, connection, step)),
+        "true",
+    ];
+    const result = await runSsh(host, args, options);
+    const { code, stderr } = result;
+    if (code !== 0)
+        throw await explainResult(host, connection, { ...result, stderr: stderr.replace(/^debug.*$/gm, "") }, options);
+    if (/(using "|succeeded \()(gssapi|hostbased|none)/.test(stderr) && !stderr.includes("sign_and_send_pubkey"))
+        return undefined;
+    const fingerprint = [...stderr.matchAll(/sign_and_send_pubkey: .*(SHA256:\S+)/g)].at(-1)?.[1];
+    if (fingerprint === undefined) throw new HostError(host, step, "ssh does not report the key with which it logs in");
+    return fingerprint;
+}
+
 export const openSsh: Ssh = {
     async runCommand(host, connection, command, options) {
         const result = await runSsh(host, await commandArguments(host, connection, command, options.step), options);

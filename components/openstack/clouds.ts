@@ -19,6 +19,7 @@ export interface CloudState {
     readonly servers: ReadonlyMap<string, ExistingServer>;
     /** Names of the projects whose cloud did not answer. */
     readonly unreachable: ReadonlySet<string>;
+    readonly rules: NonNullable<CheckCloudResult["rules"]>;
 }
 
 interface CloudRun extends Omit<CloudQuestion, "isDryRun"> {
@@ -54,7 +55,8 @@ export async function checkClouds(plan: OpenStackPlan, run: CloudRun): Promise<C
     const log = pulumi.runtime.isDryRun() ? pulumi.log.info : pulumi.log.warn;
     for (const { project, unreached, unchecked } of results)
         if (unreached !== undefined) void log(`project ${project}: quotas and names were not checked: ${unreached}`);
-        else if (unchecked !== undefined) void log(`project ${project}: some quotas were not checked: ${unchecked}`);
+        else if (unchecked !== undefined)
+            void log(`project ${project}: some quotas or rules were not checked: ${unchecked}`);
     for (const { project, foreignNetworks = [] } of results)
         for (const [network, ports] of listChosenAddresses(project, plan, question))
             if (foreignNetworks.includes(network))
@@ -74,6 +76,7 @@ export async function checkClouds(plan: OpenStackPlan, run: CloudRun): Promise<C
         );
     return {
         servers: new Map(results.flatMap(({ servers }) => servers).map((server) => [server.name, server])),
+        rules: Object.fromEntries(results.flatMap(({ rules = {} }) => Object.entries(rules))),
         unreachable: new Set(results.flatMap(({ project, unreached }) => (unreached === undefined ? [] : project))),
     };
 }

@@ -1,5 +1,8 @@
-/** How a new machine gets the keys for its first login. A key pair in Nova belongs to one user, so declared keys go through cloud-init. */
+/** What cloud-init does on a new machine. A key pair in Nova belongs to one user, so declared keys go through cloud-init. */
+import { createHash } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
+import type { RecordedResource } from "../../clients/pulumiState";
+import { asObject, asString } from "../../common/json";
 import { readSourceFile } from "../../common/source/sourceFile";
 import { parsePublicKeys, PUBLIC_KEY_FORM } from "../../site/plan/publicKeys";
 import type { InstancePlan, OpenStackPlan } from "../../site/plan/types";
@@ -21,15 +24,64 @@ export function readPublicKeys({ keyPairs }: OpenStackPlan): ReadonlyMap<string,
     return all;
 }
 
+/** A MIME archive. cloud-init tells the kind of each part by its first line. The login stays plain text, for host_keys.py. */
+function joinParts(declared: string, login: string): string {
+    const part = '--pulumi-mesos\nContent-Type: text/plain; charset="utf-8"';
+    return [
+        'Content-Type: multipart/mixed; boundary="pulumi-mesos"\nMIME-Version: 1.0\n',
+        `${part}\nContent-Transfer-Encoding: base64\n\n${Buffer.from(declared).toString("base64")}`,
+        `${part}\n\n${login.replace(/[^ -~\n]/g, "?")}`,
+        "--pulumi-mesos--\n",
+    ].join("\n");
+}
+
 /** All other configuration comes later, over SSH. @param keys undefined for a key pair in Nova */
 export function loginArgs(
-    { keyPair, connection }: InstancePlan,
+    { keyPair, connection, configDrive, userData }: InstancePlan,
     keys: readonly string[] | undefined,
-): { readonly keyPair?: string; readonly userData?: string } {
+): { readonly keyPair?: string; readonly userData?: string; readonly configDrive?: boolean } {
     const lines = (connection.user ?? "root") === "root" ? ["disable_root: false", "ssh_pwauth: false"] : [];
     if (keys !== undefined) lines.push(`ssh_authorized_keys: ${JSON.stringify(keys)}`);
+    const login = `#cloud-config\n${lines.join("\n")}\n`;
+    const args = { keyPair: keys === undefined ? keyPair : undefined, configDrive };
+    if (lines.length === 0) return { ...args, userData };
+    return { ...args, userData: userData === undefined ? login : joinParts(userData, login) };
+}
+
+const BOOT_MARK = "pulumi-mesos-boot";
+
+/** For the instance's metadata: a digest of the settings that only a first boot uses. */
+export function markFirstBoot({ configDrive, userData }: InstancePlan): Record<string, string> {
+    if (configDrive === undefined && userData === undefined) return {};
     return {
-        keyPair: keys === undefined ? keyPair : undefined,
-        userData: lines.length === 0 ? undefined : `#cloud-config\n${lines.join("\n")}\n`,
+        [BOOT_MARK]: createHash("sha256")
+            .update(JSON.stringify([configDrive, userData]))
+            .digest("hex")
+            .slice(0, 16),
     };
+}
+
+/** @param keys of its key pair @returns a warning for each declared setting that an existing instance lacks */
+export function listMissedSettings(
+    plan: InstancePlan,
+    keys: readonly string[] | undefined,
+    { inputs = {} }: RecordedResource,
+): string[] {
+    const warnings: string[] = [];
+    if (asObject(inputs["metadata"])[BOOT_MARK] !== markFirstBoot(plan)[BOOT_MARK])
+        warnings.push(
+            `the changed \`userData\` or \`configDrive\` reaches only new machines\n  fix: to replace the present ones, raise the \`generation\` of the image ${plan.image}`,
+        );
+    const given = /^ssh_authorized_keys: .*/m.exec(asString(inputs["userData"]))?.[0];
+    const listBodies = (text: string): string => (text.match(/AAAA[\w+/=]+/g) ?? []).sort().join();
+    if (
+        plan.keyPair !== "" &&
+        keys !== undefined &&
+        given !== undefined &&
+        listBodies(given) !== listBodies(keys.join())
+    )
+        warnings.push(
+            `the changed keys of openstack.keyPairs.${plan.keyPair} reach only new machines\n  fix: move them to ssh.authorizedKeys, which up keeps on every host`,
+        );
+    return warnings;
 }

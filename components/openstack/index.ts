@@ -2,6 +2,8 @@
 import type * as openstack from "@pulumi/openstack";
 import * as pulumi from "@pulumi/pulumi";
 import type { RecordedResource } from "../../clients/pulumiState";
+import { groupBy } from "../../common/groupBy";
+import { formatNames } from "../../common/wording";
 import { Lookup } from "../../provider/sdk";
 import { readHostConditions, readImageIds, readMachines, type RecordedMachine } from "../../site/deployed/machines";
 import { findPortAddress, localName } from "../../site/deployed/place";
@@ -11,7 +13,7 @@ import { resolveOutput, waitWithoutDependency } from "../shared/outputs";
 import { Turns } from "../shared/turns";
 import type { VolumeCheck } from "../shared/volumeGuard";
 import { checkClouds, type CloudState } from "./clouds";
-import { readPublicKeys } from "./firstLogin";
+import { listMissedSettings, readPublicKeys } from "./firstLogin";
 import { createAssignedPort, type PortOwner } from "./ports";
 import type { ProgramCloud } from "./programCloud";
 import { Project } from "./project";
@@ -143,15 +145,31 @@ export class SiteCloud {
         return this.ports;
     }
 
+    private warnOfMissedSettings({ instances }: OpenStackPlan): void {
+        const missed = instances.flatMap((instance) => {
+            const { host, project, keyPair } = instance;
+            const recorded = getPlanned(this.projects, project).findRecorded(`${host}-instance`);
+            if (recorded === undefined || this.machines.get(host)?.change !== undefined) return [];
+            return listMissedSettings(instance, this.publicKeys.get(keyPair), recorded).map((text) => ({ host, text }));
+        });
+        for (const [text, same] of groupBy(missed, (one) => one.text))
+            void pulumi.log.warn(`${formatNames(same.map(({ host }) => host))}: ${text}`);
+    }
+
     /** Registers the rules and all virtual machines. @param plan with the assigned addresses */
     public createMachines(plan: OpenStackPlan): VirtualMachines {
         const { confirm, pools, marathonBastion, recorded, given } = this.settings;
         const { machines, projects, networks } = this;
         const gate = this.openGate();
+        const rules = this.clouds.then(
+            (state) => state.rules,
+            () => ({}),
+        );
         for (const project of projects.values()) {
             if (this.ports.size > 0) project.waitFor(gate);
-            createSecurityRules(plan, project);
+            createSecurityRules(plan, project, rules);
         }
+        this.warnOfMissedSettings(plan);
         const conditions = readHostConditions(recorded);
         const images = findImages(plan, projects, gate);
         // The gate reports a refusal. In an input, the SDK would put the names of properties before its message.

@@ -1,8 +1,11 @@
 /** The rules of a project's security groups, and the address groups that they refer to. */
 import * as pulumi from "@pulumi/pulumi";
 import { nameRule } from "../../site/plan/cloudNames";
-import type { OpenStackPlan, SecurityRulePlan } from "../../site/plan/types";
+import type { OpenStackPlan, SecurityGroupPlan, SecurityRulePlan } from "../../site/plan/types";
+import { oncePerRun, readOwnResources } from "../shared/ownState";
+import type { CloudState } from "./clouds";
 import type { Project } from "./project";
+import { ANYWHERE, describePlannedRule, describeRule, reportUndeclaredRule } from "./strayRules";
 
 // The npm package is older than the plugin: it has no address groups, and its class of rules drops references to them.
 const ADDRESS_GROUP = "openstack:networking/addressGroupV2:AddressGroupV2";
@@ -10,7 +13,18 @@ const RULE = "openstack:networking/secGroupRule:SecGroupRule";
 
 class CloudResource extends pulumi.CustomResource {}
 
-export function createSecurityRules(plan: OpenStackPlan, project: Project): void {
+/** A program may add rules of its own to the site's groups, so the whole state counts. */
+const listRecordedIds = oncePerRun(() => {
+    const state = readOwnResources();
+    return new Set(state instanceof Error ? [] : state.map(({ id }) => id));
+});
+
+/** An existing rule that equals a declared one is taken over. Others are reported. */
+export function createSecurityRules(
+    plan: OpenStackPlan,
+    project: Project,
+    existing: Promise<CloudState["rules"]>,
+): void {
     const addressGroups = new Map(
         project.selectOwn(plan.addressGroups ?? []).map(({ name, networks }) => {
             const args = { name, description: project.description, addresses: networks };
@@ -32,23 +46,45 @@ export function createSecurityRules(plan: OpenStackPlan, project: Project): void
             ? { remoteAddressGroupId: addresses.id }
             : { remoteGroupId: project.securityGroup(remote.group) };
     }
+    const findId = (name: string): string | undefined => project.findRecorded(project.resourceName(name))?.id;
+    function createRule(group: SecurityGroupPlan, rule: SecurityRulePlan, strayId?: string): void {
+        const [name = "", ...former] = nameRule(plan, group, rule).map((one) => project.resourceName(one));
+        const args = {
+            securityGroupId: project.securityGroup(group.name),
+            direction: "ingress",
+            ethertype: "IPv4",
+            protocol: rule.protocol,
+            ...(rule.protocol !== "vrrp" && { portRangeMin: rule.ports[0], portRangeMax: rule.ports[1] }),
+            ...remoteArgs(rule),
+        };
+        const isOpen = "cidr" in rule.remote && rule.remote.cidr === ANYWHERE;
+        new CloudResource(RULE, name, args, {
+            ...project.childOptions(),
+            import: strayId,
+            // A rule that was taken over may have a description, and other spellings of what its name stands for.
+            ignoreChanges: [
+                "description",
+                "protocol",
+                "portRangeMin",
+                "portRangeMax",
+                ...(isOpen ? ["remoteIpPrefix"] : []),
+            ],
+            // An alias that a preview does not know would break a saved plan.
+            aliases: former.filter((alias) => project.findRecorded(alias)).map((alias) => ({ name: alias })),
+            // Another host may have got the old address.
+            deleteBeforeReplace: former.length > 0 || undefined,
+        });
+    }
     for (const group of project.selectOwn(plan.securityGroups))
-        for (const rule of group.rules) {
-            const [name = "", ...former] = nameRule(plan, group, rule).map((one) => project.resourceName(one));
-            const args = {
-                securityGroupId: project.securityGroup(group.name),
-                direction: "ingress",
-                ethertype: "IPv4",
-                protocol: rule.protocol,
-                ...(rule.protocol !== "vrrp" && { portRangeMin: rule.ports[0], portRangeMax: rule.ports[1] }),
-                ...remoteArgs(rule),
-            };
-            new CloudResource(RULE, name, args, {
-                ...project.childOptions(),
-                // An alias that a preview does not know would break a saved plan.
-                aliases: former.filter((alias) => project.findRecorded(alias)).map((alias) => ({ name: alias })),
-                // Another host may have got the old address.
-                deleteBeforeReplace: former.length > 0 || undefined,
-            });
-        }
+        void existing.then((rules) => {
+            const strays = (rules[findId(group.name) ?? ""] ?? []).filter(({ id }) => !listRecordedIds().has(id));
+            const undeclared = new Map(strays.map((rule) => [describeRule(rule), rule]));
+            for (const rule of group.rules) {
+                const text = describePlannedRule(rule, findId);
+                const isRecorded = nameRule(plan, group, rule).some(findId);
+                createRule(group, rule, isRecorded ? undefined : undeclared.get(text)?.id);
+                undeclared.delete(text);
+            }
+            for (const rule of undeclared.values()) reportUndeclaredRule(group.name, rule);
+        });
 }

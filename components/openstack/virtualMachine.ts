@@ -2,18 +2,21 @@ import * as openstack from "@pulumi/openstack";
 import * as pulumi from "@pulumi/pulumi";
 import { adviseConsent, consentTo, parseConsents, readVariableConsents } from "../../common/consent";
 import { asString } from "../../common/json";
-import { type ConnectionArgs, Machine } from "../../provider/sdk";
+import { type ConnectionArgs, Machine, type MachineArgs } from "../../provider/sdk";
 import { siteMark } from "../../site/plan/cloudNames";
 import { MEMBER_TYPE } from "../../site/plan/elastic";
 import { connectionThrough, type IHost } from "../shared/host";
 import { waitForRegistration } from "../shared/outputs";
 import { protectIf } from "../shared/protection";
 import { scopedName } from "../shared/scope";
-import { loginArgs } from "./firstLogin";
+import { loginArgs, markFirstBoot } from "./firstLogin";
 import { createPort, listSecurityGroupIds, type PortOwner } from "./ports";
 import type { SiteNetwork } from "./siteNetwork";
 
-type DataVolume = NonNullable<NonNullable<IHost["machine"]>["volume"]>;
+interface DataVolume {
+    readonly attached: NonNullable<IHost["machine"]>["volume"];
+    readonly upkeep: Pick<MachineArgs, "volume" | "cluster" | "offline">;
+}
 
 /** What is known about a host's instance before the run. */
 interface PresentInstance {
@@ -99,7 +102,7 @@ export class VirtualMachine implements IHost {
                 : { ...plan.connection, jump: undefined, address: this.floatingIp.address };
         const machine = new Machine(
             this.resourceName(`${host}-machine`),
-            { host, instance, cloud: project.cloud, connection },
+            { host, instance, cloud: project.cloud, connection, metadata: plan.metadata, ...volume?.upkeep },
             { parent },
         );
         this.dependsOn = [...attachments, machine];
@@ -109,7 +112,7 @@ export class VirtualMachine implements IHost {
             connection: pulumi
                 .all([connection, machine.hostKeys])
                 .apply(([resolved, hostKeys]) => ({ ...resolved, hostKeys })),
-            volume,
+            volume: volume?.attached,
         };
     }
 
@@ -187,6 +190,8 @@ export class VirtualMachine implements IHost {
                 networks: [{ port: this.port.id }],
                 schedulerHints: group && [{ group }],
                 metadata: {
+                    ...plan.metadata,
+                    ...markFirstBoot(plan),
                     "pulumi-mesos-site": siteMark(cluster),
                     "pulumi-mesos-shape": plan.shape,
                     "pulumi-mesos-image": image,
@@ -205,6 +210,8 @@ export class VirtualMachine implements IHost {
                     "userData",
                     "keyPair",
                     "schedulerHints",
+                    "configDrive",
+                    // The OpenStack plugin never reads them back, so the resource `Machine` keeps them.
                     "metadata",
                     // The plugin replaces an instance whose flavor was deleted, even if one with the same name exists.
                     ...(flavor === plan.flavor ? ["flavorName"] : []),
@@ -283,7 +290,12 @@ export class VirtualMachine implements IHost {
             // A volume can only be attached once.
             { ...this.options, ...project.hooks.attachment, deleteBeforeReplace: true },
         );
-        return pulumi.all([volume.id, attachment.device]).apply(([id, device]) => ({ id, device, mount, filesystem }));
+        return {
+            attached: pulumi
+                .all([volume.id, attachment.device])
+                .apply(([id, device]) => ({ id, device, mount, filesystem })),
+            upkeep: { volume: { id: volume.id, mount, sizeGiB }, cluster: this.args.cluster, offline: plan.offline },
+        };
     }
 
     private createFloatingIp(): openstack.networking.FloatingIp | undefined {

@@ -35,6 +35,7 @@ import type { SiteContext } from "../shared/serviceHost";
 import type { GivenSecrets } from "../shared/stackConfig";
 import type { PlannedSite } from "../shared/stackFile";
 import { readRecorded } from "../shared/stackState";
+import { TeamKeys } from "../shared/teamKeys";
 import type { VolumeCheck } from "../shared/volumeGuard";
 import { endpointArgs, type PoolWait } from "../shared/work";
 import { workloadComponents, type WorkloadOutputs, type WorkloadSite } from "../workload";
@@ -157,6 +158,7 @@ export class Site<P extends Pool = Pool> {
         };
         const marathon = this.servers.marathon && endpointArgs(this.servers.marathon, this.readSecret);
         this.context = { ...hosts, marathon, setup: setup && this.createSetup(setup, hosts) };
+        if (plan.authorizedKeys !== undefined) new TeamKeys(scoped("keys"), plan, this.context, options);
         this.zookeeper = this.createZooKeeper();
         this.masters = this.createMasters();
         this.pools = this.createPools();

@@ -1,7 +1,7 @@
 /** The rounds of the autoscaler: read, decide, and make at most one change. */
 import { firstLine } from "../../common/errors";
 import { SiteLocked } from "../../provider/lock/siteLock";
-import type { SitePlan } from "../../site";
+import type { InstancePlan, SitePlan } from "../../site";
 import { type ElasticPool, findRecordedHosts, listElasticPools } from "../../site/plan/elastic";
 import type { PoolCloud } from "../observe/pools/cloud";
 import { type AutoscalerStatus, type PoolStatus, summarizePool } from "../observe/pools/status";
@@ -32,6 +32,12 @@ interface Snapshot extends ConnectedSite {
 }
 
 const SNAPSHOT_MS = 300_000;
+/** How long a zone counts as full, after the two cooldowns that it takes to clean up. */
+const FULL_ZONE_MS = 1_800_000;
+
+/** A zone may still have room for smaller machines, or for another project. */
+const placeOf = ({ project, failureDomain, flavor }: InstancePlan): string =>
+    `${project} ${failureDomain.zone} ${flavor}`;
 
 export class Autoscaler {
     public status: AutoscalerStatus = { pools: [], waiting: [], troubles: [] };
@@ -39,6 +45,8 @@ export class Autoscaler {
     private readonly timers = new Map<string, PoolTimers>();
     /** Why the last attempt failed, by pool. */
     private readonly failures = new Map<string, string>();
+    /** Until when each place is avoided. */
+    private readonly fullUntilMs = new Map<string, number>();
 
     public constructor(private readonly parts: AutoscalerParts) {}
 
@@ -71,6 +79,8 @@ export class Autoscaler {
         const troubles = [...unread];
         const changes: PoolChange[] = [];
         const pools: PoolStatus[] = [];
+        const full = snapshot.plan.instances.filter((one) => (this.fullUntilMs.get(placeOf(one)) ?? 0) > now());
+        const avoided = new Set(full.map(({ host }) => host));
         let waiting = all;
         for (const { pool, cloud } of snapshot.pools) {
             const { name, autoscale: limits } = pool;
@@ -80,6 +90,7 @@ export class Autoscaler {
                     limits,
                     slots,
                     waiting,
+                    avoided,
                     isComplete: unread.length === 0,
                     findShortfall: (hosts) => cloud.findShortfall(hosts),
                 },
@@ -172,6 +183,9 @@ export class Autoscaler {
             log(`pool ${pool}: ${isDone ? "done" : "called off, because a task has started"}`);
         } catch (error) {
             this.noteFailure(change, error as Error);
+            const refused = error instanceof UpdateFailed ? error.refusedHosts : [];
+            for (const instance of plan.instances.filter(({ host }) => refused.includes(host)))
+                this.fullUntilMs.set(placeOf(instance), now() + 2 * this.cooldownMs(change) + FULL_ZONE_MS);
             journal.changedAt[pool] = now();
             // Only an `up` that ends by itself removes what a killed one has left in the cloud.
             if (error instanceof RunKilled || (isResumed && !(error instanceof UpdateFailed))) return;

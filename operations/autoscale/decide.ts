@@ -31,6 +31,8 @@ export interface PoolFacts {
     readonly waiting: readonly Waiting[];
     /** False if a queue could not be read, so that more work may wait. */
     readonly isComplete: boolean;
+    /** Hosts in zones where Nova has recently failed to create a machine. @default - none */
+    readonly avoided?: ReadonlySet<string>;
     /** Why the cloud has no room for these machines; undefined if it has. */
     readonly findShortfall: (hosts: readonly string[]) => string | undefined;
 }
@@ -55,7 +57,10 @@ export const describeResize = ({ add, remove }: Resize): string =>
 /** Idle agents are filled first. Work that refuses agents for an unknown reason therefore does not make the pool grow again and again. */
 function planGrowth(facts: PoolFacts) {
     const onIdle = packTasks(facts.waiting, selectSlots(facts, "idle"));
-    const absent = selectSlots(facts, "absent");
+    // One machine that fails ends the whole run, so a full zone is tried only when no other can help.
+    const all = selectSlots(facts, "absent");
+    const preferred = all.filter(({ host }) => facts.avoided?.has(host) !== true);
+    const absent = packTasks(onIdle.left, preferred).hosts.length > 0 ? preferred : all;
     const add = packTasks(onIdle.left, absent).hosts.slice(0, Math.max(0, facts.limits.max - countMachines(facts)));
     const shortfall = add.length === 0 ? undefined : facts.findShortfall(add);
     while (add.length > 0 && facts.findShortfall(add) !== undefined) add.pop();

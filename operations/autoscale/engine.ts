@@ -30,7 +30,15 @@ export class StackLocked extends Error {}
 export class RunKilled extends Error {}
 
 /** An `up` has failed, and the state records how far it came. */
-export class UpdateFailed extends Error {}
+export class UpdateFailed extends Error {
+    /** @param refusedHosts those whose machines Nova could not create */
+    public constructor(
+        message: string,
+        public readonly refusedHosts: readonly string[] = [],
+    ) {
+        super(message);
+    }
+}
 
 /** The OpenStack plugin's error comes first, but only Nova's says why a server has failed. */
 const findReason = (output: string): string | undefined =>
@@ -43,7 +51,8 @@ function requireSuccess(command: "preview" | "up", { code, stdout, stderr }: Pro
     const output = `${stdout.toString()}\n${stderr}`.trim();
     if (says(output, "lockedState")) throw new StackLocked(output);
     const message = `pulumi ${command}: ${findReason(output) ?? `exit status ${code}`}`;
-    throw command === "up" ? new UpdateFailed(message) : new Error(`${message}\n${output}`);
+    const refused = Array.from(output.matchAll(/(\S+): Nova reports: /g), ([, host = ""]) => host);
+    throw command === "up" ? new UpdateFailed(message, refused) : new Error(`${message}\n${output}`);
 }
 
 /** Its changes are the work of a `deploy()`. */

@@ -25,6 +25,7 @@ function listResources({ instances }: SitePlan, hosts: readonly string[]): strin
                 `openstack:compute/interfaceAttach:InterfaceAttach::${host}-${network}-attachment${index === 0 ? "" : `-${index}`}`,
             ]),
             `mesos:index:Machine::${host}-machine`,
+            `mesos:index:AuthorizedKeys::${host}-keys`,
             `command:local:Command::${host}/*`,
             agentResource(host),
             `${HOST_CONFIG}::node-exporter-${host}`,

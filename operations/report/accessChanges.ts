@@ -1,13 +1,15 @@
-/** What changed security groups open to whom. */
+/** What changed security groups open to whom, and whose keys hosts gain and lose. */
 import { groupBy } from "../../common/groupBy";
-import { asString, UNKNOWN } from "../../common/json";
+import { asObject, asString, UNKNOWN } from "../../common/json";
 import { compareNames, sortNames } from "../../common/wording";
 import type { ResourceState } from "../../stack/preview/events";
 import type { Step } from "../../stack/preview/steps";
 
 export interface AccessChange {
-    /** Names of the security groups, with their projects. */
+    /** Names of the security groups, with their projects; for keys, of the hosts. */
     readonly groups: readonly string[];
+    /** It is about SSH keys. @default false */
+    readonly isLogin?: true;
     readonly change: "opens" | "closes";
     /** For example `22 from 10.254.0.0/16`. */
     readonly access: readonly string[];
@@ -75,11 +77,34 @@ function listEntries(steps: readonly Step[], side: "before" | "after"): Rule[] {
         });
 }
 
+const isKeyStep = ({ type }: Pick<Step, "type">): boolean => type === "mesos:index:AuthorizedKeys";
+
+/** The keys that hosts have only on one side of the change. */
+function listKeys(steps: readonly Step[], side: "before" | "after"): Rule[] {
+    return steps.filter(isKeyStep).flatMap((step) => {
+        const own = step[side]?.inputs ?? {};
+        const other = (side === "after" ? step.before : step.after)?.inputs ?? {};
+        const keys = Object.entries(asObject(own["keys"]));
+        const changed = keys.filter(([name, key]) => asObject(other["keys"])[name] !== key);
+        return Object.keys(asObject(own["hosts"])).flatMap((group) =>
+            changed.map(([name]) => ({ group, service: "SSH", source: `the key of ${name}` })),
+        );
+    });
+}
+
 export function findAccessChanges(steps: readonly Step[]): AccessChange[] {
     const changed = steps.filter((step) => isSecurityRule(step) && step.change !== "same");
     const readRules = (side: "before" | "after"): Rule[] => [
         ...changed.flatMap(({ name, [side]: state }) => (state === undefined ? [] : [parseRule(name, state)])),
         ...listEntries(steps, side),
     ];
-    return [...describeRules(readRules("after"), "opens"), ...describeRules(readRules("before"), "closes")];
+    const logins = [
+        ...describeRules(listKeys(steps, "after"), "opens"),
+        ...describeRules(listKeys(steps, "before"), "closes"),
+    ];
+    return [
+        ...describeRules(readRules("after"), "opens"),
+        ...describeRules(readRules("before"), "closes"),
+        ...logins.map((change) => ({ ...change, isLogin: true as const })),
+    ];
 }

@@ -130,6 +130,14 @@ function describeDrift(resource: RefreshedResource): string[] {
     return lines.map((line) => (line.startsWith(prefix) ? line.slice(prefix.length) : line));
 }
 
+function findDrift({ refreshed, facts }: Preview): LineGroup[] | undefined {
+    if (refreshed === undefined) return undefined;
+    return groupByLines([
+        ...refreshed.map((one) => ({ name: one.name, lines: describeDrift(one) })),
+        ...facts.flatMap((fact) => (fact.kind === "drift" ? { name: fact.name, lines: [fact.message] } : [])),
+    ]);
+}
+
 function findUnseen({ refreshed, steps, failed, refreshErrors = [] }: Preview): string[] {
     // A new stack has nothing to refresh.
     const isSkipped =
@@ -180,7 +188,7 @@ const actionOrder: readonly HostAction[] = ["leaves", "moves to another machine"
 
 /** @param backups undefined for a recorded preview */
 export function createReport(preview: Preview, backups?: Backups): Report {
-    const { steps, refreshed, stack, site, failed } = preview;
+    const { steps, stack, site, failed } = preview;
     const hosts = steps.flatMap((step) => hostChange(step) ?? []);
     const implied = findImpliedSteps(steps);
     const cloud = steps.flatMap((step) => (implied.has(step) ? [] : (cloudChange(step) ?? [])));
@@ -244,7 +252,7 @@ export function createReport(preview: Preview, backups?: Backups): Report {
         ),
         settings: groupLines(resources, listSettingChanges),
         capacity,
-        drift: refreshed && groupByLines(refreshed.map((one) => ({ name: one.name, lines: describeDrift(one) }))),
+        drift: findDrift(preview),
         unseen: findUnseen(preview),
         backups,
     };

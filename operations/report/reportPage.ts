@@ -73,7 +73,8 @@ const otherTitles: Readonly<Record<string, string>> = {
     GeneratedSecret: "generated secret",
     ZooKeeperRoot: "ZooKeeper root",
     Lookup: "recorded id of an image or network",
-    Machine: "host keys of a machine",
+    Machine: "host keys, properties or file system of a machine",
+    AuthorizedKeys: "SSH keys",
 };
 
 const participles = {
@@ -94,8 +95,8 @@ function nameResources(names: readonly string[]): string {
 }
 
 const renderAccess = ({ access = [] }: Report): Block[] =>
-    access.map(({ groups, change, access: openings }) => {
-        const noun = groups.length === 1 ? "security group" : "security groups";
+    access.map(({ groups, change, access: openings, isLogin }) => {
+        const noun = `${isLogin ? "host" : "security group"}${groups.length === 1 ? "" : "s"}`;
         const verb = change === "opens" ? "opened" : "closed";
         return listItem(`${noun} ${nameResources(groups)}: ${verb}: ${openings.join("; ")}`);
     });

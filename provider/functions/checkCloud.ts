@@ -1,5 +1,5 @@
 /** Compares an OpenStack project with what the plan needs of it: quotas, flavors, and servers that exist already. */
-import type { Flavor, OpenStack, Server, Usage } from "../../clients/openstack/client";
+import type { Flavor, OpenStack, SecurityGroupRule, Server, Usage } from "../../clients/openstack/client";
 import type { CloudRef } from "../../clients/openstack/credentials";
 import { adviseConsent } from "../../common/consent";
 import { type Lookup, lookUp } from "../../common/lookup";
@@ -23,6 +23,7 @@ import {
     findForeignNetworks,
     findUnsecuredNetworks,
     type MachineReferences,
+    readIngressRules,
     readReferences,
     type ReferenceCheck,
 } from "./cloudReferences";
@@ -61,6 +62,8 @@ export interface CheckCloudArgs {
     readonly networks?: readonly string[];
     /** Ids or names of networks that get new ports with security groups. @default - none */
     readonly securedNetworks?: readonly string[];
+    /** Of the site's security groups in the state. @default - none */
+    readonly groupIds?: readonly string[];
     /** @default false */
     readonly needsAddressGroups?: boolean;
 }
@@ -90,6 +93,8 @@ export interface CheckCloudResult {
     readonly foreignNetworks?: readonly string[];
     /** Those of `securedNetworks` without port security. @default - none */
     readonly unsecuredNetworks?: readonly string[];
+    /** The rules for incoming traffic, by the ids in `groupIds`. @default - they are unknown */
+    readonly rules?: Readonly<Record<string, readonly SecurityGroupRule[]>>;
     /** The existing servers of the plan's hosts. */
     readonly servers: readonly ServerSummary[];
 }
@@ -289,7 +294,10 @@ export async function inspectProject(openstack: () => OpenStack, args: CheckClou
         return { unchecked: facts.reason, problems: [], servers: summarizeServers(servers, facts) };
     }
     const api = await session;
-    const needs = await readNeeds(api, args, servers, facts.value, onMissing);
+    const [needs, rules] = await Promise.all([
+        readNeeds(api, args, servers, facts.value, onMissing),
+        readIngressRules(api, args.groupIds ?? [], onMissing),
+    ]);
     const listShortfalls = (bound: "least" | "most"): string[] =>
         findShortfalls(addNeeds(needs, countGrowth(machines, servers, facts.value, bound)), facts.value.usage);
     const [shortfall] = listShortfalls("most");
@@ -316,6 +324,7 @@ export async function inspectProject(openstack: () => OpenStack, args: CheckClou
         if (obstacle !== undefined) missing.add(`${obstacle.reason}\n  fix: ${obstacle.fix}`);
     return {
         unchecked: unchecked[0],
+        rules,
         foreignNetworks: networks.length === 0 ? undefined : await findForeignNetworks(api, networks),
         unsecuredNetworks: securedNetworks.length === 0 ? undefined : await findUnsecuredNetworks(api, securedNetworks),
         problems: [...missing, ...advice, ...listShortfalls("least")].map(

@@ -1,5 +1,5 @@
 /** Checks, as the current user, what the requests for instances and ports refer to. Flavors and images are checked with the quotas. */
-import type { OpenStack } from "../../clients/openstack/client";
+import type { OpenStack, SecurityGroupRule } from "../../clients/openstack/client";
 import { lookUp } from "../../common/lookup";
 import type { Obstacle } from "../gate/machines";
 import { listNames } from "../resources/lookup";
@@ -115,4 +115,19 @@ export async function adviseImages(api: OpenStack): Promise<string> {
             ? `its images cannot be listed: ${found.reason}`
             : `its images are ${listNames(found.value.map(({ id, name }) => `${name} (${id})`).sort()) || "none"}`;
     return `${known}\n  fix: declare one in openstack.images. If the entry has been deployed, also raise its generation, which replaces the machines that still have the old image`;
+}
+
+/** Neutron gives every group rules that let everything out, so only those for incoming traffic matter. @returns by the group's id */
+export async function readIngressRules(
+    api: OpenStack,
+    groupIds: readonly string[],
+    onMissing: (reason: string) => void,
+): Promise<Record<string, SecurityGroupRule[]> | undefined> {
+    if (groupIds.length === 0) return undefined;
+    const read = async (id: string) =>
+        [id, (await api.listSecurityGroupRules(id)).filter(({ direction }) => direction === "ingress")] as const;
+    const groups = await lookUp(Promise.all(groupIds.map(read)));
+    if (groups.kind === "known") return Object.fromEntries(groups.value);
+    onMissing(groups.reason);
+    return undefined;
 }

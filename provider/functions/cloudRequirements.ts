@@ -147,5 +147,8 @@ export const describeRequirements = (
     reservedPorts: plan.reserved?.filter((one) => one.project === project.name).map(({ host }) => host),
     networks: [...listChosenAddresses(project.name, plan, question).keys()],
     securedNetworks: listSecuredNetworks(project.name, plan, question),
+    groupIds: plan.securityGroups
+        .filter((group) => group.project === project.name)
+        .flatMap(({ name }) => question.recorded.get(`${project.name}-${name}`)?.id ?? []),
     needsAddressGroups: plan.addressGroups?.some((group) => group.project === project.name),
 });

@@ -1,6 +1,7 @@
-/** A data volume that must be mounted before anything else is written to its host. */
+/** Mounts and grows the data volume of a host. */
 import type { Connection } from "../../clients/ssh/connection";
 import type { Ssh } from "../../clients/ssh/ssh";
+import { HostError } from "../../common/errors";
 import type { DataVolume } from "./config";
 import { runOnHost, toPython } from "./library";
 
@@ -35,3 +36,36 @@ print(json.dumps({**answer, "isNew": bool(changes)}))
         fault?: string;
     };
 }
+
+export interface SizedVolume extends Pick<DataVolume, "id" | "mount"> {
+    readonly sizeGiB: number;
+}
+
+/** @throws {HostError} */
+async function fitVolume(ssh: Ssh, host: string, connection: Connection, volume: SizedVolume, mayGrow: boolean) {
+    const code = `print(json.dumps(fit_volume(${toPython(volume)}, ${toPython(mayGrow)})))`;
+    const program = { code, step: "data volume", timeoutSec: MOUNT_TIMEOUT_SEC };
+    const answer = (await runOnHost(ssh, host, connection, program)) as {
+        sizeGiB?: number;
+        changes?: string[];
+        fault?: string;
+    };
+    if (answer.fault !== undefined) throw new HostError(host, program.step, answer.fault);
+    return answer;
+}
+
+/** @returns the size of its file system in GiB; undefined if it is not mounted */
+export const measureVolume = async (
+    ssh: Ssh,
+    host: string,
+    connection: Connection,
+    volume: SizedVolume,
+): Promise<number | undefined> => (await fitVolume(ssh, host, connection, volume, false)).sizeGiB;
+
+/** Grows its file system while it is in use. One that is not mounted grows when `up` mounts it. @returns what has changed */
+export const growVolume = async (
+    ssh: Ssh,
+    host: string,
+    connection: Connection,
+    volume: SizedVolume,
+): Promise<string[]> => (await fitVolume(ssh, host, connection, volume, true)).changes ?? [];

@@ -1,7 +1,8 @@
 /** One run of programs/lock/mesos_lock.py on a host. */
 import type { ChildProcessWithoutNullStreams } from "node:child_process";
 import { createInterface } from "node:readline";
-import type { Connection } from "../../clients/ssh/connection";
+import type { Connection, SshFailure } from "../../clients/ssh/connection";
+import { explainFailure } from "../../clients/ssh/failure";
 import { pythonCommand, RUN_FIRST_LINE } from "../../clients/ssh/python";
 import { commandArguments, startSsh } from "../../clients/ssh/ssh";
 import { firstLine } from "../../common/errors";
@@ -21,7 +22,8 @@ export type ShareState =
     | { readonly kind: "connecting" }
     | { readonly kind: "granted"; readonly owner: Holder | undefined }
     | { readonly kind: "busy"; readonly owner: Holder | undefined; readonly rival: Holder }
-    | { readonly kind: "unknown"; readonly reason: string };
+    /** With `refusal`, the host or its bastion answers, but does not accept this user. */
+    | { readonly kind: "unknown"; readonly reason: string; readonly refusal?: SshFailure };
 
 type Action = "take" | "read" | "revoke";
 
@@ -44,6 +46,14 @@ function parseAnswer(text: string): Pick<Share, "state" | "history"> {
     }
 }
 
+function explainEnd(connection: Connection, errors: string): ShareState {
+    const reason = errors.trim().split("\n").at(-1) || "no answer";
+    if (/^sudo: .*password is required|is not in the sudoers/.test(reason))
+        return { kind: "unknown", reason, refusal: { reason, fix: "give the user passwordless sudo" } };
+    const isRefused = /permission denied \(|too many authentication failures/i.test(errors);
+    return { kind: "unknown", reason, refusal: isRefused ? explainFailure(connection, errors) : undefined };
+}
+
 export class Share {
     public state: ShareState = { kind: "connecting" };
     /** The latest owners since the host's boot. */
@@ -63,10 +73,10 @@ export class Share {
     ) {
         this.ended = this.run(`serve("${action}", ${toPython(holder)}, ${leaseSec})`)
             .catch(firstLine)
-            .then((reason) => {
+            .then((errors) => {
                 const { kind } = this.state;
                 if (kind === "connecting" || (kind === "granted" && action === "take"))
-                    this.state = { kind: "unknown", reason };
+                    this.state = explainEnd(target.connection, errors);
             });
     }
 
@@ -91,7 +101,7 @@ export class Share {
         child.stdin.write(`${JSON.stringify(`${program}\n${call}\n`)}\n`);
         await new Promise((resolve) => child.on("close", resolve));
         clearTimeout(timer);
-        return stderr.trim().split("\n").at(-1) || "no answer";
+        return stderr;
     }
 
     public renew(): void {

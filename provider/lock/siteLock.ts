@@ -4,6 +4,7 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { UserError } from "../../common/errors";
+import { formatNames } from "../../common/wording";
 import { describeHolder, type Holder } from "./holder";
 import { LEASE_SEC, type LockHost, Share, type ShareState } from "./share";
 
@@ -25,6 +26,9 @@ export class SiteLocked extends UserError {
         );
     }
 }
+
+/** The hosts that keep the lock do not accept this user. */
+export class LockRefused extends UserError {}
 
 export interface LockOptions {
     /** Called once, when another command may have changed the site. The holder must stop. */
@@ -137,10 +141,27 @@ export class SiteLock {
         }
     }
 
+    /** Most hosts that answer must accept the login. Two users then have one in common, and a reinstalled host stops nobody. */
+    private checkRefusals(log: (line: string) => void): void {
+        const refusals = [...this.shares].flatMap(([host, { state }]) =>
+            state.kind === "unknown" && state.refusal !== undefined ? { host, ...state.refusal } : [],
+        );
+        const [first] = refusals;
+        if (first === undefined) return;
+        const message = `cannot take the site's lock on ${formatNames(refusals.map(({ host }) => host))}: ${first.reason}`;
+        if (refusals.length < this.count("granted")) return log(message);
+        const fixes = [
+            ...(first.fix === undefined ? [] : [first.fix]),
+            "a colleague can let you in with ssh.authorizedKeys (docs/teamwork.md)",
+        ];
+        throw new LockRefused(`${message}\n  fix: ${fixes.join("; ")}`);
+    }
+
     /**
      * Takes the lock, or extends it to further hosts. Hosts that do not answer are tried again until {@link release}. Calls must not overlap.
      *
      * @throws {SiteLocked} when another command has it
+     * @throws {LockRefused} when too many hosts refuse the login
      * @throws {UserError} when it was lost since an earlier call
      */
     public async acquire(hosts: readonly LockHost[], log: (line: string) => void): Promise<void> {
@@ -156,6 +177,7 @@ export class SiteLock {
         this.timer = setInterval(() => this.tick(), this.tickMs).unref();
         try {
             await this.contend(hosts, log);
+            this.checkRefusals(log);
         } catch (error) {
             await this.release();
             throw error;

@@ -8,26 +8,31 @@ import type { OpenStack, Server } from "../../clients/openstack/client";
 import type { CloudRef } from "../../clients/openstack/credentials";
 import { deleteServerAndWait } from "../../clients/openstack/deleteServer";
 import { replaceHostKeys } from "../../clients/ssh/arguments";
-import type { Connection } from "../../clients/ssh/connection";
 import type { Ssh } from "../../clients/ssh/ssh";
 import { type Clock, realClock } from "../../common/clock";
 import { firstLine, HostError } from "../../common/errors";
-import { UNKNOWN } from "../../common/json";
+import { asString, omitUndefined, UNKNOWN } from "../../common/json";
 import { lookUp } from "../../common/lookup";
 import { isRunFor } from "../../common/runContext";
 import { requireSuccessor } from "../gate/machines";
 import { findDifferences, type Properties } from "../wire";
-import { type Context, InitError, type ResourceType, type State } from "./resource";
-
-interface Inputs {
-    readonly host: string;
-    /** Nova's id of the instance. */
-    readonly instance: string;
-    readonly cloud: CloudRef;
-    readonly connection: Connection;
-}
+import {
+    checkVolumeSize,
+    growFileSystem,
+    type MachineInputs as Inputs,
+    observeMachine,
+    updateMetadata,
+} from "./machineUpkeep";
+import { type Context, diffProperties, InitError, type ResourceType, type State } from "./resource";
 
 const parseInputs = (properties: Properties): Inputs => properties as unknown as Inputs;
+
+const listHostKeys = (outputs: Properties | undefined): string[] => [outputs?.["hostKeys"] ?? []].flat().map(asString);
+
+const withHostKeys = (inputs: Inputs, hostKeys: string[]): Inputs => ({
+    ...inputs,
+    connection: { ...inputs.connection, hostKeys },
+});
 
 /** Longest time for a machine to boot, seconds: emulated ones take minutes. An adopted machine has booted long ago. */
 const BOOT_TIMEOUT_SEC = isRunFor("adopt") ? 60 : 900;
@@ -207,11 +212,11 @@ export function machineType({ ssh, openstack, clock = realClock }: MachineDepend
     }
 
     return {
-        check: () => [],
+        check: (inputs, previous) => (previous ? checkVolumeSize(parseInputs(previous), parseInputs(inputs)) : []),
 
         diff(before, after, { urn }) {
             if (before["instance"] === UNKNOWN || after["instance"] !== UNKNOWN)
-                return { changes: findDifferences(before["instance"], after["instance"], ["instance"]) };
+                return diffProperties(before, after, ["host", "cloud", "connection", "cluster", "offline"]);
             // The instance is about to be replaced: the services on it must be removed first.
             replaced.set(urn, parseInputs(before).instance);
             const path = ["instance"];
@@ -219,7 +224,22 @@ export function machineType({ ssh, openstack, clock = realClock }: MachineDepend
         },
 
         create: bringUp,
-        update: (_id, _before, after, preview, context) => bringUp(after, preview, context),
+
+        async update(_id, previous, properties, preview, context) {
+            const [before, inputs] = [parseInputs(previous), parseInputs(properties)];
+            const hostKeys = listHostKeys(context.outputs);
+            if (before.instance !== inputs.instance) return bringUp(properties, preview, context);
+            const state =
+                hostKeys.length === 0 ? await bringUp(properties, preview, context) : createState(inputs, hostKeys);
+            if (preview) return state;
+            const isResized = findDifferences(previous["volume"], properties["volume"]).length > 0;
+            const booted = withHostKeys(inputs, listHostKeys(state.outputs));
+            const reason = isResized ? await growFileSystem(ssh, booted, context) : undefined;
+            await updateMetadata(openstack, inputs, before.metadata);
+            if (reason === undefined) return state;
+            const applied = omitUndefined({ ...properties, volume: previous["volume"] }) as Properties;
+            return { ...state, pending: { reason, applied } };
+        },
 
         async read(id, inputs, outputs, context) {
             const { host } = parseInputs(inputs);
@@ -231,7 +251,16 @@ export function machineType({ ssh, openstack, clock = realClock }: MachineDepend
                     `${host}: the OpenStack plugin cannot refresh an instance in the state ${status}\n` +
                         `  fix: make it active again, or leave it out with --exclude '**::${context.name.replace(/-machine$/, "-instance")}'`,
                 );
-            return { id, inputs, outputs };
+            const hostKeys = listHostKeys(outputs);
+            if (server.kind === "unknown" || server.value === undefined || hostKeys.length === 0)
+                return { id, inputs, outputs };
+            const observed = await observeMachine(
+                ssh,
+                withHostKeys(parseInputs(inputs), hostKeys),
+                server.value,
+                context,
+            );
+            return { id, inputs: omitUndefined({ ...inputs, ...observed }) as Properties, outputs };
         },
 
         /**

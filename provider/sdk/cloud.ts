@@ -70,6 +70,14 @@ export interface MachineArgs {
     readonly instance: pulumi.Input<string>;
     readonly cloud: CloudRef;
     readonly connection: ConnectionArgs;
+    /** Properties in Nova, with which the instance must have been created. Changes are made in place. @default - none */
+    readonly metadata?: Readonly<Record<string, string>>;
+    /** Its file system is grown to this size. @default - the machine has no data volume */
+    readonly volume?: { readonly id: pulumi.Input<string>; readonly mount: string; readonly sizeGiB: number };
+    /** The site whose status names a pending change. @default - none */
+    readonly cluster?: string;
+    /** Its file system is not read or changed. @default false */
+    readonly offline?: boolean;
 }
 
 /** A virtual machine that has booted, with its host keys. */

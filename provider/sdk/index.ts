@@ -1,4 +1,5 @@
 /** The plugin's resources and functions, for programs. */
+export * from "./authorizedKeys";
 export * from "./cloud";
 export * from "./cloudRef";
 export * from "./connection";

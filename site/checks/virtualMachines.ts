@@ -8,6 +8,7 @@ import { isBelow } from "../plan/makeHostSpec";
 import { pairedAddress, resolveFailureDomain, resolveName } from "../plan/openstack";
 import type { HostUse } from "../ports";
 import type { SiteConfig } from "../schema";
+import { checkFirstBoot } from "./firstBoot";
 import { poolOf } from "./hostUses";
 import { checkReference, type OpenStackConfig } from "./openstack";
 import type { CheckInput, Report } from "./report";
@@ -195,7 +196,13 @@ function checkGroup(group: MachineGroup, input: CheckInput, config: OpenStackCon
     const { path, entry, members } = group;
     checkReference("projects", `${path}.project`, entry.project, config, report);
     checkReference("images", `${path}.image`, entry.image, config, report);
-    checkReference("keyPairs", `${path}.keyPair`, entry.keyPair, config, report);
+    if (entry.keyPair !== undefined || Object.keys(config.keyPairs).length > 0)
+        checkReference("keyPairs", `${path}.keyPair`, entry.keyPair, config, report);
+    else if (input.site.ssh.authorizedKeys === undefined)
+        report.addError("KEY_PAIR_MISSING", `${path}.keyPair`, "no key is declared, so nobody could log in", {
+            fix: "add your public key to ssh.authorizedKeys",
+        });
+    checkFirstBoot(group.key, entry, report);
     const domains = Object.keys(config.failureDomains);
     const zones = entry.zone === "default" && domains.length === 1 ? domains : possibleZones(entry.zone);
     for (const zone of new Set(zones)) checkReference("failureDomains", `${path}.zone`, zone, config, report);

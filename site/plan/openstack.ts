@@ -9,6 +9,7 @@ import { serviceKinds } from "../serviceKinds";
 import { hasPlaceholder } from "../unknownValues";
 import type { PlanContext } from "./context";
 import { type Host, onlyKey } from "./hosts";
+import { stripComments } from "./publicKeys";
 import { type GroupedHost, ProjectGroups } from "./securityGroups";
 import type { FailureDomainPlan, HostSpec, InstancePlan, NetworkPlan, OpenStackPlan } from "./types";
 
@@ -63,6 +64,12 @@ function planInstance(
         flavor,
         image: resolveName(vm.image, config.images),
         keyPair: resolveName(vm.keyPair, config.keyPairs),
+        metadata:
+            vm.metadata &&
+            Object.fromEntries(Object.entries(vm.metadata).map(([name, value]) => [name, String(value)])),
+        configDrive: vm.configDrive || undefined,
+        userData: vm.userData,
+        offline: host.offline,
         bootVolume,
         dataVolume,
         extraNetworks: vm.extraNetworks.map(({ network, address }) =>
@@ -108,6 +115,11 @@ function planNetwork(name: string, config: OpenStackConfig["networks"][string], 
         dns,
         routerTo: router && networkReference(router.external),
     };
+}
+
+function describeTeamKeys({ ssh }: SiteConfig): OpenStackConfig["keyPairs"][string] {
+    const lines = Object.entries(stripComments(ssh.authorizedKeys ?? {})).map(([name, key]) => `${key} ${name}`);
+    return { publicKey: lines.join("\n") };
 }
 
 /** Without duplicates, in a stable order. */
@@ -164,7 +176,11 @@ export function planOpenStack({ site, hosts }: PlanContext, services: readonly H
             })),
         // Key pairs without a key exist already.
         keyPairs: sortedUnique(instances.map(({ keyPair, project }) => ({ keyPair, project })))
-            .map(({ keyPair, project }) => ({ name: keyPair, project, ...config.keyPairs[keyPair] }))
+            .map(({ keyPair, project }) => ({
+                name: keyPair,
+                project,
+                ...(config.keyPairs[keyPair] ?? describeTeamKeys(site)),
+            }))
             .filter(({ publicKey, publicKeyFile }) => publicKey !== undefined || publicKeyFile !== undefined),
         serverGroups: sortedUnique(instances.map(({ tier, project }) => ({ tier, project })))
             .map((group) => ({ ...group, policy: serverGroupPolicy(config, group.tier) }))

@@ -19,3 +19,12 @@ export function isWholeKey(line: string): boolean {
     for (; offset + 4 <= bytes.length; fields++) offset += 4 + bytes.readUInt32BE(offset);
     return offset === bytes.length && fields >= 2;
 }
+
+/** @returns `TYPE BASE64`, by the name of the owner */
+export const stripComments = (keys: Readonly<Record<string, string>>): Record<string, string> =>
+    Object.fromEntries(
+        Object.entries(keys).map(([name, text]) => [
+            name,
+            (parsePublicKeys(text)?.[0] ?? "").split(/\s+/, 2).join(" "),
+        ]),
+    );

@@ -17,6 +17,7 @@ import { mesosClientTls } from "./mesosTls";
 import { planMonitoring } from "./monitoring";
 import { planOpenStack } from "./openstack";
 import { operatorPrincipal, principalSecret } from "./principals";
+import { stripComments } from "./publicKeys";
 import { planRelays } from "./relays";
 import { planSchedulers } from "./schedulers";
 import { listServices, type ServicesPlan } from "./services";
@@ -115,6 +116,7 @@ export function makePlan(
         ...services,
         monitoring,
         firewalls: planFirewalls(context, specs),
+        authorizedKeys: site.ssh.authorizedKeys && stripComments(site.ssh.authorizedKeys),
         openstack,
         instances: openstack?.instances ?? [],
         secrets: siteSecrets(site),

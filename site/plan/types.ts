@@ -45,7 +45,14 @@ export interface InstancePlan {
     readonly failureDomain: FailureDomainPlan;
     readonly flavor: string;
     readonly image: string;
+    /** Empty for the keys of `ssh.authorizedKeys`. */
     readonly keyPair: string;
+    /** The declared properties in Nova. */
+    readonly metadata?: Readonly<Record<string, string>>;
+    readonly configDrive?: true;
+    /** For cloud-init, besides the login. */
+    readonly userData?: string;
+    readonly offline?: true;
     /** Deleted with the machine. */
     readonly bootVolume?: { readonly sizeGiB: number; readonly type?: string };
     readonly dataVolume?: DataVolumePlan;
@@ -230,6 +237,8 @@ export interface PoolPlan {
 
 export interface SitePlan {
     readonly cluster: string;
+    /** `TYPE BASE64`, by the name of the owner. @default - the site does not manage who may log in */
+    readonly authorizedKeys?: Readonly<Record<string, string>>;
     readonly instances: readonly InstancePlan[];
     /** Undefined for a site without virtual machines. */
     readonly openstack?: OpenStackPlan;

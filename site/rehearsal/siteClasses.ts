@@ -32,7 +32,9 @@ const openstack = keep("serverGroups", {
 });
 
 /** `restore` refuses addresses and host names that lead to the original, and hosts that already have services. */
-const host = keep("kind address hostname zone region offline project flavor image keyPair", {
+const host = keep("kind address hostname zone region offline project flavor image keyPair configDrive userData", {
+    // Clouds such as CERN's make DNS aliases of them.
+    metadata: dropped(),
     protect: dropped(false),
     ssh: keep(`${SSH} address`),
     distribution,
@@ -140,7 +142,7 @@ const monitoring = keep("hosts port exporterPort nodeExporterPort everySec keepD
 export const siteClasses = (): FieldClass =>
     keep("cluster taskUsers apps weights", {
         confirm: dropped(),
-        ssh: keep(SSH),
+        ssh: keep(`${SSH} authorizedKeys`),
         distribution,
         nodejs: download,
         python: keep("index wheels"),

@@ -5,7 +5,7 @@ import { openstackHostFields } from "./openstack";
 import { setupSteps } from "./setup";
 import { nonEmptyText } from "./values";
 
-export const sshSchema = z
+const sshSchema = z
     .strictObject({
         user: nonEmptyText("Login on the hosts: `root`, or a user with passwordless sudo. Default: `root`.").optional(),
         port: z.int().min(1).max(65535).optional().describe("Port of the SSH server. Default: 22."),
@@ -23,6 +23,18 @@ export const sshSchema = z
         ).optional(),
     })
     .describe("How the hosts are reached over SSH.");
+
+export const siteSshSchema = sshSchema.extend({
+    authorizedKeys: z
+        .record(
+            z.string().regex(/^\w[\w.@-]*$/, { error: "must be a name of letters, digits and . _ @ -" }),
+            z.string().min(1),
+        )
+        .optional()
+        .describe(
+            "Public keys of everybody who deploys, including pipelines and the autoscaler, by name. `up` [keeps them on all hosts](teamwork.md#who-may-log-in). Default: keys are not managed.",
+        ),
+});
 
 const hostFields = {
     address: nonEmptyText(

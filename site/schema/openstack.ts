@@ -166,7 +166,10 @@ export const openstackSchema = z
             .record(z.string(), failureDomainSchema)
             .describe("Failure domains, by the names that hosts use in `zone`."),
         images: z.record(z.string(), imageSchema).describe("Images, by names of your choice."),
-        keyPairs: z.record(z.string(), keyPairSchema).describe("Key pairs, by name."),
+        keyPairs: z
+            .record(z.string(), keyPairSchema)
+            .default({})
+            .describe("Key pairs, by name. Default: none; machines get the keys of `ssh.authorizedKeys`."),
         serverGroups: z
             .record(z.string(), serverGroupPolicy)
             .default({})
@@ -188,6 +191,23 @@ export const openstackHostFields = {
     flavor: nonEmptyText("Name of the flavor, e.g. `hep2.24`. A change replaces the host."),
     image: nonEmptyText("Image of the host. Default: the only one.").optional(),
     keyPair: nonEmptyText("Key pair for the first login. Default: the only one.").optional(),
+    metadata: z
+        .record(
+            // Both limits are from `metadata` in Nova's api/validation/parameter_types.py.
+            z.string().regex(/^[\w:. -]{1,255}$/, { error: "must be a name of letters, digits, spaces and . _ : -" }),
+            z.union([z.string().max(255), z.int(), z.boolean()]),
+        )
+        .optional()
+        .describe("Properties of the instance in Nova. They change in place. Default: none."),
+    configDrive: z
+        .boolean()
+        .optional()
+        .describe(
+            "Give a new machine its keys and `userData` on a disk, for clouds without a metadata service. Default: `false`.",
+        ),
+    userData: nonEmptyText(
+        "Further data for cloud-init on a new machine: a text that begins with `#cloud-config`, or a script. It is not secret. Default: none.",
+    ).optional(),
     bootVolume: z
         .strictObject(volumeFields)
         .optional()

@@ -56,7 +56,7 @@ const contextOf = (state: ExportedState | undefined): RunContext => ({
     interrupted: listPendingCreations(state).map(({ urn }) => urn),
 });
 
-const READABLE_TYPES = /^mesos:index:(HostConfig$|Marathon|Metronome|Mesos)/;
+const READABLE_TYPES = /^mesos:index:(AuthorizedKeys$|HostConfig$|Machine$|Marathon|Metronome|Mesos)/;
 
 const listBegunChanges = (state: ExportedState | undefined, types = READABLE_TYPES): RecordedResource[] =>
     (state?.pending ?? [])

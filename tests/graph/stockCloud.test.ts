@@ -172,3 +172,27 @@ test("a network without port security is named before it gets a new port", async
     await simulation.up({ ...site, hosts: { ...site.hosts, w4: site.hosts["w[1-3]"] } }, { isPreview: true });
     expect(printed()).toContain("--enable-port-security");
 });
+
+test("what only a first boot uses replaces nothing, is named, and reaches the next machine", async () => {
+    const site = await Simulation.deploy(assigned({ site: withKey(KEY) }));
+    const workers = { configDrive: true, userData: "#!/bin/sh", metadata: { alias: "web" } };
+    const otherKey = withKey(KEY.replace("AAA admin", "ABA admin"));
+    const { errors, steps } = await site.up(assigned({ workers, site: otherKey }));
+    expect([errors, steps.sort()]).toEqual([[], ["update w1-machine", "update w2-machine", "update w3-machine"]]);
+    expect(printed()).toContain("w[1-3]: the changed `userData` or `configDrive` reaches only new machines");
+    expect(printed()).toContain("the changed keys of openstack.keyPairs.admin reach only new machines");
+
+    await site.up(assigned({ workers: { ...workers, ...large }, site: otherKey }));
+    expect([...site.state.values()].find(({ urn }) => nameOf(urn) === "w1-instance")?.inputs).toMatchObject({
+        configDrive: true,
+        metadata: { alias: "web" },
+        userData: expect.stringContaining("multipart/mixed") as string,
+    });
+});
+
+test("a preview refuses a smaller volume", async () => {
+    const withSize = (sizeGiB: number) =>
+        assigned({ workers: { dataVolume: { sizeGiB } }, pool: { dataDir: "/data/mesos" } });
+    const { errors } = await (await Simulation.deploy(withSize(2))).up(withSize(1), { isPreview: true });
+    expect(errors[0]).toContain("has 2 GiB, and cannot shrink to 1");
+});

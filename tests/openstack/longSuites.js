@@ -11,4 +11,5 @@ module.exports = {
     program: "disasters of a site from components",
     replacements: "flavors, quotas and requests fail around a replacement",
     rescue: "disasters",
+    team: "administrators come and go, a volume grows, and people change the cloud by hand",
 };

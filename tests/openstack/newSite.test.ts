@@ -1,50 +1,17 @@
 /** A team's new hybrid site in the cloud's shared network, with the users' own commands. The tests build on each other. */
-import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { copyFileSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { parse, parseDocument, stringify } from "yaml";
-import { copyDir, ROOT } from "../e2e/support/places";
-import { type Result, Running } from "../e2e/support/processes";
-import { eventually, tell } from "../e2e/support/steps";
+import { ROOT } from "../e2e/support/places";
+import { eventually } from "../e2e/support/steps";
+import { useCampus } from "./support/campus";
 import { emptyProjects, holdings, serverIds } from "./support/cloud";
 import { openSession } from "./support/mishaps";
 import { addressOf, on } from "./support/site";
-import { CLOUDS_FILE, HYBRID, newKey } from "./support/stack";
+import { HYBRID, newKey } from "./support/stack";
 
-const folder = mkdtempSync(join(tmpdir(), "pulumi-mesos-campus-"));
+const { folder, workAs, tryCommand, run, edit } = useCampus();
 const AGE_KEY = join(folder, "age.key");
 const SSH_KEY = join(HYBRID, "id_ed25519");
-/** One command replaces six machines, one after the other. */
-const COMMAND_SEC = 2400;
-jest.setTimeout(COMMAND_SEC * 1000);
-
-/** Each user has a clouds.yaml of their own, with the same name for the cloud. */
-function workAs(user: string): void {
-    const { clouds } = parse(readFileSync(CLOUDS_FILE, "utf8")) as { clouds: Record<string, unknown> };
-    writeFileSync(join(folder, "clouds.yaml"), stringify({ clouds: { campus: clouds[user] } }), { mode: 0o600 });
-}
-
-function tryCommand(...args: string[]): Promise<Result> {
-    tell(`pulumi-mesos ${args.join(" ")}`);
-    const env = { ...process.env, PULUMI_MESOS_STATE: join(folder, ".state"), NO_COLOR: "1" };
-    const all = [join(copyDir(), "bin", "pulumi-mesos.js"), ...args];
-    return new Running("pulumi-mesos", process.execPath, all, { cwd: folder, env, timeoutSec: COMMAND_SEC }).ended;
-}
-
-async function run(...args: string[]): Promise<string> {
-    const { code, text } = await tryCommand(...args);
-    if (code !== 0) throw new Error(`pulumi-mesos ${args.join(" ")}: exit status ${code}\n${text}`);
-    return text;
-}
-
-/** @param fields by their paths in the site */
-function edit(fields: Record<string, unknown>): void {
-    const file = join(folder, "Pulumi.campus.yaml");
-    const document = parseDocument(readFileSync(file, "utf8"));
-    for (const [path, value] of Object.entries(fields))
-        document.setIn(["config", "pulumi-mesos:site", ...path.split(".")], document.createNode(value));
-    writeFileSync(file, String(document));
-}
 
 async function expectServed(): Promise<void> {
     await holdings();
@@ -60,19 +27,6 @@ async function expectServed(): Promise<void> {
 const listPorts = async () =>
     (await holdings()).ports.map(({ id, name, addresses }) => [name, id, ...addresses].join()).sort();
 const countRules = async () => (await holdings()).securityGroups.reduce((sum, { rules }) => sum + rules, 0);
-
-beforeAll(async () => {
-    await emptyProjects();
-    mkdirSync(join(folder, "node_modules"));
-    symlinkSync(copyDir(), join(folder, "node_modules", "pulumi-mesos"));
-    workAs("lab-one");
-});
-
-afterAll(() => {
-    if (process.env["PULUMI_MESOS_E2E_KEEP"] === undefined) rmSync(folder, { recursive: true });
-});
-
-beforeEach(() => tell(`▸ ${expect.getState().currentTestName ?? ""}`));
 
 test("init and up give a hybrid site with three masters that serves an app", async () => {
     const cloud = ["--cloud", "campus", "--image", "debian-12.1", "--admins", "10.77.0.1/32"];
@@ -129,13 +83,16 @@ test("the colleague replaces the image, but not with somebody else's key pair; e
     const [ids, ports] = [await serverIds(), await listPorts()];
     const keypair = { name: "campus-admin", public_key: readFileSync(`${SSH_KEY}.pub`, "utf8") };
     await (await openSession("lab-one")).askNova("POST", "/os-keypairs", { keypair });
-    edit({ "openstack.images.base": { name: "debian-12.2", generation: 2 }, "openstack.keyPairs.campus-admin": {} });
+    edit({
+        "openstack.images.base": { name: "debian-12.2", generation: 2 },
+        "openstack.keyPairs": { "campus-admin": {} },
+    });
     expect((await tryCommand("up", "--yes", "--skip-preview")).text).toContain(
         'this user has no key pair "campus-admin"',
     );
     expect(await serverIds()).toEqual(ids);
 
-    edit({ "openstack.keyPairs.campus-admin": { publicKeyFile: `${SSH_KEY}.pub` } });
+    edit({ "openstack.keyPairs": {} });
     await run("up", "--yes");
     expect(Object.entries(await serverIds()).filter(([host, id]) => ids[host] !== id)).toHaveLength(6);
     expect(await listPorts()).toEqual(ports);

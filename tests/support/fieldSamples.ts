@@ -134,6 +134,8 @@ export const machineSamples = [
     sample("project", "q", { also: { "/openstack projects": { q: { cloud: "c" } } } }),
     sample("image", "j", { also: { "/openstack images j id": uuid } }),
     sample("keyPair", "l", { also: { "/openstack keyPairs l": {} } }),
+    ...within("metadata", { alias: "web" }, { alias: "shop" }),
+    ...each({ configDrive: true, userData: "#cloud-config\ntimezone: UTC\n" }),
     ...within("bootVolume", volume, { sizeGiB: 30, type: "fast" }),
     ...within("dataVolume", volume, { sizeGiB: 30, type: "fast", mount: "/srv", filesystem: "xfs" }),
     sample("dataVolume", usedVolume, { refusal: "DATA_LEFT_BEHIND" }),

@@ -5,12 +5,12 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 
-const program = process.env["PULUMI_MESOS_SSHD"] ?? "/usr/sbin/sshd";
+export const sshdProgram = process.env["PULUMI_MESOS_SSHD"] ?? "/usr/sbin/sshd";
 
 /** With its own list of users and not as root, sshd needs no account and no folder of this machine. */
 const START = 'mount --bind passwd /etc/passwd && exec unshare --map-user=1000 --map-group=1000 "$0" -i -e -f config';
 
-export const hasSshd = existsSync(program) && spawnSync("unshare", ["-rm", "true"]).status === 0;
+export const hasSshd = existsSync(sshdProgram) && spawnSync("unshare", ["-rm", "true"]).status === 0;
 
 export interface Sshd {
     readonly port: number;
@@ -37,7 +37,7 @@ export async function startSshd(dir: string, settings = "", address = "127.0.0.1
         connections += 1;
         if (toDrop > 0) toDrop -= 1;
         else
-            spawn("unshare", ["-rm", "sh", "-c", START, program], {
+            spawn("unshare", ["-rm", "sh", "-c", START, sshdProgram], {
                 cwd: dir,
                 stdio: [socket, socket, "ignore"],
             }).unref();

@@ -5,6 +5,7 @@ import { serviceKinds } from "../../../site/serviceKinds";
 import type { ServicePage } from "../../../site/workloads/workload";
 import type { WorkIds } from "../../../stack/declaredWork";
 import type { BackupStatus } from "../../rescue/backupStatus";
+import type { MachineState } from "../machines";
 import type { AutoscalerStatus } from "../pools/status";
 import type { SiteShares } from "../shares/roles";
 import type { WorkItem } from "../work/item";
@@ -55,6 +56,8 @@ export interface HostStatus {
     readonly protect: boolean;
     /** It is declared offline. @default false */
     readonly offline?: true;
+    /** @default - its services answer, it is not a virtual machine, or its cloud cannot be asked */
+    readonly machine?: MachineState;
     readonly services: readonly ServiceStatus[];
 }
 

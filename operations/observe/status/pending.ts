@@ -7,6 +7,8 @@ import { findPending } from "../../../provider/pending";
 
 function findPendingHost(resource: RecordedResource, cluster: string): string[] {
     const [inputs, outputs] = [asObject(resource.inputs), asObject(resource.outputs)];
+    if (resource.type === "mesos:index:AuthorizedKeys")
+        return inputs["cluster"] === cluster ? [outputs["behind"] ?? []].flat().map(asString) : [];
     if (findPending(outputs) !== undefined) return inputs["cluster"] === cluster ? [asString(inputs["host"])] : [];
     const variables = asObject(inputs["environment"]);
     const isPendingStep =

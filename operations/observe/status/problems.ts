@@ -6,6 +6,7 @@ import { warnDays } from "../../../site/checks/certificates";
 import { serviceKinds } from "../../../site/serviceKinds";
 import type { BackupStatus } from "../../rescue/backupStatus";
 import { formatTime } from "../amounts";
+import { adviseMachine, describeMachine, isRunning } from "../machines";
 import {
     type Expiry,
     type HostStatus,
@@ -55,11 +56,24 @@ function serverProblems(status: Pick<SiteStatus, "zones">): string[] {
 
 /** When all hosts are silent, the likely cause is on the way to them. A refused connection shows that the way is clear. */
 function reachProblems(status: Pick<SiteStatus, "zones">): string[] {
-    const services = servicesOnHosts(status).map(({ service }) => service);
-    const isDoubted = services.some((service) => isUnreached(service) && service.reach === "silent");
+    const isDoubted = servicesOnHosts(status).some(
+        ({ host: { machine }, service }) =>
+            isUnreached(service) && service.reach === "silent" && (machine === undefined || isRunning(machine)),
+    );
     return isDoubted
         ? ["nothing at this site answers: check the network, the VPN and the bastion between this machine and the site"]
         : [];
+}
+
+function machineProblems({ zones }: Pick<SiteStatus, "zones">): string[] {
+    const stopped = zones
+        .flatMap(({ hosts }) => hosts)
+        .flatMap(({ name, machine }) => (machine === undefined || isRunning(machine) ? [] : { name, machine }));
+    return Array.from(groupBy(stopped, ({ machine }) => JSON.stringify(machine)).values(), (same) => {
+        const [{ name, machine }] = same;
+        const advice = adviseMachine(same.length === 1 ? name : "NAME", machine);
+        return `${describeMachine(formatNames(same.map((one) => one.name)), machine)}: ${advice}`;
+    });
 }
 
 /** One problem for each fault on the way to the site. */
@@ -180,6 +194,7 @@ function workProblems(work: readonly WorkStatus[]): string[] {
 export function problemsOf(status: Omit<SiteStatus, "problems">): string[] {
     const { tasks, expiries, backups, maxBackupHours = Infinity, drift = [] } = status;
     return [
+        ...machineProblems(status),
         ...routeProblems(status),
         ...reachProblems(status),
         ...serverProblems(status),

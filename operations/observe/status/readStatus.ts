@@ -11,6 +11,7 @@ import { listens } from "../../../site/serviceKinds";
 import { hidePlaceholders } from "../../../site/unknownValues";
 import type { ServicePage } from "../../../site/workloads/workload";
 import type { BackupReader } from "../../rescue/backupStatus";
+import type { MachineStates } from "../machines";
 import { authorityExpiries, readMemberExpiries, readMesosExpiries, readServerExpiry } from "./expiries";
 import { type HostStatus, type ServiceStatus, type SiteStatus, sumLoads, type Zone } from "./model";
 import { problemsOf } from "./problems";
@@ -40,6 +41,8 @@ export interface StatusOptions {
     readonly readShares?: () => Promise<SiteStatus["shares"]>;
     /** @default - the state is not read */
     readonly readPending?: () => Promise<SiteStatus["pending"]>;
+    /** @default - Nova is not asked */
+    readonly readMachines?: (hosts: ReadonlySet<string>) => Promise<MachineStates>;
     /** An older backup is a problem, hours. @default - no limit */
     readonly maxBackupHours?: number;
     readonly now?: Date;
@@ -54,7 +57,7 @@ interface ReportedService {
 
 const byName = (a: { readonly name: string }, b: { readonly name: string }): number => compareNames(a.name, b.name);
 
-function hostsOf(services: readonly ReportedService[]): HostStatus[] {
+function hostsOf(services: readonly ReportedService[], machines: MachineStates | undefined): HostStatus[] {
     const hosts = Array.from(groupBy(services, ({ spec }) => spec.host).values(), (onHost) => {
         const { host, connection, protect, offline } = onHost[0].spec;
         return {
@@ -62,15 +65,16 @@ function hostsOf(services: readonly ReportedService[]): HostStatus[] {
             address: hidePlaceholders(connection.address),
             protect,
             offline,
+            machine: machines?.get(host),
             services: onHost.map(({ service }) => service),
         };
     });
     return hosts.sort(byName);
 }
 
-function zonesOf(services: readonly ReportedService[]): Zone[] {
+function zonesOf(services: readonly ReportedService[], machines: MachineStates | undefined): Zone[] {
     const zones = groupBy(services, ({ spec }) => spec.zone ?? "?");
-    return Array.from(zones, ([name, inZone]) => ({ name, hosts: hostsOf(inZone) })).sort(byName);
+    return Array.from(zones, ([name, inZone]) => ({ name, hosts: hostsOf(inZone, machines) })).sort(byName);
 }
 
 /** A silent host is down only if another one can be reached. */
@@ -117,13 +121,17 @@ export async function readStatus(options: StatusOptions): Promise<SiteStatus> {
         readMemberExpiries(plan.zookeeper.members, ssh, nowMs),
         readMesosExpiries(plan, nowMs, routes),
     ]);
+    const silent = services.filter(
+        ({ spec, service }) => !spec.offline && ["down", "inactive", "unknown"].includes(service.state),
+    );
+    const machines = await options.readMachines?.(new Set(silent.map(({ spec }) => spec.host)));
     const metrics = leader?.metrics;
     const status: Omit<SiteStatus, "problems"> = {
         version: 1,
         stack,
         cluster: plan.cluster,
         at: now.toISOString(),
-        zones: zonesOf(services),
+        zones: zonesOf(services, machines),
         load: sumLoads(services.flatMap(({ service }) => service.load ?? [])),
         tasks: metrics && {
             // A worker that is leaving can run for hours in the state "killing".

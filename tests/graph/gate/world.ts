@@ -107,6 +107,8 @@ export function connectCloud(world: World, requests: Requests): OpenStack {
         listKeyPairs: () => ask("key pairs", () => world.keyPairs),
         listZones: () => ask("zones", () => world.zones),
         listResources: (kind) => ask("resources", () => (kind === "network" ? world.networks : [])),
+        listSecurityGroupRules: () => ask("rules", () => []),
+        updateMetadata: () => ask("properties", () => undefined),
         listVolumes: () => ask("volumes", () => []),
         hasImage: () => ask("image", () => true),
         getUsage: () => ask("quotas", () => ({ ramMiB: { limit: world.ramQuotaMiB, used: usedRamMiB(world) } })),

@@ -36,6 +36,7 @@ function cloud(parts: Partial<OpenStack> = {}): OpenStack {
         listPorts: none,
         listFloatingIps: none,
         getPort: () => Promise.resolve(undefined),
+        updateMetadata: () => Promise.resolve(),
         deleteServer: done,
         deletePort: done,
         listAttachedVolumes: none,

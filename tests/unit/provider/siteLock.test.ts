@@ -110,6 +110,14 @@ lockTest("without any host a command goes on, and stops when it meets another", 
     await waitForLine('was taken by "up"');
 });
 
+lockTest("most hosts that answer must accept the login", async () => {
+    writeFileSync(pathOf("m1", ".denied"), "");
+    await (await take("up")).release();
+    writeFileSync(pathOf("m2", ".down"), "");
+    await expect(take("up")).rejects.toThrow("cannot take the site's lock on m1");
+    await take("reboot", [toHost("m3")]);
+});
+
 lockTest("a holder that was cut off stops, even if the other command has ended since", async () => {
     await take("reboot", [toHost("m1")]);
     await cutOff("m1");

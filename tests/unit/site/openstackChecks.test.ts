@@ -346,3 +346,26 @@ describe("a bastion of the site", () => {
         expect(faultsOf(behind(changes)).map((fault) => `${fault.code} ${fault.path}`)).toContain(`${code} ${path}`);
     });
 });
+
+const KEY = `ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI${"A".repeat(43)}`;
+
+test.each<[code: string, changes: Record<string, unknown>]>([
+    ["PUBLIC_KEY", { "ssh authorizedKeys": {} }],
+    ["PUBLIC_KEY", { "ssh authorizedKeys ann": KEY.slice(0, 60) }],
+    ["PUBLIC_KEY", { "ssh authorizedKeys ann": `${KEY}\n${KEY}` }],
+    ["KEY_TWICE", { "ssh authorizedKeys ann": KEY, "openstack keyPairs k": { publicKey: KEY } }],
+    ["KEY_PAIR_MISSING", { "openstack keyPairs": undefined }],
+    ["METADATA_NAME", { "hosts vm[1-3] metadata pulumi-mesos-site": "other" }],
+    ["USER_DATA", { "hosts vm[1-3] userData": "timezone: UTC" }],
+    ["USER_DATA", { "hosts vm[1-3] userData": "#cloud-config\nruncmd: [a" }],
+    ["USER_DATA", { "hosts vm[1-3] userData": "#cloud-config\nssh_authorized_keys: []" }],
+    ["USER_DATA", { "hosts vm[1-3] userData": "#!/bin/sh\nenrol ${secret:token}" }],
+])("reports %s for %j", (code, changes) => {
+    expect(faultsOf(site(changes))).toMatchObject([{ code }]);
+});
+
+test("new machines get the team's keys, without a key pair", () => {
+    const plan = planOf(site({ "ssh authorizedKeys ann": `${KEY} a@laptop\r\n`, "openstack keyPairs": undefined }));
+    expect(plan.authorizedKeys).toEqual({ ann: KEY });
+    expect(plan.openstack?.keyPairs).toMatchObject([{ publicKey: `${KEY} ann` }]);
+});

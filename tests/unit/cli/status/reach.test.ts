@@ -15,6 +15,9 @@ const reaches: Readonly<Record<string, Reach>> = {
     blocked: { kind: "blocked", reason: "this machine has no route there" },
 };
 
+const machines = new Map<string, { status: string }>();
+afterEach(() => machines.clear());
+
 /** @param addresses of three members of ZooKeeper, each the name of its behaviour */
 async function readEnsemble(...addresses: string[]) {
     jest.mocked(testReach).mockImplementation(({ address }) => Promise.resolve(reaches[address] as Reach));
@@ -28,7 +31,7 @@ async function readEnsemble(...addresses: string[]) {
         ...{ loadBalancers: [], nameServers: [], backups: [], pools: [], endpoints: { masters: [] } },
         zookeeper: { members },
     } as unknown as SitePlan;
-    const status = await readStatus({ stack: "prod", plan, urls: [] });
+    const status = await readStatus({ stack: "prod", plan, urls: [], readMachines: () => Promise.resolve(machines) });
     const states = status.zones.flatMap(({ hosts }) => hosts.map(({ services }) => services[0]?.state));
     return { states, problems: status.problems, table: formatTable(status, { colours: false }) };
 }
@@ -44,6 +47,12 @@ test("neither does a site that is silent as a whole", async () => {
     const { states, problems } = await readEnsemble("silent", "silent", "silent");
     expect(states).toEqual(["unknown", "unknown", "unknown"]);
     expect(problems).toEqual([expect.stringContaining("nothing at this site answers")]);
+});
+
+test("stopped machines explain the silence", async () => {
+    for (const host of ["m1", "m2", "m3"]) machines.set(host, { status: "SHUTOFF" });
+    const { problems } = await readEnsemble("silent", "silent", "silent");
+    expect(problems).toEqual(["Nova reports m[1-3] as SHUTOFF: run `openstack server start NAME`"]);
 });
 
 test.each(["serving", "refusing"])("silent hosts are down when another one is %s", async (first) => {

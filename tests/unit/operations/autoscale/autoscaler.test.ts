@@ -196,6 +196,14 @@ test("removes what a failed run has left, and tries again", async () => {
     expect(await site.runAfter(120, 120)).toEqual(["remove vm1", "add vm1"]);
 });
 
+test("grows in other zones while one is full, and tries that one again when no other is left", async () => {
+    const site = new Simulation().enqueue(1);
+    site.failure = new UpdateFailed("No valid host", ["vm1"]);
+    expect(await site.runAfter(0, 60, 120)).toEqual(["add vm1", "remove vm1"]);
+    expect(await site.enqueue(6).runAfter(120)).toEqual(["add vm2,vm3"]);
+    expect(await site.runAfter(120)).toEqual(["add vm1"]);
+});
+
 test("finishes a killed change, even if its work is gone and the stack is locked for a while", async () => {
     const site = new Simulation().enqueue(1);
     site.failure = new RunKilled("killed");

@@ -1,0 +1,85 @@
+/** What Nova says about virtual machines whose services do not answer. */
+import { HttpOpenStack, type OpenStack, type Server } from "../../clients/openstack/client";
+import type { CloudRef } from "../../clients/openstack/credentials";
+import type { RecordedResource } from "../../clients/pulumiState";
+import { cloudRef } from "../../provider/sdk/cloudRef";
+import { readMachines } from "../../site/deployed/machines";
+import type { ProjectPlan, SitePlan } from "../../site/plan/types";
+
+export interface MachineState {
+    /** Nova's word, such as ACTIVE or SHUTOFF; DELETED if it no longer has the machine. */
+    readonly status: string;
+    /** Nova's reason for ERROR. */
+    readonly fault?: string;
+}
+
+/** By host. */
+export type MachineStates = ReadonlyMap<string, MachineState>;
+
+/** The verbs of `openstack server` that end a state. */
+const VERBS: Readonly<Record<string, string>> = {
+    SHUTOFF: "start",
+    PAUSED: "unpause",
+    SUSPENDED: "resume",
+    SHELVED: "unshelve",
+    SHELVED_OFFLOADED: "unshelve",
+    RESCUE: "unrescue",
+};
+
+export const isRunning = ({ status }: MachineState): boolean =>
+    ["ACTIVE", "MIGRATING", "VERIFY_RESIZE"].includes(status);
+
+export const describeMachine = (names: string, { status, fault }: MachineState): string =>
+    `Nova reports ${names} as ${status}${fault === undefined ? "" : ` (${fault})`}`;
+
+export function adviseMachine(name: string, { status }: MachineState): string {
+    if (status === "DELETED") return "run `up --refresh`, or `restore` if most masters are lost";
+    if (status === "ERROR") return "run `up`, which replaces failed machines";
+    const verb = VERBS[status];
+    return verb === undefined
+        ? `wait, or run \`openstack server show ${name}\``
+        : `run \`openstack server ${verb} ${name}\``;
+}
+
+function stateOf(server: Server | undefined): MachineState {
+    const status = server?.status ?? "DELETED";
+    return { status, fault: status === "ERROR" ? server?.fault?.message?.split("\n")[0]?.trim() : undefined };
+}
+
+/**
+ * Leaves out the hosts whose cloud cannot be asked: queries need no credentials for it.
+ *
+ * @param readState the site's part; called only if one of the hosts is a virtual machine
+ */
+export async function readMachineStates(
+    plan: SitePlan,
+    hosts: ReadonlySet<string>,
+    readState: () => Promise<readonly RecordedResource[]>,
+    connect: (cloud: CloudRef) => Pick<OpenStack, "getProject" | "listServers"> = (cloud) => new HttpOpenStack(cloud),
+): Promise<MachineStates> {
+    const instances = plan.instances.filter(({ host }) => hosts.has(host));
+    const states = new Map<string, MachineState>();
+    if (instances.length === 0) return states;
+    const resources = await readState().catch(() => []);
+    const recorded = readMachines(resources);
+    const readProject = async (project: ProjectPlan): Promise<void> => {
+        const own = instances.filter((instance) => instance.project === project.name && recorded.has(instance.host));
+        if (own.length === 0) return;
+        const api = connect(cloudRef(project));
+        const [{ id, region = "" }, servers] = await Promise.all([api.getProject(), api.listServers()]);
+        // With the credentials of another project, every machine would seem deleted.
+        const isSitesProject = resources.some(
+            ({ type, outputs = {} }) =>
+                type === "mesos:index:CloudProject" &&
+                outputs["project"] === project.name &&
+                outputs["projectId"] === id &&
+                outputs["region"] === region,
+        );
+        for (const { host } of own) {
+            const server = servers.find((one) => one.id === recorded.get(host)?.id);
+            if (server !== undefined || isSitesProject) states.set(host, stateOf(server));
+        }
+    };
+    await Promise.allSettled((plan.openstack?.projects ?? []).map(readProject));
+    return states;
+}

@@ -1,0 +1,52 @@
+import { makeAnswer } from "../../../../operations/diagnose/answer";
+import { addMachineStates } from "../../../../operations/diagnose/machines";
+import { readMachineStates } from "../../../../operations/observe/machines";
+import { elasticSite } from "../../site/elasticSite";
+import { planOf } from "../../site/sites";
+
+const plan = planOf(elasticSite());
+const INSTANCE = "openstack:compute/instance:Instance";
+const state = [
+    ...["vm1", "vm2"].map((host) => ({ urn: `p$${INSTANCE}::${host}-instance`, type: INSTANCE, id: `id-${host}` })),
+    { urn: "p", type: "mesos:index:CloudProject", outputs: { project: "p", projectId: "ours", region: "" } },
+];
+const servers = [
+    { id: "id-vm1", name: "vm1", status: "SHUTOFF", metadata: {} },
+    { id: "a namesake", name: "vm2", status: "ACTIVE", metadata: {} },
+];
+
+const read = (id: string, listServers = () => Promise.resolve(servers)) =>
+    readMachineStates(
+        plan,
+        new Set(["vm1", "vm2", "bm1"]),
+        () => Promise.resolve(state),
+        () => ({
+            getProject: () => Promise.resolve({ id, name: "" }),
+            listServers,
+        }),
+    );
+
+test("machines are found by their recorded ids", async () => {
+    expect(Object.fromEntries(await read("ours"))).toEqual({ vm1: { status: "SHUTOFF" }, vm2: { status: "DELETED" } });
+});
+
+test("neither another project nor a cloud that fails makes them seem deleted", async () => {
+    expect((await read("other", () => Promise.resolve([]))).size).toBe(0);
+    expect((await read("ours", () => Promise.reject(new Error("503")))).size).toBe(0);
+});
+
+test("why gives the command for a stopped machine instead of advice about its network", () => {
+    const answer = makeAnswer({
+        kind: "agent",
+        name: "vm1",
+        summary: "",
+        reasons: [{ code: "host", text: "No SSH." }],
+    });
+    expect(addMachineStates(answer, new Map([["vm1", { status: "SHUTOFF" }]])).reasons).toEqual([
+        { code: "machine", text: "Nova reports vm1 as SHUTOFF.", fix: "run `openstack server start vm1`" },
+    ]);
+    expect(addMachineStates(answer, new Map([["vm1", { status: "ACTIVE" }]]))).toEqual({
+        ...answer,
+        notes: ["Nova reports vm1 as ACTIVE."],
+    });
+});
