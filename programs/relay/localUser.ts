@@ -1,7 +1,8 @@
 /** Finds the user at the other end of a loopback connection, in Linux's tables of sockets. */
 import { execFile } from "node:child_process";
-import { readFile } from "node:fs/promises";
+import { createReadStream } from "node:fs";
 import type { Socket } from "node:net";
+import { text } from "node:stream/consumers";
 import { promisify } from "node:util";
 import type { RelayFile } from "./settings";
 
@@ -34,8 +35,8 @@ export function findOwner(table: string, clientPort: number, serverPort: number)
 async function readOwner({ remotePort = 0, localPort = 0 }: Socket): Promise<number | undefined> {
     for (let attempt = 0; attempt < ATTEMPTS; attempt += 1)
         for (const path of ["/proc/net/tcp", "/proc/net/tcp6"]) {
-            // A host without IPv6 lacks the second table.
-            const uid = findOwner(await readFile(path, "latin1").catch(() => ""), remotePort, localPort);
+            // A host without IPv6 lacks the second table. In Node.js 18, `readFile` of fs/promises stops after the first page.
+            const uid = findOwner(await text(createReadStream(path)).catch(() => ""), remotePort, localPort);
             if (uid !== undefined) return uid;
         }
     return undefined;

@@ -43,8 +43,10 @@ function deploy(change?: (site: Site) => void): Promise<string> {
 
 /** @returns the status, and the start of the answer */
 function subscribe(uid: number, role: string, { host = JENKINS, url = RELAY } = {}): Promise<string> {
-    const program = `import http.client, os, sys
+    const program = `import http.client, os, socket, sys
 os.setuid(${uid})
+# As on a busy host, the table of sockets has several pages.
+others = [socket.create_server(("127.0.0.1", 0)) for _ in range(100)]
 master = http.client.HTTPConnection("${new URL(url).host}", timeout=30)
 master.request("POST", "/api/v1/scheduler", sys.stdin.buffer.read(), {"Content-Type": "application/json"})
 answer = master.getresponse()
