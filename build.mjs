@@ -10,6 +10,7 @@
 //   bin/programRunner.js                runs a program of the user's without the engine, for check, plan, restore and adopt
 //   bin/schema.js                       writes the plugin's package schema (npm run generated)
 //   bin/setup.js                        runs a script of `setup` on a host; the plugin `command` starts it
+//   bin/pruneBucket.js                  removes old copies of the state from an S3 backend
 //   bin/policy.js                       the policy pack
 //   bin/programs/*.js                   the workloads' programs, which `up` copies to hosts; they run on Debian 12's Node.js
 //   bin/host/autoscaler.js              the autoscaler's service, which `up` copies too
@@ -123,6 +124,7 @@ export const bundles = {
     "bin/programRunner.js": { entry: "stack/program/runner.ts", ...lean },
     "bin/schema.js": { entry: "provider/schema/generate.ts", ...lean, external: ["typescript"] },
     "bin/setup.js": { entry: "clients/setup/main.ts", ...lean },
+    "bin/pruneBucket.js": { entry: "stack/engine/pruneBucket.ts", ...lean },
     "bin/policy.js": {
         entry: "policy/index.ts",
         external: ["@pulumi/pulumi", "@pulumi/pulumi/*", "@pulumi/policy", "@pulumi/policy/*"],

@@ -22,6 +22,8 @@ export interface RunContext {
      * @default - an ordinary run
      */
     readonly purpose?: "repair" | "adopt" | "autoscale" | "review" | "recover";
+    /** What is renewed when it is due. @default - certificates and their authority */
+    readonly renews?: "nothing" | "certificates";
     /** The command that has the site's lock. */
     readonly holder?: JsonObject;
     /** `USER@MACHINE` of earlier holders with the same verb. None are known for a stack without hosts, or if no host answers. */

@@ -13,14 +13,10 @@ export interface SchedulerSource {
     readonly program?: string;
     readonly heapMiB?: number;
     readonly javaOptions?: readonly string[];
-    readonly settings?: Readonly<Record<string, number>>;
 }
 
 /** All servers share the processors and the memory of one machine. */
 const smallJvm = { heapMiB: 384, javaOptions: ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"] };
-
-/** Milliseconds. With its defaults, a Marathon on a busy machine repeats a slow launch and ends up with too many instances. */
-const patience = { launch_queue_request_timeout: 30_000, leader_proxy_read_timeout: 30_000 };
 
 /** The file that the user has named, which lab/settings.mjs checks; undefined for the stand-in. */
 export function realPackage(kind: Kind, env = process.env): string | undefined {
@@ -46,10 +42,9 @@ export function schedulerSource(kind: Kind, env = process.env): SchedulerSource 
         const standIn = { package: { name: `${kind}-stand-in` }, program: `/usr/bin/${kind}-stand-in` };
         return kind === "metronome" ? { ...standIn, javaOptions: ["-DoldestRelease"] } : standIn;
     }
-    const tuning = kind === "marathon" ? { ...smallJvm, settings: patience } : smallJvm;
-    if (file.endsWith(".deb")) return { ...tuning, ...debianSource(kind, file) };
+    if (file.endsWith(".deb")) return { ...smallJvm, ...debianSource(kind, file) };
     const sha256 = createHash("sha256").update(readFileSync(file)).digest("hex");
-    return { tarball: { source: file, sha256 }, ...tuning };
+    return { tarball: { source: file, sha256 }, ...smallJvm };
 }
 
 /**

@@ -64,10 +64,15 @@ const auditVerb = () =>
         summary: "report drift, undeployed changes, old backups and certificates that expire",
         changesSite: false,
         exitStatuses: { 0: "there are none", 1: "there are some, or something could not be read", 3: failures[3] },
-    }).action(async (options) => {
-        const { auditStack, showResult } = await import("./command");
-        process.exitCode = showResult(await auditStack(options));
-    });
+    })
+        .option(
+            "--renew",
+            "first deploy the certificates that are due, and nothing else; only that takes the site's lock",
+        )
+        .action(async (options) => {
+            const { auditStack, showResult } = await import("./command");
+            process.exitCode = showResult(await auditStack(options));
+        });
 
 export const ciVerb = () =>
     new Verb("ci", { summary: "run a step of a pipeline on GitHub or GitLab", exitStatuses: { 0: "success" } })

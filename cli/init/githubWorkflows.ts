@@ -144,6 +144,7 @@ ${renderStep("deploy")}
       github.event_name == 'schedule' ||
       (github.event_name == 'workflow_dispatch' && !inputs.REQUEST && !inputs.COMMIT && !inputs.PLAN)
 ${renderJobStart(site)}
+      - run: ${installAge("sudo ")}
       - name: Audit
 ${renderStep("audit")}
 `;

@@ -80,11 +80,13 @@ deploy:
 
 audit:
   extends: .site
+  timeout: 6h
   rules:
     - if: $REQUEST || $COMMIT || $PLAN
       when: never
     - if: $CI_PIPELINE_SOURCE == "schedule" || $CI_PIPELINE_SOURCE == "web"
   script:
+    - ${installAge("")}
     - ${renderScript("audit", 6)}
 `;
 

@@ -33,7 +33,7 @@ const scripts = {
         '  npx pulumi-mesos ci deploy -s "$stack" --accept "$PLAN" $POLICY || exit',
         "done",
     ],
-    audit: forAllStacks('ci audit -s "$stack" $POLICY'),
+    audit: forAllStacks('ci audit -s "$stack" --renew $POLICY'),
 };
 
 /** As a block of YAML. */

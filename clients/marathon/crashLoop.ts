@@ -1,5 +1,5 @@
 /** Follows the failures of a deployment's tasks. */
-import { countOld, describeFailure } from "./progress";
+import { describeFailure } from "./progress";
 import type { AppStatus } from "./status";
 
 const MIN_FAILURES = 3;
@@ -8,7 +8,7 @@ export class CrashLoop {
     private readonly marks = new Set<string | undefined>();
     private readonly causes = new Set<string>();
     private firstAt: number | undefined;
-    /** From the first failure to the last, while no new instance was healthy and old ones ran. */
+    /** From the first failure to the last, while no new instance was healthy. */
     private durationMs = 0;
 
     public constructor(
@@ -32,7 +32,7 @@ export class CrashLoop {
             this.log(`${describeFailure(lastFailure).join()}; pulumi-mesos why ${this.id} says more`);
         this.causes.add(lastFailure.message);
         this.firstAt ??= now;
-        if (countOld(status) > 0 && this.marks.size > MIN_FAILURES) this.durationMs = now - this.firstAt;
+        if (this.marks.size > MIN_FAILURES) this.durationMs = now - this.firstAt;
     }
 
     public hasLasted(limitSec: number): boolean {

@@ -11,6 +11,7 @@ import { findFailures } from "../report/policy";
 import { backupProblems } from "../rescue/backupStatus";
 import { findStateBackupFaults } from "../rescue/stateBackup";
 import { explainAcceptance, makePlan, type Plan, type StepOptions, type StepResult } from "./plan";
+import { isRenewal, renewCertificates } from "./renew";
 
 /** Certificates that the declaration brings along, which `up` cannot renew. */
 async function findGivenExpiries(location: StackLocation): Promise<string[]> {
@@ -39,16 +40,20 @@ function listFindings({ report, preview, isEmpty }: Plan): string[] {
     ];
 }
 
-export async function auditStack(options: StepOptions): Promise<StepResult> {
+export async function auditStack(options: StepOptions & { readonly renew?: boolean }): Promise<StepResult> {
     const location = locateStack(options, false);
     Object.assign(process.env, prepareCloudVariables(location, "preview"));
-    const plan = await makePlan(location, options);
+    let plan = await makePlan(location, options);
+    const renewal = options.renew && plan.preview.steps.some(isRenewal) ? await renewCertificates(location) : undefined;
+    if (renewal !== undefined) plan = await makePlan(location, options);
     const { report, refusals, isEmpty } = plan;
     const ofState = (await findStateBackupFaults(location)).map((fault) => `backup of the state: ${fault}`);
     const findings = [...refusals, ...listFindings(plan), ...ofState, ...(await findGivenExpiries(location))];
+    if (renewal?.hasSucceeded === false) findings.unshift(renewal.text);
     const canRepair = refusals.length === 0 && (!isEmpty || ofState.length > 0);
     const page = formatMarkdown([
         heading(2, `Audit of ${location.stack}`),
+        ...(renewal?.hasSucceeded === true ? [paragraph(renewal.text)] : []),
         ...(findings.length === 0 ? [paragraph("No findings.")] : findings.map((text) => listItem(text))),
         ...(report.backups?.trouble === undefined ? [] : [paragraph(`Backup: ${report.backups.trouble}.`)]),
         ...(canRepair ? [explainAcceptance(plan.id, isEmpty ? "To back up the state" : undefined)] : []),

@@ -44,7 +44,7 @@ export interface Plan {
 /** Room in a comment for the lines around the page. */
 const FRAME_BYTES = 4000;
 
-function hasEffect(step: Step): boolean {
+export function hasEffect(step: Step): boolean {
     const { type, change, before, after } = step;
     // Components have no state of their own.
     if (type.startsWith("pulumi-mesos:")) return false;

@@ -59,7 +59,8 @@ function renderListener(
 function renderFrontend(backend: Backend, settings: BalancerSettings): string[] {
     const { name, port } = backend;
     if (port === undefined) return [];
-    return ["", `frontend ${name}`, ...renderListener(port, backend, settings), `    default_backend ${name}`];
+    // Since version 3.3, a frontend and a backend cannot have the same name.
+    return ["", `frontend ${name}-port`, ...renderListener(port, backend, settings), `    default_backend ${name}`];
 }
 
 const renderUsers = ({ name, login }: Backend): string[] =>

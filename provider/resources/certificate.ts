@@ -1,6 +1,7 @@
 /** A key and its certificate, signed by the site's authority: renewed when a third of its lifetime is left, and never without need. */
 import { certificateExpiry, type KeyPair, makeCertificate } from "../../clients/x509/issue";
 import { UNKNOWN } from "../../common/json";
+import { readRunContext } from "../../common/runContext";
 import { daysUntil, isDue } from "../../site/change/certificateChange";
 import { type Difference, findDifferences, type Properties } from "../wire";
 import { checkThat, isWholeNumber, keptInState, type ResourceType, type State } from "./resource";
@@ -31,6 +32,7 @@ function renewalReason(before: Properties, after: Properties, outputs: Propertie
 /** @param now milliseconds since 1970 */
 export function certificateType(now: () => number = Date.now): ResourceType {
     function isRenewalDue({ authority, days }: Inputs, outputs: Properties): boolean {
+        if (readRunContext().renews === "nothing") return false;
         const limit = authority.certificate === UNKNOWN ? undefined : certificateExpiry(authority.certificate);
         return isDue(endIn(outputs), now(), days, limit);
     }

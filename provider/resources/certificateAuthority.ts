@@ -4,6 +4,7 @@
  */
 import { certificateExpiry, type KeyPair, makeAuthority } from "../../clients/x509/issue";
 import { UNKNOWN } from "../../common/json";
+import { readRunContext } from "../../common/runContext";
 import {
     type AuthorityState,
     nextAuthorityStep,
@@ -93,6 +94,8 @@ export function certificateAuthorityType(now: () => number = Date.now): Resource
         ],
 
         diff(_before, after, { outputs = {} }) {
+            // Clients outside the site must learn of a new authority, so it never changes unattended.
+            if (readRunContext().renews !== undefined) return { changes: [] };
             const step = nextAuthorityStep(parseAuthority(outputs), parseInputs(after), now());
             return { changes: step === "keep" ? [] : [{ path: ["trusted"], kind: "update" }] };
         },

@@ -196,13 +196,14 @@ export class DefinitionStep {
         return (await this.connection.client.getStatus(this.kind, id))?.deployments ?? [];
     }
 
-    private async openDeployer(id: string): Promise<MarathonDeployer> {
+    /** @param isNew it has no version to return to, and may be waiting for something else, so it gets the whole time limit */
+    private async openDeployer(id: string, isNew = false): Promise<MarathonDeployer> {
         const facts = await this.readFacts();
         return new MarathonDeployer(this.connection, {
             kind: this.kind,
             id,
             timeoutSec: this.inputs.timeoutSec,
-            crashLoopSec: this.inputs.crashLoopSec,
+            crashLoopSec: isNew ? undefined : this.inputs.crashLoopSec,
             mesos: mastersOf(asObject(this.properties["mesos"])) ?? this.inputs.agents,
             own: await this.listOwnDeployments(id),
             log: this.logFor(id),
@@ -252,7 +253,7 @@ export class DefinitionStep {
         const { id } = definition;
         const live = await this.readLive(id);
         if (live !== undefined && this.mustUpdate(live.definition)) return this.update(id, definition);
-        const deployer = await this.openDeployer(id);
+        const deployer = await this.openDeployer(id, true);
         // An interrupted run has left the same definition: it is waited for like a new one.
         const accepted = live === undefined ? await deployer.create(definition) : {};
         const outcome = await this.recordFailure(

@@ -6,7 +6,24 @@ import { type ChangedDefault, chooseDefault, type KeptDefaults } from "./keptDef
 
 type Section<Name extends keyof SiteConfig> = NonNullable<SiteConfig[Name]>;
 
-const SCALE_INTERVAL_MS = 15_000;
+/** Milliseconds. The earlier values are Marathon's own. */
+export const MARATHON_TIMES = {
+    scale_apps_interval: {
+        earlier: 300_000,
+        current: 15_000,
+        risk: "some instances of a lost agent may be replaced five minutes late",
+    },
+    launch_queue_request_timeout: {
+        earlier: 3000,
+        current: 30_000,
+        risk: "an overloaded Marathon may end all old instances at the start of an update",
+    },
+    leader_proxy_read_timeout: {
+        earlier: 10_000,
+        current: 30_000,
+        risk: "requests through a standby fail while the leader is overloaded",
+    },
+};
 
 class DefaultChooser {
     public constructor(
@@ -44,18 +61,13 @@ class DefaultChooser {
             });
             if (chosen.taskKilling) chosen.features = [...features, "task_killing"];
         }
-        if ("scale_apps_interval" in settings) return chosen;
-        const intervalMs = this.choose({
-            path: "marathon.settings.scale_apps_interval",
-            earlier: 300_000,
-            current: SCALE_INTERVAL_MS,
-            risk: "some instances of a lost agent may be replaced five minutes late",
-            restarts: "Marathon's servers",
-        });
-        // The earlier value is Marathon's own. Writing it out would restart the servers.
-        return intervalMs === SCALE_INTERVAL_MS
-            ? { ...chosen, settings: { ...settings, scale_apps_interval: intervalMs } }
-            : chosen;
+        for (const [name, times] of Object.entries(MARATHON_TIMES)) {
+            if (name in settings) continue;
+            const ms = this.choose({ ...times, path: `marathon.settings.${name}`, restarts: "Marathon's servers" });
+            // Writing out the earlier value would restart the servers.
+            if (ms === times.current) chosen.settings = { ...chosen.settings, [name]: ms };
+        }
+        return chosen;
     }
 
     public chooseRollback(marathon: Section<"marathon">): Section<"marathon"> {
@@ -79,6 +91,18 @@ class DefaultChooser {
         return { ...marathon, onFailure, crashLoopSec };
     }
 
+    public chooseRetention(monitoring: Section<"monitoring">): Section<"monitoring"> {
+        if (monitoring.maxDiskPercent !== undefined) return monitoring;
+        const maxDiskPercent = this.choose({
+            path: "monitoring.maxDiskPercent",
+            earlier: 100,
+            current: 50,
+            risk: "metrics can fill the disk",
+            restarts: "Prometheus' servers",
+        });
+        return { ...monitoring, maxDiskPercent };
+    }
+
     public chooseDrain(balancer: Section<"loadBalancer">): Section<"loadBalancer"> {
         if (balancer.drainSec !== undefined) return balancer;
         const drainSec = this.choose({
@@ -98,6 +122,7 @@ export function chooseAvailabilityDefaults(site: SiteConfig, kept: KeptDefaults,
     if (site.marathon)
         chosen.marathon = chooser.chooseLogging("marathon", chooser.chooseFlags(chooser.chooseRollback(site.marathon)));
     if (site.metronome) chosen.metronome = chooser.chooseLogging("metronome", site.metronome);
+    if (site.monitoring) chosen.monitoring = chooser.chooseRetention(site.monitoring);
     if (site.loadBalancer) chosen.loadBalancer = chooser.chooseDrain(site.loadBalancer);
     return chosen;
 }

@@ -1,6 +1,6 @@
 /**
- * Versions up to 1.2 did not record their defaults, so the first run of a later one infers them from the texts in the state. Nothing new
- * belongs here: see `keptDefaults.ts`.
+ * Versions up to 1.2 did not record their defaults, so the first run of a later one infers them from the texts in the state. No default
+ * that changes after 1.3 belongs here: see `keptDefaults.ts`.
  */
 import type { RecordedResource } from "../../clients/pulumiState";
 import { asObject, asString, type JsonObject, objectsIn } from "../../common/json";
@@ -76,6 +76,9 @@ function inferFromFiles(resources: Resources): string[] {
         "metronome.logDefinitions": lacks(launcherPath("metronome"), /AppDefinition/),
         "marathon.taskKilling": lacks(env, /task_killing/),
         "marathon.settings.scale_apps_interval": lacks(env, /SCALE_APPS_INTERVAL/),
+        "marathon.settings.launch_queue_request_timeout": lacks(env, /LAUNCH_QUEUE_REQUEST_TIMEOUT/),
+        "marathon.settings.leader_proxy_read_timeout": lacks(env, /LEADER_PROXY_READ_TIMEOUT/),
+        "monitoring.maxDiskPercent": lacks("/etc/systemd/system/prometheus.service", /retention\.size/),
         "loadBalancer.drainSec": has(followerPaths("balance").settings, /"drainSec": 600\b/),
         "discovery.mesosDns.settings.zkDetectionTimeout": lacks(mesosDnsConfigPath, /zkDetectionTimeout/i),
     });

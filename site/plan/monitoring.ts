@@ -253,7 +253,7 @@ function planPrometheus(
     plan: ServicesPlan,
     nodes: readonly Host[],
 ): HostSpec[] {
-    const { port, exporterPort, keepDays, healthTimeoutSec } = config;
+    const { port, exporterPort, keepDays, maxDiskPercent = 100, healthTimeoutSec } = config;
     const members = resolveMembers(config.hosts, hosts);
     const jobs = planExporterJobs(site, plan);
     const exporter = exporterFiles(site, plan, { listen: { address: "127.0.0.1", port: exporterPort }, jobs });
@@ -263,7 +263,14 @@ function planPrometheus(
         [paths.rules]: yamlFile({ groups }),
     };
     return resolveHosts(config.hosts, hosts).map((host) => {
-        const settings = { address: host.address, port, keepDays, config: paths.config };
+        const settings = {
+            address: host.address,
+            port,
+            keepDays,
+            maxDiskPercent,
+            isLimited: maxDiskPercent < 100,
+            config: paths.config,
+        };
         const prometheus = {
             ...shared,
             "/etc/systemd/system/prometheus.service": managedFile(renderTemplate("prometheus.service", settings)),

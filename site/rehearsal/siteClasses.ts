@@ -131,7 +131,7 @@ const backup = keep("recipients to keep programs maxAgeHours", {
     ),
 });
 
-const monitoring = keep("hosts port exporterPort nodeExporterPort everySec keepDays healthTimeoutSec", {
+const monitoring = keep("hosts port exporterPort nodeExporterPort everySec keepDays maxDiskPercent healthTimeoutSec", {
     alertmanagers: dropped([]),
     alerts: keep(
         "forSec diskFreePercent memoryFreePercent clockOffsetMs usedPercent failedTasks certificateDays backupAgeHours",

@@ -36,6 +36,14 @@ export const monitoringSchema = z
         nodeExporterPort: tcpPort("of the node exporter on every host of the site", 9100),
         everySec: durationSec("Interval at which metrics are collected", 15),
         keepDays: integerField("Time for which metrics are kept, in days.", 30),
+        maxDiskPercent: z
+            .int()
+            .min(1)
+            .max(100)
+            .optional()
+            .describe(
+                "Share of their file system that the metrics may take. Beyond it, the oldest are deleted before `keepDays`. Default: 50; a site that was deployed without this limit keeps 100.",
+            ),
         alertmanagers: z
             .array(z.string().regex(/^[A-Za-z0-9.-]+:\d{1,5}$/, { error: "must be host:port" }))
             .default([])

@@ -30,6 +30,8 @@ type Checkout = Pick<CommandStack, "folder" | "file">;
 
 /** Marks the autoscaler's runs, which deploy nothing from their checkout. */
 export const RESIZE_MESSAGE = "resize by the autoscaler";
+/** The same for the pipeline's renewals. */
+export const RENEWAL_MESSAGE = "renewal of certificates";
 /** Marks a `destroy` that removes only what a killed run has left. */
 export const CLEARING_MESSAGE = "removal of an interrupted creation";
 /** The second page is for a long row of the autoscaler's runs. */
@@ -56,7 +58,11 @@ export async function composeMessage(folder: string): Promise<string> {
 function hasDeployed({ kind, message, result, resourceChanges }: Update): boolean {
     if (kind === "destroy") return result === "succeeded" && message !== CLEARING_MESSAGE;
     const hasChanges = Object.keys(resourceChanges ?? {}).some((operation) => operation !== "same");
-    return kind === "update" && message !== RESIZE_MESSAGE && (result === "succeeded" || hasChanges);
+    return (
+        kind === "update" &&
+        ![RESIZE_MESSAGE, RENEWAL_MESSAGE].includes(message) &&
+        (result === "succeeded" || hasChanges)
+    );
 }
 
 /** @returns undefined if nothing is deployed; an error if the history cannot be read */

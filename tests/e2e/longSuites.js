@@ -23,6 +23,7 @@ module.exports = {
     elsewhere: "disasters with a real database, and a rehearsal: three sites from nothing",
     emptyCluster: "disasters: a member's data is damaged, and a cluster forms on emptied hosts",
     ensembleTls: "TLS is turned on step by step, once",
+    expiry: "waits for certificates to expire, between six steps of TLS",
     exportedPlaybook: "an emergency without Pulumi; installs Ansible",
     failedChanges: "changes that fail, each after its time-out",
     fiveServers: "a quorum grows to five, once",

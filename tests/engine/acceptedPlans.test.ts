@@ -51,3 +51,22 @@ test("the renewal of the authority is partly deployed until its third step", asy
     }
     expect([outcome.text, countTrusted()]).toEqual([expect.stringContaining("## Deployed test"), 1]);
 });
+
+test("the audit renews certificates, but leaves everything else to a maintainer", async () => {
+    const readCertificate = () => site.stack.readFile("w1", "/etc/mesos/agent-tls-certificate.pem");
+    const auditAfterPush = async (changes: Partial<Declaration>) => {
+        site.write({ ...first, generation: 2, ...changes });
+        team.commit();
+        return team.startJob(["audit", "--renew"], "schedule").ended;
+    };
+    const [certificate, rest] = [readCertificate(), site.describe()];
+    site.ageCertificates();
+    expect((await auditAfterPush({ rack: "r1" })).text).toContain("would also deploy other changes of agent-w1");
+    expect([readCertificate(), site.describe()]).toEqual([certificate, rest]);
+
+    const { status, text } = await auditAfterPush({ apps: { web: "unreviewed" } });
+    expect(text).toMatch(/Renewed the certificates of[^]*there are changes to deploy/);
+    expect([status, site.describe()]).toEqual([1, rest]);
+    expect(readCertificate()).not.toBe(certificate);
+    expect((await auditAfterPush({})).text).not.toMatch(/Renewed|changes to deploy|backup of the state/);
+});

@@ -1,6 +1,7 @@
 /** Suites of the tier `engine-long`, which `npm run test:all` leaves out (`node tests/run.mjs engine-long`), each with its reason. */
 module.exports = {
     acceptedPlans: "rare in a pipeline: a colleague's lock, and a change of several runs",
+    bucketHistory: "needs an S3 store; the unit tests have the same rules in a folder",
     bulk: "a site of a hundred agents",
     capture: "a site is brought in once, with hundreds of apps",
     components: "several whole sites; the graph tests have the same components without an engine",

@@ -108,6 +108,13 @@ export class TeamSite {
         return statSync(this.stateFile, { throwIfNoEntry: false })?.mtimeMs;
     }
 
+    /** Makes the servers' certificates due, but not that of the authority. */
+    public ageCertificates(): void {
+        const soon = new Date(Date.now() + 86_400_000).toISOString();
+        const age = (date: string) => (Date.parse(date) < Date.now() + 91 * 86_400_000 ? soon : date);
+        writeFileSync(this.stateFile, readFileSync(this.stateFile, "utf8").replace(/(?<="notAfter": ?")[^"]+/g, age));
+    }
+
     /** As if all runs so far had been on another machine. */
     public moveLocks(machine = "runner-0"): void {
         for (const name of listTree(this.stack.tools).filter((one) => one.endsWith("/history"))) {

@@ -337,7 +337,7 @@ describe("a machine", () => {
         });
         const again = type.diff(inputs, { ...inputs, instance: "i2" }, context);
         expect(again.changes).toHaveLength(1);
-        expect(again.replaces).toBeUndefined();
+        expect(again.replaces).toEqual([]);
     });
 });
 

@@ -1,5 +1,6 @@
 /** For each flag that the plan sets itself, the error names an existing field. */
 import { firstVersions, flagTypes } from "../../../clients/mesos/flags";
+import { MARATHON_TIMES } from "../../../site/deployed/availability";
 import { mastersSchema } from "../../../site/schema/masters";
 import { poolSchema } from "../../../site/schema/pools";
 import { marathonSchema, metronomeSchema } from "../../../site/schema/services";
@@ -59,8 +60,8 @@ test.each(programs)("of %s", (_what, at, flags, shape) => {
     expect(flags.length).toBeGreaterThan(5);
     const set = Object.fromEntries(flags.map((flag) => [flag, "x"]));
     const told = faultsOf(changed({ ...services, [at]: set })).filter(({ code }) => code === "FLAG_OWNED");
-    // This one has a default of ours, but no field: stack files have always been free to set it.
-    const owned = flags.filter((flag) => flag !== "scale_apps_interval");
+    // These have defaults of ours, but no fields: stack files have always been free to set them.
+    const owned = flags.filter((flag) => !(flag in MARATHON_TIMES));
     expect(told.map(({ path }) => path.split(".").pop()).sort()).toEqual(owned.sort());
     const known = [...Object.keys(shape), ...Object.keys(siteSchema().shape)];
     for (const { path, fix = "" } of told) {

@@ -54,6 +54,8 @@ test("Marathon runs on each of its hosts with the site's masters, its own path i
         "MARATHON_FRAMEWORK_NAME=marathon",
         "MARATHON_HOSTNAME=10.0.0.2",
         "MARATHON_HTTP_PORT=8080",
+        "MARATHON_LAUNCH_QUEUE_REQUEST_TIMEOUT=30000",
+        "MARATHON_LEADER_PROXY_READ_TIMEOUT=30000",
         "MARATHON_MASTER=zk://10.0.0.1:2181,10.0.0.2:2181,10.0.0.3:2181/mesos",
         "MARATHON_MESOS_AUTHENTICATION=",
         "MARATHON_MESOS_AUTHENTICATION_PRINCIPAL=marathon",

@@ -5,7 +5,7 @@ test.each([
     ["keeps failing", [1, 2, 3, 4], 0, 3, true],
     ["has failed once and now starts slowly", [1, 1, 1, 1], 0, 3, false],
     ["has a healthy instance", [1, 2, 3, 4], 1, 3, false],
-    ["has no old instances to return to", [1, 2, 3, 4], 0, 0, false],
+    ["has already lost its old instances", [1, 2, 3, 4], 0, 0, true],
 ])("an update that %s", (_, marks, healthy, running, isGivenUp) => {
     const log = jest.fn();
     const loop = new CrashLoop("/web", log);

@@ -38,7 +38,7 @@ const labelled = (labels: object): object => app({ labels: { HAPROXY_GROUP: "ext
 
 test("an app of the group is served on its service port, with the same health checks as in Marathon", () => {
     const text = render(app());
-    expect(text).toMatch(/frontend shop_web_0\n {4}bind :10000\n {4}mode http/);
+    expect(text).toMatch(/frontend shop_web_0-port\n {4}bind :10000\n {4}mode http/);
     expect(text).toMatch(
         /backend shop_web_0\n {4}mode http\n {4}balance roundrobin\n {4}option httpchk GET \/health\n/,
     );
@@ -119,7 +119,7 @@ test("an app without an HTTP check and a host name is served by TCP, on the serv
             tasks: [task("db.1", { healthCheckResults: [] })],
         }),
     );
-    expect(text).toMatch(/frontend shop_web_0\n {4}bind :10007\n {4}mode tcp\n/);
+    expect(text).toMatch(/frontend shop_web_0-port\n {4}bind :10007\n {4}mode tcp\n/);
     expect(text).toMatch(/backend shop_web_0\n {4}mode tcp\n {4}balance roundrobin\n {4}server db.1/);
     expect(text.slice(text.indexOf("backend shop_web_0"))).not.toContain("retry-on");
 });
@@ -136,7 +136,7 @@ test.each([
     const other = app({ id: "/other", portDefinitions: [{ port: 10009 }] });
     const { text, faults } = renderHaproxy(services(labelled(labels), other), settings);
     expect(faults).toEqual([expect.stringContaining(`/shop/web: ${name} is `)]);
-    expect(text).toContain("frontend other_0");
+    expect(text).toContain("frontend other_0-port");
     expect(text).not.toMatch(/shop_web|evil/);
 });
 
@@ -152,7 +152,7 @@ test.each([
     const { text, faults } = renderHaproxy(services(app(), second), settings);
     expect(faults).toEqual([`/third: port ${port} is already used by ${owner}; the app is not served there`]);
     expect(text).toContain("use_backend third_0");
-    expect(text).not.toContain("frontend third_0");
+    expect(text).not.toContain("frontend third_0-port");
 });
 
 test("a path of a host name belongs to the first app that wants it; the second is reported", () => {
@@ -162,7 +162,7 @@ test("a path of a host name belongs to the first app that wants it; the second i
     expect(faults).toEqual(["/2: shop.example.org/a is already served by /1; the app is not served there"]);
     expect(text).toContain("use_backend 1_0");
     expect(text).not.toContain("use_backend 2_0");
-    expect(text).toContain("frontend 2_0");
+    expect(text).toContain("frontend 2_0-port");
 });
 
 test("a port of another program is left out; the app is still served by its host name", () => {
