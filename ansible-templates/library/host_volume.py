@@ -176,7 +176,11 @@ def mount_volume(volume, changes):
         raise RuntimeError("the data volume %s is not mounted on %s: %s"
                            % (volume["id"], volume["mount"], state["detail"]))
     changes.append("data volume mounted on %s" % volume["mount"])
-    grow_filesystem(volume["mount"], changes)
+    try:
+        grow_filesystem(volume["mount"], changes)
+    except RuntimeError as error:
+        # The services can start all the same, and a refresh reports the size.
+        changes.append("file system not grown: %s" % error)
 
 
 def release_volume(volume, changes):

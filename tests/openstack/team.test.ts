@@ -73,7 +73,8 @@ test("Ann deploys, and her machines get their properties and cloud-init data", a
             mesos1: machine,
             vm1: {
                 ...machine,
-                dataVolume: { sizeGiB: 1 },
+                // The guests are containers, which may lack the capability that ext4 needs to grow.
+                dataVolume: { sizeGiB: 1, filesystem: "xfs" },
                 metadata: { alias: "web", "wait-for-dns": false },
                 userData: "#cloud-config\nwrite_files: [{path: /etc/place, content: Genève}]\n",
             },
@@ -123,8 +124,9 @@ test("a client of the web pages reaches nothing else, and a further port admits 
     );
     await logIn("ann", "vm1", "systemd-run -q -p RuntimeMaxSec=300 python3 -m http.server -d /mnt 9123");
     const { listening, open } = await listReachable("hy2", "mesos1");
-    expect(listening).toEqual(expect.arrayContaining([22, 2181, 5050, 8080, 9000]));
-    expect(open).toEqual([80, 10000]);
+    expect(listening).toEqual(expect.arrayContaining([22, 2181, 5050, 8080, 9000, 10000]));
+    // The balancer's pages and its health check, but not even an app's service port.
+    expect(open).toEqual([80, 8405]);
     expect((await listReachable("hy1", "vm1")).open).toContain(9123);
     expect((await listReachable("hy2", "vm1")).open).toEqual([]);
 });
