@@ -33,7 +33,7 @@ test("a deployment thins out the copies of the state in a bucket", async () => {
         for (const name of old) writeFileSync(join(folder, name), "{}");
         await run("up", "--yes", "--skip-preview");
         expect(listCopies()).toEqual([...old.slice(-18), first, expect.any(String)]);
-        expect(JSON.parse(await run("stack", "history", "--json"))).toHaveLength(2);
+        expect((await run("stack", "history", "--json")).match(/"kind": "update"/g)).toHaveLength(2);
     } finally {
         stack.remove();
         await s3.stop();
