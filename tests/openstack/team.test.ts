@@ -204,7 +204,7 @@ test("a rule and a property that were set by hand are drift, and the rule is tak
     edit({ "openstack.security.admins": ["10.77.0.1/32", network] });
     await run("preview", "--refresh", "--save-plan", "plan.json");
     expect(await up("--refresh", "--plan", "plan.json")).not.toContain("undeclared rule");
-    expect(await run("stack", "export")).toContain(id);
+    expect(await run("stack", "export", "-s", "campus")).toContain(id);
     expect(await readProperties()).toMatchObject({ alias: "shop", owner: "cloud" });
     await run("preview", "--refresh", "--expect-no-changes");
 });
