@@ -1,9 +1,10 @@
 /** Keeps copies of git repositories: on the store for all builders, and on each builder for its builds. */
-import { existsSync, mkdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
 import { quoteForShell } from "../../../common/formats/shell";
 import { maskPasswords, maskSecrets, passwordsIn } from "../../../common/masking";
 import { type CommandResult, runCommand } from "../../../programs/service/command";
+import copyScript from "./copy.sh";
 
 const ENVIRONMENT: NodeJS.ProcessEnv = {
     PATH: process.env["PATH"] ?? "/usr/bin:/bin",
@@ -13,9 +14,6 @@ const ENVIRONMENT: NodeJS.ProcessEnv = {
     GIT_HTTP_LOW_SPEED_TIME: "600",
     LC_ALL: "C.UTF-8",
 };
-
-/** Another process may have created the copy while this one waited for the lock. */
-const CLONE_SCRIPT = 'to=$1; shift; test -e "$to" || { rm -rf "$to.new"; "$@" "$to.new" && mv "$to.new" "$to"; }';
 
 export interface CopyOptions {
     /** Logins in the format of `git credential-store`. @default none */
@@ -58,43 +56,63 @@ export async function listRefs(url: string, home: string, options: CopyOptions =
     return { code, text: code === 0 ? Buffer.concat(output).toString() : maskLogins(text, credentialFile) };
 }
 
-/**
- * Creates or updates a bare copy with all branches and tags, under a lock. Other processes can read the copy meanwhile.
- * @param dir folder of all copies
- */
-export async function updateCopy(
-    url: string,
-    dir: string,
-    name: string,
-    options: CopyOptions = {},
+/** Runs copy.sh under the copy's lock. Other processes can read the copy meanwhile. */
+async function changeCopy(
+    verb: "update" | "tidy",
+    path: string,
+    args: readonly string[],
+    options: CopyOptions,
 ): Promise<CommandResult> {
-    const { credentialFile, environment, branchesAndTagsOnly = false, signal } = options;
-    mkdirSync(dir, { recursive: true });
-    const path = join(dir, name);
-    const git = gitCommand(options);
-    const refs = branchesAndTagsOnly ? ["+refs/heads/*:refs/heads/*", "+refs/tags/*:refs/tags/*"] : ["+refs/*:refs/*"];
-    const command = existsSync(path)
-        ? // The URL may differ from that of the clone. Running builds may need deleted commits, so garbage collection is off.
-          [...git, "-C", path, "-c", "gc.auto=0", "fetch", "-q", "--prune", "--", url, ...refs]
-        : [
-              "sh",
-              "-c",
-              CLONE_SCRIPT,
-              "sh",
-              path,
-              ...git,
-              "clone",
-              "-q",
-              branchesAndTagsOnly ? "--bare" : "--mirror",
-              "--",
-              url,
-          ];
-    const { code, text } = await runCommand("flock", [`${path}.lock`, ...command], {
-        env: { ...ENVIRONMENT, HOME: dir, ...environment },
+    const { credentialFile, environment, signal } = options;
+    const script = ["sh", "-c", copyScript, "copy.sh", verb, path, ...args];
+    const git = [...gitCommand(options), "-c", "core.fsync=all"];
+    const { code, text } = await runCommand("flock", [`${path}.lock`, ...script, ...git], {
+        env: { ...ENVIRONMENT, HOME: dirname(path), ...environment },
         timeoutSec: 3600,
         signal,
     });
     return { code, text: maskLogins(text, credentialFile) };
+}
+
+/** Keeps {@link tidyCopies} from removing a copy. */
+export function markUsed(dir: string, name: string): void {
+    try {
+        writeFileSync(join(dir, `${name}.used`), "");
+    } catch {
+        // The disk is full, and the copy can still be read.
+    }
+}
+
+/**
+ * Creates or updates a bare copy with all branches and tags. A damaged one is replaced.
+ * @param dir folder of all copies
+ */
+export function updateCopy(url: string, dir: string, name: string, options: CopyOptions = {}): Promise<CommandResult> {
+    mkdirSync(dir, { recursive: true });
+    markUsed(dir, name);
+    return changeCopy(
+        "update",
+        join(dir, name),
+        [url, options.branchesAndTagsOnly === true ? "--bare" : "--mirror"],
+        options,
+    );
+}
+
+/** Removes the copies that have long been unused, and collects the garbage of those that are due. */
+export async function tidyCopies(dir: string, log: (line: string) => void, options: CopyOptions = {}): Promise<void> {
+    const listNames = (suffix: string): string[] =>
+        (existsSync(dir) ? readdirSync(dir) : [])
+            .filter((file) => file.endsWith(suffix))
+            .map((file) => basename(file, suffix));
+    // Earlier versions did not record the use.
+    for (const name of listNames(".lock"))
+        if (existsSync(join(dir, name, "objects")) && !existsSync(join(dir, `${name}.used`))) markUsed(dir, name);
+    for (const name of listNames(".used")) {
+        const result = await changeCopy("tidy", join(dir, name), [], options);
+        if (result.code === "cancelled") return;
+        if (result.code !== 0) log(`cannot tidy the copy of ${name}: ${describeGitError(result)}`);
+        else if (result.text !== "") log(`the copy of ${name}: ${result.text.trim()}`);
+    }
 }
 
 /** The line of git's output that has the cause, and its exit status. */

@@ -14,6 +14,7 @@ import { exitWith, logLine, messageOf, VERSION } from "../../../programs/service
 import { buildRelease, checkNextPull } from "./build";
 import { runDelivery } from "./delivery/main";
 import { readDeliveryTroubles } from "./delivery/watch";
+import { tidyCopies } from "./git";
 import { Patrol } from "./patrol";
 import { startFileServers, startPageServer } from "./serve";
 import { buildSchema, type ChecksConfig, type PatrolConfig, storeSchema } from "./settings";
@@ -22,6 +23,7 @@ import { Store } from "./store";
 const PROCESS_INTERVAL_MS = 500;
 const CHECKS_INTERVAL_MS = 3000;
 const DELIVERIES_INTERVAL_MS = 10_000;
+const TIDY_INTERVAL_MS = 6 * 3_600_000;
 /** Errors are logged soon, and the next patrol tries again. */
 const METRONOME_PATIENCE = { answerMs: 10_000, failoverMs: 10_000, retryMs: 300 };
 
@@ -44,6 +46,7 @@ async function runBuild(): Promise<void> {
     if (record === undefined) exitWith(1, `the store at ${url} cannot be reached: nothing is published`);
     logLine(`${record.state}${record.message === "" ? "" : `: ${record.message}`}`);
     logLine(`${url}/results/${record.run}/`);
+    await tidyCopies(build.mirror.dir, logLine, { signal: stop.signal });
     // A pull request that fails its check is no failure of the job.
     process.exit(record.state === "published" || build.checkedSource !== undefined ? 0 : 1);
 }
@@ -96,6 +99,7 @@ async function runStore(): Promise<void> {
     process.on("SIGTERM", stopStore).on("SIGINT", stopStore);
     await Promise.all([
         repeatForever(config.mirror.everySec * 1000, () => store.mirror.fetchDeclared(stop.signal)),
+        repeatForever(TIDY_INTERVAL_MS, () => store.mirror.tidy(stop.signal)),
         repeatForever(PROCESS_INTERVAL_MS, () => store.processRuns()),
         repeatForever(DELIVERIES_INTERVAL_MS, async () => {
             store.deliveryTroubles = await readDeliveryTroubles(config.deliveries);

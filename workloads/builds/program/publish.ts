@@ -2,19 +2,9 @@
  * Moves a run's packages into the store, in the layout of aliBuild 1.17 (`RsyncRemoteSync`). Others see a package as soon as its link
  * exists, so links are created last. An interrupted publication can be repeated.
  */
-import {
-    closeSync,
-    existsSync,
-    fsyncSync,
-    lstatSync,
-    mkdirSync,
-    openSync,
-    readlinkSync,
-    renameSync,
-    symlinkSync,
-} from "node:fs";
+import { existsSync, lstatSync, mkdirSync, readlinkSync, symlinkSync } from "node:fs";
 import { dirname, join, posix } from "node:path";
-import { sha256OfFile, writeText } from "../../../programs/service/files";
+import { flush, renameDurably, sha256OfFile, writeText } from "../../../programs/service/files";
 import { formatJson } from "../../../programs/service/statusServer";
 import { describeMissing, type Package, type RunResult } from "./runs";
 
@@ -87,22 +77,18 @@ export async function findRefusal(result: RunResult, folder: string, store: stri
     return undefined;
 }
 
-function syncToDisk(path: string): void {
-    const file = openSync(path, "r");
-    try {
-        fsyncSync(file);
-    } finally {
-        closeSync(file);
-    }
-}
-
 function createLink(path: string, target: string): void {
     if (readLinkTarget(path) !== undefined) return;
     mkdirSync(dirname(path), { recursive: true });
     symlinkSync(target, path);
 }
 
-/** Publishes a run without {@link Refusal}. */
+async function createLinks(store: string, links: readonly (readonly [path: string, target: string])[]): Promise<void> {
+    for (const [path, target] of links) createLink(join(store, path), target);
+    for (const folder of new Set(links.map(([path]) => dirname(path)))) await flush(join(store, folder));
+}
+
+/** Publishes a run without {@link Refusal}, whose folder has been flushed. */
 export async function publishRun(result: RunResult, folder: string, store: string): Promise<void> {
     const { architecture, packages, lists } = result;
     for (const pkg of packages) {
@@ -110,12 +96,13 @@ export async function publishRun(result: RunResult, folder: string, store: strin
         const target = join(store, "TARS", architecture, "store", tarballPath(pkg, architecture));
         if (existsSync(target) || !isFile(source)) continue;
         mkdirSync(dirname(target), { recursive: true });
-        syncToDisk(source);
-        renameSync(source, target);
-        syncToDisk(dirname(target));
+        renameDurably(source, target);
     }
-    for (const [path, target] of Object.entries(lists)) createLink(join(store, path), target);
-    for (const pkg of packages) createLink(join(store, linkPath(pkg, architecture)), linkTarget(pkg, architecture));
+    await createLinks(store, Object.entries(lists));
+    await createLinks(
+        store,
+        packages.map((pkg) => [linkPath(pkg, architecture), linkTarget(pkg, architecture)]),
+    );
     await writeRelease(result, store);
 }
 

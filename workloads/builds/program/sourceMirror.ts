@@ -6,7 +6,7 @@ import * as z from "zod";
 import { ConcurrencyLimit } from "../../../common/concurrencyLimit";
 import type { CommandResult } from "../../../programs/service/command";
 import { writeText } from "../../../programs/service/files";
-import { describeGitError, listRefs, updateCopy } from "./git";
+import { describeGitError, listRefs, markUsed, tidyCopies, updateCopy } from "./git";
 import { isPublicSource, MirrorLinks } from "./mirror";
 import { nameSchema, type StoreConfig, urlSchema } from "./settings";
 import { automaticName } from "./sourceUrls";
@@ -84,6 +84,21 @@ export class SourceMirror {
             await this.refresh(name, url, signal);
     }
 
+    /** Keeps the mirror from growing for ever. */
+    public async tidy(signal?: AbortSignal): Promise<void> {
+        const { config, log } = this.options;
+        for (const name of Object.keys(config.mirror.sources)) markUsed(this.dir, name);
+        await this.turns.copy.run(() => tidyCopies(this.dir, log, { memMiB: this.gitMemMiB(), signal }));
+        for (const { name, isAutomatic } of this.status())
+            if (isAutomatic === true && !existsSync(join(this.dir, name))) this.states.delete(name);
+    }
+
+    /** Serving a repository takes more memory than fetching it. */
+    private gitMemMiB(): number | undefined {
+        const { memMiB } = this.options;
+        return memMiB && Math.max(64, Math.floor(memMiB / 4));
+    }
+
     /**
      * @param mayAdd whether the caller may have the store contact a repository that it does not know yet
      * @returns undefined while the work goes on: the same request gets the answer later
@@ -130,6 +145,7 @@ export class SourceMirror {
     /** Hashes depend on the refs only, so a source is not copied before a build has to compile it. */
     private async readRefs(url: string): Promise<MirrorAnswer> {
         const file = this.refsFile(url);
+        markUsed(this.dir, automaticName(url));
         const result = await listRefs(url, this.dir, { credentialFile: this.options.config.mirror.credentialFile });
         if (result.code === 0) writeText(file, result.text);
         const trouble = result.code === 0 ? undefined : describeGitError(result);
@@ -139,15 +155,14 @@ export class SourceMirror {
     }
 
     private async copy(url: string): Promise<MirrorAnswer> {
-        const { config, freeMiB, memMiB } = this.options;
+        const { config, freeMiB } = this.options;
         const name = automaticName(url);
         if (!existsSync(join(this.dir, name)) && freeMiB() < 2 * config.freeMiB)
             return { isAvailable: false, trouble: "its remaining disk space is kept for packages" };
         const result = await updateCopy(url, this.dir, name, {
             credentialFile: config.mirror.credentialFile,
             branchesAndTagsOnly: true,
-            // Serving a repository takes more memory than fetching it.
-            memMiB: memMiB && Math.max(64, Math.floor(memMiB / 4)),
+            memMiB: this.gitMemMiB(),
         });
         return this.recordFetch({ name, isAutomatic: true }, result);
     }

@@ -6,7 +6,7 @@ import { maskPasswords } from "../../../common/masking";
 import { findNearest } from "../../../common/nearest";
 import type { CommandResult } from "../../../programs/service/command";
 import { BuildFailure } from "./failure";
-import { describeGitError, listRefs, updateCopy } from "./git";
+import { describeGitError, listRefs, markUsed, updateCopy } from "./git";
 import { fetchFromMirror } from "./mirror";
 import { isUnavailable, retryCommand } from "./retry";
 import type { Build } from "./settings";
@@ -149,6 +149,7 @@ export class BuildSources {
     /** Tries the store, the source's own server, and an earlier copy on this builder. */
     private async openAutomatic(name: string, url: string): Promise<string> {
         const { build, environment, signal, log } = this.options;
+        markUsed(build.mirror.dir, automaticName(url));
         const answer = isMirrorable(url) ? await this.askMirror("refs", url) : undefined;
         this.providers.set(name, () => this.copyAutomatic(name, url, answer?.isAvailable === true));
         if (answer?.refs !== undefined) return answer.refs;

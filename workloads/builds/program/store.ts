@@ -2,9 +2,9 @@
  * The store keeps packages for aliBuild, copies of the sources' repositories, and the results of all runs. Builders upload to `incoming`.
  * Only this program moves packages to where others see them, one run after the other.
  */
-import { mkdirSync, readdirSync, renameSync, rmSync, statfsSync, statSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, rmSync, statfsSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { readJson } from "../../../programs/service/files";
+import { flushTree, readJson, renameDurably, writeText } from "../../../programs/service/files";
 import { messageOf } from "../../../programs/service/process";
 import { formatJson } from "../../../programs/service/statusServer";
 import { Checker, type TokenStatus } from "./checks/checker";
@@ -209,7 +209,9 @@ export class Store {
             this.closeRun(result, folder, { state: "refused", ...refusal });
             return;
         }
-        renameSync(folder, this.pathTo("publishing", result.run));
+        // Nothing in `publishing` is checked again.
+        await flushTree(folder);
+        renameDurably(folder, this.pathTo("publishing", result.run));
         await this.publishAccepted(result.run);
     }
 
@@ -223,7 +225,12 @@ export class Store {
 
     private async publishAccepted(name: string): Promise<void> {
         const folder = this.pathTo("publishing", name);
-        const result = resultSchema.parse(readJson(join(folder, "result.json")));
+        const result = resultSchema.safeParse(readJson(join(folder, "result.json"))).data;
+        if (result === undefined) {
+            this.options.log(`${name} is discarded: its result is damaged`);
+            rmSync(folder, { recursive: true });
+            return;
+        }
         await publishRun({ ...result, ...readDetails(folder) }, folder, this.pathTo("store"));
         this.closeRun(result, folder, { state: "published", message: "" });
         this.isRetentionDue = true;
@@ -252,11 +259,11 @@ export class Store {
             ...verdict,
         };
         rmSync(join(folder, "tars"), { recursive: true, force: true });
-        writeFileSync(join(folder, "run.json"), formatJson(record));
+        writeText(join(folder, "run.json"), formatJson(record));
         const target = this.pathTo("results", name);
         // A run that was lost may still send its result.
         rmSync(target, { recursive: true, force: true });
-        renameSync(folder, target);
+        renameDurably(folder, target);
         this.runs.set(name, record);
         this.options.log(`${name}: ${record.state}${record.message === "" ? "" : `: ${record.message}`}`);
     }

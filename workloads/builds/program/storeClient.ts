@@ -95,7 +95,7 @@ export class StoreClient {
     }
 
     /**
-     * Uploads tarballs, logs and finally the result, after which the store begins to check them.
+     * Uploads logs, tarballs and finally the result, after which the store begins to check them.
      * @param tarballs folder with the tarballs; undefined for none
      * @returns the store's record of the run; undefined when the store could not be reached
      */
@@ -103,25 +103,34 @@ export class StoreClient {
         clearInterval(this.reportTimer);
         const resultFile = join(this.folder, "..", "result.json");
         writeFileSync(resultFile, `${JSON.stringify(result)}\n`);
-        const isUploaded = await this.retryUntilDefined(async () => {
+        const uploadRun = async (): Promise<true | undefined> => {
             const isComplete =
-                (tarballs === undefined || (await this.uploadFiles(`${tarballs}/`, "tars/"))) &&
                 (await this.uploadFiles(`${this.folder}/`, "")) &&
+                (tarballs === undefined || (await this.uploadFiles(`${tarballs}/`, "tars/"))) &&
                 (await this.uploadFiles(resultFile, "result.json"));
             return isComplete || undefined;
+        };
+        if ((await this.retryUntilDefined(uploadRun)) === undefined) return undefined;
+        // A store that has lost its power before its verdict may have lost the upload too.
+        let mayBeLost = false;
+        return this.retryUntilDefined(async () => {
+            const record = await this.readRecord();
+            if (typeof record === "object") return record;
+            if (record === "unreachable") mayBeLost = true;
+            else if (mayBeLost) mayBeLost = (await uploadRun()) === undefined;
+            return undefined;
         });
-        return isUploaded === undefined ? undefined : this.retryUntilDefined(() => this.readRecord());
     }
 
-    private async readRecord(): Promise<RunRecord | undefined> {
+    private async readRecord(): Promise<RunRecord | "undecided" | "unreachable"> {
         try {
             const answer = await fetch(`${this.build.store.url}/results/${this.run}/run.json`, {
                 signal: AbortSignal.timeout(10_000),
             });
             const record = answer.ok ? ((await answer.json()) as RunRecord) : undefined;
-            return record?.state === "running" ? undefined : record;
+            return record === undefined || record.state === "running" ? "undecided" : record;
         } catch {
-            return undefined;
+            return "unreachable";
         }
     }
 }

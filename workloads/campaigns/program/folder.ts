@@ -1,8 +1,8 @@
 /** Finds the run that a campaign's settings and files call for, and prepares its folder. */
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, symlinkSync } from "node:fs";
-import { copyFile, open } from "node:fs/promises";
+import { existsSync, mkdirSync, readFileSync, rmSync, statSync, symlinkSync } from "node:fs";
+import { copyFile } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { sha256OfFile, writeText } from "../../../programs/service/files";
+import { flush, renameDurably, sha256OfFile, writeText } from "../../../programs/service/files";
 import { identifyRun } from "./identity";
 import { parseInputList } from "./inputList";
 import { type Campaign, projectOf, type Work } from "./settings";
@@ -63,11 +63,6 @@ export async function findRun({ work, dir }: Campaign): Promise<RunFolder | unde
     return { path: join(dir, `run-${identifyRun(work, digests, inputs)}`), files, inputs };
 }
 
-async function sync(path: string): Promise<void> {
-    const file = await open(path);
-    await file.sync().finally(() => file.close());
-}
-
 /** Also makes it the target of the link `current`. */
 export async function prepareFolder({ dir }: Campaign, { path, files, inputs }: RunFolder): Promise<void> {
     mkdirSync(path, { recursive: true });
@@ -78,12 +73,11 @@ export async function prepareFolder({ dir }: Campaign, { path, files, inputs }: 
         rmSync(partial, { force: true });
         await copyFile(source, partial);
         if ((await sha256OfFile(partial)) !== sha256) throw new Error(`${source} changed while it was being copied`);
-        await sync(partial);
-        renameSync(partial, copy);
+        await flush(partial);
+        renameDurably(partial, copy);
     }
     if (inputs.length > 0) writeText(join(path, INPUTS), `${inputs.join("\n")}\n`);
     rmSync(join(dir, "current.new"), { force: true });
     symlinkSync(basename(path), join(dir, "current.new"));
-    renameSync(join(dir, "current.new"), join(dir, "current"));
-    await sync(dir);
+    renameDurably(join(dir, "current.new"), join(dir, "current"));
 }

@@ -22,7 +22,7 @@ import { findAliBuild } from "../../../support/aliBuild";
 /** Newer than any in aliBuild's own table. */
 export const ARCHITECTURE = "ubuntu2604_x86-64";
 
-async function findFreePort(): Promise<number> {
+export async function findFreePort(): Promise<number> {
     const server = createServer().listen(0);
     await once(server, "listening");
     const { port } = server.address() as AddressInfo;

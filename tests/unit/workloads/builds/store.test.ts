@@ -94,6 +94,14 @@ test("a successful run is published in aliBuild's layout, with a record of the r
     expect(readFileSync(pathTo("results/r1/log/build.log"), "utf8")).toBe("log of r1");
 });
 
+test("a result that a power cut has emptied during its publication does not stop the store", async () => {
+    write(pathTo("publishing/r1/result.json"), "");
+    uploadRun("r2", { zlib: "z" });
+    const store = openStore();
+    await store.processRuns();
+    expect(store.status().runs).toMatchObject([{ run: "r2", state: "published" }]);
+});
+
 test("a result without the packages that were asked for is refused, also from an older builder", async () => {
     uploadRun("r1", {});
     uploadRun("r2", { zlib: "z" });

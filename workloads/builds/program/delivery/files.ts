@@ -1,8 +1,8 @@
 /** File operations that create missing folders. */
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, symlinkSync } from "node:fs";
-import { open, rm } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import { dirname } from "node:path";
-import { writeText } from "../../../../programs/service/files";
+import { flush, renameDurably, writeText } from "../../../../programs/service/files";
 
 /** Empty if the path is not a folder. */
 export const listNames = (dir: string): string[] => (existsSync(`${dir}/`) ? readdirSync(dir).sort() : []);
@@ -26,7 +26,6 @@ export function putLink(path: string, target: string): void {
 
 /** After a power cut, the target is either complete or absent. */
 export async function moveDurably(source: string, target: string): Promise<void> {
-    const file = await open(source);
-    await file.sync().finally(() => file.close());
-    renameSync(source, withParent(target));
+    await flush(source);
+    renameDurably(source, withParent(target));
 }

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, rmSync, statSync, utimesSync } from "node:fs";
 import { copyFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { flush, flushTree } from "../../../../programs/service/files";
 import { moveDurably, putText } from "./files";
 import { machineOf, type PackageFormat, type PackageHeader } from "./packageFormat";
 import type { Signer } from "./signing";
@@ -90,6 +91,8 @@ export class RpmFormat implements PackageFormat {
         rmSync(join(dir, ".repodata"), { recursive: true, force: true });
         const options = ["--quiet", "--update", "--no-database", "--general-compress-type=gz", `--pkglist=${list}`];
         await this.workspace.run("createrepo_c", [...options, dir]);
+        await flushTree(join(dir, "repodata"));
+        await flush(dir);
         const index = join(dir, "repodata", "repomd.xml");
         if (signer === undefined) rmSync(`${index}.asc`, { force: true });
         else putText(`${index}.asc`, await signer.runGpg("--output=-", "--detach-sign", index));

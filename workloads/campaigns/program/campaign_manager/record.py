@@ -127,6 +127,7 @@ class Record(Reader):
         self._receipts = open(RECEIPTS, "a", encoding="utf-8")  # noqa: SIM115
         # A power cut may have left half a line.
         self._receipts.write("\n")
+        self._has_new_receipts = False
         if is_new:
             self._rebuild()
         self.database.executescript(
@@ -162,6 +163,7 @@ class Record(Reader):
 
     def _append(self, receipt: Json) -> None:
         self._receipts.write(json.dumps(receipt, separators=(",", ":")) + "\n")
+        self._has_new_receipts = True
 
     def set_fact(self, name: str, value: Any) -> None:
         if self.facts.get(name) != value:
@@ -187,4 +189,8 @@ class Record(Reader):
 
     def commit(self) -> None:
         self._receipts.flush()
+        # What the database has is never appended again, so a lost receipt would be missing from every later backup.
+        if self._has_new_receipts:
+            os.fsync(self._receipts.fileno())
+            self._has_new_receipts = False
         self.database.commit()
