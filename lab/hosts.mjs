@@ -1,4 +1,4 @@
-// "Bare-metal" hosts on this machine: systemd-nspawn containers, each with a real systemd, sshd and its own address.
+// "Bare-metal" hosts on this machine: systemd-nspawn containers or User-mode Linux, each with a real systemd, sshd and its own address.
 // The command line is pulumi-mesos lab host VERB …; tests import the functions.
 import { spawn } from "node:child_process";
 import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
@@ -11,7 +11,7 @@ import { commandLine, signal } from "../toolchain/processes.mjs";
 import { Failure, run, say, step } from "../toolchain/steps.mjs";
 import { listEnvironments } from "../toolchain/workloads.mjs";
 import { cgroups, clearCgroups, hostDir, hostNames, initPid, linkOf, supervisorPid } from "./hosts/inventory.mjs";
-import { createHost, writeSshFiles } from "./hosts/make.mjs";
+import { checkHostOptions, createHost, writeSshFiles } from "./hosts/make.mjs";
 import { ensureNetwork, ensureWatches, ensureServer, serverPid } from "./hosts/network.mjs";
 import { fillDisk, freeDisk, heal, partition, powerCut, powerOff, powerOn, reboot, ssh, sshTry, waitFor, waitWhile } from "./hosts/power.mjs";
 import { ensureBase, ensureRepository } from "./images.mjs";
@@ -155,9 +155,10 @@ async function startHosts(settings, names, options) {
   return started;
 }
 
-/** Creates and starts a host. @param {{disk?: string, os?: string}} [options] */
+/** Creates and starts a host. @param {{disk?: string, os?: string, ownKernel?: boolean, dataDisk?: string}} [options] */
 export async function add(name, options = {}, { settings = readSettings() } = {}) {
   numberOf(settings, name);
+  checkHostOptions(options);
   if (existsSync(join(settings.hosts, name)) && JSON.stringify(options) !== readFileSync(join(settings.hosts, name, "host.json"), "utf8").trim())
     throw new Failure(`${name} exists with other options; remove it first`);
   mkdirSync(settings.dir, { recursive: true });
@@ -246,13 +247,17 @@ async function printHosts({ json }) {
 }
 
 const actions = {
-  remove, "power-on": powerOn, "power-off": powerOff, "power-cut": powerCut, reboot, partition, heal, wait: waitFor, "fill-disk": fillDisk, "free-disk": freeDisk,
+  remove, "power-off": powerOff, "power-cut": powerCut, reboot, partition, heal, wait: waitFor, "fill-disk": fillDisk, "free-disk": freeDisk,
 };
 
-async function change(action, name, { disk, os } = {}) {
+async function change(action, name, { disk, os, ownKernel, dataDisk, withoutDataDisk } = {}) {
   if (process.getuid() !== 0) throw new Failure("the lab belongs to root: run this as root");
-  const work = action === "add" ? () => add(name, { ...(disk && { disk }), ...(os && { os }) }) : () => actions[action](name);
-  await step(`${name}: ${action}`, async () => void (await work()));
+  const work = {
+    ...actions,
+    add: () => add(name, { disk, os, ownKernel, dataDisk }),
+    "power-on": () => powerOn(name, readSettings(), { withoutDataDisk }),
+  }[action];
+  await step(`${name}: ${action}`, async () => void (await work(name)));
 }
 
 /** What cli/lab/hostVerb.ts calls. Only `ssh` returns an exit status. */

@@ -20,6 +20,10 @@ while read -r root; do
   done
   echo $$ >"$root/$LAB_BRIDGE/$name/cgroup.procs" || true
 done < <(awk '$3 ~ /^cgroup2?$/ && $2 ~ "^/sys/fs/cgroup" {print $2}' /proc/mounts | sort -u)
+if [ -n "${LAB_OWN_KERNEL:-}" ]; then
+  "$(dirname "$0")/own-kernel.sh" boot "$h"
+  exit
+fi
 # nspawn's temporary directory: if /run is on a disk, nspawn prints warnings and does not clean up.
 mkdir -p /run/systemd/nspawn
 mount -t tmpfs tmpfs /run/systemd/nspawn

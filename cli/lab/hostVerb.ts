@@ -6,7 +6,6 @@ import { Verb, type VerbDetails } from "../verb";
 /** The verbs that take only the name of a host. */
 const ACTIONS = {
     remove: "stop a host and delete its disk",
-    "power-on": "start a host",
     "power-off": "shut a host down",
     "power-cut": "stop a host at once, as a power failure would",
     reboot: "restart a host",
@@ -20,17 +19,21 @@ const ACTIONS = {
 /** Released versions accepted each of these on all verbs here. */
 const RELEASED_FLAGS = ["--purge", "--all", "--json", "--disk <SIZE>", "--os <SYSTEM>"];
 
+interface HostOptions {
+    readonly disk?: string;
+    readonly os?: string;
+    readonly ownKernel?: boolean;
+    readonly dataDisk?: string;
+    readonly withoutDataDisk?: boolean;
+}
+
 interface Hosts {
     readonly useHybrid: () => void;
     readonly up: (count: number) => Promise<void>;
     readonly down: (options: { readonly purge?: boolean; readonly all?: boolean }) => Promise<void>;
     readonly list: (options: { readonly json?: boolean }) => Promise<void>;
     readonly ssh: (name: string, command: readonly string[]) => Promise<number>;
-    readonly change: (
-        action: string,
-        name: string,
-        options?: { readonly disk?: string; readonly os?: string },
-    ) => Promise<void>;
+    readonly change: (action: string, name: string, options?: HostOptions) => Promise<void>;
 }
 
 function runOnHosts(
@@ -74,7 +77,15 @@ const addVerb = () =>
         .argument("<NAME>", "the host, for example bm7")
         .option("--disk <SIZE>", "give it a disk of its own, for example 300M")
         .option("--os <SYSTEM>", "its operating system, for example debian13, ubuntu22 or el9; lab/README.md lists all")
+        .option("--own-kernel", "run it on a kernel of its own, so that a power cut loses what is not on its disk")
+        .option("--data-disk <SIZE>", "with --own-kernel: give it a second disk, mounted on /data")
         .action((name, options) => runOnHosts(options, (hosts) => hosts.change("add", name, options)));
+
+const powerOnVerb = () =>
+    declareVerb("power-on", "start a host")
+        .argument("<NAME>", "the host")
+        .option("--without-data-disk", "leave its data disk out until it is powered off")
+        .action((name, options) => runOnHosts(options, (hosts) => hosts.change("power-on", name, options)));
 
 const sshVerb = () =>
     declareVerb("ssh", "log in to a host, or run a command there", [], {
@@ -95,6 +106,7 @@ const actionVerb = (action: string, summary: string) =>
 export function hostVerb() {
     const host = new Verb("host", { summary: "work with single hosts", exitStatuses });
     const actions = Object.entries(ACTIONS).map(([action, summary]) => actionVerb(action, summary));
-    for (const verb of [upVerb(), downVerb(), listVerb(), sshVerb(), addVerb(), ...actions]) host.addCommand(verb);
+    for (const verb of [upVerb(), downVerb(), listVerb(), sshVerb(), addVerb(), powerOnVerb(), ...actions])
+        host.addCommand(verb);
     return host;
 }

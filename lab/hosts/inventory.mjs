@@ -42,8 +42,15 @@ export const cgroups = (settings, ...path) =>
 /** The processes in a host's cgroups, which include its supervisor. */
 export const hostProcesses = (settings, name) => [...new Set(cgroups(settings, name).flatMap(listProcesses))];
 
-/** The pid of a host's systemd on this machine; undefined when the host is off. */
+/** @returns {boolean} whether the host runs on User-mode Linux, and is not a container */
+export function hasOwnKernel(settings, name) {
+  const file = join(settings.hosts, name, "host.json");
+  return existsSync(file) && JSON.parse(readFileSync(file, "utf8")).ownKernel === true;
+}
+
+/** The pid of a host's systemd on this machine, or that of its own kernel; undefined when the host is off. */
 export function initPid(name, settings = readSettings()) {
+  if (hasOwnKernel(settings, name)) return livePid(join(settings.hosts, name, "kernel.pid"), join(settings.hosts, name, "disk.img"));
   return hostProcesses(settings, name).find((pid) => {
     try {
       return /^NSpid:\s+\d+\s+1$/m.test(readFileSync(`/proc/${pid}/status`, "utf8"));

@@ -24,6 +24,25 @@ const onlyCgroupV1 = [
   ["var/lib/systemd/linger/root", "", 0o644],
 ];
 
+/** What the tree of a host with its own kernel has besides. */
+const kernelPackages = ["user-mode-linux", "udev", "kmod", "e2fsprogs"];
+
+/** @returns {[string, string, number][]} the files that choose the version of cgroups that the lab's Mesos needs */
+function cgroupFiles({ realMesos }, { ownKernel }) {
+  if (ownKernel) return [["etc/kernel/cmdline", `systemd.unified_cgroup_hierarchy=${realMesos?.isClusterd ? 1 : 0}\n`, 0o644]];
+  return realMesos?.isClusterd && hasCgroupV1() ? onlyCgroupV1 : [];
+}
+
+/** @param {{disk?: string, os?: string, ownKernel?: boolean, dataDisk?: string}} options */
+export function checkHostOptions({ disk, os, ownKernel, dataDisk }) {
+  for (const [flag, size] of [["--disk", disk], ["--data-disk", dataDisk]])
+    if (size && !/^\d+[MG]$/.test(size)) throw new Failure(`${flag} ${size}: must be a size like 300M`);
+  if (dataDisk && !ownKernel) throw new Failure(`--data-disk ${dataDisk}: only a host with its own kernel can have one; add --own-kernel`);
+  if (ownKernel && os) throw new Failure(`--os ${os}: a host with its own kernel runs Debian 12; leave out --os or --own-kernel`);
+  if (ownKernel && disk && Number.parseInt(disk) < (disk.endsWith("G") ? 1 : 1024))
+    throw new Failure(`--disk ${disk}: with --own-kernel, the disk holds the whole system; give it at least 1G`);
+}
+
 /** The files in which a host differs from the shared tree: [path, text, mode]. */
 export function hostFiles(settings, name, options = {}) {
   const { release, suite = "", hasDnf } = findSystem(options.os);
@@ -45,7 +64,7 @@ export function hostFiles(settings, name, options = {}) {
     ["etc/systemd/system/lab-cgroups.service", readFileSync(join(texts, "lab-cgroups.service"), "utf8"), 0o644],
     ["usr/local/sbin/lab-cgroups", readFileSync(join(texts, "lab-cgroups"), "utf8"), 0o755],
     ["root/.ssh/authorized_keys", readFileSync(`${settings.key}.pub`, "utf8"), 0o600],
-    ...(settings.realMesos?.isClusterd && hasCgroupV1() ? onlyCgroupV1 : []),
+    ...cgroupFiles(settings, options),
     ...(release ? [["etc/os-release", release, 0o644]] : []),
     ...(hasDnf ? enterpriseFiles(url, options.os) : []),
   ];
@@ -54,9 +73,8 @@ export function hostFiles(settings, name, options = {}) {
 export async function createHost(settings, name, options = {}) {
   numberOf(settings, name);
   const system = findSystem(options.os);
-  if (options.disk && !/^\d+[MG]$/.test(options.disk)) throw new Failure(`--disk ${options.disk}: must be a size like 300M`);
   await prepareSystem(settings, system);
-  const base = await ensureBase(systemSettings(settings, system));
+  const base = await ensureBase(options.ownKernel ? { ...settings, basePackages: [...settings.basePackages, ...kernelPackages] } : systemSettings(settings, system));
   const dir = join(settings.hosts, `.${name}.new`);
   rmSync(dir, { recursive: true, force: true });
   const upper = join(dir, "upper");
@@ -82,7 +100,10 @@ export async function createHost(settings, name, options = {}) {
   copyFileSync(`${key}.pub`, join(dir, "host_key.pub"));
   symlinkSync(base, join(dir, "base"));
   writeFileSync(join(dir, "host.json"), `${JSON.stringify(options)}\n`);
-  if (options.disk) {
+  if (options.ownKernel) {
+    const install = [join(texts, "..", "own-kernel.sh"), "install", dir, options.disk ?? "6G", options.dataDisk ?? ""];
+    await run("unshare", ["--mount", "--propagation", "private", ...install], { label: "lab/own-kernel.sh install" });
+  } else if (options.disk) {
     const seed = join(dir, "seed");
     mkdirSync(seed);
     renameSync(upper, join(seed, "upper"));

@@ -37,7 +37,13 @@ type Edit = readonly [path: string, value: unknown];
 let count = 0;
 
 function siteWith(edits: readonly Edit[]): Tree {
-    const pool = { hosts: ["w1"], resources: { cpus: 4, memMiB: 4096, diskMiB: 10_000 }, cgroupsRoot: CGROUP };
+    const pool = {
+        hosts: ["w1"],
+        resources: { cpus: 4, memMiB: 4096, diskMiB: 10_000 },
+        cgroupsRoot: CGROUP,
+        // No systemd runs in the sandbox.
+        systemdSupport: false,
+    };
     const site = changed(Object.fromEntries(structuredClone(edits)), {
         cluster: "sandbox",
         distribution: DISTRIBUTION,
@@ -112,7 +118,17 @@ const vocabulary: Vocabulary = {
 };
 
 /** Mesos does not see these, or they have generators of their own. */
-const otherFields = ["hosts", "members", "existing", "autoscale", "distribution", "setup", "tls", "flags"];
+const otherFields = [
+    "hosts",
+    "members",
+    "existing",
+    "autoscale",
+    "distribution",
+    "setup",
+    "tls",
+    "flags",
+    "systemdSupport",
+];
 
 function editsOfFields(name: "masters" | "pools", section: string): fc.Arbitrary<Edit>[] {
     return Object.entries(fieldsOf(sectionSchema(name)))

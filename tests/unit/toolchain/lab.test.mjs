@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { describe, test } from "node:test";
 import { upgradeCommand } from "../../../lab/hosts.mjs";
 import { linkOf } from "../../../lab/hosts/inventory.mjs";
+import { checkHostOptions } from "../../../lab/hosts/make.mjs";
 import { ensureServer, serverPid } from "../../../lab/hosts/network.mjs";
 import { checkNetworks } from "../../../lab/openstack/network.mjs";
 import {
@@ -192,4 +193,12 @@ describe("the sources of the hosts", () => {
             });
             assert.equal(stdout.replace(/^deb \[signed-by=\S+\] /gm, ""), `${expected}\n`);
         });
+});
+
+test("options of a host that do not fit together are refused with their fix", () => {
+    checkHostOptions({ ownKernel: true, disk: "2G", dataDisk: "100M" });
+    assert.throws(() => checkHostOptions({ dataDisk: "1G" }), /add --own-kernel/);
+    assert.throws(() => checkHostOptions({ ownKernel: true, dataDisk: "big" }), /--data-disk big: must be a size/);
+    assert.throws(() => checkHostOptions({ ownKernel: true, disk: "300M" }), /at least 1G/);
+    assert.throws(() => checkHostOptions({ ownKernel: true, os: "el9" }), /runs Debian 12/);
 });
