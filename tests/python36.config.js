@@ -11,6 +11,7 @@ const suites = [
     "unit/programs/cleaner",
     "unit/workloads/builds/releases",
     "unit/workloads/builds/retry",
+    "unit/provider/hostDamage",
     "unit/provider/hostImage",
     "unit/provider/hostLibrary",
     "unit/provider/hostPackages",

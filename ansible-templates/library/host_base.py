@@ -83,6 +83,16 @@ def write_file(path, data, want):
     except BaseException:
         os.unlink(temporary)
         raise
+    folder = os.open(parent, os.O_RDONLY)
+    try:
+        os.fsync(folder)
+    finally:
+        os.close(folder)
+
+
+def sync_filesystems(*paths: str) -> None:
+    """Waits until all that was written to their file systems is on the disk. That is faster than syncing each file."""
+    must("sync", "-f", *{os.stat(path).st_dev: path for path in paths if os.path.exists(path)}.values())
 
 
 def remove_files(paths, changes):

@@ -10,15 +10,19 @@ import shutil
 import tarfile
 import tempfile
 import time
+from typing import Iterator, List
 
 from host_apt import apt_proxy, explain_apt_failure
-from host_base import ROOT_FILE, must, read_bytes, run, write_file
+from host_base import ROOT_FILE, must, read_bytes, remove_files, run, sync_filesystems, write_file
 from host_holds import holds_lifted, package_lock
 from host_image import save_image
-from host_packages import artifact_stamp, has_node, is_artifact_installed, package_manager, package_names, package_versions
+from host_intact import measure_files
+from host_interrupted import discard_downloads, finish_dpkg_run, is_due_to_interruption
+from host_packages import (artifact_stamp, current_boot, has_node, installation_mark, is_artifact_installed, package_manager,
+                           package_names, package_versions, was_installation_cut)
 from host_python import can_create_environment, create_environment
 from host_replace import MESOS_FILE, find_other_mesos, replace_deb, units_kept_startable
-from host_restored import SOURCE_ERRORS, dnf_command, find_restored_artifact, find_restored_package, lost_repository_ignored
+from host_restored import SOURCE_ERRORS, dnf_command, find_restored_artifact, find_restored_package, lost_repository_ignored, programs_folder
 from host_units import find_rivals
 
 CACHE = "/var/cache/pulumi-mesos"
@@ -35,17 +39,50 @@ def lacks_authorities():
     return package_manager() == "apt" and not os.path.exists("/etc/ssl/certs/ca-certificates.crt")
 
 
+def finish_dpkg() -> None:
+    def install(*arguments: str) -> str:
+        refresh_lists()
+        return apt_install_once(*arguments)
+
+    with packaged_units_disabled():
+        finish_dpkg_run(glob.glob(CACHE + "/*/*.deb") + glob.glob(programs_folder() + "/*.deb"), install)
+
+
+@contextlib.contextmanager
+def surviving_power_cuts() -> Iterator[None]:
+    """Repairs what the last installation has left, if a power cut has ended it. The caller has the lock."""
+    was_cut = was_installation_cut()
+    if was_cut:
+        discard_downloads()
+    write_file(installation_mark(), current_boot(), ROOT_FILE)
+    try:
+        if was_cut and package_manager() == "apt":
+            finish_dpkg()
+        for folder in glob.glob(CACHE + "/install-*") if was_cut else []:
+            shutil.rmtree(folder)
+        yield
+    finally:
+        # Neither rpm nor the scripts of packages sync what they write.
+        sync_filesystems("/etc", "/opt", "/usr", "/var/cache", "/var/lib")
+        os.unlink(installation_mark())
+
+
 @contextlib.contextmanager
 def installing():
     os.environ.update(LC_ALL="C", DEBIAN_FRONTEND="noninteractive", NEEDRESTART_SUSPEND="1")
     os.umask(0o022)
-    with package_lock(), holds_lifted(), units_kept_startable():
+    with package_lock(), holds_lifted(), units_kept_startable(), surviving_power_cuts():
         if lacks_authorities():
             # A host without package sources may not need them.
             with contextlib.suppress(RuntimeError, FileNotFoundError):
                 refresh_lists()
                 apt_install("ca-certificates")
         yield
+
+
+def finish_installation() -> List[str]:
+    with installing():
+        return ["finished an interrupted installation"]
 
 
 def apt_get(*arguments):
@@ -61,9 +98,20 @@ def apt_get(*arguments):
         time.sleep(2)
 
 
-def apt_install(*arguments, may_remove=False):
+def apt_install_once(*arguments, may_remove=False):
     return apt_get("-o", "Dpkg::Options::=--force-confdef", "-o", "Dpkg::Options::=--force-confold",
                    "install", *["--no-remove"] * (not may_remove), "--no-install-recommends", "--allow-downgrades", *arguments)
+
+
+def apt_install(*arguments: str, may_remove: bool = False) -> str:
+    """It also gets past an interrupted run of dpkg that somebody else had started."""
+    try:
+        return apt_install_once(*arguments, may_remove=may_remove)
+    except RuntimeError as error:
+        if not is_due_to_interruption(str(error)):
+            raise
+    finish_dpkg()
+    return apt_install_once(*arguments, may_remove=may_remove)
 
 
 @lost_repository_ignored()
@@ -107,11 +155,21 @@ def find_mesos_name(packages):
     return next((package["name"] for package in packages if package.get("provides", package["name"]) == "mesos"), None)
 
 
+@contextlib.contextmanager
+def packaged_units_disabled() -> Iterator[None]:
+    """Disables the units of Mesos that an installation enables."""
+    before = find_rivals(PACKAGED_UNITS)
+    yield
+    for name in find_rivals(PACKAGED_UNITS):
+        if name not in before and not os.path.exists("/etc/systemd/system/" + name):
+            must("systemctl", "-q", "disable", "--now", name)
+
+
+@packaged_units_disabled()
 def run_package_manager(arguments, mesos=None, dnf_options=()):
-    """Installs packages, also older versions, and disables the units of Mesos that this has enabled.
+    """Installs packages, also older versions.
 
     `mesos` is the name of the first package, if that is one of Mesos. It replaces any other."""
-    before = find_rivals(PACKAGED_UNITS)
     old = mesos and find_other_mesos(mesos)
     if package_manager() != "apt":
         dnf = [*dnf_command(), "--setopt=install_weak_deps=False"]
@@ -124,9 +182,6 @@ def run_package_manager(arguments, mesos=None, dnf_options=()):
         replace_deb(old, mesos, arguments, apt_install, CACHE)
     else:
         apt_install(*arguments)
-    for name in find_rivals(PACKAGED_UNITS):
-        if name not in before and not os.path.exists("/etc/systemd/system/" + name):
-            must("systemctl", "-q", "disable", "--now", name)
 
 
 def install_packages(packages):
@@ -195,6 +250,8 @@ def save_checked(artifact, upload, path):
         for part in iter(lambda: source.read(1 << 20), b""):
             digest.update(part)
             target.write(part)
+        target.flush()
+        os.fsync(target.fileno())
     if digest.hexdigest() != artifact["sha256"]:
         raise RuntimeError("the file has the SHA-256 checksum %s, not %s; it was not installed"
                            % (digest.hexdigest(), artifact["sha256"]))
@@ -240,7 +297,7 @@ def unpack_tarball(artifact, path):
     os.makedirs(artifact["prefix"], exist_ok=True)
     must("tar", "-x", "--no-same-owner", "--strip-components=%d" % depth, "-C", artifact["prefix"], "-f", path)
     remove_earlier_release(artifact["prefix"], files)
-    return {"prefix": artifact["prefix"], "files": files}
+    return {"prefix": artifact["prefix"], "files": files, "sizes": measure_files(artifact["prefix"], files)}
 
 
 def install_environment(artifact, lock_file):
@@ -270,7 +327,7 @@ def install_artifact(artifact, upload=None):
             # A backup has the files as they were installed.
             artifact = dict(artifact, hasTopFolder=False)
         os.makedirs(CACHE, exist_ok=True)
-        with tempfile.TemporaryDirectory(dir=CACHE) as folder:
+        with tempfile.TemporaryDirectory(prefix="install-", dir=CACHE) as folder:
             suffix, install = {
                 "tarball": (".tar", lambda path: unpack_tarball(artifact, path)),
                 "image": (".tar", lambda path: unpack_tarball(artifact, path)),
@@ -284,7 +341,10 @@ def install_artifact(artifact, upload=None):
                 save_image(artifact, path)
             else:
                 save_checked(artifact, upload, path)
+            # An earlier record must not vouch for a repair that is interrupted.
+            remove_files([artifact_stamp(artifact["sha256"])], [])
             installed = install(path)
+        sync_filesystems(installed.get("prefix", "/usr"))
         write_file(artifact_stamp(artifact["sha256"]), json.dumps(installed).encode(), ROOT_FILE)
     name = artifact["prefix"] if artifact["kind"] == "python" else artifact["source"].partition("?")[0]
     return ["installed " + os.path.basename(name)]

@@ -1,10 +1,10 @@
 """Reads which packages, package files and tarballs are installed."""
 import json
-import os
 import re
 import shutil
 
 from host_base import STATE, os_release, read_bytes, run
+from host_intact import are_files_intact
 
 NODE_PATH = "/opt/pulumi-mesos/node/bin:/usr/bin"
 
@@ -71,11 +71,24 @@ def artifact_stamp(sha256):
 
 
 def is_artifact_installed(sha256):
-    """Whether the package or the files are still there: the stamp also outlives a package that was removed by hand."""
+    """Whether the package or the files are still intact: the stamp also outlives a package that was removed by hand."""
     try:
         installed = json.loads(read_bytes(artifact_stamp(sha256)) or b"")
     except ValueError:
         return False
     if "package" in installed:
         return package_versions([{"name": installed["package"]}]).get(installed["package"]) == installed["version"]
-    return all(os.path.lexists(os.path.join(installed["prefix"], name)) for name in installed["files"])
+    return are_files_intact(installed)
+
+
+def installation_mark() -> str:
+    """This file has the id of the boot from the start of an installation until all of it is on the disk."""
+    return STATE + "/installing"
+
+
+def current_boot() -> bytes:
+    return read_bytes("/proc/sys/kernel/random/boot_id") or b""
+
+
+def was_installation_cut() -> bool:
+    return read_bytes(installation_mark()) not in (None, current_boot())

@@ -6,6 +6,7 @@ import shutil
 from typing import Any, Dict
 
 from host_base import must, run
+from host_intact import measure_files
 
 SYSTEM_PYTHON = "/usr/bin/python3"
 # The lock file is complete, and nothing is compiled on a host.
@@ -48,4 +49,5 @@ def create_environment(artifact: Dict[str, Any], lock_file: str) -> Dict[str, An
         replace_link(f"{prefix}/bin/{os.path.basename(command)}", command)
     for former in set(glob.glob(prefix + "@*")) - {home}:
         shutil.rmtree(former)
-    return {"prefix": home, "files": ["bin/python3", prefix, *commands]}
+    names = [os.path.relpath(f"{folder}/{name}", home) for folder, _, files in os.walk(home) for name in files]
+    return {"prefix": home, "files": ["bin/python3", prefix, *commands], "sizes": measure_files(home, names)}

@@ -18,7 +18,8 @@ from host_apt import apt_setting, explain_apt_failure, list_removals
 from host_base import must, os_release, read_bytes, run
 from host_holds import package_lock, read_holds
 from host_install import choose_packages, download_key, find_mesos_name, lacks_authorities, refresh_lists
-from host_packages import list_missing_packages, package_manager
+from host_interrupted import is_due_to_interruption
+from host_packages import list_missing_packages, package_manager, was_installation_cut
 from host_replace import find_other_mesos
 from host_restored import DNF_OPTIONS, dnf_command, lost_repository_ignored
 
@@ -156,6 +157,8 @@ def simulate_installation(request: Json) -> Json:
     except RuntimeError as error:
         if "No space left" in str(error):
             return {"kind": "unknown", "reason": "No space left on device"}
+        if was_installation_cut() or is_due_to_interruption(str(error)):
+            return {"kind": "unknown", "reason": "an interrupted installation has to be finished first"}
         if lacks_authorities() and "certificate" in str(error).lower():
             return {"kind": "unknown", "reason": "the host does not have ca-certificates yet"}
         return {"kind": "fails", "reason": str(error)}

@@ -14,8 +14,9 @@ import time
 from host_base import STATE, file_state, make_directory, must, os_release, permissions, read_bytes, remove_files, user_id, write_file
 from host_driver import apply_driver, is_driver_outdated
 from host_holds import apply_holds, find_hold_drift
+from host_mounts import find_missing_mounts
 from host_needrestart import exempt_units, find_exemption_drift, find_replaced_code
-from host_packages import has_node, is_artifact_installed, package_manager, package_versions
+from host_packages import has_node, is_artifact_installed, package_manager, package_versions, was_installation_cut
 from host_restored import list_restored
 from host_units import apply_units, find_rivals, is_stale, read_stamp, remove_unit, set_aside, settled_state, stop_rival, take_over, unit_states
 from host_volume import mount_volume, release_volume, volume_state
@@ -71,6 +72,8 @@ def inspect(request):
         "restored": [record["artifact"] for record in list_restored() if "artifact" in record],
         "present": [p for p in request.get("probe", []) if os.path.isdir(p) and os.listdir(p)],
         "holdDrift": find_hold_drift(request) + find_exemption_drift(units),
+        "missingMounts": find_missing_mounts(request.get("dataFolders", [])),
+        "wasInstallationCut": was_installation_cut(),
         "setupSteps": os.listdir(STATE + "/setup") if os.path.isdir(STATE + "/setup") else [],
         "replacedCode": find_replaced_code(units),
         "rivals": find_rivals(request.get("rivals", [])),
@@ -111,6 +114,9 @@ def apply_files(request, changes):
     """Returns the paths of files whose content has changed."""
     if request.get("volume"):
         mount_volume(request["volume"], changes)
+    missing = find_missing_mounts(request.get("dataFolders", []))
+    if missing:
+        raise RuntimeError("%s is not mounted; mount it, or remove it from /etc/fstab" % missing[0])
     apply_users(request.get("users", []), changes)
     for path, want in sorted(request.get("directories", {}).items()):
         wanted = {key: want[key] for key in ("mode", "owner", "group")}

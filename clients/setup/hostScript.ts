@@ -45,6 +45,8 @@ export function composeHostScript(
         `${command.map(quoteForShell).join(" ")} 3<<'${end}' >"$output" 2>&1 </dev/null`,
         ...[script.replace(/\n$/, ""), end],
         "status=$?",
+        // A step that has succeeded never runs again, so its work must survive a power cut.
+        '[ "$status" != 0 ] || sync',
         `tail -n ${SHOWN_LINES} "$output"`,
         'printf "\\n%s" "$status"',
         "",

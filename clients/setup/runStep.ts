@@ -50,7 +50,7 @@ export async function runStep(ssh: Ssh, step: Step): Promise<string | undefined>
 
 /** Notes on the host that the step has run, so that a refresh notices when the host is reinstalled. */
 export async function recordStep(ssh: Ssh, { host, connection, step }: Step): Promise<void> {
-    const command = `install -D -m 644 /dev/null ${quoteForShell(`${STEP_RECORDS}/${step}`)}`;
+    const command = `sh -c 'install -D -m 644 /dev/null "$0" && sync -f "$0"' ${quoteForShell(`${STEP_RECORDS}/${step}`)}`;
     const options = { step: `record of setup step ${step}`, stdin: "", timeoutSec: MARGIN_SEC };
     await askTwice(() => ssh.runCommand(host, connection, command, options));
 }

@@ -5,6 +5,7 @@ import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../
 import { listDataSets } from "../../site/plan/dataSets";
 import { schedulerRole } from "../../site/plan/schedulers";
 import { listServices } from "../../site/plan/services";
+import { listDataFolders } from "../../site/plan/startDropIns";
 import type { HostSpec } from "../../site/plan/types";
 import { listens } from "../../site/serviceKinds";
 import { findDifferences, findJobDifferences, listItems, listJobs } from "../../stack/declaredWork";
@@ -22,6 +23,7 @@ import {
 import { type Answer, makeAnswer } from "./answer";
 import { findQueueEntry } from "./launchQueue";
 import { listMissingTasks } from "./missingTasks";
+import { addMissingMounts, readMissingMounts } from "./mounts";
 import { readApp } from "./reasons/app";
 import { explainFramework } from "./reasons/framework";
 import { explainForeignAgent, explainHost, isInOrder, type ServiceFacts } from "./reasons/host";
@@ -50,8 +52,11 @@ async function addUnits(
     found: ServiceStatus,
 ): Promise<ServiceFacts> {
     const status = failures.has("Mesos") ? doubtSilence(found) : found;
-    const isUnitRelevant = !isInOrder(status) && status.state !== "drained";
-    return { spec, status, units: isUnitRelevant ? await readUnits(spec, ssh) : undefined };
+    if (isInOrder(status) || status.state === "drained") return { spec, status };
+    const units = await readUnits(spec, ssh);
+    if ("error" in units) return { spec, status, units };
+    const folders = [...listDataFolders(spec), ...(spec.mount === undefined ? [] : [spec.mount])];
+    return { spec, status, units: { ...units, missingMounts: await readMissingMounts(ssh, spec, folders) } };
 }
 
 const readServices = (servers: SiteServers, specs: readonly HostSpec[]): Promise<ServiceFacts[]> =>
@@ -128,7 +133,8 @@ export async function explainWork(
         ({ source }) => source.kind === "volumes" && source.app === id,
     )?.name;
     const mesos = dependsOnMesos(workload) ? await readMesos() : undefined;
-    const answer = explainWorkload({ ...workload, lastEnd, dataName }, mesos, nowMs);
+    const instances = await addMissingMounts(servers, workload.instances);
+    const answer = explainWorkload({ ...workload, instances, lastEnd, dataName }, mesos, nowMs);
     return hasMesosCheck(definition) ? addCheckFailures(servers, answer, nowMs) : answer;
 }
 

@@ -25,6 +25,8 @@ export type UnitReport =
           readonly log: readonly string[];
           /** The last errors of the past minutes, which the lines of a new start push out of `log`. @default - none */
           readonly errors?: readonly string[];
+          /** Mount points at or above the service's data on which nothing is mounted. @default - unknown */
+          readonly missingMounts?: readonly string[];
       }
     /** Why the host could not be asked. */
     | { readonly error: string };

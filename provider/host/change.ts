@@ -47,7 +47,8 @@ export interface HostChanger {
 export interface HostStep {
     /** For error messages. */
     readonly title: string;
-    readonly call: "converge" | "fetch_key" | "install_artifact" | "install_node" | "install_packages";
+    readonly call:
+        "converge" | "fetch_key" | "finish_installation" | "install_artifact" | "install_node" | "install_packages";
     readonly args: Readonly<Record<string, unknown>>;
     /** A file on this machine, which the function gets as `upload`. @default - none */
     readonly upload?: string;
@@ -84,11 +85,14 @@ function completeRequest(job: HostJob, isInstalling: boolean): object {
     const { config, seen, forget, left, remove } = job;
     const request = buildHostRequest(remove === true ? withoutSharedFiles(config) : config, forget, left);
     const files = remove === true ? [] : [...readContents(job, request, isInstalling), ...driverFiles(config)];
+    // A repaired program has the digest that its unit was started with, but the process has read the damaged files.
+    const isBroken = (unit: string): boolean =>
+        seen.units[unit]?.crashLoop === true || missingArtifacts(config, seen).length > 0;
     return {
         ...request,
         contents: Object.fromEntries(files.map(([path, content]) => [path, content.toString("base64")])),
         written: Object.keys(request.files).filter((path) => seen.files[path]?.sha256 !== request.files[path]?.sha256),
-        crashing: Object.keys(config.units).filter((name) => seen.units[name]?.crashLoop === true),
+        crashing: Object.keys(config.units).filter(isBroken),
         takeOver: planTakeOver(config, seen),
     };
 }
@@ -124,6 +128,8 @@ function planInstallation({ config, seen }: HostJob): HostStep[] {
     if (packages.length > 0) steps.unshift({ title: "install packages", call: "install_packages", args: { packages } });
     if (seen.lacksNode === true)
         steps.push(artifactStep("install Node.js", "install_node", config.nodejs ?? officialNode(seen.architecture)));
+    if (seen.wasInstallationCut === true)
+        steps.unshift({ title: "finish the interrupted installation", call: "finish_installation", args: {} });
     return steps;
 }
 

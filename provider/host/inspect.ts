@@ -2,6 +2,7 @@
 import type { Ssh } from "../../clients/ssh/ssh";
 import { HostError, HostUnreachableError } from "../../common/errors";
 import { contentDigest } from "../../common/programMark";
+import { listDataFolders } from "../../site/plan/startDropIns";
 import type { ManagedPackage } from "../../site/plan/types";
 import { canTakeOver, type RunningServer } from "../../site/takeover/runningServer";
 import { causesRestart, type HostConfigInputs } from "./config";
@@ -68,6 +69,10 @@ export interface Observation {
     /** Whether a running Mesos executor uses TCP instead of the agent's own socket. Only for agents that require TLS. */
     readonly tcpExecutors?: boolean;
     readonly volume?: VolumeState;
+    /** Mount points at or above the service's data on which nothing is mounted. @default - none */
+    readonly missingMounts?: readonly string[];
+    /** The host went down during an installation. @default false */
+    readonly wasInstallationCut?: boolean;
     /** Those of the request's rivals that run or are enabled. */
     readonly rivals?: readonly string[];
     /** Where the holds of packages differ from their pins, or needrestart is not held back; one line each. */
@@ -97,6 +102,7 @@ export interface Obsolete {
 export interface HostRequest {
     readonly files: Readonly<Record<string, FileState>>;
     readonly directories: HostConfigInputs["directories"];
+    readonly dataFolders: readonly string[];
     readonly users: HostConfigInputs["users"];
     readonly packages: readonly RequestedPackage[];
     readonly needsNode: boolean;
@@ -156,6 +162,7 @@ export function buildHostRequest(
     return {
         files: Object.fromEntries(files),
         directories: config.directories,
+        dataFolders: listDataFolders(config),
         users: config.users,
         packages: requestPackages(config.packages, config.siteVersions),
         needsNode: config.packages.some(needsNode),
@@ -286,10 +293,11 @@ export function findDrift(config: HostConfigInputs, seen: Observation): string[]
             .filter(({ name }) => seen.users[name] === undefined)
             .map(({ name }) => `user ${name} is missing`),
         ...missingPackages(config, seen).map((wanted) => `package ${formatPackage(wanted)} is not installed`),
+        ...(seen.wasInstallationCut === true ? ["an installation was interrupted"] : []),
         ...(seen.holdDrift ?? []),
         ...(seen.lacksNode === true ? ["Node.js 18 or newer is not installed"] : []),
         ...(seen.rivals ?? []).map((name) => `${name} runs or is enabled, and competes for the agent's port`),
-        ...missingArtifacts(config, seen).map(({ source }) => `${source} is not installed`),
+        ...missingArtifacts(config, seen).map(({ source }) => `${source} is not installed, or is damaged`),
         ...Object.entries(config.units).flatMap(([name, wanted]) => findUnitDrift(name, wanted, seen.units[name])),
     ];
 }

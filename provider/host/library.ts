@@ -28,6 +28,8 @@ export interface HostProgram extends Omit<RunOptions, "stdin">, Pick<PythonProgr
 /** Each after those that it imports. */
 const CORE = [
     "host_base",
+    "host_intact",
+    "host_mounts",
     "host_packages",
     "host_restored",
     "host_holds",
@@ -37,7 +39,7 @@ const CORE = [
     "host_driver",
     "host_state",
 ];
-const FOR_INSTALL = ["host_apt", "host_image", "host_python", "host_repack", "host_replace"];
+const FOR_INSTALL = ["host_apt", "host_image", "host_interrupted", "host_python", "host_repack", "host_replace"];
 
 const texts = new Map<string, string>();
 

@@ -70,6 +70,15 @@ function checkVolume({ volume }: HostConfigInputs, seen: VolumeState | undefined
     ];
 }
 
+/** The data volume is mounted after the preflight. */
+const checkMounts = ({ volume }: HostConfigInputs, { missingMounts = [] }: Observation): string[] =>
+    missingMounts
+        .filter((path) => path !== volume?.mount)
+        .map(
+            (path) =>
+                `${path} is not mounted, and the service keeps data there; mount it, or see docs/runbooks/power-cut.md`,
+        );
+
 /** All reasons why this host must not be changed. */
 export function findPreflightFaults(config: HostConfigInputs, seen: Observation): string[] {
     const space = Object.entries(config.preflight.freeMiB).flatMap(([path, needed]) => {
@@ -78,7 +87,13 @@ export function findPreflightFaults(config: HostConfigInputs, seen: Observation)
             ? []
             : [`${path} has ${free} MiB free, ${needed} MiB are needed; free some space or add a disk`];
     });
-    return [...checkSystem(config, seen), ...checkDocker(config, seen), ...checkVolume(config, seen.volume), ...space];
+    return [
+        ...checkSystem(config, seen),
+        ...checkDocker(config, seen),
+        ...checkVolume(config, seen.volume),
+        ...checkMounts(config, seen),
+        ...space,
+    ];
 }
 
 /** What may go wrong on this host, but need not. */

@@ -1,11 +1,10 @@
 /** What systemd prepares before an agent starts. A running agent does not need it, so a change restarts none. */
 import { listControllers } from "../../clients/mesos/cgroups";
-import { quoteForUnit } from "../../common/formats/systemd";
 import { renderTemplate } from "../render/templates";
 import type { Distribution, PoolConfig } from "../schema";
 import { managedFile } from "./files";
 import { agentPaths } from "./paths";
-import type { AgentResources, ManagedFile } from "./types";
+import type { ManagedFile } from "./types";
 
 /**
  * With the launcher `linux`, clusterd always runs its cgroup isolator, which expects the root cgroup to exist and enables controllers
@@ -22,13 +21,6 @@ export function rootCgroupDropIn(pool: PoolConfig, { flavour }: Distribution): R
             .join(" "),
     });
     return { [`${agentPaths.unit}.d/root-cgroup.conf`]: managedFile(text) };
-}
-
-export function disksDropIn({ disks = [] }: AgentResources): Record<string, ManagedFile> {
-    if (disks.length === 0) return {};
-    const comment = "# Written by pulumi-mesos: the agent never offers a disk that is not mounted.";
-    const paths = disks.map(({ path }) => quoteForUnit(path)).join(" ");
-    return { [`${agentPaths.unit}.d/disks.conf`]: managedFile(`${comment}\n[Unit]\nRequiresMountsFor=${paths}\n`) };
 }
 
 /** The agent's environment file, and with it the pool's `flags`, takes precedence over this. */

@@ -5,7 +5,7 @@ import type { Distribution, PoolConfig, ResourcesConfig, SiteConfig } from "../s
 import { isDnsName } from "./addresses";
 import { cleanerUnit, imageGcFlags } from "./agentCleaner";
 import { cniDirectories, dockerAccess, listPackages, planTestTasks, pullsImages, usesDocker } from "./agentContainers";
-import { disksDropIn, reconnectDropIn, rootCgroupDropIn } from "./agentDropIns";
+import { reconnectDropIn, rootCgroupDropIn } from "./agentDropIns";
 import { formatResources } from "./agentResources";
 import type { PlanContext } from "./context";
 import { distributionOf, mesosInstall, type MesosInstall } from "./distribution";
@@ -29,6 +29,7 @@ import { mesosUnitFiles } from "./mesosUnit";
 import { agentPaths as paths } from "./paths";
 import { agentAcls, agentHttpPrincipals, agentPrincipal, executorKeySecret, mesosCredential } from "./principals";
 import { secretMark } from "./secrets";
+import { leftoversDropIn } from "./startDropIns";
 import type { AgentService, HostSpec, ManagedFile, Preflight } from "./types";
 import { mesosZkUrl } from "./zookeeper";
 
@@ -179,7 +180,7 @@ export function agentShapes(pool: PoolConfig): AgentShape[] {
     return expandNames(pool.hosts, "").map(({ name }) => applyOverrides(pool, overrides.get(name)));
 }
 
-const workDirOf = (pool: PoolConfig): string => pool.workDir ?? `${pool.dataDir}/agent`;
+export const workDirOf = (pool: PoolConfig): string => pool.workDir ?? `${pool.dataDir}/agent`;
 
 /** What the agents of a pool have in common, if they have the same distribution. */
 function planShared(context: PlanContext, name: string, pool: PoolConfig, distribution: Distribution) {
@@ -223,6 +224,7 @@ function planShared(context: PlanContext, name: string, pool: PoolConfig, distri
         forNextStart: {
             ...rootCgroupDropIn(pool, distribution),
             ...reconnectDropIn,
+            ...leftoversDropIn(paths.unit, "agent", workDir),
             ...(paths.cleanerUnit in withAddress && {
                 [paths.cleaner]: programFile("programs/cleaner/mesos_cleaner.py"),
             }),
@@ -269,7 +271,7 @@ export function planAgents(context: PlanContext, name: string, pool: PoolConfig)
         };
         return makeHostSpec(host, {
             ...common,
-            files: { ...files, ...install.files, ...forNextStart, ...disksDropIn(service.resources) },
+            files: { ...files, ...install.files, ...forNextStart },
             units: { "mesos-agent.service": enabledUnit(Object.keys(files)) },
             service,
         });

@@ -1,7 +1,8 @@
-/** Completes the plan of a service on a host with what follows from the host: connection, zone and data volume. */
+/** Completes the plan of a service on a host with what follows from the host: connection, zone and disks. */
 import { quoteForUnit } from "../../common/formats/systemd";
 import { managedFile } from "./files";
 import type { Host, VirtualMachineEntry } from "./hosts";
+import { requireMounts } from "./startDropIns";
 import { releaseArtifact } from "./systems";
 import type { HostSpec, ManagedFile, Preflight, Rollout } from "./types";
 
@@ -37,7 +38,7 @@ export function makeHostSpec(host: Host, service: ServiceSpec): HostSpec {
         protect: host.protect,
     };
     const volume = host.vm?.dataVolume;
-    return { ...(volume === undefined ? spec : requireVolume(spec, volume)), zone: host.zone };
+    return requireMounts({ ...(volume === undefined ? spec : requireVolume(spec, volume)), zone: host.zone });
 }
 
 /** Makes the units wait for the data volume. Free space below its mount point can only be checked once it is mounted. */

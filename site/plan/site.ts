@@ -20,6 +20,7 @@ import { operatorPrincipal, principalSecret } from "./principals";
 import { planRelays } from "./relays";
 import { planSchedulers } from "./schedulers";
 import { listServices, type ServicesPlan } from "./services";
+import { requireMounts } from "./startDropIns";
 import type { Endpoint, PoolPlan, SitePlan, WorkloadsPlan } from "./types";
 import { mastersStateOwner, planZooKeeper, zookeeperMembers, zookeeperServers } from "./zookeeper";
 import { planZooKeeperRoot } from "./zookeeperRoot";
@@ -31,7 +32,11 @@ function planPools(context: PlanContext): PoolPlan[] {
         name,
         agents: planAgents(context, name, pool).map((agent) =>
             // Last to first: states record the order of an agent's packages.
-            workloads.list().reduceRight((spec, { extendAgent }) => extendAgent?.(context, name, spec) ?? spec, agent),
+            requireMounts(
+                workloads
+                    .list()
+                    .reduceRight((spec, { extendAgent }) => extendAgent?.(context, name, spec) ?? spec, agent),
+            ),
         ),
         autoscale: pool.autoscale,
     }));

@@ -9,6 +9,7 @@ import { makeHostSpec } from "./makeHostSpec";
 import { zookeeperPaths } from "./paths";
 import { zookeeperSecret } from "./principals";
 import { secretMark, valueMark } from "./secrets";
+import { leftoversDropIn } from "./startDropIns";
 import type { HostSpec, ManagedFile, ManagedUnit, StatePlan, ZooKeeperMember } from "./types";
 import { zookeeperInstall } from "./zookeeperInstall";
 
@@ -89,6 +90,7 @@ export function planZooKeeper({ site, hosts }: Pick<PlanContext, "site" | "hosts
     const log4j = managedFile(renderTemplate("log4j.properties", {}));
     const serviceUnit = managedFile(renderTemplate("zookeeper.service", { ...config, classPath, confDir }));
     const dataDirs = zookeeperDirectories(config);
+    const forNextStart = leftoversDropIn(zookeeperPaths.unit, "zookeeper", config.dataLogDir ?? config.dataDir);
     const sortedNames = members.map(({ name }) => name);
     return resolveHosts(sortedNames, hosts).map((host) => {
         const files = {
@@ -111,7 +113,7 @@ export function planZooKeeper({ site, hosts }: Pick<PlanContext, "site" | "hosts
                 ...Object.fromEntries(dataDirs.map((path) => [path, managedDirectory("zookeeper", "0750")])),
             },
             // Replaced certificates need no restart: ZooKeeper reloads them.
-            files: { ...files, ...tlsFiles(site, host.name) },
+            files: { ...files, ...tlsFiles(site, host.name), ...forNextStart },
             units: { "zookeeper.service": { ...enabledUnit(Object.keys(files)), shows } },
             service: {
                 kind: "zookeeper",

@@ -58,14 +58,18 @@ const frontendUpdates = [
 const DATA_PROGRAMS = "/usr/local/lib/pulumi-mesos/data-backup";
 const dataBackupUpdate = `update data-backup-bm4 files["${DATA_PROGRAMS}/mesos_data.py"].content files["${DATA_PROGRAMS}/mesos_directories.py"].content files["${DATA_PROGRAMS}/mesos_holds.py"]`;
 
+/** Services wait for their mounts, and remove the leftovers of a crash, from their next start on. None restarts for that. */
+const isStartDropIn = (path: string): boolean =>
+    /^files\[".*(\.service\.d\/(mounts|leftovers)\.conf|\/mesos_leftovers\.py)"\]$/.test(path);
+
 function summarize(all: readonly string[]): readonly string[] {
-    const paths = all.filter((path) => path !== RECONNECT);
+    const paths = all.filter((path) => path !== RECONNECT && !isStartDropIn(path));
     if (all.includes(RECONNECT) && /^packages\[\d]$/.test(paths.join())) return ["(next start)"];
     if (paths.some(isCampaignFile) && paths.every((path) => isCampaignFile(path) || isCopy(path))) return ["(manager)"];
     return paths.length > 0 && paths.every(isCopy) ? ["(copy)"] : paths;
 }
 
-/** `changes` are all that an update to today's version makes, besides new versions of our own programs. */
+/** `changes` are all that an update to today's version makes, besides new versions of our own programs and these drop-ins. */
 const releases = [
     {
         commit: "09ab702",
@@ -111,8 +115,10 @@ const releases = [
 
 const isProgramUpdate = (paths: readonly string[]): boolean =>
     paths.length > 0 &&
-    paths.every((path) =>
-        /^files\["\/usr\/(local\/lib\/pulumi-mesos|lib\/mesos-\w+)\/.+\.(js|py)"\]\.content$/.test(path),
+    paths.every(
+        (path) =>
+            isStartDropIn(path) ||
+            /^files\["\/usr\/(local\/lib\/pulumi-mesos|lib\/mesos-\w+)\/.+\.(js|py)"\]\.content$/.test(path),
     );
 
 describe.each(releases)("the lab of $commit", ({ commit, project, zookeeperNodes, backups = "backups", changes }) => {
@@ -142,6 +148,7 @@ describe.each(releases)("the lab of $commit", ({ commit, project, zookeeperNodes
             !["d138a8f", "c5ccdbd"].includes(commit),
         );
         expect(text).not.toMatch(/bm[45]: (restarts mesos-agent|drains)/);
+        expect(text).not.toMatch(/restarts zookeeper|restarts [^"]*(mounts|leftovers)\./);
         const { steps } = JSON.parse(text.slice(0, text.lastIndexOf("}") + 1)) as Preview;
         return steps
             .filter(

@@ -9,6 +9,8 @@ export interface Instance {
     readonly host: string;
     /** The agent that has its persistent volumes. @default - it has none */
     readonly volumeAgentId?: string;
+    /** Mount points above its persistent volumes on which nothing is mounted. @default - unknown */
+    readonly missingMounts?: readonly string[];
     /** Whether it has the newest configuration. */
     readonly isNewest: boolean;
     /** `unknown`: no check has passed or failed yet. `unchecked`: it has no health check. */
@@ -56,12 +58,31 @@ export const hasLostVolumes = (
     agents.some(({ hostname }) => hostname === host) &&
     agents.every(({ id }) => id !== volumeAgentId);
 
+export const lacksDisk = ({ missingMounts = [] }: Instance): boolean => missingMounts.length > 0;
+
+export const explainMissingDisks = (instances: readonly Instance[]): Reason[] =>
+    explainGroup(instances, {
+        code: "mount",
+        verbs: ["waits", "wait"],
+        rest: "for a disk that is not mounted; the persistent volumes may well be intact",
+        evidence: instances.flatMap(({ host, missingMounts = [] }) =>
+            missingMounts.map((path) => `${host}: nothing is mounted on ${path}`),
+        ),
+        fix: "stop the agent if it runs, mount the disk, and run `up --refresh` (docs/runbooks/power-cut.md)",
+    });
+
 /** @param dataName the entry of `backup.data` that saves the volumes */
 export const explainLostVolumes = (instances: readonly Instance[], dataName: string | undefined): Reason[] =>
     explainGroup(instances, {
         code: "volumeLost",
         verbs: ["waits", "wait"],
         rest: "for persistent volumes that went with the former agent: the host has a new agent, without them",
+        evidence: instances
+            .filter(({ missingMounts }) => missingMounts === undefined)
+            .map(
+                ({ host }) =>
+                    `${host} could not be asked for its mounts: check first that none of its disks is missing`,
+            ),
         fix:
             dataName === undefined
                 ? "no backup has them (`backup.data`); to start on empty ones, wipe the instance (docs/runbooks/storage.md)"

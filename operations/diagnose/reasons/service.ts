@@ -53,6 +53,13 @@ export function explainService({ host, service }: HostSpec, status: ServiceStatu
             evidence: [report.error],
             fix: "check the host's power and network",
         };
+    const mounts = (report.missingMounts ?? []).join(" and ");
+    if (mounts !== "")
+        return {
+            code: "mount",
+            text: `${trouble} Nothing is mounted on ${mounts}, where it keeps data.`,
+            fix: `mount ${mounts} on ${host}; then \`up --refresh\` starts it again (docs/runbooks/power-cut.md)`,
+        };
     const bad = report.units.filter(isBroken);
     const errors = bad.some(({ active }) => active !== "inactive") ? (report.errors ?? []) : [];
     const isDamaged = service.kind === "zookeeper" && errors.some((line) => DAMAGED_DATA.test(line));

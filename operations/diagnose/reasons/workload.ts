@@ -4,7 +4,15 @@ import type { MesosState } from "../../../clients/mesos/state";
 import { formatCount, formatDuration } from "../../../common/wording";
 import { type Answer, makeAnswer, type Reason } from "../answer";
 import type { QueueEntry } from "../launchQueue";
-import { explainInstances, explainLostVolumes, hasLostVolumes, type Instance, isReady } from "./instances";
+import {
+    explainInstances,
+    explainLostVolumes,
+    explainMissingDisks,
+    hasLostVolumes,
+    type Instance,
+    isReady,
+    lacksDisk,
+} from "./instances";
 import { explainWaiting } from "./placement";
 import { explainEnd, type TaskEnd } from "./taskEnd";
 
@@ -114,12 +122,15 @@ export function explainWorkload(workload: Workload, mesos: MesosState | undefine
     const { kind, id, demand, instances, differences, lastEnd } = workload;
     const newest = instances.filter(({ isNewest }) => isNewest);
     const isComplete = hasAllInstances(workload);
-    const lost = isComplete ? [] : instances.filter((one) => hasLostVolumes(one, mesos?.agents ?? []));
+    const lost = isComplete
+        ? []
+        : instances.filter((one) => !lacksDisk(one) && hasLostVolumes(one, mesos?.agents ?? []));
     const reasons = [
+        ...explainMissingDisks(instances.filter(lacksDisk)),
         ...explainLostVolumes(lost, workload.dataName),
         ...explainQueue(workload, mesos, nowMs),
         ...(isComplete ? [] : explainFailures(workload)),
-        ...explainInstances(newest.filter((one) => !lost.includes(one))),
+        ...explainInstances(newest.filter((one) => !lost.includes(one) && !lacksDisk(one))),
     ];
     const changes = explainDeployment(workload, reasons.length > 0);
     const stale: Reason[] =

@@ -80,3 +80,12 @@ test("names that a host cannot resolve get a warning", () => {
         /such as w1.*`hostname`/,
     );
 });
+
+test("a missing mount is refused, unless it is the data volume that the run mounts", () => {
+    const config = configWith({}, { volume: { id: "a", mount: "/volume", filesystem: "ext4" } });
+    const seen = observation(config, {
+        missingMounts: ["/data", "/volume"],
+        volume: { state: "formatted", detail: "" },
+    });
+    expect(findPreflightFaults(config, seen)).toEqual([expect.stringMatching(/^\/data is not mounted/)]);
+});

@@ -100,7 +100,8 @@ test("every service is supervised and restarts for each of its files, and only f
             expect(text).toContain("Restart=always\n");
             expect(text).toContain("StartLimitIntervalSec=0\n");
             expect([enabled, active]).toEqual([true, true]);
-            const isForNextStart = (path: string): boolean => /(reconnect\.conf|mesos_cleaner\.py)$/.test(path);
+            const isForNextStart = (path: string): boolean =>
+                /((reconnect|mounts|leftovers)\.conf|mesos_(cleaner|leftovers)\.py)$/.test(path);
             expect(restartOn).toEqual(
                 Object.keys(files)
                     .filter((path) => !isForNextStart(path))

@@ -202,3 +202,10 @@ ${Date.parse("2026-12-19T03:12:01Z") / 1000 + ageSec}
         expected,
     );
 });
+
+test("a missing mount is named in place of the unit's log", () => {
+    const service = facts("mesosAgent", {}, { ...parseUnits(unitText("inactive")), missingMounts: ["/data"] });
+    expect(explainHost("bm4", [service], cluster({}), now).reasons).toMatchObject([
+        { code: "mount", text: "The agent on bm4 is down. Nothing is mounted on /data, where it keeps data." },
+    ]);
+});

@@ -297,3 +297,12 @@ test("a volume that went with a former agent is told from one whose agent is onl
     expect([codesOf(askAbout("bm4")), codesOf(askAbout("bm5"))]).toEqual([["volumeLost"], ["unreachable"]]);
     expect(formatAnswer(askAbout("bm4"))).toContain("wipe the instance");
 });
+
+test.each(["bm4", "bm5"])("no wipe is advised while %s lacks a disk, with a new agent or with none", (host) => {
+    const definition = app({ instances: 1, tasks: [{ ...task(host), state: "TASK_UNREACHABLE" }] });
+    const workload = readApp(definition, { deployments: [], differences: [], queue: undefined });
+    const instances = workload.instances.map((one) => ({ ...one, volumeAgentId: "former", missingMounts: ["/data"] }));
+    expect(explainWorkload({ ...workload, instances }, idle, now).reasons).toMatchObject([
+        { code: "mount", evidence: [`${host}: nothing is mounted on /data`] },
+    ]);
+});
