@@ -1,8 +1,9 @@
 /** The verbs for backups and for recovery. */
 import { Option } from "@commander-js/extra-typings";
+import type { RescueOptions } from "../../operations/rescue/call";
 import { changesStack, type FindChange } from "../siteChange";
 import { clusterOption, collect, type ExitStatuses, stackVerb, Verb } from "../verb";
-import type { RescueCommand, RescueOptions } from "./cli";
+import type { RescueCommand } from "./cli";
 
 const LOCATION = "a folder, ssh://user@host/folder or s3://bucket/folder; default: backup.to in the stack file";
 

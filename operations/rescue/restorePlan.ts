@@ -24,8 +24,6 @@ export interface RestoreOptions {
     readonly survivor?: string;
     /** Moves existing data aside where it is in the way. */
     readonly replace: boolean;
-    /** Only reports what would be done. */
-    readonly check: boolean;
     /** @default - all missing data, from the latest snapshots */
     readonly data?: DataRequest;
     /** Reads a program's site with an edited state, which may lack the resources of its addresses. @default - it is no program */

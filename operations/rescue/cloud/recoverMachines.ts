@@ -8,7 +8,7 @@ import { isReal, listFoundation } from "../../../stack/program/targets";
 import type { StateResource } from "../../../stack/pulumiStack";
 import { type HostPart, hostParts } from "../manifest";
 import { announceMove, leaveOldPlace } from "../place/newPlace";
-import { type CloudSurvey, NO_CLOUD, surveyCloud } from "../place/projects";
+import { type CloudSurvey, surveyCloud } from "../place/projects";
 import type { Progress } from "../progress";
 import { findSilentHosts } from "../reachable";
 import { requireGivenSecrets, type RestoreOptions } from "../restorePlan";
@@ -73,27 +73,32 @@ export function findLostParts(
 const holdsData = ({ members }: RescueSite, name: string): boolean =>
     hostParts.some((part) => members[part].some(({ host }) => host === name));
 
-export interface RecoveredMachines {
+interface RecoveredMachines {
     /** With the connections to its machines. */
     readonly site: RescueSite;
     readonly cloud: CloudSurvey;
     /** The state has just come from the backup. */
     readonly isImported: boolean;
-    /** Set by a check that has found lost machines, because then not all hosts can be inspected. */
+}
+
+export interface MachineSurvey extends Pick<RecoveredMachines, "site" | "cloud"> {
+    /** What `recover` does; completes "would …". */
+    readonly intent: string;
+    readonly recover: () => Promise<RecoveredMachines>;
+    /** Set if not all hosts can be inspected before the recovery. */
     readonly missing?: MissingMachines;
 }
 
-type Options = Pick<RestoreOptions, "openParts" | "survivor" | "check" | "readEdited">;
+type Options = Pick<RestoreOptions, "openParts" | "survivor" | "readEdited">;
 
 /** Only a refresh can tell whether the machines that a program creates itself still exist. */
-async function mayLackOwnMachines(site: RescueSite, progress: Progress, check: boolean): Promise<boolean> {
+async function listDoubtfulHosts(site: RescueSite, progress: Progress): Promise<string[]> {
     const silent = await findSilentHosts(site);
     if (silent.length > 0)
         progress.log(
             `no answer from ${silent.join(", ")}: the program's own machines are refreshed, and created again if they are lost`,
         );
-    // A check needs only the hosts with data, so a dead agent does not cut it short.
-    return silent.some((host) => !check || holdsData(site, host));
+    return silent;
 }
 
 /** Refuses what would stop the restore once the machines exist. @returns the parts that must come from a backup */
@@ -105,16 +110,20 @@ async function checkAhead(context: RescueContext, options: Options, lost: LostRe
     return parts;
 }
 
-/** Creates no machine if its data can only come from a backup, and no valid backup exists. */
-export async function recoverMachines(
+/**
+ * Changes nothing.
+ *
+ * @returns undefined for a site without virtual machines
+ * @throws {UserError} if the data of a lost machine can only come from a backup, and no valid backup exists
+ */
+export async function surveyMachines(
     context: RescueContext,
     options: Options,
     connect: Connect,
-): Promise<RecoveredMachines> {
+): Promise<MachineSurvey | undefined> {
     const { site: declared, stack, progress, readAgain } = context;
     const hasFoundation = declared.recorded !== undefined && listFoundation(declared.recorded).some(isReal);
-    if (declared.plan.openstack === undefined && !hasFoundation)
-        return { site: declared, cloud: NO_CLOUD, isImported: false };
+    if (declared.plan.openstack === undefined && !hasFoundation) return undefined;
     const state = await stack.exportState();
     const formerText = state?.text ?? (await options.openParts(["pulumi"])).pulumi?.state ?? "";
     const former = addMachineConnections(declared, parseOwnState(declared, formerText));
@@ -127,29 +136,34 @@ export async function recoverMachines(
     const lost = findLostResources(site.plan.instances, resources, cloud);
     const names = [...lost.machines].sort().join(", ");
     progress.log(`virtual machines: ${names === "" ? "all exist" : `lost: ${names}`}`);
+    const doubtful = hasFoundation ? await listDoubtfulHosts(site, progress) : [];
     const isIncomplete =
-        (hasFoundation && (await mayLackOwnMachines(site, progress, options.check))) ||
+        lost.machines.size > 0 ||
         hasUnfinished(site.plan, resources) ||
         hasUnknowns(site) ||
         listAssigned(site.plan.openstack).some(({ address }) => hasPlaceholder(address));
-    if (lost.machines.size === 0 && !isIncomplete) {
-        if (!options.check) await mountAndLog(site, resources, progress);
-        return { site, cloud, isImported: false };
+    if (doubtful.length === 0 && !isIncomplete) {
+        const mount = () => mountAndLog(site, resources, progress).then(() => ({ site, cloud, isImported: false }));
+        return { site, cloud, intent: "mount the data volumes", recover: mount };
     }
     announceMove({ ...context, site: former }, formerText, cloud);
     const parts = await checkAhead({ ...context, site }, options, lost);
     await requireRoom(site, resources, connect);
-    if (options.check)
-        return { site, cloud, isImported: false, missing: { lostMachines: lost.machines, parts, stateText } };
-    if (state === undefined)
-        await progress.runStep("Pulumi's state: imported", () => stack.importState(formerText, edit));
-    else if (stateText !== formerText) await stack.rewriteState(stateText);
-    await progress.runStep("virtual machines recreated", () => stack.recreateMachines());
-    const created = (await stack.exportState())?.resources ?? [];
-    const connected = addMachineConnections((await readAgain?.()) ?? declared, created);
-    await mountAndLog(connected, created, progress);
-    const ids = new Set(created.flatMap(({ id }) => id ?? []));
-    return { site: connected, cloud: { ...cloud, ids }, isImported: state === undefined };
+    const recover = async (): Promise<RecoveredMachines> => {
+        if (state === undefined)
+            await progress.runStep("Pulumi's state: imported", () => stack.importState(formerText, edit));
+        else if (stateText !== formerText) await stack.rewriteState(stateText);
+        await progress.runStep("virtual machines recreated", () => stack.recreateMachines());
+        const created = (await stack.exportState())?.resources ?? [];
+        const connected = addMachineConnections((await readAgain?.()) ?? declared, created);
+        await mountAndLog(connected, created, progress);
+        const ids = new Set(created.flatMap(({ id }) => id ?? []));
+        return { site: connected, cloud: { ...cloud, ids }, isImported: state === undefined };
+    };
+    // An inspection needs only the hosts with data, so a dead agent does not prevent it.
+    const canInspect = !isIncomplete && !doubtful.some((host) => holdsData(site, host));
+    const missing = canInspect ? undefined : { lostMachines: lost.machines, parts, stateText };
+    return { site, cloud, intent: "create the missing machines, and mount the data volumes", recover, missing };
 }
 
 const mountAndLog = (site: RescueSite, resources: readonly StateResource[], progress: Progress): Promise<string[]> =>

@@ -14,22 +14,31 @@ type PlannedSite = Pick<RescueSite, "site" | "plan">;
 const openAll = ({ site, plan }: PlannedSite): HostData[] => listDataSets(site).map((set) => new HostData(plan, set));
 
 /** @throws {UserError} with every failure, after all hosts have tried */
-export async function saveData({ site, progress }: RescueContext, isDryRun: boolean): Promise<void> {
+async function runOnDataHosts(
+    { site, progress }: RescueContext,
+    work: (store: HostData, host: string) => Promise<string[]>,
+): Promise<void> {
     const errors: string[] = [];
     const jobs = openAll(site).flatMap((store) => store.hosts.map((host) => ({ store, host })));
     await runOnEach(jobs, async ({ store, host }) => {
-        const preview = async (): Promise<string[]> =>
-            (await store.inspect([host])).map(({ path }) => `would save ${path}`);
         await progress
             .runStep(
                 `data ${store.set.name} on ${host}`,
-                isDryRun ? preview : () => store.save(host),
+                () => work(store, host),
                 (lines) => lines.join(", ") || "none there",
             )
             .catch((error: unknown) => errors.push(firstLine(error)));
     });
     if (errors.length > 0) throw new UserError(`some data is not backed up:\n  ${errors.sort().join("\n  ")}`);
 }
+
+export const saveData = (context: RescueContext): Promise<void> =>
+    runOnDataHosts(context, (store, host) => store.save(host));
+
+export const previewSaving = (context: RescueContext): Promise<void> =>
+    runOnDataHosts(context, async (store, host) =>
+        (await store.inspect([host])).map(({ path }) => `would save ${path}`),
+    );
 
 /** By the name of the data; the oldest first. */
 export async function listDataSnapshots(site: PlannedSite): Promise<Map<string, Lookup<readonly Snapshot[]>>> {

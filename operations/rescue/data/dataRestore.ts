@@ -12,7 +12,6 @@ import type { StackState } from "../../../stack/pulumiStack";
 import { readWork } from "../catchUp/compare";
 import { controlHolds, surveyHolds } from "../catchUp/holds";
 import { readAgentId, runOnEach } from "../hosts";
-import { formatAge } from "../manifest";
 import { type ReachableServices, selectTargets, serviceName } from "../reachable";
 import type { RestoreOptions } from "../restorePlan";
 import { parseOwnState, type RescueContext } from "../site";
@@ -21,23 +20,29 @@ import { type DataRequest, matchDirectories, mayReplace, selectDataSets, selectS
 import { HostData, type Snapshot, type Transfer } from "./hostData";
 import { pauseApp } from "./pauseApp";
 import { countMissing, listFillable, planVolumes, type VolumeQuestion } from "./planVolumes";
+import { logTransfers, runTransfers } from "./transfers";
 import { VolumeKeeper } from "./volumeKeeper";
+
+/** What a restore does for one entry. */
+interface DataPlan {
+    readonly transfers: readonly Transfer[];
+    readonly apply: () => Promise<void>;
+}
 
 export class DataRestore {
     private readonly request: DataRequest;
-    private readonly isDryRun: boolean;
     private stores: readonly HostData[];
     private work: WorkPlan | undefined;
-    private hasRestored = false;
+    private keeper: VolumeKeeper | undefined;
+    private hasTransfers = false;
 
     public constructor(
         private readonly context: RescueContext,
-        { data = {}, check }: Pick<RestoreOptions, "data" | "check">,
+        { data = {} }: Pick<RestoreOptions, "data">,
         private readonly state: StackState,
         private readonly services: ReachableServices,
     ) {
         this.request = data;
-        this.isDryRun = check;
         this.stores = selectDataSets(context.site, data).map(
             (set) => new HostData(context.site.plan, set, services.silentHosts),
         );
@@ -67,26 +72,12 @@ export class DataRestore {
         return selectSnapshots(await store.listSnapshots(), this.request.at);
     }
 
-    private async transfer(store: HostData, transfers: readonly Transfer[]): Promise<void> {
-        await runOnEach(transfers, async (transfer) => {
-            const { host, path, snapshot } = transfer;
-            const origin = `snapshot ${snapshot.id.slice(0, 8)}, ${formatAge(new Date(snapshot.timeMs), new Date())} old`;
-            const title = `data ${store.set.name} on ${host}`;
-            this.hasRestored = true;
-            this.context.progress.log(`${title}: ${path} ${this.isDryRun ? "would get" : "gets"} ${origin}`);
-            if (this.isDryRun) return;
-            const former = await this.context.progress.runStep(title, () => store.restore(transfer));
-            if (former === null) this.note(store, `the files in ${path} on ${host} were still there, and are used`);
-            else this.note(store, `on ${host} from ${origin}${former && `; the former data is in ${former}`}`);
-        });
-    }
-
     /** Into directories and volumes that a running task may have. */
     private async refill(store: HostData, transfers: readonly Transfer[]): Promise<void> {
         const idle = this.isNamed ? (await this.listEmptyAgents()).map(({ host }) => host) : [];
-        const mayBeInUse = this.isNamed && !this.isDryRun && transfers.some(({ host }) => !idle.includes(host));
+        const mayBeInUse = this.isNamed && transfers.some(({ host }) => !idle.includes(host));
         const definition = mayBeInUse ? this.findDefinition(store.set.source.app) : undefined;
-        const work = (): Promise<void> => this.transfer(store, transfers);
+        const work = (): Promise<void> => runTransfers(this.context, store, transfers);
         await (definition === undefined ? work() : pauseApp(this.context, definition, work));
     }
 
@@ -111,11 +102,20 @@ export class DataRestore {
         return (await this.listEmptyAgents()).length > 0;
     }
 
-    /** Names the way out, because a failure here keeps the whole site from coming back. */
-    private async forEachStore(areVolumes: boolean, work: (store: HostData) => Promise<void>): Promise<void> {
+    /** Names the way out of a failure, which keeps the whole site from coming back. */
+    private async forEachPlan(
+        kind: "directories" | "volumes",
+        work: (plan: DataPlan, store: HostData) => Promise<void> | void,
+        saved?: NodeTree,
+    ): Promise<void> {
+        const areVolumes = kind === "volumes";
         try {
-            for (const store of this.stores)
-                if ((store.set.source.kind === "volumes") === areVolumes) await work(store);
+            for (const store of this.stores.filter(({ set }) => (set.source.kind === "volumes") === areVolumes)) {
+                const plan = await (areVolumes ? this.planVolumes(store, saved) : this.planDirectories(store));
+                if (plan === undefined || plan.transfers.length === 0) continue;
+                this.hasTransfers = true;
+                await work(plan, store);
+            }
         } catch (error) {
             if (this.isNamed || !(error instanceof UserError)) throw error;
             throw new UserError(
@@ -124,25 +124,23 @@ export class DataRestore {
         }
     }
 
-    public restoreDirectories(): Promise<void> {
-        return this.forEachStore(false, async (store) => {
-            const { name, hosts } = store.set;
-            for (const host of hosts)
-                if (!store.hosts.includes(host)) this.note(store, `NOT restored on ${host}, which does not answer`);
-            const transfers: Transfer[] = [];
-            for (const { host, path, hasData, isKnown } of await store.inspect()) {
-                const existing = mayReplace(this.request, host) ? "replace" : "refuse";
-                if (hasData && existing === "refuse") {
-                    const doubt = `NOT restored, because ${path} on ${host} has files; to replace them: restore --data ${name} --replace ${name}@${host}`;
-                    this.note(store, isKnown ? `left alone on ${host}, which has it` : doubt);
-                    continue;
-                }
-                const snapshot = matchDirectories(hosts, await this.listLatest(store)).get(host);
-                if (snapshot === undefined) this.note(store, `NOT restored on ${host}: there is no snapshot`);
-                else transfers.push({ host, path, snapshot, existing });
+    private async planDirectories(store: HostData): Promise<DataPlan> {
+        const { name, hosts } = store.set;
+        for (const host of hosts)
+            if (!store.hosts.includes(host)) this.note(store, `NOT restored on ${host}, which does not answer`);
+        const transfers: Transfer[] = [];
+        for (const { host, path, hasData, isKnown } of await store.inspect()) {
+            const existing = mayReplace(this.request, host) ? "replace" : "refuse";
+            if (hasData && existing === "refuse") {
+                const doubt = `NOT restored, because ${path} on ${host} has files; to replace them: restore --data ${name} --replace ${name}@${host}`;
+                this.note(store, isKnown ? `left alone on ${host}, which has it` : doubt);
+                continue;
             }
-            await this.refill(store, transfers);
-        });
+            const snapshot = matchDirectories(hosts, await this.listLatest(store)).get(host);
+            if (snapshot === undefined) this.note(store, `NOT restored on ${host}: there is no snapshot`);
+            else transfers.push({ host, path, snapshot, existing });
+        }
+        return { transfers, apply: () => this.refill(store, transfers) };
     }
 
     private async askAboutVolumes(
@@ -186,66 +184,75 @@ export class DataRestore {
         }
     }
 
-    /** @param saved ZooKeeper's data in the backup, while the schedulers are held */
-    public restoreVolumes(saved?: NodeTree): Promise<void> {
-        let opened: VolumeKeeper | undefined;
-        return this.forEachStore(true, async (store) => {
-            const { app = "" } = store.set.source;
-            const definition = this.findDefinition(app);
-            if (definition === undefined) {
-                this.note(
-                    store,
-                    `NOT restored, because ${app} is not ${this.context.site.site.rehearsal ? "named" : "declared"}`,
-                );
-                return;
-            }
-            const keeper = (opened ??= await VolumeKeeper.open(this.context));
-            const question = await this.askAboutVolumes(store, keeper, definition, saved);
-            const missing = countMissing(question);
-            const untouched = question.found.filter((instance) => listFillable(question, instance).length === 0);
-            for (const { agent } of untouched)
-                this.note(store, `left alone on ${agent.hostname}, which has the volumes`);
-            if (missing === 0 && untouched.length === question.found.length) return;
-            const { created, filled } = planVolumes(question, await this.listLatest(store));
-            if (created.length < missing)
-                this.note(
-                    store,
-                    `NOT restored: there is no snapshot for ${formatCount(missing - created.length, "instance")}`,
-                );
-            await this.transfer(
+    private async planVolumes(store: HostData, saved: NodeTree | undefined): Promise<DataPlan | undefined> {
+        const { app = "" } = store.set.source;
+        const definition = this.findDefinition(app);
+        if (definition === undefined) {
+            this.note(
                 store,
-                created.flatMap(({ transfers }) => transfers),
+                `NOT restored, because ${app} is not ${this.context.site.site.rehearsal ? "named" : "declared"}`,
             );
-            const kept = question.waiting.map(({ id }) => id);
-            const create = async (): Promise<void> => {
-                for (const { room, volumeIds } of created) await keeper.create(definition, room, volumeIds, kept);
-            };
-            if (created.length > 0 && !this.isDryRun)
+            return undefined;
+        }
+        const keeper = (this.keeper ??= await VolumeKeeper.open(this.context));
+        const question = await this.askAboutVolumes(store, keeper, definition, saved);
+        const missing = countMissing(question);
+        const untouched = question.found.filter((instance) => listFillable(question, instance).length === 0);
+        for (const { agent } of untouched) this.note(store, `left alone on ${agent.hostname}, which has the volumes`);
+        if (missing === 0 && untouched.length === question.found.length) return undefined;
+        const { created, filled } = planVolumes(question, await this.listLatest(store));
+        if (created.length < missing)
+            this.note(
+                store,
+                `NOT restored: there is no snapshot for ${formatCount(missing - created.length, "instance")}`,
+            );
+        const fresh = created.flatMap(({ transfers }) => transfers);
+        const kept = question.waiting.map(({ id }) => id);
+        const create = async (): Promise<void> => {
+            for (const { room, volumeIds } of created) await keeper.create(definition, room, volumeIds, kept);
+        };
+        const apply = async (): Promise<void> => {
+            await runTransfers(this.context, store, fresh);
+            if (created.length > 0)
                 await this.context.progress.runStep(`volumes of ${app}`, () =>
                     this.withoutMarathon(saved !== undefined, create),
                 );
             await this.refill(store, filled);
-        });
+        };
+        return { transfers: [...fresh, ...filled], apply };
+    }
+
+    public restoreDirectories(): Promise<void> {
+        return this.forEachPlan("directories", ({ apply }) => apply());
+    }
+
+    /** @param saved ZooKeeper's data in the backup, while the schedulers are held */
+    public restoreVolumes(saved?: NodeTree): Promise<void> {
+        return this.forEachPlan("volumes", ({ apply }) => apply(), saved);
     }
 
     /** @throws {UserError} also if the user has named data, and none of it could be restored */
     public async restoreOnRunningSite(): Promise<void> {
         const { site, stack, progress } = this.context;
         await this.restoreDirectories();
-        const agents = this.isDryRun ? [] : selectTargets(site, this.services.targets, await this.listEmptyAgents());
+        const agents = selectTargets(site, this.services.targets, await this.listEmptyAgents());
         if (agents.length > 0) await progress.runStep("agents of the data", () => stack.repairResources(agents));
         await this.restoreVolumes();
+        if (agents.length === 0) this.requireTransfers();
+    }
+
+    private requireTransfers(): void {
         const { name, replace } = this.request;
-        if (name === undefined || this.hasRestored || agents.length > 0) return;
+        if (name === undefined || this.hasTransfers) return;
         const fix =
             replace === undefined
                 ? `to move existing data aside, add --replace ${name}`
                 : "see pulumi-mesos backup list";
-        throw new UserError(["no data was restored", ...progress.results, `fix: ${fix}`].join("\n  "));
+        throw new UserError(["no data was restored", ...this.context.progress.results, `fix: ${fix}`].join("\n  "));
     }
 
     /** Only hosts can read the snapshots, so it asks those that already have restic. */
-    public async check(): Promise<void> {
+    public async preview(): Promise<void> {
         const ready: HostData[] = [];
         for (const store of this.stores) {
             const bare = await store.listBareHosts();
@@ -254,7 +261,12 @@ export class DataRestore {
         }
         const isComplete = ready.length === this.stores.length;
         this.stores = ready;
-        await (this.isNamed && isComplete ? this.restoreOnRunningSite() : this.restoreDirectories());
+        const describe = ({ transfers }: DataPlan, store: HostData): void =>
+            logTransfers(this.context, store, transfers);
+        await this.forEachPlan("directories", describe);
+        if (!this.isNamed || !isComplete) return;
+        await this.forEachPlan("volumes", describe);
+        this.requireTransfers();
     }
 
     /** @returns the problems of the data's apps */

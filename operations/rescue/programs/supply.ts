@@ -36,8 +36,10 @@ function chooseCopy(target: ProgramOnHost, programs: readonly KeptProgram[]): Ke
     return fitting.find(({ hosts }) => hosts.includes(host)) ?? fitting[0];
 }
 
-/** Failures are only warnings, because the sources may still exist. @param isDryRun reads and checks the copies, but sends nothing */
-export async function supplyPrograms(context: RescueContext, source: ProgramSource, isDryRun: boolean): Promise<void> {
+type Deliver = (target: ProgramOnHost, kept: KeptProgram, file: Buffer) => Promise<unknown>;
+
+/** Failures are only warnings, because the sources may still exist. */
+async function readLacking(context: RescueContext, source: ProgramSource, deliver: Deliver): Promise<void> {
     const { site, progress } = context;
     const { identityFile, backup = "" } = source;
     const lacking = (await surveyPrograms(context)).filter(
@@ -55,9 +57,8 @@ export async function supplyPrograms(context: RescueContext, source: ProgramSour
         if (identityFile === undefined) throw new UserError("its copy is encrypted: give the private key, -i KEYFILE");
         const file = await readProgram(store, kept, identityFile);
         progress.log(`${describeProgram(kept)}: from the backup, for ${targets.map(({ host }) => host).join(", ")}`);
-        if (isDryRun) return;
         await runOnEach(targets, (target) =>
-            callHost(target, "receive", kept, file).catch((error: unknown) => warn([target], error)),
+            deliver(target, kept, file).catch((error: unknown) => warn([target], error)),
         );
     };
     try {
@@ -71,3 +72,10 @@ export async function supplyPrograms(context: RescueContext, source: ProgramSour
         warn(lacking, error);
     }
 }
+
+export const supplyPrograms = (context: RescueContext, source: ProgramSource): Promise<void> =>
+    readLacking(context, source, (target, kept, file) => callHost(target, "receive", kept, file));
+
+/** Reads and checks the copies, but sends nothing. */
+export const checkPrograms = (context: RescueContext, source: ProgramSource): Promise<void> =>
+    readLacking(context, source, () => Promise.resolve());

@@ -117,7 +117,11 @@ async function requireIdleHosts(site: RescueSite): Promise<void> {
  * @param context with the site as a rehearsal
  * @throws {UserError} if the copy could touch the original
  */
-async function admitRehearsal(context: RescueContext, options: RestoreOptions, connect: Connect): Promise<void> {
+export async function admitRehearsal(
+    context: RescueContext,
+    options: RestoreOptions,
+    connect: Connect = (cloud) => new HttpOpenStack(cloud),
+): Promise<void> {
     const original = parseExport((await options.openParts(["pulumi"])).pulumi?.state ?? "{}");
     const state = await context.stack.exportState();
     const isMarked = readSite({ ...context.site, rehearsal: undefined }).site.rehearsal !== undefined;
@@ -141,21 +145,11 @@ async function admitRehearsal(context: RescueContext, options: RestoreOptions, c
 }
 
 /** In the stack file, so that every later command treats the site as a copy too. */
-function markAsRehearsal({ file, recorded, site: { rehearsal } }: RescueSite): void {
+export function markAsRehearsal({ file, recorded, site: { rehearsal } }: RescueSite): void {
     const document = parseDocument(existsSync(file) ? readFileSync(file, "utf8") : "");
     if (recorded === undefined) {
         const key = Object.keys(asObject(asObject(document.toJS())["config"])).find((name) => /(^|:)site$/.test(name));
         document.setIn(["config", key, "rehearsal"], document.createNode(rehearsal, { flow: true }));
     } else document.setIn(["config", REHEARSAL_KEY], JSON.stringify(rehearsal));
     writeFileSync(file, document.toString({ lineWidth: 0 }));
-}
-
-/** Comes before the site's lock, which connects to hosts. */
-export async function beginRehearsal(
-    context: RescueContext,
-    options: RestoreOptions,
-    connect: Connect = (cloud) => new HttpOpenStack(cloud),
-): Promise<void> {
-    await admitRehearsal(context, options, connect);
-    if (!options.check) markAsRehearsal(context.site);
 }

@@ -11,7 +11,7 @@ import { readFacts, readNodes } from "../../../../operations/rescue/archive";
 import { type Facts, hostParts, type Part } from "../../../../operations/rescue/manifest";
 import type { OpenedBackup } from "../../../../operations/rescue/openBackup";
 import { Progress } from "../../../../operations/rescue/progress";
-import { restoreSite } from "../../../../operations/rescue/restore";
+import { previewRestore, restoreSite } from "../../../../operations/rescue/restore/phases";
 import type { RestoreOptions } from "../../../../operations/rescue/restorePlan";
 import { readSite, type RescueSite } from "../../../../operations/rescue/site";
 import { listServices } from "../../../../site/plan/services";
@@ -114,7 +114,7 @@ interface Disaster {
     /** Before and after. @default - the same registered hosts */
     readonly places?: readonly [Place, Place];
     readonly after?: (stack: FakeStack) => unknown;
-    readonly options?: Partial<RestoreOptions>;
+    readonly options?: Partial<RestoreOptions> & { readonly check?: boolean };
 }
 
 const emptyCluster: Disaster = {
@@ -162,6 +162,7 @@ class Trial {
     public readonly cloud: FakeCloud;
     private readonly declared: RescueSite;
     public readonly losses = new Set<string>();
+    public readonly log: string[] = [];
     public openBackup: ReturnType<typeof backUp>;
     public requests: readonly string[] = [];
     private readonly tasks: FakeSite["instances"];
@@ -209,12 +210,13 @@ class Trial {
         const stack = { ...network.wrap("pulumi", this.stack.commands), recreateMachines } as unknown as PulumiStack;
         const openParts = (parts: readonly Part[]) =>
             network.send(`store: ${parts.join()}`, () => this.openBackup(parts));
-        const context = { site: declared, stack, progress: new Progress(() => undefined) };
+        const context = { site: declared, stack, progress: new Progress((line) => this.log.push(line)) };
         const results: unknown[] = [];
         const keep = (result: unknown) => results.push(result);
-        restoreSite(context, { replace: false, check: false, openParts, ...options }, (ref) =>
-            cloud.connect(network, ref),
-        ).then(keep, keep);
+        const run = options?.check
+            ? (...args: Parameters<typeof previewRestore>) => previewRestore(...args).then(() => true)
+            : restoreSite;
+        run(context, { replace: false, openParts, ...options }, (ref) => cloud.connect(network, ref)).then(keep, keep);
         for (let second = 0; second < 3600 && results.length === 0; second++) {
             await new Promise(setImmediate);
             jest.advanceTimersByTime(1000);
@@ -281,6 +283,16 @@ test.each(DISASTERS)(
     },
     1_800_000,
 );
+
+test.each(DISASTERS)("--check names its steps, and only reads: $title", async (disaster) => {
+    const trial = new Trial(disaster);
+    expect(await trial.restore(undefined, { ...disaster.options, check: true })).toBe(true);
+    const reading = /^store|: (get|list|has|find|read|reveal|export|greeting|inspect|inventory|held|dump|pack|agent)/i;
+    expect(trial.requests.filter((title) => !reading.test(title))).toEqual([]);
+    expect(trial.log.join("\n")).toMatch(
+        /would (create the missing machines|stop the schedulers.*would stop the masters.*would deploy).*nothing was changed/s,
+    );
+});
 
 test("one time-out does not make the host of a Marathon count as down, and leave it running with the old state", async () => {
     const clean = new Trial(mastersLost);

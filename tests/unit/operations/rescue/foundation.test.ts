@@ -1,7 +1,7 @@
 /** Restore and adopt on a site that is built on a program's own resources. */
 import { AdoptingPlugin } from "../../../../operations/rescue/cloud/adoptingPlugin";
 import { adoptMachines } from "../../../../operations/rescue/cloud/adoptMachines";
-import { recoverMachines } from "../../../../operations/rescue/cloud/recoverMachines";
+import { surveyMachines } from "../../../../operations/rescue/cloud/recoverMachines";
 import { describeBareSite } from "../../../../operations/rescue/programSites";
 import { Progress } from "../../../../operations/rescue/progress";
 import { findSilentHosts } from "../../../../operations/rescue/reachable";
@@ -41,8 +41,8 @@ test.each([
     ["stops at a master that may be lost", "bm1", true],
 ])("restore --check %s", async (_what, host, stops) => {
     jest.mocked(findSilentHosts).mockResolvedValue([host]);
-    const { missing } = await recoverMachines(context, { check: true, openParts: jest.fn() }, jest.fn());
-    expect(missing !== undefined).toBe(stops);
+    const survey = await surveyMachines(context, { openParts: jest.fn() }, jest.fn());
+    expect(survey?.missing !== undefined).toBe(stops);
 });
 
 function adoptWithout(urn: string) {

@@ -7,7 +7,7 @@ import type { BackupStore } from "../../../../clients/backups/backupStore";
 import { openStore } from "../../../../clients/backups/store";
 import { backupName, sha256 } from "../../../../operations/rescue/manifest";
 import { keepPrograms, type KeptPrograms, removeUnusedPrograms } from "../../../../operations/rescue/programs/keep";
-import { supplyPrograms } from "../../../../operations/rescue/programs/supply";
+import { checkPrograms, supplyPrograms } from "../../../../operations/rescue/programs/supply";
 import { Progress } from "../../../../operations/rescue/progress";
 import type { RescueContext } from "../../../../operations/rescue/site";
 import { toPython } from "../../../../provider/host/library";
@@ -82,7 +82,10 @@ async function backUp(context: RescueContext): Promise<KeptPrograms & { name: st
 /** Restores the new host bm2. @returns whether it has got a program */
 async function supply(context: RescueContext, key = "key", isDryRun = false): Promise<boolean> {
     mkdirSync(pathTo("bm2"), { recursive: true });
-    await supplyPrograms(context, { openStore: () => Promise.resolve(store), identityFile: pathTo(key) }, isDryRun);
+    await (isDryRun ? checkPrograms : supplyPrograms)(context, {
+        openStore: () => Promise.resolve(store),
+        identityFile: pathTo(key),
+    });
     return existsSync(pathTo("bm2", "programs"));
 }
 
