@@ -92,6 +92,15 @@ function checkHosts({ site, uses }: CheckInput, { key, config, hosts, source }: 
             });
 }
 
+/** Such as one for a pool without hosts, or for campaigns that are not declared yet. */
+function checkCoverage(key: string, sets: readonly DataSet[], report: Report): void {
+    const hasError = report.errors.some(({ path }) => `${path}.`.startsWith(`${pathOf(key)}.`));
+    if (!hasError && !sets.some((set) => set.key === key && set.hosts.length > 0))
+        report.addWarning("BACKUP_DATA_HOSTS", pathOf(key), "covers no host, so nothing is saved", {
+            fix: "declare the hosts or the work that it refers to, or remove it",
+        });
+}
+
 export function checkBackupData(input: CheckInput, report: Report): void {
     const { site } = input;
     const { data = {}, timer } = site.backup ?? {};
@@ -99,12 +108,14 @@ export function checkBackupData(input: CheckInput, report: Report): void {
         report.addError("BACKUP_DATA_TIMER", "backup.data", "the hosts have no store for it", {
             fix: "declare `backup.timer` with its `to`",
         });
+    const sets = listDataSets(site);
     for (const [key, config] of Object.entries(data)) {
         checkChoices(key, config, report);
         checkNames(site, key, config, report);
         if (timer !== undefined) checkSettings(key, config, timer.to, report);
+        checkCoverage(key, sets, report);
     }
-    for (const set of listDataSets(site)) {
+    for (const set of sets) {
         checkHosts(input, set, report);
         if (set.source.kind === "volumes" && site.marathon?.members === undefined)
             report.addError(

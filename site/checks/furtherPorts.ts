@@ -9,7 +9,6 @@ import { formatPort, type FurtherPorts, listFurtherPorts } from "../plan/further
 import { valueOf } from "../ports";
 import { HostSuggestions } from "./hostSuggestions";
 import { checkName, reportUnknownName } from "./names";
-import { checkRange } from "./references";
 import type { CheckInput, Report } from "./report";
 
 const pathOf = (...keys: readonly PropertyKey[]): string => formatPath(["openstack", "security", "ports", ...keys]);
@@ -45,7 +44,6 @@ function checkListeners({ site, hosts: known }: CheckInput, { name, hosts: all }
             );
     for (const [index, range] of hosts.entries()) {
         const path = pathOf(name, "hosts", index);
-        checkRange(range, path, report);
         const unknown = expandRange(range).items.find(({ text }) => !known.has(text));
         if (unknown !== undefined)
             report.addError("HOST_UNKNOWN", path, "there is no such host", {
@@ -53,7 +51,11 @@ function checkListeners({ site, hosts: known }: CheckInput, { name, hosts: all }
                 fix: new HostSuggestions(known).suggest(range),
             });
     }
-    if (report.errors.length === errorCount && [...all].every((host) => known.get(host)?.vm === undefined))
+    if (
+        report.errors.length === errorCount &&
+        all.size > 0 &&
+        [...all].every((host) => known.get(host)?.vm === undefined)
+    )
         report.addWarning(
             "GROUPS_UNMANAGED",
             pathOf(name),

@@ -2,6 +2,7 @@
 import { groupBy } from "../../common/groupBy";
 import { formatPath, parsePath } from "../fieldPath";
 import { expandRange } from "../hostRanges";
+import { listVariants, siteJsonSchema } from "../jsonSchema";
 import { listPlacements } from "../plan/placements";
 import type { HostUse } from "../ports";
 import type { SiteConfig } from "../schema";
@@ -12,13 +13,39 @@ import type { CheckInput, Report } from "./report";
 import { valueAt } from "./shape";
 
 /** A range that cannot be read stands for no host, which must not remain unnoticed. */
-export function checkRange(range: string, path: string, report: Report): void {
+function checkRange(range: string, path: string, report: Report): void {
     const { fault } = expandRange(range);
     if (fault !== undefined)
         report.addError("RANGE_SYNTAX", path, `the range cannot be read: ${fault}`, {
             value: range,
             allowed: "e.g. bm[1-3] or bm[1-2,4]",
+            fix: "correct the range, or list the hosts one by one",
         });
+}
+
+/** Every list of hosts in the schema has one of these names. */
+const HOST_LISTS = ["hosts", "members"];
+
+/** False for a key that the user has chosen, as in `flags`. */
+function isField([key, ...rest]: readonly PropertyKey[], schema = siteJsonSchema()): boolean {
+    return listVariants(schema).some(({ properties, additionalProperties, items }) => {
+        const field = properties?.[String(key)];
+        if (rest.length === 0) return field !== undefined;
+        const inner = field ?? items ?? additionalProperties;
+        return typeof inner === "object" && !Array.isArray(inner) && isField(rest, inner);
+    });
+}
+
+export function checkRanges(section: object, keys: readonly PropertyKey[], report: Report): void {
+    for (const [key, value] of Object.entries(section) as [string, unknown][]) {
+        if (typeof value !== "object" || value === null) continue;
+        const path = [...keys, Array.isArray(section) ? Number(key) : key];
+        if (!HOST_LISTS.includes(key) || !Array.isArray(value)) checkRanges(value, path, report);
+        else
+            for (const [index, range] of value.entries())
+                if (typeof range === "string" && expandRange(range).fault !== undefined && isField(path))
+                    checkRange(range, formatPath([...path, index]), report);
+    }
 }
 
 function checkLists(site: SiteConfig, report: Report): void {
@@ -26,7 +53,6 @@ function checkLists(site: SiteConfig, report: Report): void {
         const { role, hosts } = placement;
         if (!("list" in hosts)) continue;
         const [names, path] = [hosts.list, hostsPath(placement)];
-        names.forEach((name, index) => checkRange(name, `${path}[${index}]`, report));
         // Masters and pools have errors and warnings of their own.
         if (names.length === 0 && role !== "mesosMaster" && role !== "mesosAgent")
             report.addError("EMPTY", path, "must not be empty", {
@@ -34,11 +60,8 @@ function checkLists(site: SiteConfig, report: Report): void {
             });
     }
     for (const [pool, { overrides }] of Object.entries(site.pools))
-        for (const [key, { hosts = [key] }] of Object.entries(overrides))
-            for (const range of hosts) checkRange(range, formatPath(["pools", pool, "overrides", key]), report);
-    for (const section of ["maintenance", "reservations"] as const)
-        for (const [name, { hosts = [] }] of Object.entries<{ readonly hosts?: readonly string[] }>(site[section]))
-            hosts.forEach((host, index) => checkRange(host, formatPath([section, name, "hosts", index]), report));
+        for (const [key, { hosts }] of Object.entries(overrides))
+            if (hosts === undefined) checkRange(key, formatPath(["pools", pool, "overrides", key]), report);
 }
 
 function checkKnown({ site, hosts, uses }: CheckInput, report: Report): void {
@@ -87,6 +110,7 @@ function checkAgentsOnQuorum(uses: readonly HostUse[], report: Report): void {
 
 /** Checks all references to hosts. */
 export function checkReferences(input: CheckInput, report: Report): void {
+    checkRanges(input.site, [], report);
     checkLists(input.site, report);
     checkKnown(input, report);
     checkRepeated(input.uses, report);

@@ -8,7 +8,7 @@ import { listUnsavedData } from "../../../site/checks/definitions/savedData";
 import { loadStack } from "../../../site/load";
 import { listServices } from "../../../site/plan/services";
 import { listAllWork } from "../../../site/plan/work";
-import { changed, faultsOf, planOf, type Tree } from "./sites";
+import { changed, faultsOf, planOf, type Tree, warningsOf } from "./sites";
 
 const to = "ssh://backup@10.0.0.9/srv";
 const backup = { recipients: [`age1${"q".repeat(58)}`], to, timer: { to, hostKeys: ["ssh-ed25519 AAAA"] } };
@@ -32,6 +32,19 @@ test.each<[object, string, string]>([
     expect(faultsOf(siteWith({ x: entry }))).toMatchObject([
         { code: `BACKUP_DATA_${code}`, path: `backup.data.x${field}` },
     ]);
+});
+
+test.each(["bm[4-6", "bm[6-4]", "bm[1-9999999]"])("the mistyped range %s is an error", (range) => {
+    expect(faultsOf(siteWith({ x: { ...pages, hosts: ["bm4", range] } }))).toMatchObject([
+        { code: "RANGE_SYNTAX", path: "backup.data.x.hosts[1]" },
+    ]);
+});
+
+test("an entry that covers no host gets a warning", () => {
+    const site = siteWith({ x: { path: "/srv/x", pool: "work" } }, { "pools work hosts": [] });
+    expect(warningsOf(site)).toContainEqual(
+        expect.objectContaining({ code: "BACKUP_DATA_HOSTS", path: "backup.data.x" }),
+    );
 });
 
 test("a host gets only the secrets of its own data, and no generation renews them", () => {
