@@ -48,6 +48,13 @@ export function confirms(
     return given.includes(cluster) || given.includes(consentTo(cluster, effect, thing));
 }
 
+/** For a loss that scripts with the cluster's name alone have never accepted. */
+export const confirmsByName = (
+    { cluster, confirm }: Parameters<typeof confirms>[0],
+    effect: Effect,
+    thing: string,
+): boolean => [...parseConsents(confirm), ...readVariableConsents()].includes(consentTo(cluster, effect, thing));
+
 /** The end of a refusal's fix. */
 export function adviseConsent(cluster: string, effect: Effect, ...things: readonly string[]): string {
     const text = [...new Set(things)].map((thing) => consentTo(cluster, effect, thing)).join(",");

@@ -29,6 +29,7 @@ import type { RecordedSite, StackLocation } from "../../stack/location";
 import { recoverMembers } from "../../stack/members";
 import { PulumiStack } from "../../stack/pulumiStack";
 import { locateSite, readRecordedSites } from "../../stack/recordedSite";
+import { formatSnapshot } from "./snapshotLine";
 
 const printLine = (text: string): boolean => process.stdout.write(`${text}\n`);
 
@@ -40,11 +41,7 @@ async function printBackups(call: Call): Promise<void> {
     for (const [name, found] of await listDataSnapshots(await connectMachines(call).catch(() => call.site))) {
         if (found.kind === "unknown")
             call.progress.log(`warning: only its hosts can list the data ${name}: ${found.reason}`);
-        else
-            for (const { id, timeMs, host, source } of found.value)
-                printLine(
-                    `data ${name}  ${id.slice(0, 8)}  ${new Date(timeMs).toISOString().slice(0, 19)}Z  ${[...new Set([host, source])].join("  ")}`,
-                );
+        else for (const snapshot of found.value) printLine(formatSnapshot(name, snapshot));
     }
 }
 

@@ -11,12 +11,13 @@ import { askTwice } from "../../common/lookup";
 import { failureReason, type ProcessResult, runProcess } from "../../common/process";
 import copies from "../../programs/backup/mesos_copies.py";
 import holds from "../../programs/backup/mesos_holds.py";
+import mounts from "../../programs/backup/mesos_mounts.py";
 import program from "../../programs/backup/mesos_rescue.py";
 import type { HostState } from "./decide";
 import type { Member } from "./site";
 
 /** In the order of their imports. */
-const modules = { mesos_copies: copies, mesos_holds: holds, __main__: program };
+const modules = { mesos_mounts: mounts, mesos_copies: copies, mesos_holds: holds, __main__: program };
 const packedModules = deflateSync(JSON.stringify(modules)).toString("base64");
 const starter = `import base64, json, sys, types, zlib
 for name, text in json.loads(zlib.decompress(base64.b64decode(sys.argv.pop(1)))).items():

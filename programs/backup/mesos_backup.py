@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 """Backs up the data that this host leads: ZooKeeper's, or the masters' registry. A systemd timer runs it on every host that has either.
 
-    mesos_backup.py SETTINGS-FILE
+    mesos_backup.py SETTINGS-FILE [claim]
+
+With `claim`, it only shuts out the hosts that this one has replaced (see mesos_claims.py).
 
 Only the leader of a part backs it up, so each part is stored once. A real server verifies the copy, age encrypts it for the recipients,
 and it is read back from the store. Only then are older backups removed. A backup is a folder CLUSTER-TIME-PART with manifest.json and
@@ -15,13 +17,15 @@ import subprocess
 import sys
 import tempfile
 import time
+from typing import Any, Dict
 
-from mesos_claims import claim_store
+from mesos_claims import claim_store, require_current
 from mesos_copies import Refused, is_leader, pack
-from mesos_stores import MANIFEST, StoreError, open_store
+from mesos_stores import MANIFEST, StoreError, is_full, open_store, sync_folder
 
 LAST = "/var/lib/pulumi-mesos/backup"
 METRICS = "/var/lib/prometheus/node-exporter"
+FAILURES = (Refused, StoreError, ValueError, KeyError, OSError, subprocess.SubprocessError)
 
 
 def pack_encrypted(recipients, part_settings):
@@ -72,8 +76,11 @@ def write_file(path, text):
     os.makedirs(os.path.dirname(path), 0o755, exist_ok=True)
     with open(f"{path}.new", "w", encoding="utf8") as out:
         out.write(text)
+        out.flush()
+        os.fsync(out.fileno())
     os.chmod(f"{path}.new", 0o644)
     os.rename(f"{path}.new", path)
+    sync_folder(os.path.dirname(path))
 
 
 def record_success(part, started, folder, size):
@@ -84,10 +91,23 @@ def record_success(part, started, folder, size):
         write_file(f"{METRICS}/mesos_backup_{part}.prom", f"# TYPE {name} gauge\n{name}{{part=\"{part}\"}} {int(started)}\n")
 
 
+def hosts_location(settings: Dict[str, Any]) -> str:
+    return f"{settings['to'].rstrip('/')}/.hosts/{settings['cluster']}"
+
+
+def remove_expired(settings: Dict[str, Any], part: str, store: Any) -> bool:
+    """Returns whether there were any."""
+    names = find_expired(store.list(), settings["cluster"], part, settings["keep"])
+    for expired in names:
+        store.remove(expired)
+        print(f"removed {expired}: backup.keep is {settings['keep']}", flush=True)
+    return bool(names)
+
+
 def back_up(settings, part_settings, store):
     part = part_settings["part"]
     # Followers too: each host of the new site shuts out its own predecessor.
-    claim_store(settings, f"{settings['to'].rstrip('/')}/.hosts/{settings['cluster']}")
+    claim_store(settings, hosts_location(settings))
     if not is_leader(part_settings):
         print(f"{part}: another host leads", flush=True)
         return
@@ -97,23 +117,43 @@ def back_up(settings, part_settings, store):
     content, facts = pack_encrypted(settings["recipients"], part_settings)
     folder = f"{settings['cluster']}-{time.strftime('%Y%m%dT%H%M%SZ', utc)}-{part}"
     store.publish(folder, {f"{part}.age": content, MANIFEST: create_manifest(settings, part, utc, content, facts)})
-    check_stored(store, folder, part, len(settings["recipients"]))
+    try:
+        check_stored(store, folder, part, len(settings["recipients"]))
+    except ValueError:
+        # It would count as the latest.
+        store.remove(folder)
+        raise
     record_success(part, started, folder, len(content))
     print(f"{part}: stored in {settings['to']}/{folder}, {len(content)} bytes, {time.time() - started:.1f} s", flush=True)
-    for expired in find_expired(store.list(), settings["cluster"], part, settings["keep"]):
-        store.remove(expired)
-        print(f"removed {expired}: backup.keep is {settings['keep']}", flush=True)
+    remove_expired(settings, part, store)
+
+
+def back_up_with_room(settings: Dict[str, Any], part_settings: Dict[str, Any]) -> None:
+    """A lowered `keep` must take effect in a store that is too full for the next backup."""
+    store = open_store(settings)
+    require_current(settings, hosts_location(settings))
+    try:
+        back_up(settings, part_settings, store)
+    except (StoreError, OSError) as error:
+        if not (is_full(error) and is_leader(part_settings) and remove_expired(settings, part_settings["part"], store)):
+            raise
+        back_up(settings, part_settings, store)
 
 
 def main():
     with open(sys.argv[1], encoding="utf8") as text:
         settings = dict(json.load(text), file=sys.argv[1])
-    store = open_store(settings)
+    if sys.argv[2:] == ["claim"]:
+        try:
+            claim_store(settings, hosts_location(settings))
+        except FAILURES as error:
+            sys.exit(str(error))
+        return
     failed = False
     for part_settings in settings["parts"]:
         try:
-            back_up(settings, part_settings, store)
-        except (Refused, StoreError, ValueError, KeyError, OSError, subprocess.SubprocessError) as error:
+            back_up_with_room(settings, part_settings)
+        except FAILURES as error:
             print(f"{part_settings['part']}: no backup: {error}", file=sys.stderr)
             failed = True
     sys.exit(1 if failed else 0)

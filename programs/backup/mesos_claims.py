@@ -12,7 +12,7 @@ from typing import Any, Dict
 from mesos_stores import MANIFEST, StoreError, open_store
 
 
-def claim_store(settings: Dict[str, Any], location: str) -> None:
+def require_current(settings: Dict[str, Any], location: str) -> None:
     """Raises StoreError if the site has moved on without this host."""
     store = open_store(dict(settings, to=location))
     host, deployed = settings["host"], int(os.stat(settings["file"]).st_mtime)
@@ -25,6 +25,11 @@ def claim_store(settings: Dict[str, Any], location: str) -> None:
             f"the site was deployed on other hosts after this one, so {host} no longer writes to its backups; "
             f"if this host is the current one, run: touch {settings['file']}"
         )
-    own = [folder for _, name, folder in claims if name == host]
-    if f"{host}@{deployed}" not in own:
-        store.publish(f"{host}@{deployed}", {MANIFEST: json.dumps({"hosts": settings["hosts"]}).encode()})
+
+
+def claim_store(settings: Dict[str, Any], location: str) -> None:
+    require_current(settings, location)
+    store = open_store(dict(settings, to=location))
+    folder = f"{settings['host']}@{int(os.stat(settings['file']).st_mtime)}"
+    if folder not in store.list():
+        store.publish(folder, {MANIFEST: json.dumps({"hosts": settings["hosts"]}).encode()})

@@ -19,7 +19,9 @@ import tempfile
 import time
 import urllib.error
 import urllib.request
-from typing import List
+from typing import IO, List
+
+from mesos_mounts import require_mounted
 
 START_SEC = 60
 ATTEMPTS = 3
@@ -79,6 +81,19 @@ def list_files(path):
         except FileNotFoundError:
             pass  # A server has removed it meanwhile.
     return files
+
+
+def write_sparse(source: IO[bytes], out: IO[bytes]) -> None:
+    """Blocks of zeros take no space on disk. ZooKeeper, for one, allocates 64 MiB for each log."""
+    while True:
+        chunk = source.read(4096)
+        if not chunk:
+            out.truncate()
+            return
+        if chunk == bytes(len(chunk)):
+            out.seek(len(chunk), os.SEEK_CUR)
+        else:
+            out.write(chunk)
 
 
 def empty_folder(path):
@@ -273,7 +288,7 @@ def copy_registry(settings, copy):
     live = None if is_survivor else read_live()
     if live is None and not is_survivor:
         raise Refused("the master on this host does not lead")
-    copy_unchanged(data_folder(settings), copy)
+    copy_unchanged(data_folders(settings)[0], copy)
     facts = verify_registry(settings, copy)
     # The registry may have changed since the first reading.
     if live is not None and registry_facts(live) != facts and registry_facts(read_live() or {}) != facts:
@@ -296,6 +311,8 @@ def data_folders(settings):
     """The data folder, followed by that of ZooKeeper's transaction logs if it is another one. A copy has all files in one folder."""
     main = data_folder(settings)
     logs = os.path.join(settings["dataLogDir"], "version-2") if "dataLogDir" in settings else main
+    require_mounted(main)
+    require_mounted(logs)
     return [main] if os.path.realpath(logs) == os.path.realpath(main) else [main, logs]
 
 

@@ -3,45 +3,35 @@
 
     mesos_data.py VERB SETTINGS-FILE
 
-save       runs the command, saves the directory or each volume, and only then removes expired snapshots
-inspect    prints the directory or the volumes on this host, as JSON
-snapshots  prints the snapshots of all hosts, as JSON
-restore    puts a snapshot in place, as the JSON on standard input asks; prints where the former data is
+save        runs the command, saves the directory or each volume, checks the repository, and removes expired snapshots
+start-over  the same, but data that does not continue its series takes it over (see mesos_series.py)
+inspect     prints the directory or the volumes on this host, as JSON
+snapshots   prints the snapshots of all hosts, as JSON
+measure     the same, and finds the sizes of those that do not record theirs
+probe       refuses a restore that would fail; prints the number of files that are newer than its snapshot
+restore     puts a snapshot in place; prints where the former data is, and on a second line the damaged files
+claim       records in the store that this host has taken over, with the restored sources that are named
 
+The last three read their request as JSON from standard input.
 Exit status 1: it has failed, and the last line of standard error has the reason.
 """
 
 import contextlib
-import fcntl
 import json
 import os
-import pwd
-import signal
-import subprocess
 import sys
-import tempfile
-import time
-from typing import Iterator, List, Optional
+from typing import Callable, Dict, List
 
-from mesos_backup import METRICS, write_file
 from mesos_claims import claim_store
 from mesos_copies import ask_master
-from mesos_directories import (
-    NOT_DATA,
-    Owners,
-    describe_owners,
-    has_files,
-    is_unfinished,
-    replace_contents,
-    require_consent,
-)
-from mesos_holds import hold, release
-from mesos_restic import Json, Repository, list_names, set_location
-from mesos_stores import StoreError
-
-RECORDS = "/var/lib/pulumi-mesos/data-backup"
-METRIC = "mesos_data_backup_last_success_timestamp_seconds"
-FAILURES = (StoreError, ValueError, KeyError, OSError, subprocess.SubprocessError)
+from mesos_directories import has_files, is_unfinished
+from mesos_mounts import require_mounted
+from mesos_records import locked, read_record, update_record
+from mesos_restic import Json, Repository, hosts_location, list_names, set_location
+from mesos_restore import Restore
+from mesos_save import FAILURES, Backup
+from mesos_series import APART, Claims, read_mark
+from mesos_stores import is_full
 
 
 def volume_path(work_dir: str, role: str, disk: Json) -> str:
@@ -57,6 +47,7 @@ def list_places(settings: Json) -> List[Json]:
     """The `source` of a place is the id of a volume, or for a directory the name of the host."""
     if "path" in settings:
         return [{"source": settings["host"], "path": os.path.realpath(settings["path"]), "instance": ""}]
+    require_mounted(settings["agent"]["workDir"])
     # An agent takes the same login and TLS settings as a master.
     state = ask_master(settings["agent"], "/state")
     if state is None:
@@ -73,183 +64,116 @@ def list_places(settings: Json) -> List[Json]:
     return places
 
 
-def run_command(before: Json, path: str) -> None:
-    """Not as root unless that is asked for: the app decides what the directory's links lead to."""
-    status = os.stat(path)
-    uid, gid, home = status.st_uid, status.st_gid, path
-    try:
-        user = pwd.getpwnam(before["user"]) if "user" in before else pwd.getpwuid(uid)
-        uid, gid, home = user.pw_uid, user.pw_gid, user.pw_dir
-    except KeyError:
-        if "user" in before:
-            raise ValueError(f"the host has no user {before['user']}") from None
-
-    def become_user() -> None:
-        if uid != os.getuid():
-            os.setgroups([])
-            os.setgid(gid)
-            os.setuid(uid)
-
-    with tempfile.TemporaryFile(dir="/var/tmp") as output:
-        process = subprocess.Popen(
-            # Without pipefail, `dump | gzip` would hide a failure.
-            ["bash", "-e", "-o", "pipefail", "-c", before["command"]],
-            cwd=path,
-            env={"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": home},
-            stdin=subprocess.DEVNULL,
-            stdout=output,
-            stderr=output,
-            start_new_session=True,
-            preexec_fn=become_user,
-        )
-        try:
-            if process.wait(before["timeoutSec"]) == 0:
-                return
-            reason = f"failed with exit status {process.returncode}"
-        except subprocess.TimeoutExpired:
-            os.killpg(process.pid, signal.SIGKILL)
-            reason = f"did not finish within {before['timeoutSec']} s"
-        output.seek(max(0, output.seek(0, os.SEEK_END) - 400))
-        lines = output.read().decode(errors="replace").strip().splitlines()
-    raise ValueError(": ".join([f"the command `before` {reason}", *(line.strip() for line in lines[-2:])]))
-
-
-@contextlib.contextmanager
-def locked(name: str) -> Iterator[None]:
-    os.makedirs(RECORDS, 0o700, exist_ok=True)
-    with open(f"{RECORDS}/{name}.lock", "w", encoding="utf8") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        yield
-
-
-def read_record(name: str) -> Json:
-    try:
-        with open(f"{RECORDS}/{name}.json", encoding="utf8") as text:
-            return dict(json.load(text))
-    except (FileNotFoundError, ValueError):
-        return {"name": name, "time": 0}
-
-
-def write_record(name: str, changes: Optional[Json]) -> None:
-    """For `status` and the node exporter. A host without the data has no record."""
-    record = dict(read_record(name), **(changes or {}))
-    sample = f'# TYPE {METRIC} gauge\n{METRIC}{{data="{name}"}} {record["time"]}'
-    texts = {f"{RECORDS}/{name}.json": json.dumps(record), f"{METRICS}/mesos_data_backup_{name}.prom": sample}
-    for path, text in texts.items():
-        if changes is None:
-            with contextlib.suppress(FileNotFoundError):
-                os.remove(path)
-        elif os.path.isdir(os.path.dirname(path)):
-            write_file(path, text + "\n")
-
-
-def save_place(settings: Json, repository: Repository, place: Json, started: float) -> bool:
-    """An empty directory is not saved: after the loss of a disk, its snapshots would push out the good ones."""
-    path = place["path"]
-    if is_unfinished(path):
-        raise ValueError(f"a restore of {path} was interrupted; run it again")
-    if "before" in settings and os.path.isdir(path):
-        run_command(settings["before"], path)
-    if not has_files(path):
-        return False
-    repository.prepare()
-    tags = [*describe_owners(path, settings["users"]), f"instance={place['instance']}", f"run={started:.3f}"]
-    print(f"{path}: snapshot {repository.save(path, place['source'], tags)}", flush=True)
-    repository.remove_expired(place["source"])
-    return True
-
-
-def save_places(settings: Json, started: float) -> bool:
-    """Returns whether the host has data. One volume's failure does not keep the others from being saved."""
-    claim_store(settings, f"{set_location(settings)}/.hosts")
-    repository = Repository(dict(settings, exclude=[*settings["exclude"], *NOT_DATA]), settings["host"])
-    saved, errors = [], []
-    for place in list_places(settings):
-        try:
-            saved.append(save_place(settings, repository, place, started))
-        except FAILURES as error:
-            errors.append(str(error))
-    if errors:
-        raise ValueError("; ".join(errors))
-    # Of several hosts, some may never have run the app.
-    is_expected = len(settings["hosts"]) == 1 or read_record(settings["name"])["time"] > 0
-    if "path" in settings and is_expected and not any(saved):
-        raise ValueError(f"{settings['path']} is missing or empty")
-    return any(saved)
-
-
-def save(settings: Json) -> None:
-    name = settings["name"]
+def require_writer(settings: Json) -> None:
     if settings.get("isReadOnly"):
         raise ValueError("this host belongs to a rehearsal, which makes no backups")
+
+
+def save(settings: Json, starts_over: bool = False) -> None:
+    name = settings["name"]
+    require_writer(settings)
     # One restic at a time, so that the host's tasks keep their memory.
     with locked(".host"), locked(name):
-        started = time.time()
         try:
-            write_record(name, {"time": int(started), "error": ""} if save_places(settings, started) else None)
+            Backup(settings, list_places(settings), starts_over).run()
         except FAILURES as error:
-            write_record(name, {"error": str(error)})
+            update_record(name, error=str(error))
             raise ValueError(f"{error}; earlier snapshots are kept") from error
+        fault = read_record(name)["checkError"]
+        if fault:
+            raise ValueError(f"the repository failed its check, so nothing was pruned: {fault}")
 
 
 def inspect(settings: Json) -> None:
     places = list_places(settings)
+    claims = None
+    # A site whose data is in place can be restored without this store.
+    with contextlib.suppress(*FAILURES):
+        claims = Claims(settings)
     for place in places:
+        require_mounted(place["path"])
+        mark = read_mark(settings, place)
         place["hasData"] = has_files(place["path"]) and not is_unfinished(place["path"])
-        place["isKnown"] = read_record(settings["name"])["time"] > 0
+        if claims is not None:
+            place["isGivenUp"] = claims.is_given_up(place["source"], mark)
+        place["isKnown"] = mark is not None and not place.get("isGivenUp")
     print(json.dumps(places))
 
 
-def print_snapshots(settings: Json) -> None:
+def list_snapshots(settings: Json) -> List[Json]:
+    claims = Claims(settings)
     snapshots = []
     for host in list_names(settings, set_location(settings)):
         for found in Repository(settings, host).list_snapshots():
             tags = dict(tag.split("=", 1) for tag in found.get("tags") or [] if "=" in tag)
-            # Others were made by hand.
-            if "root" in tags:
-                # The volumes of one run have one time, so that they are restored together.
-                time_ms = round(float(tags["run"]) * 1000)
-                snapshots.append(dict(id=found["id"], timeMs=time_ms, host=host, source=found["hostname"], tags=tags))
+            # It was made by hand.
+            if "root" not in tags:
+                continue
+            # The volumes of one run have one time, so that they are restored together.
+            time_ms = round(float(tags["run"]) * 1000)
+            source, suffix, _ = found["hostname"].partition(APART)
+            is_apart = bool(suffix) or claims.was_given_up(source, int(tags.get("generation", 0)), time_ms)
+            snapshots.append(
+                dict(id=found["id"], timeMs=time_ms, host=host, source=source, tags=tags, isApart=is_apart)
+            )
+    return snapshots
+
+
+def measure(settings: Json) -> None:
+    snapshots = list_snapshots(settings)
+    for snapshot in snapshots:
+        if "bytes" not in snapshot["tags"]:
+            # A damaged one is listed without a size.
+            with contextlib.suppress(*FAILURES):
+                snapshot["tags"]["bytes"] = str(Repository(settings, snapshot["host"]).measure(snapshot["id"]))
     print(json.dumps(snapshots))
 
 
-@contextlib.contextmanager
-def stopped(units: List[str], path: str) -> Iterator[None]:
-    """The units stay stopped, also across a reboot, for as long as the directory has only a part of the data."""
-    holds = [{"unit": unit, "mode": "stopped"} for unit in units]
-    try:
-        for one in holds:
-            hold(one)
-        yield
-    finally:
-        if not is_unfinished(path):
-            for one in holds:
-                release(one)
-
-
 def restore(settings: Json) -> None:
-    request = json.load(sys.stdin)
-    snapshot = request["snapshot"]
-    repository = Repository(settings, snapshot["host"])
     # For missing parent directories.
     os.umask(0o022)
     with locked(settings["name"]):
-        path = os.path.realpath(request["path"])
-        if request["existing"] == "keep" and has_files(path) and not is_unfinished(path):
-            print("null")
-            return
-        may_replace = request["existing"] == "replace"
-        # A refusal must not cost the services their running work.
-        require_consent(path, may_replace)
-        with stopped(settings.get("units", []), path):
-            former = replace_contents(
-                path, Owners(snapshot["tags"]), lambda target: repository.restore(snapshot["id"], target), may_replace
-            )
-        write_record(settings["name"], {"time": snapshot["timeMs"] // 1000, "error": ""})
-    print(json.dumps(former))
+        work = Restore(settings, json.load(sys.stdin))
+        print(json.dumps(work.run()))
+        if work.damage:
+            print(json.dumps(work.damage))
 
 
-VERBS = {"save": save, "inspect": inspect, "snapshots": print_snapshots, "restore": restore}
+def publish_claims(settings: Json, marks: Json) -> None:
+    claim_store(settings, hosts_location(settings))
+    claims = Claims(settings)
+    for source, mark in marks.items():
+        claims.publish(source, mark)
+
+
+def claim(settings: Json) -> None:
+    """Separate from the restore: until a new volume exists in Mesos, the old one may still return to its app."""
+    name = settings["name"]
+    require_writer(settings)
+    marks = {source: read_record(name)["marks"][source] for source in json.load(sys.stdin)["sources"]}
+    if marks and "path" not in settings:
+        volumes = {source: {"path": mark["path"], "generation": mark["generation"]} for source, mark in marks.items()}
+        with locked(name):
+            update_record(name, volumes={**read_record(name)["volumes"], **volumes})
+    try:
+        publish_claims(settings, marks)
+    except FAILURES as error:
+        hosts = list_names(settings, set_location(settings)) if is_full(error) else []
+        if not any(Repository(settings, host).release_reserves(1) for host in hosts):
+            raise
+        publish_claims(settings, marks)
+
+
+VERBS: Dict[str, Callable[[Json], None]] = {
+    "save": save,
+    "start-over": lambda settings: save(settings, starts_over=True),
+    "inspect": inspect,
+    "snapshots": lambda settings: print(json.dumps(list_snapshots(settings))),
+    "measure": measure,
+    "probe": lambda settings: print(Restore(settings, json.load(sys.stdin)).probe()),
+    "restore": restore,
+    "claim": claim,
+}
 
 
 def main() -> None:

@@ -9,6 +9,8 @@ import tempfile
 import time
 from typing import Callable, Dict, List
 
+from mesos_mounts import is_below, read_mounts
+
 # For files on their way in, and for the data that they replace.
 SPARE = ".pulumi-mesos-restore"
 NOT_DATA = (SPARE, "lost+found")
@@ -74,15 +76,10 @@ class Owners:
         self.assign(path, int(self.root[0]), int(self.root[1]), int(self.root[2], 8))
 
 
-def is_mount_point(path: str) -> bool:
-    """Unlike os.path.ismount, this also finds a bind mount within one file system."""
-    with open("/proc/self/mounts", encoding="utf8", errors="replace") as mounts:
-        return any(line.split()[1] == path.replace(" ", "\\040") for line in mounts)
-
-
 def spare_folder(path: str) -> str:
     """On the same mount; if possible outside the directory, and outside the folders of Mesos' volumes."""
-    if is_mount_point(path):
+    # Unlike os.path.ismount, this also finds a bind mount within one file system.
+    if path in read_mounts():
         return os.path.join(path, SPARE)
     parent, name = os.path.split(path)
     return os.path.join(parent.split("/volumes/roles/")[0], SPARE, name)
@@ -106,6 +103,29 @@ def require_consent(path: str, may_replace: bool) -> None:
         raise ValueError(f"{path} has data, which was not replaced")
 
 
+def move_entries(source: str, target: str, mounts: List[str]) -> None:
+    """Other file systems stay where they are, and so do the folders that lead to them."""
+    for entry in list_entries(source):
+        destination = os.path.join(target, os.path.basename(entry))
+        if entry in mounts or destination in mounts:
+            continue
+        if any(is_below(point, entry) or is_below(point, destination) for point in mounts):
+            os.makedirs(destination, exist_ok=True)
+            move_entries(entry, destination, mounts)
+        else:
+            os.rename(entry, destination)
+
+
+def list_inner_mounts(path: str, fetched: str) -> List[str]:
+    """Refuses those at which the fetched files have more than an empty folder."""
+    mounts = [point for point in read_mounts() if point != path and is_below(point, path)]
+    for point in mounts:
+        twin = fetched + point[len(path) :]
+        if os.path.realpath(twin) != twin or has_files(twin):
+            raise ValueError(f"the snapshot has files for {point}, where another file system is mounted; unmount it")
+    return mounts
+
+
 def replace_contents(path: str, owners: Owners, fetch: Callable[[str], None], may_replace: bool) -> str:
     """Leaves the directory alone until `fetch` has all files. Returns where its former data is, or ""."""
     require_consent(path, may_replace)
@@ -118,17 +138,19 @@ def replace_contents(path: str, owners: Owners, fetch: Callable[[str], None], ma
         fetch(partial)
         owners.translate(partial)
         require_consent(path, may_replace)
+        mounts = list_inner_mounts(path, partial)
         os.makedirs(moving, exist_ok=True)
+        os.sync()
         os.makedirs(path, exist_ok=True)
         former = tempfile.mkdtemp(prefix=time.strftime("before-%Y%m%dT%H%M%SZ-", time.gmtime()), dir=spare)
-        for source, target in ((path, former), (partial, path)):
-            for entry in list_entries(source):
-                os.rename(entry, os.path.join(target, os.path.basename(entry)))
+        move_entries(path, former, mounts)
+        move_entries(partial, path, mounts)
     finally:
         shutil.rmtree(partial, ignore_errors=True)
     owners.assign_root(path)
     os.sync()
     os.rmdir(moving)
+    os.sync()
     if has_files(former):
         return former
     shutil.rmtree(former)

@@ -35,7 +35,7 @@ import tempfile
 import time
 
 import mesos_holds
-from mesos_copies import UNITS, Refused, ask_master, data_folders, is_active, is_leader, list_data, list_files, list_names, pack, select_zookeeper_files
+from mesos_copies import UNITS, Refused, ask_master, data_folders, is_active, is_leader, list_data, list_files, list_names, pack, select_zookeeper_files, write_sparse
 
 MARKERS = "/var/lib/pulumi-mesos/restored"
 # In memory: it disappears when the host restarts, at the latest.
@@ -80,19 +80,6 @@ def find_or_create_owner(settings):
         home = settings["dataDir"]
         subprocess.run(["useradd", "--system", "--user-group", "--no-create-home", "--home-dir", home, "--shell", "/usr/sbin/nologin", name], check=True)
         return pwd.getpwnam(name)
-
-
-def write_sparse(source, out):
-    """ZooKeeper allocates 64 MiB for each log. The unused rest, all zeros, takes no space on disk."""
-    while True:
-        chunk = source.read(1 << 20)
-        if not chunk:
-            out.truncate()
-            return
-        if chunk.count(0) == len(chunk):
-            out.seek(len(chunk), os.SEEK_CUR)
-        else:
-            out.write(chunk)
 
 
 def give_to(owner, path, mode):

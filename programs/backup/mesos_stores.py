@@ -2,11 +2,14 @@
 import configparser
 import contextlib
 import os
+import re
 import shlex
 import shutil
 import subprocess
 import tempfile
 import urllib.parse
+
+from mesos_mounts import require_mounted
 
 # For one command on the other machine.
 REMOTE_SEC = 1800
@@ -18,10 +21,25 @@ class StoreError(Exception):
     pass
 
 
+def is_full(error: object) -> bool:
+    """Only the text of an error tells. Version 3 of SFTP has no code for a full disk, and reports a general failure."""
+    return re.search(r"no space left|quota ?exceeded|exceeded.*quota|StorageFull|free (disk|drive) threshold|SSH_FX_FAILURE", str(error), re.I) is not None
+
+
+def sync_folder(path: str) -> None:
+    """Makes a new name in the folder outlast a power cut."""
+    folder = os.open(path, os.O_DIRECTORY)
+    # Some network file systems refuse this.
+    with contextlib.suppress(OSError):
+        os.fsync(folder)
+    os.close(folder)
+
+
 class FolderStore:
     """A folder of this host. It should be mounted from another machine, or the backups are lost with the host."""
 
     def __init__(self, path):
+        require_mounted(path)
         self.root = path
 
     def check_writable(self):
@@ -42,12 +60,17 @@ class FolderStore:
         unfinished = os.path.join(self.root, f".{folder}.new")
         shutil.rmtree(unfinished, ignore_errors=True)
         os.makedirs(unfinished, 0o700)
-        for name, content in files.items():
-            with open(os.open(os.path.join(unfinished, name), os.O_WRONLY | os.O_CREAT, 0o600), "wb") as out:
-                out.write(content)
-                out.flush()
-                os.fsync(out.fileno())
-        os.rename(unfinished, os.path.join(self.root, folder))
+        try:
+            for name, content in files.items():
+                with open(os.open(os.path.join(unfinished, name), os.O_WRONLY | os.O_CREAT, 0o600), "wb") as out:
+                    out.write(content)
+                    out.flush()
+                    os.fsync(out.fileno())
+            sync_folder(unfinished)
+            os.rename(unfinished, os.path.join(self.root, folder))
+            sync_folder(self.root)
+        finally:
+            shutil.rmtree(unfinished, ignore_errors=True)
 
     def remove(self, folder):
         shutil.rmtree(os.path.join(self.root, folder))
@@ -88,8 +111,8 @@ class SshStore:
         unfinished = f".{folder}.new"
         self.run(f"umask 077 && rm -rf {self.quote(unfinished)} && mkdir -p {self.quote(unfinished)}")
         for name, content in files.items():
-            self.run(f"umask 077 && cat >{self.quote(unfinished, name)}", content)
-        self.run(f"sync; mv {self.quote(unfinished)} {self.quote(folder)}")
+            self.run(f"umask 077 && cat >{self.quote(unfinished, name)} || ( rm -rf {self.quote(unfinished)}; exit 1 )", content)
+        self.run(f"sync; mv {self.quote(unfinished)} {self.quote(folder)} && sync")
 
     def remove(self, folder):
         self.run(f"rm -rf {self.quote(folder)}")
@@ -110,8 +133,11 @@ class S3Store:
         key = configparser.ConfigParser(interpolation=None)
         with open(s3["keyFile"], encoding="utf8") as text:
             key.read_file(text)
+        # From 1.36, boto3 sends checksums in trailers and no Content-Length, which older stores refuse. Earlier versions lack these options.
+        known = botocore.config.Config.OPTION_DEFAULTS
+        plain = {name: "when_required" for name in ("request_checksum_calculation", "response_checksum_validation") if name in known}
         self.client = boto3.client(
-            "s3", endpoint_url=s3["endpoint"], region_name=s3["region"], config=botocore.config.Config(s3={"addressing_style": "path"}),
+            "s3", endpoint_url=s3["endpoint"], region_name=s3["region"], config=botocore.config.Config(s3={"addressing_style": "path"}, **plain),
             aws_access_key_id=key["default"]["aws_access_key_id"], aws_secret_access_key=key["default"]["aws_secret_access_key"])
         self.errors = (botocore.exceptions.ClientError, botocore.exceptions.BotoCoreError)
 
@@ -130,7 +156,9 @@ class S3Store:
             keys += [entry["Prefix"][len(self.prefix):] for entry in page.get("CommonPrefixes", [])]
             if not page.get("IsTruncated"):
                 return keys
-            token = {"ContinuationToken": page["NextContinuationToken"]}
+            # Skips the apps' data, which may be millions of objects. "0" follows "/".
+            is_in_data = not options and bool(keys) and keys[-1].startswith("restic/") and "StartAfter" not in token
+            token = {"StartAfter": self.prefix + "restic0"} if is_in_data else {"ContinuationToken": page["NextContinuationToken"]}
 
     def names(self):
         """All files and folders, whether they are backups or not."""

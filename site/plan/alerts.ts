@@ -277,16 +277,21 @@ function backupAlerts(hours: number): Alert[] {
 /** Only for the declared hosts: one that no longer saves the data keeps its last sample. */
 function dataAlerts({ dataSets = [] }: MonitoredServices, hours: number): Alert[] {
     if (dataSets.length === 0) return [];
-    const series = dataSets.map(
-        ({ name, hosts }) =>
-            `mesos_data_backup_last_success_timestamp_seconds{data="${name}",instance=~"${hosts.join("|")}"}`,
-    );
+    const select = (metric: string): string[] =>
+        dataSets.map(({ name, hosts }) => `mesos_data_backup_${metric}{data="${name}",instance=~"${hosts.join("|")}"}`);
+    const series = select("last_success_timestamp_seconds");
     return [
         critical(
             "DataBackupOld",
             "backup",
             `time() - (${series.join(" or ")}) > ${hours * 3600}`,
             `the data {{ $labels.data }} on ${host} has had no successful backup for more than ${hours} h`,
+        ),
+        critical(
+            "DataBackupDamaged",
+            "data",
+            `(${select("check_failed").join(" or ")}) == 1`,
+            `the repository of the data {{ $labels.data }} on ${host} failed its check`,
         ),
         warning(
             "DataBackupMissing",

@@ -1,5 +1,6 @@
 /** Backups of ZooKeeper and the masters' registry: what their programs need to know, and the timers on the hosts. */
 import { storeKindOf } from "../../clients/backups/location";
+import { quoteForUnit } from "../../common/formats/systemd";
 import { renderTemplate } from "../render/templates";
 import type { SiteConfig } from "../schema";
 import type { PlanContext } from "./context";
@@ -23,7 +24,13 @@ const backupKeySecret = "backup-key";
 export const s3Secrets = { accessKey: "backup-s3-access-key", secretKey: "backup-s3-secret-key" } as const;
 
 /** Programs of `programs/backup`. */
-export const backupPrograms = ["mesos_backup.py", "mesos_claims.py", "mesos_copies.py", "mesos_stores.py"] as const;
+export const backupPrograms = [
+    "mesos_backup.py",
+    "mesos_claims.py",
+    "mesos_copies.py",
+    "mesos_mounts.py",
+    "mesos_stores.py",
+] as const;
 
 const paths = {
     programs: "/usr/local/lib/pulumi-mesos/backup",
@@ -32,6 +39,16 @@ const paths = {
     service: "/etc/systemd/system/mesos-backup.service",
     timer: "/etc/systemd/system/mesos-backup.timer",
 };
+
+/** Arguments of Python with which a host shuts its predecessors out of the store. */
+export const claimArguments = `${paths.programs}/mesos_backup.py ${paths.settings} claim`;
+
+/** For `RequiresMountsFor` of a backup's unit. @param locations folders and stores */
+export const formatMounts = (...locations: readonly string[]): string =>
+    locations
+        .filter((location) => storeKindOf(location) === "folder")
+        .map(quoteForUnit)
+        .join(" ");
 
 /** The file in which a host records the last successful backup of a part. */
 export const lastBackupFile = (part: string): string => `/var/lib/pulumi-mesos/backup/${part}.json`;
@@ -173,6 +190,7 @@ export function planBackups({ site, hosts }: PlanContext, frameworks: readonly S
             renderTemplate("backup.service", {
                 program: `${paths.programs}/mesos_backup.py`,
                 settings: paths.settings,
+                mounts: formatMounts(backup.timer.to),
             }),
         ),
         [paths.timer]: managedFile(renderTemplate("backup.timer", { at })),

@@ -5,7 +5,7 @@ import { groupBy } from "../../common/groupBy";
 import { renderTemplate } from "../render/templates";
 import type { SiteConfig } from "../schema";
 import { listNeeds } from "../workloads/workload";
-import { backupPrograms, targetAccess } from "./backup";
+import { backupPrograms, formatMounts, targetAccess } from "./backup";
 import type { PlanContext } from "./context";
 import { dataSecret, type DataSet, listDataSets, volumePath } from "./dataSets";
 import { enabledUnit, jsonFile, managedDirectory, managedFile, programFile, unitPath } from "./files";
@@ -18,7 +18,18 @@ import type { HostSpec, PoolPlan } from "./types";
 
 const PROGRAMS = "/usr/local/lib/pulumi-mesos/data-backup";
 const SETTINGS = "/etc/pulumi-mesos/data-backup";
-const MODULES = [...backupPrograms, "mesos_data.py", "mesos_directories.py", "mesos_holds.py", "mesos_restic.py"];
+const MODULES = [
+    ...backupPrograms,
+    "mesos_contents.py",
+    "mesos_data.py",
+    "mesos_directories.py",
+    "mesos_holds.py",
+    "mesos_records.py",
+    "mesos_restic.py",
+    "mesos_restore.py",
+    "mesos_save.py",
+    "mesos_series.py",
+];
 const MAX_HOSTS_AT_ONCE = 50;
 
 export const dataPaths = {
@@ -37,7 +48,14 @@ interface DataHost {
     readonly agent: HostSpec | undefined;
 }
 
-function describeSource({ source }: DataSet, { host, agent }: DataHost): object {
+type SourceSettings =
+    | { readonly path: string }
+    | {
+          readonly volumePrefix: string;
+          readonly agent: Readonly<Record<string, unknown>> & { readonly workDir: string };
+      };
+
+function describeSource({ source }: DataSet, { host, agent }: DataHost): SourceSettings {
     if (source.kind === "directory") return { path: source.path };
     if (agent?.service.kind !== "mesosAgent") throw new Error(`the plan has no agent on ${host.name}`);
     const { workDir, port, tlsMode } = agent.service;
@@ -86,6 +104,7 @@ function planSet(
     const users = [...new Set([...listTaskUsers(place), ...services.map(({ user }) => user)])];
     const access = targetAccess(backup, backup.timer, `${SETTINGS}/${name}.`, login);
     const [settings, passwordFile] = [dataPaths.settings(name), `${SETTINGS}/${name}.password`];
+    const source = describeSource(set, place);
     const files = {
         ...access.files,
         [passwordFile]: managedFile(`${secretMark(dataSecret(name))}\n`),
@@ -93,7 +112,7 @@ function planSet(
             ...{ cluster, name, host: place.host.name, hosts, recipients: backup.recipients, passwordFile },
             ...access.settings,
             isReadOnly: rehearsal && true,
-            ...describeSource(set, place),
+            ...source,
             before: config.before && { command: config.before, user: config.user, timeoutSec: config.beforeTimeoutSec },
             ...{ exclude, keep, keepMonthly, users },
             units: services.length === 0 ? undefined : services.map(({ unit }) => unit),
@@ -101,7 +120,8 @@ function planSet(
     };
     if (rehearsal !== undefined) return { packages: access.packages, files, units: {} };
     const timer = `/etc/systemd/system/${dataUnit(name)}.timer`;
-    const service = renderTemplate("data-backup.service", { name, program: dataPaths.program, settings });
+    const mounts = formatMounts("path" in source ? source.path : source.agent.workDir, backup.timer.to);
+    const service = renderTemplate("data-backup.service", { name, program: dataPaths.program, settings, mounts });
     return {
         packages: access.packages,
         files: {

@@ -1,6 +1,6 @@
 /** Backups in an S3-compatible store: the administrator's machine and the hosts can read and remove each other's. */
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, request as httpRequest } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -25,12 +25,12 @@ afterAll(async () => {
 const openAsAdministrator = (to = TO, secretKey = s3.secretKey) => openStore(to, "/", { ...s3, region, secretKey });
 
 /** Evaluates a Python expression on a host, with its store as `store`. */
-function runOnHost(code: string, secret = s3.secretKey): unknown {
+function runOnHost(code: string, secret = s3.secretKey, endpoint = s3.endpoint): unknown {
     const keyFile = join(dir, "key.ini");
     writeFileSync(keyFile, `[default]\naws_access_key_id = ${s3.accessKey}\naws_secret_access_key = ${secret}\n`, {
         mode: 0o600,
     });
-    const settings = JSON.stringify({ to: TO, s3: { endpoint: s3.endpoint, region, keyFile } });
+    const settings = JSON.stringify({ to: TO, s3: { endpoint, region, keyFile } });
     const program = `
 import base64, json, sys
 sys.dont_write_bytecode = True
@@ -91,6 +91,25 @@ test("a store that requires Content-MD5 for bulk requests is cleaned, too", asyn
     await stopServer(proxy);
 });
 
+test("hosts upload with Content-Length and without trailers, which older Ceph gateways need", () => {
+    // boto3 uses trailers only over HTTPS. The request is caught just before it would be sent.
+    const report = "lambda request, **_: sys.exit(print(json.dumps([name.lower() for name in request.headers])))";
+    const code = `[store.client.meta.events.register("before-send", ${report}), store.check_writable()]`;
+    const headers = runOnHost(code, s3.secretKey, s3.endpoint.replace("http:", "https:"));
+    expect(headers).toContain("content-length");
+    expect(headers).not.toContain("x-amz-trailer");
+});
+
+test("hosts list the backups without walking through the apps' data", async () => {
+    const data = join(s3.folder, "alpha", "restic");
+    mkdirSync(data, { recursive: true });
+    for (let number = 0; number < 1500; number++) writeFileSync(join(data, String(number)), "");
+    await openAsAdministrator().publishFolder("zeta-one", files);
+    expect(runOnHost("[store.list(), len(store.keys())]")).toEqual([["zeta-one"], 1002]);
+    await openAsAdministrator().removeFolder("zeta-one");
+    rmSync(data, { recursive: true });
+});
+
 test("an unfinished backup is not listed", async () => {
     const place = join(s3.folder, "alpha", "alpha-half");
     await openAsAdministrator().publishFolder("alpha-half", { "registry.age": files["registry.age"] });
@@ -134,6 +153,11 @@ settings = dict(json.loads(sys.argv[1]), **${own})
 repository = m.Repository(settings, "bm4")
 repository.prepare()
 repository.save("${data}", "bm4", [])
+assert repository.check("1/1") == ""
+from mesos_series import Claims
+settings["host"] = "bm4"
+Claims(settings).publish("db#data#1", {"generation": 7})
+assert Claims(settings).latest("db#data#1") == 7
 for host in m.list_names(settings, m.set_location(settings)):
     repository.restore(m.Repository(settings, host).list_snapshots()[0]["id"], "${dir}/back")`;
         expect(runOnHost(`exec(${JSON.stringify(script)})`)).toBeNull();

@@ -53,11 +53,19 @@ export function selectDataSets(
 export const mayReplace = ({ name, replace }: DataRequest, host: string): boolean =>
     name !== undefined && (replace === name || replace === `${name}@${host}`);
 
-/** The newest snapshot of each directory or volume at that time. @param snapshots the newest first, as is the result */
+/**
+ * The newest snapshot of each directory or volume at that time. One that is apart counts only if the id names its run.
+ *
+ * @param snapshots the newest first, as is the result
+ */
 export function selectSnapshots(snapshots: readonly Snapshot[], at: string | undefined): Snapshot[] {
+    const isId = at !== undefined && isSnapshotId(at);
+    const named = isId ? snapshots.find(({ id }) => id.startsWith(at)) : undefined;
     let limitMs = at === undefined ? Infinity : parseTime(at);
-    if (at !== undefined && isSnapshotId(at)) limitMs = snapshots.find(({ id }) => id.startsWith(at))?.timeMs ?? 0;
-    const earlier = snapshots.filter(({ timeMs }) => timeMs <= limitMs);
+    if (isId) limitMs = named?.timeMs ?? 0;
+    const earlier = snapshots.filter(({ timeMs, host, isApart }) =>
+        isApart === true ? timeMs === named?.timeMs && host === named.host : timeMs <= limitMs,
+    );
     if (at !== undefined && earlier.length === 0)
         throw new UserError(`--at ${at}: there is no such snapshot\n  fix: choose one from pulumi-mesos backup list`);
     return Array.from(groupBy(earlier, ({ source }) => source).values(), ([newest]) => newest);

@@ -1,5 +1,6 @@
 /** Makes and lists the snapshots of `backup.data`, and reads their ages. */
 import type { Ssh } from "../../../clients/ssh/ssh";
+import { confirmsByName } from "../../../common/consent";
 import { firstLine, UserError } from "../../../common/errors";
 import { lookUp, type Lookup } from "../../../common/lookup";
 import { dataPaths } from "../../../site/plan/dataBackups";
@@ -33,7 +34,10 @@ async function runOnDataHosts(
 }
 
 export const saveData = (context: RescueContext): Promise<void> =>
-    runOnDataHosts(context, (store, host) => store.save(host));
+    runOnDataHosts(context, (store, host) => {
+        const startsOver = confirmsByName(context.site.plan, "empty", `${store.set.name}@${host}`);
+        return store.save(host, startsOver ? "start-over" : "save");
+    });
 
 export const previewSaving = (context: RescueContext): Promise<void> =>
     runOnDataHosts(context, async (store, host) =>
@@ -43,23 +47,46 @@ export const previewSaving = (context: RescueContext): Promise<void> =>
 /** By the name of the data; the oldest first. */
 export async function listDataSnapshots(site: PlannedSite): Promise<Map<string, Lookup<readonly Snapshot[]>>> {
     const list = async (store: HostData) =>
-        [store.set.name, await lookUp(store.listSnapshots().then((all) => all.toReversed()))] as const;
+        [store.set.name, await lookUp(store.measureSnapshots().then((all) => all.toReversed()))] as const;
     return new Map(await runOnEach(openAll(site), list));
 }
 
-/** As `write_record` in mesos_data.py leaves it. */
+/** As mesos_records.py writes it. Version 1.2 wrote none of the optional fields. */
 interface DataRecord {
     readonly name: string;
     /** Of the last success, seconds since 1970; 0 without one. */
     readonly time: number;
     /** Of the last run. */
     readonly error: string;
+    /** Of the last check of its repository. */
+    readonly checkError?: string;
+    /** By id. */
+    readonly volumes?: Readonly<
+        Record<string, { readonly path: string; readonly generation: number; readonly isGivenUp?: boolean }>
+    >;
 }
 
 async function readRecords({ host, connection }: HostSpec, ssh: Ssh): Promise<DataRecord[]> {
     const command = `sh -c 'cat ${dataPaths.records}/*.json 2>/dev/null || true'`;
     const text = await ssh.runCommand(host, connection, command, { step: "backups", stdin: "", timeoutSec: 10 });
     return text.split("\n").flatMap((line) => (line === "" ? [] : (JSON.parse(line) as DataRecord)));
+}
+
+/** A host that has just returned does not know yet that its volume has moved, so the records are also compared. */
+function describeSpareVolumes(records: ReadonlyMap<string, DataRecord>): string[] {
+    const all = [...records].flatMap(([host, { volumes = {} }]) =>
+        Object.entries(volumes).map(([id, volume]) => ({ ...volume, id, host })),
+    );
+    return all.flatMap(({ id, host, path, generation, isGivenUp }) => {
+        const twins = all.filter((other) => other.id === id && other.host !== host && other.isGivenUp !== true);
+        if (isGivenUp === true || twins.some((twin) => twin.generation > generation))
+            return `${host} still has ${path}, which was given up and is not saved: copy what you need, empty it, and run backup`;
+        // Version 1.2 left no claim when it moved a volume.
+        const equal = twins.find((twin) => twin.generation === generation && twin.host > host);
+        return equal === undefined
+            ? []
+            : `${host} and ${equal.host} both save the volume ${id}: empty the one that no task uses, and run backup`;
+    });
 }
 
 export interface DataAge {
@@ -69,6 +96,10 @@ export interface DataAge {
     readonly trouble?: string;
 }
 
+/** A store that is down fails all hosts alike. */
+const summarize = (troubles: readonly string[]): readonly string[] =>
+    troubles.length > 3 ? [...troubles.slice(0, 2), `and ${troubles.length - 2} more`] : troubles;
+
 export async function readDataAges({ site, plan }: PlannedSite, ssh: Ssh): Promise<DataAge[]> {
     const specs = (plan.dataBackups ?? []).filter(({ offline }) => offline !== true);
     const answers = await runOnEach(specs, async (spec) => ({
@@ -76,14 +107,21 @@ export async function readDataAges({ site, plan }: PlannedSite, ssh: Ssh): Promi
         found: await lookUp(readRecords(spec, ssh)),
     }));
     return listDataSets(site).map(({ name, hosts }) => {
-        const [times, troubles]: [number[], string[]] = [[], []];
+        const records = new Map<string, DataRecord>();
+        const failures: string[] = [];
+        const damages: string[] = [];
         for (const { host, found } of answers.filter((answer) => hosts.includes(answer.host))) {
-            if (found.kind === "unknown") troubles.push(`not checked: ${found.reason}`);
+            if (found.kind === "unknown") failures.push(`not checked: ${found.reason}`);
             const record = found.kind === "known" ? found.value.find((one) => one.name === name) : undefined;
-            if (record?.error) troubles.unshift(`the last run on ${host} failed: ${record.error}`);
-            if (record?.time) times.push(record.time * 1000);
+            if (record === undefined) continue;
+            records.set(host, record);
+            if (record.error) failures.unshift(`the last run on ${host} failed: ${record.error}`);
+            if (record.checkError) damages.push(`the repository of ${host} failed its check: ${record.checkError}`);
         }
-        if (times.length === 0) return { name, trouble: troubles[0] ?? "no backup yet" };
-        return { name, timeMs: Math.min(...times), trouble: troubles[0] };
+        const times = [...records.values()].flatMap(({ time }) => (time > 0 ? time * 1000 : []));
+        const trouble = [failures, damages, describeSpareVolumes(records)].flatMap(summarize).join("; ") || undefined;
+        return times.length === 0
+            ? { name, trouble: trouble ?? "no backup yet" }
+            : { name, timeMs: Math.min(...times), trouble };
     });
 }

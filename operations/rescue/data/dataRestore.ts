@@ -2,7 +2,7 @@
 import { type App, factsFromFlags, normalizeApp, normalizePod } from "../../../clients/marathon/definitions";
 import type { InstanceRecord } from "../../../clients/marathon/storage/instances";
 import type { NodeTree } from "../../../clients/zookeeper/tree";
-import { UserError } from "../../../common/errors";
+import { firstLine, UserError } from "../../../common/errors";
 import { formatCount, formatNames } from "../../../common/wording";
 import { nameOf } from "../../../provider/urn";
 import type { HostSpec } from "../../../site/plan/types";
@@ -11,16 +11,17 @@ import { listItems } from "../../../stack/declaredWork";
 import type { StackState } from "../../../stack/pulumiStack";
 import { readWork } from "../catchUp/compare";
 import { controlHolds, surveyHolds } from "../catchUp/holds";
+import type { FoundInstance } from "../catchUp/instances";
 import { readAgentId, runOnEach } from "../hosts";
 import { type ReachableServices, selectTargets, serviceName } from "../reachable";
 import type { RestoreOptions } from "../restorePlan";
 import { parseOwnState, type RescueContext } from "../site";
 import { connectToMarathon, waitForApps } from "../verify";
 import { type DataRequest, matchDirectories, mayReplace, selectDataSets, selectSnapshots } from "./choose";
-import { HostData, type Snapshot, type Transfer } from "./hostData";
+import { type DataPlace, HostData, type Snapshot, type Transfer } from "./hostData";
 import { pauseApp } from "./pauseApp";
-import { countMissing, listFillable, planVolumes, type VolumeQuestion } from "./planVolumes";
-import { logTransfers, runTransfers } from "./transfers";
+import { countMissing, isOutdated, listFillable, planVolumes, sharesVolumes, type VolumeQuestion } from "./planVolumes";
+import { claimSeries, confirmRollback, logTransfers, probeTransfers, runTransfers } from "./transfers";
 import { VolumeKeeper } from "./volumeKeeper";
 
 /** What a restore does for one entry. */
@@ -30,6 +31,8 @@ interface DataPlan {
 }
 
 export class DataRestore {
+    /** Those that do not stop the restore. */
+    public readonly problems: string[] = [];
     private readonly request: DataRequest;
     private stores: readonly HostData[];
     private work: WorkPlan | undefined;
@@ -77,7 +80,10 @@ export class DataRestore {
         const idle = this.isNamed ? (await this.listEmptyAgents()).map(({ host }) => host) : [];
         const mayBeInUse = this.isNamed && transfers.some(({ host }) => !idle.includes(host));
         const definition = mayBeInUse ? this.findDefinition(store.set.source.app) : undefined;
-        const work = (): Promise<void> => runTransfers(this.context, store, transfers);
+        const work = async (): Promise<void> => {
+            await runTransfers(this.context, store, transfers);
+            await claimSeries(this.context, store, transfers);
+        };
         await (definition === undefined ? work() : pauseApp(this.context, definition, work));
     }
 
@@ -105,7 +111,7 @@ export class DataRestore {
     /** Names the way out of a failure, which keeps the whole site from coming back. */
     private async forEachPlan(
         kind: "directories" | "volumes",
-        work: (plan: DataPlan, store: HostData) => Promise<void> | void,
+        work: (plan: DataPlan, store: HostData) => Promise<unknown>,
         saved?: NodeTree,
     ): Promise<void> {
         const areVolumes = kind === "volumes";
@@ -138,7 +144,7 @@ export class DataRestore {
             }
             const snapshot = matchDirectories(hosts, await this.listLatest(store)).get(host);
             if (snapshot === undefined) this.note(store, `NOT restored on ${host}: there is no snapshot`);
-            else transfers.push({ host, path, snapshot, existing });
+            else transfers.push({ host, path, source: host, snapshot, existing });
         }
         return { transfers, apply: () => this.refill(store, transfers) };
     }
@@ -150,7 +156,8 @@ export class DataRestore {
         saved?: NodeTree,
     ): Promise<VolumeQuestion> {
         const { request } = this;
-        const { agents, found, absent, nodes } = await keeper.survey(definition.id);
+        const { name } = store.set;
+        const { agents, found: all, absent, forgottenIds, nodes } = await keeper.survey(definition.id);
         const declared = this.context.site.plan.pools.flatMap((pool) => pool.agents);
         const hostOf = ({ agent }: Pick<InstanceRecord, "agent">): string | undefined =>
             declared.find(({ service }) => "hostname" in service && service.hostname === agent.hostname)?.host;
@@ -158,17 +165,40 @@ export class DataRestore {
             const host = hostOf(instance);
             if (host === undefined || agents.some((agent) => agent.host === host) || mayReplace(request, host))
                 return false;
-            const { name } = store.set;
             this.note(
                 store,
                 `an instance waits for ${host}; to give up its volumes there: restore --data ${name} --replace ${name}@${host}`,
             );
             return true;
         });
-        const holders = store.hosts.filter((host) => found.some((instance) => hostOf(instance) === host));
-        const places = this.isNamed ? await store.inspect(holders) : [];
+        const holders = store.hosts.filter((host) => all.some((instance) => hostOf(instance) === host));
+        const inspected = await store.inspect(holders).catch((error: unknown) => {
+            if (this.isNamed) throw error;
+            this.note(store, `its volumes were not compared with the snapshots: ${firstLine(error)}`);
+            return [];
+        });
+        const placesOf = (one: FoundInstance): DataPlace[] => inspected.filter(({ host }) => host === hostOf(one));
+        const outdated = all.filter((one) => isOutdated(one, placesOf(one)));
+        // The restore of a whole site records every volume that it finds, so there only the store can tell.
+        const givenUp = all.filter(
+            (one) =>
+                (saved === undefined && forgottenIds.includes(one.id)) ||
+                (outdated.includes(one) && all.some((other) => sharesVolumes(one, other) && !outdated.includes(other))),
+        );
+        const found = all.filter((one) => !givenUp.includes(one));
+        for (const { agent } of givenUp)
+            this.note(store, `the volumes on ${agent.hostname} were given up, and are not used`);
+        for (const host of found.flatMap((one) => (outdated.includes(one) ? (hostOf(one) ?? []) : [])))
+            if (!mayReplace(request, host))
+                this.problems.push(
+                    `data ${name}: ${host} has volumes that were given up, and Marathon may use them; to give them the latest data: restore --data ${name} --replace ${name}@${host}`,
+                );
+        const placesInUse = found.flatMap((one) =>
+            placesOf(one).filter(({ source }) => one.volumes.some(({ id }) => id === source)),
+        );
+        const places = this.isNamed ? placesInUse : [];
         const used = keeper.listUsedVolumes(saved?.size ? saved : nodes, definition.id);
-        return { definition, request, agents, found, waiting, places, used, hosts: store.hosts };
+        return { definition, request, agents, found, givenUp, waiting, places, used, hosts: store.hosts };
     }
 
     /** @param isHeld the restore of the whole site holds Marathon, and releases it */
@@ -209,7 +239,10 @@ export class DataRestore {
         const fresh = created.flatMap(({ transfers }) => transfers);
         const kept = question.waiting.map(({ id }) => id);
         const create = async (): Promise<void> => {
-            for (const { room, volumeIds } of created) await keeper.create(definition, room, volumeIds, kept);
+            for (const { room, volumeIds, transfers } of created) {
+                await keeper.create(definition, room, volumeIds, kept);
+                await claimSeries(this.context, store, transfers);
+            }
         };
         const apply = async (): Promise<void> => {
             await runTransfers(this.context, store, fresh);
@@ -222,13 +255,21 @@ export class DataRestore {
         return { transfers: [...fresh, ...filled], apply };
     }
 
+    private async apply(plan: DataPlan, store: HostData): Promise<void> {
+        const losers = await probeTransfers(this.context, store, plan.transfers);
+        const isForAll = this.isNamed && this.request.replace === this.request.name;
+        if (isForAll && losers.length > 0 && new Set(plan.transfers.map(({ host }) => host)).size > 1)
+            await confirmRollback(this.context, store, losers);
+        await plan.apply();
+    }
+
     public restoreDirectories(): Promise<void> {
-        return this.forEachPlan("directories", ({ apply }) => apply());
+        return this.forEachPlan("directories", (plan, store) => this.apply(plan, store));
     }
 
     /** @param saved ZooKeeper's data in the backup, while the schedulers are held */
     public restoreVolumes(saved?: NodeTree): Promise<void> {
-        return this.forEachPlan("volumes", ({ apply }) => apply(), saved);
+        return this.forEachPlan("volumes", (plan, store) => this.apply(plan, store), saved);
     }
 
     /** @throws {UserError} also if the user has named data, and none of it could be restored */
@@ -261,8 +302,10 @@ export class DataRestore {
         }
         const isComplete = ready.length === this.stores.length;
         this.stores = ready;
-        const describe = ({ transfers }: DataPlan, store: HostData): void =>
+        const describe = ({ transfers }: DataPlan, store: HostData): Promise<unknown> => {
             logTransfers(this.context, store, transfers);
+            return probeTransfers(this.context, store, transfers);
+        };
         await this.forEachPlan("directories", describe);
         if (!this.isNamed || !isComplete) return;
         await this.forEachPlan("volumes", describe);

@@ -13,7 +13,9 @@ export interface Snapshot {
     readonly host: string;
     /** The id of a volume; for a directory, the name of that host. */
     readonly source: string;
-    /** `instance` is the label of a volume's reservation. */
+    /** Its data did not continue the series (see mesos_series.py), so only its id chooses it. @default false */
+    readonly isApart?: boolean;
+    /** `instance` is the label of a volume's first reservation. Older snapshots lack `bytes` and `files`. */
     readonly tags: Readonly<Record<string, string>>;
 }
 
@@ -26,14 +28,25 @@ export interface DataPlace {
     readonly hasData: boolean;
     /** The host has saved or restored this data before. */
     readonly isKnown: boolean;
+    /** It has since been restored elsewhere. @default - the store was not asked, or does not answer */
+    readonly isGivenUp?: boolean;
 }
 
 export interface Transfer {
     readonly host: string;
     readonly path: string;
     readonly snapshot: Snapshot;
-    /** What happens to data that is there. */
+    /** Of the snapshots that will be made there. */
+    readonly source: string;
+    /** What happens to data that is there. `keep` replaces it only if it is older than the snapshot. */
     readonly existing: "refuse" | "keep" | "replace";
+}
+
+export interface Restored {
+    /** Where the former data is, or ""; null if it was kept in place. */
+    readonly former: string | null;
+    /** Names the files that are missing. @default - none */
+    readonly damage?: string;
 }
 
 const LIST_SEC = 1800;
@@ -70,6 +83,14 @@ export class HostData {
         );
     }
 
+    /** @returns undefined on a host that still has the program of version 1.2, which answers with the unknown verb in quotes */
+    private runIfKnown(host: string, verb: string, request?: object): Promise<string | undefined> {
+        return this.run(host, verb, LIST_SEC, request).catch((error: unknown) => {
+            if (error instanceof UserError && error.message.endsWith(`: '${verb}'`)) return undefined;
+            throw error;
+        });
+    }
+
     /** @returns the hosts that lack restic and its settings, as after a reinstallation */
     public async listBareHosts(): Promise<string[]> {
         const file = dataPaths.settings(this.set.name);
@@ -78,8 +99,8 @@ export class HostData {
     }
 
     /** @returns a line for each snapshot */
-    public async save(host: string): Promise<string[]> {
-        return (await this.run(host, "save", TRANSFER_SEC)).split("\n").filter(Boolean);
+    public async save(host: string, verb: "save" | "start-over"): Promise<string[]> {
+        return (await this.run(host, verb, TRANSFER_SEC)).split("\n").filter(Boolean);
     }
 
     public async inspect(hosts: readonly string[] = this.hosts): Promise<DataPlace[]> {
@@ -88,13 +109,11 @@ export class HostData {
         return (await runOnEach([...new Set(hosts)], ask)).flat();
     }
 
-    /** Those of all hosts, past and present; the newest first. */
-    public async listSnapshots(): Promise<readonly Snapshot[]> {
+    private async askForSnapshots(ask: (host: string) => Promise<string>): Promise<Snapshot[]> {
         let failure: unknown = new UserError(`no host of the data ${this.set.name} answers`);
         for (const host of this.hosts.slice(0, 3)) {
             try {
-                this.snapshots ??= JSON.parse(await this.run(host, "snapshots", LIST_SEC)) as Snapshot[];
-                return this.snapshots.toSorted((a, b) => b.timeMs - a.timeMs);
+                return (JSON.parse(await ask(host)) as Snapshot[]).sort((a, b) => b.timeMs - a.timeMs);
             } catch (error) {
                 failure = error;
             }
@@ -102,8 +121,37 @@ export class HostData {
         throw failure;
     }
 
-    /** @returns where the former data is, or ""; null if it was kept in place */
-    public async restore(transfer: Transfer): Promise<string | null> {
-        return JSON.parse(await this.run(transfer.host, "restore", TRANSFER_SEC, transfer)) as string | null;
+    /** Those of all hosts, past and present; the newest first. */
+    public async listSnapshots(): Promise<readonly Snapshot[]> {
+        return (this.snapshots ??= await this.askForSnapshots((host) => this.run(host, "snapshots", LIST_SEC)));
+    }
+
+    /** The same, with the sizes of older snapshots too, which takes longer. */
+    public measureSnapshots(): Promise<readonly Snapshot[]> {
+        return this.askForSnapshots(
+            async (host) => (await this.runIfKnown(host, "measure")) ?? this.run(host, "snapshots", LIST_SEC),
+        );
+    }
+
+    /**
+     * @returns the number of files that are newer than the snapshot; undefined if the host cannot tell
+     * @throws {UserError} if the host cannot read the snapshot, or has no room for it
+     */
+    public async probe(transfer: Transfer): Promise<number | undefined> {
+        const answer = await this.runIfKnown(transfer.host, "probe", transfer);
+        return answer === undefined ? undefined : Number(answer);
+    }
+
+    /** @param acceptsDamage puts the intact files in place even if others cannot be read */
+    public async restore(transfer: Transfer, acceptsDamage: boolean): Promise<Restored> {
+        const answer = await this.run(transfer.host, "restore", TRANSFER_SEC, { ...transfer, acceptsDamage });
+        const [former = "", damage] = answer.trim().split("\n");
+        return { former: JSON.parse(former) as string | null, damage: damage && (JSON.parse(damage) as string) };
+    }
+
+    /** Shuts out the host's predecessors, and all other copies of the restored sources. */
+    public async claim(host: string, sources: readonly string[]): Promise<void> {
+        if ((await this.runIfKnown(host, "claim", { sources })) === undefined)
+            throw new UserError(`${host} has the backup program of an older version; run up`);
     }
 }

@@ -25,11 +25,25 @@ export interface VolumeQuestion extends Pick<VolumeSurvey, "agents" | "found"> {
     readonly hosts: readonly string[];
     /** The existing volumes that may be filled. */
     readonly places: readonly DataPlace[];
+    /** Instances whose volumes are still on an agent, but no longer in use. They are not among `found`. */
+    readonly givenUp: readonly FoundInstance[];
     /** Instances whose agent may come back. */
     readonly waiting: readonly InstanceRecord[];
     /** For each instance that was running, the ids of its volumes. */
     readonly used: readonly (readonly string[])[];
 }
+
+const listVolumeIds = ({ reservation }: Pick<InstanceRecord, "reservation">): readonly string[] =>
+    reservation?.volumeIds ?? [];
+
+/** Whether a restore has moved the instance's data elsewhere. */
+export const isOutdated = (instance: FoundInstance, places: readonly DataPlace[]): boolean =>
+    places.some(({ source, isGivenUp }) => isGivenUp === true && listVolumeIds(instance).includes(source));
+
+export const sharesVolumes = (
+    a: Pick<InstanceRecord, "reservation">,
+    b: Pick<InstanceRecord, "reservation">,
+): boolean => a !== b && listVolumeIds(a).some((id) => listVolumeIds(b).includes(id));
 
 export const countMissing = ({ definition, found, waiting, used }: VolumeQuestion): number =>
     Math.max(0, Math.max(1, demandOf(definition).instances, used.length) - found.length - waiting.length);
@@ -37,20 +51,32 @@ export const countMissing = ({ definition, found, waiting, used }: VolumeQuestio
 const findByName = (snapshots: readonly Snapshot[], name: string): Snapshot | undefined =>
     snapshots.find(({ source }) => parseVolumeId(source).name === name);
 
-function planInstance({ definition, request }: VolumeQuestion, room: Room, saved: readonly Snapshot[]): NewInstance {
+function planInstance(
+    { definition, request, givenUp }: VolumeQuestion,
+    room: Room,
+    saved: readonly Snapshot[],
+): NewInstance {
     const { host, workDir } = room.agent;
     const transfers: Transfer[] = [];
+    const taken = givenUp.filter(({ agent }) => agent.hostname === room.agent.capacity.hostname).flatMap(listVolumeIds);
     const volumeIds = room.volumes.map(({ name, disk }) => {
         const snapshot = findByName(saved, name);
-        // With its old id, the volume continues its series of snapshots.
-        const uuid = /#([\w-]+)$/.exec(snapshot?.source ?? "")?.[1] ?? randomUUID();
+        // With its old id, the volume continues its series of snapshots. But an agent cannot have an id twice.
+        const formerId = snapshot === undefined || taken.includes(snapshot.source) ? "" : snapshot.source;
+        const uuid = /#([\w-]+)$/.exec(formerId)?.[1] ?? randomUUID();
         const id = [toSafePath(definition.id), name, uuid].join("#");
         const own = describeDisk(disk);
         const path = own?.type === "mount" ? own.path : volumePath(own?.path ?? workDir, demandOf(definition).role, id);
         // Files under the volume's id are its own: from an interrupted restore, or from a disk that has survived.
         const unasked = own?.type === "mount" || request.at !== undefined ? "refuse" : "keep";
         if (snapshot)
-            transfers.push({ host, path, snapshot, existing: mayReplace(request, host) ? "replace" : unasked });
+            transfers.push({
+                host,
+                path,
+                source: id,
+                snapshot,
+                existing: mayReplace(request, host) ? "replace" : unasked,
+            });
         return id;
     });
     if (transfers.length === 0)
@@ -72,7 +98,7 @@ export function planVolumes(
     latest: readonly Snapshot[],
 ): { created: NewInstance[]; filled: Transfer[] } {
     const { definition, request, found, waiting, hosts, used } = question;
-    const existing = [...found, ...waiting].flatMap(({ reservation }) => reservation?.volumeIds ?? []);
+    const existing = [...found, ...waiting].flatMap(listVolumeIds);
     const orphans = listOrphanedInstances(latest, existing, used.flat());
     const placed = found.flatMap(
         ({ agent }) => question.agents.find(({ description }) => description.id === agent.id)?.capacity ?? [],
@@ -93,12 +119,16 @@ export function planVolumes(
     });
     const filled = found.flatMap((instance) => {
         const places = listFillable(question, instance);
-        const own = latest.filter((snapshot) => places.some(({ source }) => source === snapshot.source));
+        const labels = latest.flatMap((one) =>
+            places.some(({ source }) => source === one.source) ? [one.tags["instance"]] : [],
+        );
+        // Some of its volumes may have been saved last under other ids.
+        const own = latest.filter(({ tags }) => labels.includes(tags["instance"]));
         const saved = places.length === 0 || own.length > 0 ? own : (orphans.shift() ?? []);
         return places.flatMap(({ host, path, source }): Transfer[] => {
             const snapshot = findByName(saved, parseVolumeId(source).name);
             return snapshot
-                ? [{ host, path, snapshot, existing: mayReplace(request, host) ? "replace" : "refuse" }]
+                ? [{ host, path, source, snapshot, existing: mayReplace(request, host) ? "replace" : "refuse" }]
                 : [];
         });
     });

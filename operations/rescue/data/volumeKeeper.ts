@@ -47,6 +47,8 @@ export interface VolumeSurvey {
     readonly found: readonly FoundInstance[];
     /** Those that only Marathon remembers. */
     readonly absent: readonly InstanceRecord[];
+    /** Ids of the found ones that Marathon has forgotten. It deletes their volumes once it takes offers again. */
+    readonly forgottenIds: readonly string[];
     readonly nodes: NodeTree;
     readonly frameworkId: string;
 }
@@ -135,10 +137,12 @@ export class VolumeKeeper {
                 const free = slave["deactivated"] === true ? [] : normalizeResources(unused);
                 return [{ host, workDir: service.workDir, capacity, description, leftovers, free }];
             });
-        const absent = readInstances(nodes, this.marathon.path).filter(
+        const recorded = readInstances(nodes, this.marathon.path);
+        const forgottenIds = found.map(({ id }) => id).filter((id) => !recorded.some((one) => one.id === id));
+        const absent = recorded.filter(
             (one) => ownerOf(one) === app && one.reservation !== undefined && !found.some(({ id }) => id === one.id),
         );
-        return { agents, found, absent, nodes, frameworkId };
+        return { agents, found, absent, forgottenIds, nodes, frameworkId };
     }
 
     /** The record comes first, so that Marathon never sees a volume that it does not know. */

@@ -3,6 +3,7 @@ import { firstLine } from "../../../common/errors";
 import { askTwice } from "../../../common/lookup";
 import { resourcesOf } from "../catchUp/evidence";
 import { settingTypes } from "../catchUp/registry";
+import { leaveClaims, listHostClaims } from "../claims";
 import { finishRestore } from "../hosts";
 import { parseOwnState } from "../site";
 import { completeSite } from "../verify";
@@ -45,6 +46,16 @@ export const deployRest: Phase = (run) => {
     return {
         intent: "deploy everything else, and wait for agents and apps",
         apply: async () => run.problems.push(...(await completeSite(run.context, isReadable))),
+    };
+};
+
+export const claimStore: Phase = (run) => {
+    const { site, progress } = run.context;
+    const claims = listHostClaims(site, run.get("services").silentHosts);
+    if (claims.length === 0 || site.site.rehearsal !== undefined) return undefined;
+    return {
+        intent: "shut former hosts out of the backups",
+        apply: () => progress.runStep("store claimed", () => leaveClaims(run.context, claims)),
     };
 };
 

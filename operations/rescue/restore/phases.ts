@@ -36,6 +36,7 @@ const PHASES: readonly (readonly [Scope, Phase])[] = [
     ["both", finish.restoreDataOnRunningSite],
     ["site", finish.refreshWork],
     ["site", finish.deployRest],
+    ["site", finish.claimStore],
     ["data", named.awaitApps],
     ["site", finish.removeMarks],
 ];
@@ -67,8 +68,9 @@ export async function restoreSite(
     // The first phase finds or creates the machines, which the lock must then cover too.
     await applyPhases(run, phases.slice(0, 1));
     await holdMachines(run.context.site, () => applyPhases(run, phases.slice(1)));
-    for (const problem of run.problems) context.progress.log(`PROBLEM: ${problem}`);
-    return run.problems.length === 0;
+    const problems = [...run.problems, ...run.get("data").problems];
+    for (const problem of problems) context.progress.log(`PROBLEM: ${problem}`);
+    return problems.length === 0;
 }
 
 /** Logs what {@link restoreSite} would do. @throws {UserError} with its refusals */

@@ -90,6 +90,7 @@ function ask(fates: readonly (typeof FATES)[number][]): { question: VolumeQuesti
         request: { name: "db", replace: `db@a${fates.indexOf("replaced")}` },
         agents,
         found,
+        givenUp: [],
         hosts: agents.map(({ host }) => host),
         waiting: all.filter(({ fate }) => fate === "silent"),
         used: all.map(({ reservation }) => reservation.volumeIds),

@@ -17,6 +17,7 @@ import { encryptFor } from "../../../../clients/age";
 import { openStore } from "../../../../clients/backups/store";
 import { sha256 } from "../../../../operations/rescue/manifest";
 import { findSources, openBackups } from "../../../../operations/rescue/openBackup";
+import { canMount } from "../../../support/restic";
 
 const dir = mkdtempSync(join(tmpdir(), "pulumi-mesos-host-backup-"));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
@@ -34,7 +35,10 @@ const requirements = {
 };
 
 /** Runs the program with a leader that has these facts. It records its success below `dir`. */
-function backUp(settings: object, { leads = true, now = 1_800_000_000, more = "", deployed = 1000 } = {}) {
+function backUp(
+    settings: object,
+    { leads = true, now = 1_800_000_000, more = "", deployed = 1000, claims = false } = {},
+) {
     writeFileSync(join(dir, "settings.json"), JSON.stringify(settings));
     utimesSync(join(dir, "settings.json"), deployed, deployed);
     const code = `
@@ -57,7 +61,7 @@ def pack(settings, out):
     return facts
 m.pack = pack
 ${more}
-sys.argv = ["mesos_backup.py", ${JSON.stringify(join(dir, "settings.json"))}]
+sys.argv = ["mesos_backup.py", ${JSON.stringify(join(dir, "settings.json"))}${claims ? ', "claim"' : ""}]
 m.main()
 `;
     const { status, stdout, stderr } = spawnSync("python3", ["-c", code], { encoding: "utf8" });
@@ -130,6 +134,31 @@ onlyWithAge.each([
     expect(readdirSync(place).join() === before).toBe(status === 1);
 });
 
+onlyWithAge("a restore's claim shuts the old host out before the new timer has run", () => {
+    const place = mkdtempSync(join(dir, "claimed-"));
+    const settings = settingsFor(place, [newKey("claim.key")]);
+    expect(backUp(settings, { deployed: 2000, claims: true }).status).toBe(0);
+    expect(backUp(settings).stderr).toContain("no longer writes to its backups");
+    expect(readdirSync(place)).toEqual([".hosts"]);
+});
+
+(canMount ? onlyWithAge : test.skip)("a lower retention frees a full store", () => {
+    const place = mkdtempSync(join(dir, "full-"));
+    const recipients = [newKey("full.key")];
+    const save = (keep: number, day: number) =>
+        backUp(settingsFor(place, recipients, keep), { now: 1_800_000_000 + day * 86_400, deployed: 1000 + day });
+    execFileSync("mount", ["-t", "tmpfs", "-o", "size=1M", "test", place]);
+    try {
+        for (const day of [0, 1, 2]) save(3, day);
+        expect(() => writeFileSync(join(place, "filler"), Buffer.alloc(2 ** 20))).toThrow("ENOSPC");
+        expect([save(3, 3).status, readdirSync(place).length]).toEqual([1, 5]);
+        expect(save(1, 4).stderr).toBe("");
+        expect(readdirSync(place).sort()).toEqual([".hosts", "alpha-20270119T080000Z-zookeeper", "filler"]);
+    } finally {
+        execFileSync("umount", [place]);
+    }
+});
+
 onlyWithAge.each<[string, string, RegExp]>([
     [
         "a disk that changes what is written",
@@ -146,6 +175,11 @@ onlyWithAge.each<[string, string, RegExp]>([
         "m.pack = None\nm.os.makedirs = lambda *a, **k: (_ for _ in ()).throw(PermissionError(13, 'denied'))",
         /denied/,
     ],
+    [
+        "a store whose disk is not mounted",
+        `sys.modules["mesos_mounts"].list_expected = lambda: ["${dir}"]`,
+        /is not mounted/,
+    ],
     ["an invalid recipient", "m.json.load = lambda t, l=m.json.load: {**l(t), 'recipients': ['age1bad']}", /age:/],
 ])("%s: there is no backup, the older ones stay, and no success is recorded", (_what, more, why) => {
     const place = mkdtempSync(join(dir, "bad-"));
@@ -154,7 +188,7 @@ onlyWithAge.each<[string, string, RegExp]>([
     const { status, stderr } = backUp(settingsFor(place, [newKey(`${Math.random()}.key`)], 1), { more });
     expect(status).toBe(1);
     expect(stderr).toMatch(why);
-    expect(readdirSync(place)).toContain("alpha-20200101T000000Z-zookeeper");
+    expect(readdirSync(place).filter((name) => name !== ".hosts")).toEqual(["alpha-20200101T000000Z-zookeeper"]);
     expect(readdirSync(dir)).not.toContain("last");
 });
 

@@ -1,58 +1,12 @@
 /** Backups of data with the real restic and age, from the files that the plan gives a host. Volumes are tested on the lab. */
-import { execFileSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { basename, join } from "node:path";
-import { runProcess } from "../../../../common/process";
-import { fillSecrets } from "../../../../site";
-import { hostTest } from "../../../support/hostTest";
-import { changed, planOf, type Tree } from "../../site/sites";
+import { mkdirSync } from "node:fs";
+import { join } from "node:path";
+import { withRestic } from "../../../support/restic";
 import { pilot, siteWith } from "../../workloads/campaigns/sites";
+import { deploy, dir, listSnapshots, restore, run, shell } from "./directoryHost";
 
-const withRestic = hostTest("python3", "restic", "age");
 const asRoot = process.getuid?.() === 0 ? withRestic : test.skip;
-jest.setTimeout(300_000);
-
-let dir: string;
-const shell = (script: string): string => execFileSync("sh", ["-ec", script], { cwd: dir, encoding: "utf8" }).trim();
 const listFiles = (): string => shell("cd data; find . -printf '%p %y %m %U:%G %l\\n' | sort; cat rows");
-
-beforeEach(() => {
-    dir = mkdtempSync(join(tmpdir(), "pulumi-mesos-data-"));
-    shell("age-keygen -o key 2>/dev/null; mkdir -p etc metrics data/sub; echo one >data/rows; chmod 750 data");
-});
-afterEach(() => rmSync(dir, { recursive: true }));
-
-function deploy(entry: object = {}, password = "a-password", site?: Tree): void {
-    const data = { db: { path: join(dir, "data"), hosts: ["bm4"], ...entry } };
-    const backup = { recipients: [shell("age-keygen -y key")], timer: { to: join(dir, "store") }, data };
-    for (const [path, { content }] of Object.entries(planOf(changed({ backup }, site)).dataBackups?.[0]?.files ?? {}))
-        writeFileSync(
-            join(dir, "etc", basename(path)),
-            fillSecrets(content, { "backup-data-db": password }).replaceAll(
-                "/etc/pulumi-mesos/data-backup",
-                `${dir}/etc`,
-            ),
-        );
-}
-
-/** @param patch Python that runs first @throws {Error} with the program's message */
-async function run(verb: string, request: object = {}, patch = ""): Promise<string> {
-    const code = `import os, sys
-sys.path.insert(0, "programs/backup")
-import mesos_data as m, mesos_restic
-m.RECORDS, m.METRICS, mesos_restic.CACHE = ("${dir}/" + name for name in ("records", "metrics", "cache"))
-${patch}
-m.main()`;
-    const args = ["-Bc", code, verb, join(dir, "etc", "db.json")];
-    const result = await runProcess("python3", args, { input: JSON.stringify(request), timeoutSec: 200 });
-    if (result.code !== 0) throw new Error(result.stderr);
-    return result.stdout.toString();
-}
-
-const listSnapshots = async () => JSON.parse(await run("snapshots")) as { id: string; tags: object }[];
-const restore = (snapshot: object | undefined, replace = false, patch = ""): Promise<string> =>
-    run("restore", { snapshot, path: join(dir, "data"), existing: replace ? "replace" : "refuse" }, patch);
 
 withRestic(
     "files come back as they were, never over others without consent, and without a write to the store",
@@ -129,7 +83,7 @@ withRestic("a campaign is saved without its private files, and is stopped until 
     await run("save");
     const [snapshot] = await listSnapshots();
     const noteHolds = ["hold", "release"]
-        .map((verb) => `m.${verb} = lambda _: os.system("echo ${verb} >>${dir}/calls")\n`)
+        .map((verb) => `sys.modules["mesos_restore"].${verb} = lambda _: os.system("echo ${verb} >>${dir}/calls")\n`)
         .join("");
     const takeCalls = (): string => shell("touch calls; xargs <calls; rm calls");
 
