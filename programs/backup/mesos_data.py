@@ -94,6 +94,7 @@ def inspect(settings: Json) -> None:
         require_mounted(place["path"])
         mark = read_mark(settings, place)
         place["hasData"] = has_files(place["path"]) and not is_unfinished(place["path"])
+        place["formerSource"] = (mark or {}).get("formerSource", place["source"])
         if claims is not None:
             place["isGivenUp"] = claims.is_given_up(place["source"], mark)
         place["isKnown"] = mark is not None and not place.get("isGivenUp")

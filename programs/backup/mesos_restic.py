@@ -201,7 +201,8 @@ class Repository:
         if result.returncode == 0:
             return ""
         error = self.explain("check", result.stderr or f"exit status {result.returncode}")
-        if is_full(error) or "already locked" in result.stderr:
+        # The check has not begun, as in a full store.
+        if "unable to create lock" in result.stderr:
             raise error
         return str(error)
 

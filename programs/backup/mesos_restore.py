@@ -103,7 +103,8 @@ class Restore:
         try:
             damaged = self.repository.restore(self.snapshot["id"], target, list_sparse(self.snapshot["tags"]))
         except (StoreError, OSError) as error:
-            if is_full(error):
+            # A failure of SFTP is the store's.
+            if is_full(error) and "SSH_FX" not in str(error):
                 raise ValueError(f"the snapshot does not fit on the disk of {self.path}; {ROOM_FIX}") from error
             raise
         if not damaged:

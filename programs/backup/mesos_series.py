@@ -84,7 +84,10 @@ class Claims:
         return max(round(1000 * time.time()), *(self.latest(source) + 1 for source in sources))
 
     def is_given_up(self, source: str, mark: Optional[Json]) -> bool:
-        return mark is not None and mark["generation"] < self.latest(source)
+        """A volume with a new id may have been given up before its first snapshot, and so under its former id."""
+        if mark is None:
+            return False
+        return any(mark["generation"] < self.latest(one) for one in (source, mark.get("formerSource", source)))
 
     def was_given_up(self, source: str, generation: int, time_ms: int) -> bool:
         """For a snapshot. Its host may have had an older program, or a full store may have delayed the claim."""

@@ -54,13 +54,19 @@ const frontendUpdates = [
     'update names-bm2 directories["/var/lib/pulumi-mesos-names"] files["/etc/pulumi-mesos/names.json"].content files["/usr/local/lib/pulumi-mesos/names.js"].content',
 ];
 
-/** The program for backups of data gets the module that stops a service during a restore. */
-const DATA_PROGRAMS = "/usr/local/lib/pulumi-mesos/data-backup";
-const dataBackupUpdate = `update data-backup-bm4 files["${DATA_PROGRAMS}/mesos_data.py"].content files["${DATA_PROGRAMS}/mesos_directories.py"].content files["${DATA_PROGRAMS}/mesos_holds.py"]`;
+/** The backups' programs get new modules, and the unit for data waits for its mounts. No service restarts. */
+const isBackupFile = (path: string): boolean =>
+    /^files\["\/(usr\/local\/lib\/pulumi-mesos\/(data-)?backup\/|etc\/systemd\/system\/mesos-data-backup-notes\.service)/.test(
+        path,
+    );
+const backupUpdates = [...MASTERS.map((host) => `backup-${host}`), "data-backup-bm4"].map(
+    (name) => `update ${name} (backup)`,
+);
 
 function summarize(all: readonly string[]): readonly string[] {
     const paths = all.filter((path) => path !== RECONNECT);
     if (all.includes(RECONNECT) && /^packages\[\d]$/.test(paths.join())) return ["(next start)"];
+    if (paths.length > 0 && paths.every(isBackupFile)) return ["(backup)"];
     if (paths.some(isCampaignFile) && paths.every((path) => isCampaignFile(path) || isCopy(path))) return ["(manager)"];
     return paths.length > 0 && paths.every(isCopy) ? ["(copy)"] : paths;
 }
@@ -105,7 +111,7 @@ const releases = [
         project: "pulumi-mesos",
         zookeeperNodes: 44,
         backups: "lab-work/backups",
-        changes: [...campaignUpdates("bm6"), dataBackupUpdate].sort(),
+        changes: [...campaignUpdates("bm6"), ...backupUpdates].sort(),
     },
 ];
 

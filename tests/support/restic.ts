@@ -67,6 +67,8 @@ export function installDataProgram(home: string, spec: HostSpec | undefined, pas
         );
 }
 
+let python: string | undefined;
+
 /** @param patch Python that runs first */
 export function runDataProgram(home: string, verb: string, input: string, patch = ""): Promise<ProcessResult> {
     const code = `import json, os, sys
@@ -78,5 +80,7 @@ for module in [one for name, one in sys.modules.items() if name.startswith("meso
         setattr(module, name, "${home}/" + name.lower())
 ${patch}
 m.main()`;
-    return runProcess("python3", ["-Bc", code, verb, join(home, "etc", "db.json")], { input, timeoutSec: 200 });
+    // A version manager's wrapper may take longer than the program.
+    python ??= execFileSync("python3", ["-c", "import sys; print(sys.executable)"], { encoding: "utf8" }).trim();
+    return runProcess(python, ["-Bc", code, verb, join(home, "etc", "db.json")], { input, timeoutSec: 200 });
 }

@@ -193,10 +193,9 @@ export class DataRestore {
                 this.problems.push(
                     `data ${name}: ${host} has volumes that were given up, and Marathon may use them; to give them the latest data: restore --data ${name} --replace ${name}@${host}`,
                 );
-        const placesInUse = found.flatMap((one) =>
+        const places = found.flatMap((one) =>
             placesOf(one).filter(({ source }) => one.volumes.some(({ id }) => id === source)),
         );
-        const places = this.isNamed ? placesInUse : [];
         const used = keeper.listUsedVolumes(saved?.size ? saved : nodes, definition.id);
         return { definition, request, agents, found, givenUp, waiting, places, used, hosts: store.hosts };
     }
@@ -287,7 +286,7 @@ export class DataRestore {
         if (name === undefined || this.hasTransfers) return;
         const fix =
             replace === undefined
-                ? `to move existing data aside, add --replace ${name}`
+                ? `to move existing data aside, add --replace ${name}@HOST, or for all hosts --replace ${name}`
                 : "see pulumi-mesos backup list";
         throw new UserError(["no data was restored", ...this.context.progress.results, `fix: ${fix}`].join("\n  "));
     }

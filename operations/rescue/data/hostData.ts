@@ -24,6 +24,8 @@ export interface DataPlace {
     readonly host: string;
     /** As in its snapshots. */
     readonly source: string;
+    /** Of the snapshot that it was restored from. @default - the same */
+    readonly formerSource?: string;
     readonly path: string;
     readonly hasData: boolean;
     /** The host has saved or restored this data before. */

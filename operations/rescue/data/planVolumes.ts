@@ -23,7 +23,7 @@ export interface VolumeQuestion extends Pick<VolumeSurvey, "agents" | "found"> {
     readonly request: DataRequest;
     /** Those that can read the snapshots. */
     readonly hosts: readonly string[];
-    /** The existing volumes that may be filled. */
+    /** The volumes of the found instances. */
     readonly places: readonly DataPlace[];
     /** Instances whose volumes are still on an agent, but no longer in use. They are not among `found`. */
     readonly givenUp: readonly FoundInstance[];
@@ -35,6 +35,9 @@ export interface VolumeQuestion extends Pick<VolumeSurvey, "agents" | "found"> {
 
 const listVolumeIds = ({ reservation }: Pick<InstanceRecord, "reservation">): readonly string[] =>
     reservation?.volumeIds ?? [];
+
+const listSources = (places: readonly DataPlace[]): string[] =>
+    places.flatMap(({ source, formerSource = source }) => [source, formerSource]);
 
 /** Whether a restore has moved the instance's data elsewhere. */
 export const isOutdated = (instance: FoundInstance, places: readonly DataPlace[]): boolean =>
@@ -86,8 +89,9 @@ function planInstance(
     return { room, volumeIds, transfers };
 }
 
-/** @returns none unless all of the instance's volumes are empty or may be replaced */
+/** @returns none unless the data is named, and all of the instance's volumes are empty or may be replaced */
 export function listFillable({ places, request }: VolumeQuestion, { volumes }: FoundInstance): DataPlace[] {
+    if (request.name === undefined) return [];
     const own = places.filter(({ source }) => volumes.some(({ id }) => id === source));
     return own.every(({ host, hasData }) => !hasData || mayReplace(request, host)) ? own : [];
 }
@@ -98,7 +102,7 @@ export function planVolumes(
     latest: readonly Snapshot[],
 ): { created: NewInstance[]; filled: Transfer[] } {
     const { definition, request, found, waiting, hosts, used } = question;
-    const existing = [...found, ...waiting].flatMap(listVolumeIds);
+    const existing = [...[...found, ...waiting].flatMap(listVolumeIds), ...listSources(question.places)];
     const orphans = listOrphanedInstances(latest, existing, used.flat());
     const placed = found.flatMap(
         ({ agent }) => question.agents.find(({ description }) => description.id === agent.id)?.capacity ?? [],
@@ -120,7 +124,7 @@ export function planVolumes(
     const filled = found.flatMap((instance) => {
         const places = listFillable(question, instance);
         const labels = latest.flatMap((one) =>
-            places.some(({ source }) => source === one.source) ? [one.tags["instance"]] : [],
+            listSources(places).includes(one.source) ? [one.tags["instance"]] : [],
         );
         // Some of its volumes may have been saved last under other ids.
         const own = latest.filter(({ tags }) => labels.includes(tags["instance"]));

@@ -133,6 +133,11 @@ export class FaultyNetwork {
             return { ...result, stdout: result.stdout.toString(), isOverdue: false, startError: undefined };
         });
         jest.mocked(runProcess).mockImplementation((_, [host = "", command = ""], { input }) => {
+            const claim = (): ProcessResult => {
+                this.site.host(host).hasClaimedStore = this.site.host(host).installed.has("mesos-backup.timer");
+                return { code: 0, stdout: Buffer.alloc(0), stderr: "" };
+            };
+            if (command.endsWith(" claim")) return this.send(`${host}: claim`, claim, failSsh);
             const [verb = "", argument = ""] = command.split(" ").slice(-2);
             const settings = JSON.parse(Buffer.from(argument, "base64").toString()) as HostSettings;
             const serve = (): ProcessResult => {

@@ -41,6 +41,7 @@ export class FakeHost {
     public readonly running = new Map<string, boolean>();
     public readonly holds = new Set<string>();
     public agentId = "";
+    public hasClaimedStore = false;
 
     public start(unit: string): void {
         if (this.installed.has(unit) && !this.running.has(unit)) this.running.set(unit, this.holds.has(unit));

@@ -47,6 +47,14 @@ test("an entry that covers no host gets a warning", () => {
     );
 });
 
+test("a failed check raises an alert", () => {
+    const plan = planOf(siteWith({ pages }, { monitoring: { hosts: ["bm1"] } }));
+    const texts = listServices(plan).flatMap(({ files }) => Object.values(files).map(({ content }) => content));
+    expect(texts.find((text) => text.includes("DataBackupDamaged"))).toMatch(
+        /mesos_data_backup_check_failed\{data=\S+pages\S+bm4/,
+    );
+});
+
 test("a host gets only the secrets of its own data, and no generation renews them", () => {
     const data = { pages, mail: { path: "/srv/mail", hosts: ["bm5"], login: "mail" } };
     const plan = planOf(siteWith(data, { secrets: { generation: 2 } }));

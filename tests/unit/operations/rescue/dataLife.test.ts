@@ -229,7 +229,8 @@ withRestic("the volumes of a host that returns are named, and never become the l
     await life.play("lose bm6");
     expect(await site.restore({})).toEqual([expect.stringContaining("--replace db@bm5")]);
     site.recorded = recorded;
-    await life.play("restore");
+    // Beside their abandoned copies, the volumes get new ids. They move on before their first snapshot.
+    await life.playAll("restore, return, lose bm5, restore, write, save bm6, return, save bm5, rehearse");
 });
 
 withRestic("--replace for all hosts first lists those that would lose newer data, and asks in a terminal", async () => {

@@ -83,6 +83,7 @@ function declareSite({ net, cloud }: (typeof PLACES)[Place]): RescueSite {
         frameworks: { marathon: { roles: ["services"], users: ["nobody"] } },
         marathon: { members: MARATHONS, package: { name: "marathon" } },
         apps: ["apps"],
+        backup: { recipients: [`age1${"q".repeat(58)}`], timer: { to: "/mnt/store" } },
     };
     const file = join(folder, "Pulumi.s.yaml");
     writeFileSync(file, JSON.stringify({ config: { "pulumi-mesos:site": site } }));
@@ -235,6 +236,7 @@ class Trial {
             .join();
         return [
             ...this.cloud.listMissing().map((host) => `${host} has no machine`),
+            ...SERVERS.flatMap((name) => (site.host(name).hasClaimedStore ? [] : `${name} has not claimed the store`)),
             ...this.stack.strayRefreshes.map((address) => `the old address ${address} was asked`),
             ...(apps === DECLARED.map(({ id }) => id).join() ? [] : [`Marathon has ${apps}`]),
             ...(site.frameworkId === tasks[0]?.frameworkId ? [] : ["Marathon has another id"]),
