@@ -19,7 +19,7 @@ jobs:
                 part:
                     - fast
                     - engine
-                    - processes python36 driver
+                    - processes python36 driver backup-versions
                     - e2e
                     - long --share 1/4
                     - long --share 2/4

@@ -12,7 +12,7 @@ import { run, say, step } from "../../toolchain/steps.mjs";
  * @param {(dir: string) => Promise<unknown>} install
  * @returns {Promise<string>} the folder of its programs
  */
-async function ensureInstalled(name, inputs, install) {
+export async function ensureInstalled(name, inputs, install) {
     const dir = join(cacheDir(), name, digest(inputs));
     const ready = join(dir, ".ready");
     const work = async () => {

@@ -3,7 +3,7 @@ import { copyFileSync, existsSync, mkdirSync, readdirSync, rmSync, symlinkSync }
 import { join, resolve } from "node:path";
 import { explainNoLab, hasCgroupV1 } from "../../lab/machine.mjs";
 import { readSettings } from "../../lab/settings.mjs";
-import { ensurePackages, javaPackages, missing } from "../../toolchain/debian.mjs";
+import { ensurePackages, javaPackages, missing, which } from "../../toolchain/debian.mjs";
 import { ensureGo, goEnvironment } from "../../toolchain/engine.mjs";
 import { cacheDir, projectDir } from "../../toolchain/places.mjs";
 import { ensureBundle } from "../../toolchain/project.mjs";
@@ -11,6 +11,7 @@ import { loadEngineRunner } from "../../toolchain/pulumi.mjs";
 import { say } from "../../toolchain/steps.mjs";
 import { cctoolsPackages, ensureCctools7, ensureSshd, explainNoPython36, preparePython36 } from "./conda.mjs";
 import { isUnderCi } from "./limit.js";
+import { prepareBackupVersions } from "./otherDebians.mjs";
 import { commandSuite, jestSuites, nodeSuites, outcome, withVariables } from "./suites.mjs";
 
 /**
@@ -177,6 +178,14 @@ async function withPrograms(run, work) {
     return withS3(run, work);
 }
 
+async function withBackupVersions(run, work) {
+    await ensurePackages([
+        { command: "age", package: "age" },
+        { file: "/usr/share/keyrings/debian-archive-keyring.gpg", package: "debian-archive-keyring" },
+    ]);
+    return withS3(run, async () => work(await prepareBackupVersions()));
+}
+
 /** The lab's Mesos runs on this machine itself. */
 const driverPackages = [
     ...javaPackages,
@@ -309,6 +318,13 @@ export const tiers = {
         skip: needsLab,
         parts: [onHosts("tests/e2e/jest.config.js")],
         around: onFreshLab,
+    },
+    "backup-versions": {
+        what: "the hosts' backups with Debian 13's restic and boto3, and Debian 11's restic",
+        asked: true,
+        skip: () => (which("apt-get") ? undefined : "needs apt, to fetch Debian's packages"),
+        parts: [jestSuites({ config: "tests/backupVersions.config.js", repeats: true })],
+        around: withBackupVersions,
     },
     "engine-long": {
         what: "disasters, rare changes and large sites on the real engine, no hosts",
