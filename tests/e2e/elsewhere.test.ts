@@ -1,19 +1,30 @@
 /** A site with TLS and a real PostgreSQL is rehearsed, loses a host, and is rebuilt at other addresses. The tests build on each other. */
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { parse, stringify } from "yaml";
 import { schedulerSource } from "../../lab/schedulers";
 import { addressOf, lab, on, powerOn, PREFIX, tryOn } from "./support/hosts";
-import { copyDir, LAB } from "./support/places";
+import { LAB } from "./support/places";
 import { COUNT_ROWS, CREATE_ROWS, installPostgres, postgresApp, postgresData, sql } from "./support/postgres";
-import { must, Running } from "./support/processes";
-import { job, keyFile, listSleepers, setUpBackups, sleeper } from "./support/rebuild";
+import { must } from "./support/processes";
+import { job, listSleepers, sleeper } from "./support/rebuild";
+import {
+    createShop,
+    install,
+    listStore,
+    removeShop,
+    restore,
+    run,
+    setUpStore,
+    stateDir,
+    STORE,
+    UP,
+    writeSite,
+} from "./support/shop";
 import { tellName } from "./support/site";
 import { baseSite } from "./support/stack";
-import { eventually, tell } from "./support/steps";
-import { removeDefinitions, write } from "./support/work";
+import { eventually } from "./support/steps";
+import { write } from "./support/work";
 
-const STORE = `${PREFIX}7`;
 /** The lab's hosts by their names in the site. */
 const OLD = { head: `${PREFIX}8`, db: `${PREFIX}9`, web: `${PREFIX}10` };
 const NEW = { head: `${PREFIX}11`, db: `${PREFIX}12` };
@@ -21,8 +32,6 @@ const PAGES = "/srv/pages";
 const SNAPSHOTS = "ls /srv/store/restic/shop/db/db/snapshots";
 
 let backup: object;
-const stateDir = (): string => join(copyDir(), "elsewhere-state");
-const stackFile = (stack: string): string => join(copyDir(), `Pulumi.${stack}.yaml`);
 
 /** @param places the first one runs all servers */
 function declare(stack: string, places: Readonly<Record<string, string>>): void {
@@ -43,38 +52,7 @@ function declare(stack: string, places: Readonly<Record<string, string>>): void 
         metronome: { members: [head], ...schedulerSource("metronome"), principal: "marathon" },
         quotas: { services: { limits: { cpus: 2 } } },
     };
-    const file = stackFile("shop");
-    const before = (existsSync(file) ? parse(readFileSync(file, "utf8")) : {}) as { config?: object };
-    writeFileSync(stackFile(stack), stringify({ ...before, config: { ...before.config, "pulumi-mesos:site": site } }));
-}
-
-function start(stack: string, line: string, input?: string): Running {
-    tell(`pulumi-mesos ${line} -s ${stack}`);
-    mkdirSync(stateDir(), { recursive: true });
-    const env = { ...process.env, PULUMI_BACKEND_URL: `file://${stateDir()}`, PULUMI_CONFIG_PASSPHRASE: "shop" };
-    const args = ["cli/pulumi-mesos.mjs", ...line.split(" "), "-s", stack];
-    return new Running(line, process.execPath, args, { cwd: copyDir(), env, input, timeoutSec: 1500 });
-}
-
-/** @returns what it wrote */
-async function run(stack: string, line: string, status = 0): Promise<string> {
-    const { code, text } = await start(stack, line).ended;
-    if (code !== status) throw new Error(`${line}: exit status ${code}\n${text}`);
-    if (line.startsWith("restore")) tell(text);
-    return text;
-}
-
-const restore = (more = ""): string => `restore -i ${keyFile()} ${more}`.trim();
-const UP = "up --yes --skip-preview";
-const listStore = (): Promise<string> => on(STORE, "find /srv/store -printf '%p %s %T@\\n' | sort");
-
-async function remove(...hosts: string[]): Promise<void> {
-    for (const host of hosts) if (existsSync(join(LAB, "hosts", host))) await lab("remove", host);
-}
-
-async function install(...hosts: string[]): Promise<void> {
-    await remove(...hosts);
-    for (const host of hosts) await lab("add", host);
+    writeSite(stack, site);
 }
 
 async function expectData(host: string, rows: number): Promise<void> {
@@ -83,25 +61,17 @@ async function expectData(host: string, rows: number): Promise<void> {
 }
 
 beforeEach(tellName);
-afterAll(async () => {
-    removeDefinitions();
-    await remove(STORE, ...Object.values(OLD), ...Object.values(NEW));
-});
+afterAll(() => removeShop(...Object.values(OLD), ...Object.values(NEW)));
 
 test("the hosts save a volume and a directory, and only their host has the passwords", async () => {
-    await install(STORE, ...Object.values(OLD));
-    await on(STORE, "mkdir /srv/store; mount -t tmpfs -o size=100M store /srv/store");
-    const to = `ssh://root@${addressOf(STORE)}/srv/store`;
-    const hostKeys = [(await on(STORE, "cut -d' ' -f1,2 /etc/ssh/ssh_host_ed25519_key.pub")).trim()];
+    await install(...Object.values(OLD));
     const data = { db: postgresData("db"), pages: { path: PAGES, hosts: ["db"] } };
-    backup = { ...(await setUpBackups()), to, timer: { to, hostKeys }, data };
+    backup = await setUpStore(data);
     write("apps", "db", postgresApp("db"));
     write("apps", "web", { ...sleeper("web"), constraints: [["hostname", "IS", "web"]] });
     write("jobs", "tick", { ...job("tick", "touch /tmp/ticked"), schedules: [{ id: "often", cron: "* * * * *" }] });
     declare("shop", OLD);
-    await run("shop", "stack init");
-    await start("shop", "config set --secret backup-key", readFileSync(join(LAB, "id_ed25519"), "utf8")).ended;
-    await run("shop", UP);
+    await createShop();
     await on(OLD.db, `install -d -o nobody -m 750 ${PAGES}; echo welcome >${PAGES}/index; ${CREATE_ROWS}`);
     expect(await run("shop", "status", 1)).toContain("backup of data db: no backup yet");
     await run("shop", "backup");
@@ -197,10 +167,9 @@ test("the old hosts are off and the state is gone: the site comes back elsewhere
     await run("shop", `${UP} --refresh --expect-no-changes`);
 });
 
-test("the old hosts come back, and leave the new site's backups alone", async () => {
+test("the old hosts come back before any timer has run, and leave the new site's backups alone", async () => {
     const units = { head: "mesos-backup", db: "mesos-data-backup-pages" };
     for (const name of ["head", "db"] as const) {
-        await on(NEW[name], `systemctl start ${units[name]}`);
         const store = await listStore();
         await powerOn(OLD[name]);
         const log = await on(

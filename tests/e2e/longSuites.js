@@ -46,6 +46,7 @@ module.exports = {
     refusals: "hosts that cannot be used are made for it; refusals by the plan alone are in the unit and engine tiers",
     renewal: "secrets are made anew: a few times a year",
     rescue: "disasters",
+    returningHost: "a disaster, and a rehearsal beside the site: two sites from nothing",
     scale: "a host is made for it; a pool grows and shrinks in the openstack tier",
     scheduler: "the client under our own frameworks, whose suites are long, too",
     selfHealing: "disasters: the leaders' hosts lose their power",
