@@ -10,6 +10,8 @@ from typing import Dict, Iterator, List, Tuple
 from mesos_directories import NOT_DATA
 
 MIB = 1 << 20
+# Linux's value, which some builds of Python 3.6 lack.
+SEEK_HOLE = 4
 # Each is named in a tag, and may cost a restore two calls of restic.
 MAX_SPARSE_FILES = 100
 
@@ -49,7 +51,7 @@ def is_plain_sparse(path: str, status: os.stat_result) -> bool:
         return False
     with contextlib.suppress(OSError), open(os.open(path, os.O_NOFOLLOW | os.O_NONBLOCK), "rb") as file:
         # A compressing file system also reports few blocks.
-        has_hole = os.lseek(file.fileno(), 0, os.SEEK_HOLE) < status.st_size
+        has_hole = os.lseek(file.fileno(), 0, SEEK_HOLE) < status.st_size
         return has_hole and set(os.listxattr(file.fileno())) <= {"security.selinux"}
     return False
 

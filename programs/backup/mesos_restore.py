@@ -87,7 +87,8 @@ class Restore:
 
     def set_damaged_aside(self, target: str, damaged: List[str]) -> None:
         """restic leaves them with zeros in place of the blocks that it could not read."""
-        for name in damaged:
+        # Over SSH, Python 3.6 may take file names for ASCII.
+        for name in (os.fsdecode(one.encode()) for one in damaged):
             if os.path.isfile(f"{target}/{name}"):
                 os.makedirs(os.path.dirname(f"{self.spare}/damaged/{name}"), exist_ok=True)
                 os.rename(f"{target}/{name}", f"{self.spare}/damaged/{name}")
