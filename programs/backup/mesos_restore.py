@@ -87,7 +87,8 @@ class Restore:
 
     def set_damaged_aside(self, target: str, damaged: List[str]) -> None:
         """restic leaves them with zeros in place of the blocks that it could not read."""
-        for name in damaged:
+        # Over SSH, Python 3.6 may take file names for ASCII.
+        for name in (os.fsdecode(one.encode()) for one in damaged):
             if os.path.isfile(f"{target}/{name}"):
                 os.makedirs(os.path.dirname(f"{self.spare}/damaged/{name}"), exist_ok=True)
                 os.rename(f"{target}/{name}", f"{self.spare}/damaged/{name}")
@@ -103,7 +104,8 @@ class Restore:
         try:
             damaged = self.repository.restore(self.snapshot["id"], target, list_sparse(self.snapshot["tags"]))
         except (StoreError, OSError) as error:
-            if is_full(error):
+            # A failure of SFTP is the store's.
+            if is_full(error) and "SSH_FX" not in str(error):
                 raise ValueError(f"the snapshot does not fit on the disk of {self.path}; {ROOM_FIX}") from error
             raise
         if not damaged:
