@@ -14,8 +14,8 @@ install_system() {
   find "$root/etc/systemd" "$root/usr/local/sbin" -name 'lab-cgroups*' -delete
   sed -i '/^force-unsafe-io$/d' "$root"/etc/dpkg/dpkg.cfg.d/*
   sed -i 's/^Name=host0$/Name=eth0/' "$root/etc/systemd/network/10-host0.network"
-  # Otherwise, each login would wait seconds for root's own systemd.
-  install -D -m 644 /dev/null "$root/var/lib/systemd/linger/root"
+  # With it, a login waits for a running `daemon-reload`, which can take half a minute on this kernel.
+  sed -i /pam_systemd/d "$root/etc/pam.d/common-session"
   mkdir -p "$root/usr/lib/modules"
   for modules in "$root"/usr/lib/uml/modules/*; do
     mv "$modules" "$root/usr/lib/modules"

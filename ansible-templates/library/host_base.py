@@ -83,7 +83,12 @@ def write_file(path, data, want):
     except BaseException:
         os.unlink(temporary)
         raise
-    folder = os.open(parent, os.O_RDONLY)
+    sync_folder(parent)
+
+
+def sync_folder(path: str) -> None:
+    """Waits until its new and removed names are on the disk."""
+    folder = os.open(path, os.O_RDONLY)
     try:
         os.fsync(folder)
     finally:

@@ -13,7 +13,7 @@ import time
 from typing import Iterator, List
 
 from host_apt import apt_proxy, explain_apt_failure
-from host_base import ROOT_FILE, must, read_bytes, remove_files, run, sync_filesystems, write_file
+from host_base import ROOT_FILE, must, read_bytes, remove_files, run, sync_filesystems, sync_folder, write_file
 from host_holds import holds_lifted, package_lock
 from host_image import save_image
 from host_intact import measure_files
@@ -65,6 +65,7 @@ def surviving_power_cuts() -> Iterator[None]:
         # Neither rpm nor the scripts of packages sync what they write.
         sync_filesystems("/etc", "/opt", "/usr", "/var/cache", "/var/lib")
         os.unlink(installation_mark())
+        sync_folder(os.path.dirname(installation_mark()))
 
 
 @contextlib.contextmanager

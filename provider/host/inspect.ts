@@ -2,7 +2,7 @@
 import type { Ssh } from "../../clients/ssh/ssh";
 import { HostError, HostUnreachableError } from "../../common/errors";
 import { contentDigest } from "../../common/programMark";
-import { listDataFolders } from "../../site/plan/startDropIns";
+import { listDataFolders } from "../../site/plan/hostSpec";
 import type { ManagedPackage } from "../../site/plan/types";
 import { canTakeOver, type RunningServer } from "../../site/takeover/runningServer";
 import { causesRestart, type HostConfigInputs } from "./config";

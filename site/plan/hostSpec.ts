@@ -328,3 +328,10 @@ export const placeOf = ({ service, connection }: Pick<HostSpec, "service" | "con
         connection.port ?? 22,
         connection.jump?.address ?? connection.proxyJump,
     ]);
+
+/** The folders in which a service or its tasks keep data: all but those for settings and programs. */
+export function listDataFolders({ directories, service }: Pick<HostSpec, "directories" | "service">): string[] {
+    const disks = service.kind === "mesosAgent" ? (service.resources.disks ?? []) : [];
+    const folders = Object.keys(directories).filter((path) => !/^\/(etc|usr\/local\/lib)\//.test(path));
+    return [...folders, ...disks.map(({ path }) => path)].sort();
+}

@@ -1,16 +1,10 @@
 /** What systemd ensures before a service starts. A running one does not need it, so a change restarts none. */
 import { quoteForUnit, quoteUnitArgument } from "../../common/formats/systemd";
 import { managedFile, programFile } from "./files";
+import { listDataFolders } from "./hostSpec";
 import type { HostSpec, ManagedFile } from "./types";
 
 const LEFTOVERS_PROGRAM = "/usr/local/lib/pulumi-mesos/mesos_leftovers.py";
-
-/** The folders in which a service or its tasks keep data: all but those for settings and programs. */
-export function listDataFolders({ directories, service }: Pick<HostSpec, "directories" | "service">): string[] {
-    const disks = service.kind === "mesosAgent" ? (service.resources.disks ?? []) : [];
-    const folders = Object.keys(directories).filter((path) => !/^\/(etc|usr\/local\/lib)\//.test(path));
-    return [...folders, ...disks.map(({ path }) => path)].sort();
-}
 
 /** Makes the units wait for the disks of their data. It must be applied again to a spec that has gained folders. */
 export function requireMounts(spec: HostSpec): HostSpec {

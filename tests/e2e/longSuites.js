@@ -39,6 +39,7 @@ module.exports = {
     onCall: "breaks work and hosts, and waits for the status to follow",
     otherFrameworks: "installs Spark on two agents, and runs its jobs",
     pipeline: "a pipeline on bad days, with the state in S3",
+    powerCuts: "disasters: a host with its own kernel loses its power twenty times, and its data disk once",
     program: "a second site from nothing; the engine tier runs such programs on fake hosts",
     pullChecks: "builds real software",
     reboot: "patch day: every host is rebooted",

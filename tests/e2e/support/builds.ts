@@ -14,13 +14,13 @@ import { eventually } from "./steps";
 
 /** Where the store is; the other two agents build. */
 export const STORE = AGENTS[2];
-const UPSTREAM = "/srv/e2e-upstream";
+export const UPSTREAM = "/srv/e2e-upstream";
 const DIR = "/srv/builds";
 const METRONOME = `http://${addressOf(QUORUM[2])}:9180`;
 const PAGE = `http://${addressOf(STORE)}:8731`;
 
 /** The repositories as they are somewhere else: builders cannot reach them. */
-export async function placeUpstream(): Promise<void> {
+export async function placeUpstream(host = STORE): Promise<void> {
     const dir = mkdtempSync(join(tmpdir(), "upstream-"));
     const git = (repository: string, ...args: string[]): unknown =>
         execFileSync("git", ["-c", "user.name=e2e", "-c", "user.email=e2e@localhost", ...args], {
@@ -42,7 +42,7 @@ export async function placeUpstream(): Promise<void> {
         }
         const packed = execFileSync("tar", ["-C", dir, "-cz", "."]).toString("base64");
         await on(
-            STORE,
+            host,
             `mkdir -p ${UPSTREAM} && base64 -d | tar -C ${UPSTREAM} -xz && chown -R nobody ${UPSTREAM}`,
             packed,
         );

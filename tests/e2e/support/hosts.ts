@@ -23,7 +23,7 @@ export function addressOf(host: string): string {
 type Verb = "add" | "remove" | "power-on" | "power-off" | "power-cut" | "partition" | "heal" | "wait" | "fill-disk";
 
 /** `node lab/hosts.mjs VERB …` */
-export async function lab(verb: Verb | "free-disk" | "up", ...args: string[]): Promise<void> {
+export async function lab(verb: Verb | "free-disk" | "reboot" | "up", ...args: string[]): Promise<void> {
     await must(process.execPath, [join(ROOT, "lab", "hosts.mjs"), verb, ...args], { timeoutSec: 900 });
 }
 
