@@ -9,6 +9,7 @@ import type { HostConfigInputs } from "./config";
 import {
     buildHostRequest,
     type HostRequest,
+    lacksSoftware,
     missingArtifacts,
     missingPackages,
     type Observation,
@@ -85,9 +86,8 @@ function completeRequest(job: HostJob, isInstalling: boolean): object {
     const { config, seen, forget, left, remove } = job;
     const request = buildHostRequest(remove === true ? withoutSharedFiles(config) : config, forget, left);
     const files = remove === true ? [] : [...readContents(job, request, isInstalling), ...driverFiles(config)];
-    // A repaired program has the digest that its unit was started with, but the process has read the damaged files.
-    const isBroken = (unit: string): boolean =>
-        seen.units[unit]?.crashLoop === true || missingArtifacts(config, seen).length > 0;
+    // Software that is installed again leaves the unit's digest as it was, but the rollout waits for a restart.
+    const isBroken = (unit: string): boolean => seen.units[unit]?.crashLoop === true || lacksSoftware(config, seen);
     return {
         ...request,
         contents: Object.fromEntries(files.map(([path, content]) => [path, content.toString("base64")])),

@@ -313,9 +313,13 @@ export const listDueRestarts = ({ replacedCode = {} }: Observation): string[] =>
             `${unit} needs a restart, because ${file} was upgraded; run pulumi-mesos reboot --all --if-needed`,
     );
 
+/** Whether something must be installed for which the service restarts. */
+export const lacksSoftware = (config: HostConfigInputs, seen: Observation): boolean =>
+    missingPackages(config, seen).some(causesRestart) || missingArtifacts(config, seen).length > 0;
+
 /** Whether bringing the host to its plan stops a unit for a moment. Owners and modes are corrected while it runs. */
 export function requiresRestart(config: HostConfigInputs, seen: Observation): boolean {
-    const isInstalling = missingPackages(config, seen).some(causesRestart) || missingArtifacts(config, seen).length > 0;
+    const isInstalling = lacksSoftware(config, seen);
     const isReplaced = (path: string): boolean => {
         const wanted = config.files[path];
         return wanted !== undefined && seen.files[path]?.sha256 !== contentDigest(wanted.content);

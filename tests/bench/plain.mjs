@@ -149,11 +149,11 @@ const RESTART = {
     agents: "systemctl restart mesos-agent",
 };
 
-/** Ansible's `copy` creates no folders, and the plan does not list those of systemd's drop-ins. */
+/** Ansible's `copy` creates no folders, and the plan does not list those of drop-ins and their programs. */
 function listDirectories({ directories, files }) {
     const dropIns = Object.keys(files)
         .map((path) => dirname(path))
-        .filter((path) => path.startsWith("/etc/systemd/system/"))
+        .filter((path) => path.startsWith("/etc/systemd/system/") || path === "/usr/local/lib/pulumi-mesos")
         .map((path) => [path, { mode: "0755", owner: "root", group: "root" }]);
     return Object.entries({ ...Object.fromEntries(dropIns), ...directories }).map(([path, d]) => ({ path, ...d }));
 }

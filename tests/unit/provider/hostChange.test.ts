@@ -12,9 +12,16 @@ describe("the steps of a change", () => {
     test.each([
         [{}, ["files, then units"]],
         [{ packages: {} }, ["files", "install packages", "units"]],
+        [{ wasInstallationCut: true }, ["files", "finish the interrupted installation", "units"]],
         [{ lacksNode: true }, ["files", "install Node.js", "units"]],
     ])("depend on what is missing: %j", (seen, titles) => {
         expect(titlesOf({ config, seen: observation(config, seen) })).toEqual(titles);
+    });
+
+    test("restart the units after a package has been installed again", () => {
+        const findArguments = (seen: object) => argumentsOf({ config, seen: observation(config, seen) }, "converge");
+        expect(findArguments({})).toMatchObject({ request: { crashing: [] } });
+        expect(findArguments({ packages: {} })).toMatchObject({ request: { crashing: Object.keys(config.units) } });
     });
 
     test("begin with the repository's key and the file system's tools, which other changes do not need", () => {

@@ -15,7 +15,7 @@ GRACE=14.days.ago
 
 is_older() { [ -n "$(find "$1" -mmin "+$(($2 * 1440))")" ]; }
 
-is_readable() { git --git-dir="$copy" rev-list --all --no-walk --objects >/dev/null 2>&1; }
+is_readable() { git --git-dir="$copy" rev-list --all --no-walk >/dev/null 2>&1; }
 
 # The copy is never there in part.
 remove_copy() {
