@@ -52,7 +52,9 @@ boot() {
   mount -t tmpfs -o size=3G memory "$h/memory"
   while :; do
     echo "$(date +%T) $(basename "$h"): power on"
-    read -ra options <<<"$(debugfs -R 'cat /etc/kernel/cmdline' "$h/disk.img" 2>/dev/null)"
+    # After a power cut, debugfs may refuse the disk until its journal has been replayed.
+    e2fsck -p -E journal_only "$h/disk.img" || true
+    read -ra options <<<"$(debugfs -c -R 'cat /etc/kernel/cmdline' "$h/disk.img")"
     # With the newer network driver `vec`, large transfers stall.
     run_kernel mem=2G "${disks[@]}" root=/dev/ubda ro "uml_dir=$h/memory" "eth0=tuntap,$tap,$mac" \
       con=null con0=null,fd:1 ssl=null "${options[@]}" </dev/null &
