@@ -14,8 +14,8 @@ install_system() {
   find "$root/etc/systemd" "$root/usr/local/sbin" -name 'lab-cgroups*' -delete
   sed -i '/^force-unsafe-io$/d' "$root"/etc/dpkg/dpkg.cfg.d/*
   sed -i 's/^Name=host0$/Name=eth0/' "$root/etc/systemd/network/10-host0.network"
-  # Otherwise, each login would wait seconds for root's own systemd.
-  install -D -m 644 /dev/null "$root/var/lib/systemd/linger/root"
+  # With it, a login waits for a running `daemon-reload`, which can take half a minute on this kernel.
+  sed -i /pam_systemd/d "$root/etc/pam.d/common-session"
   mkdir -p "$root/usr/lib/modules"
   for modules in "$root"/usr/lib/uml/modules/*; do
     mv "$modules" "$root/usr/lib/modules"
@@ -52,7 +52,9 @@ boot() {
   mount -t tmpfs -o size=3G memory "$h/memory"
   while :; do
     echo "$(date +%T) $(basename "$h"): power on"
-    read -ra options <<<"$(debugfs -R 'cat /etc/kernel/cmdline' "$h/disk.img" 2>/dev/null)"
+    # After a power cut, debugfs may refuse the disk until its journal has been replayed.
+    e2fsck -p -E journal_only "$h/disk.img" || true
+    read -ra options <<<"$(debugfs -c -R 'cat /etc/kernel/cmdline' "$h/disk.img")"
     # With the newer network driver `vec`, large transfers stall.
     run_kernel mem=2G "${disks[@]}" root=/dev/ubda ro "uml_dir=$h/memory" "eth0=tuntap,$tap,$mac" \
       con=null con0=null,fd:1 ssl=null "${options[@]}" </dev/null &
