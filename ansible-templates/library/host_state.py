@@ -65,6 +65,7 @@ def inspect(request):
         "cgroup": "v2" if os.path.exists("/sys/fs/cgroup/cgroup.controllers") else "v1",
         "hasV2Mount": b" cgroup2 " in (read_bytes("/proc/mounts") or b""),
         "freeMiB": {path: shutil.disk_usage(existing_parent(path)).free >> 20 for path in request.get("freeMiB", {})},
+        "memMiB": os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") >> 20,
         "packages": versions, "files": files, "contents": contents,
         "directories": {path: permissions(path) for path in request.get("directories", {}) if os.path.isdir(path)},
         "users": {name: uid for name, uid in ids.items() if uid is not None}, "units": units,

@@ -71,6 +71,8 @@ export interface Observation {
     readonly volume?: VolumeState;
     /** Mount points at or above the service's data on which nothing is mounted. @default - none */
     readonly missingMounts?: readonly string[];
+    /** All that the kernel can use. @default - unknown */
+    readonly memMiB?: number;
     /** The host went down during an installation. @default false */
     readonly wasInstallationCut?: boolean;
     /** Those of the request's rivals that run or are enabled. */

@@ -1,5 +1,4 @@
 /** The team's public keys on one host. */
-import program from "../../ansible-templates/library/host_keys.py";
 import { loginUser } from "../../clients/ssh/arguments";
 import type { Connection } from "../../clients/ssh/connection";
 import { fingerprintOf } from "../../clients/ssh/knownHosts";
@@ -52,8 +51,8 @@ export class AuthorizedKeysFile {
 
     private async send(request: KeyRequest): Promise<KeyChanges> {
         const { connection } = this.target;
-        const code = `${program}\nanswer_keys(${toPython({ ...request, cluster: this.cluster, user: loginUser(connection) })})`;
-        const options = { code, step: STEP, timeoutSec: 60 };
+        const code = `answer_keys(${toPython({ ...request, cluster: this.cluster, user: loginUser(connection) })})`;
+        const options = { modules: ["host_keys"], code, step: STEP, timeoutSec: 60 } as const;
         const answer = (await runOnHost(this.ssh, this.host, connection, options)) as KeyChanges | { fault: string };
         if ("fault" in answer) throw new HostError(this.host, STEP, answer.fault);
         return answer;

@@ -11,6 +11,7 @@ type Module =
     | "host_docker"
     | "host_image"
     | "host_install"
+    | "host_keys"
     | "host_programs"
     | "host_reboot"
     | "host_repair"

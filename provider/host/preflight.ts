@@ -98,14 +98,18 @@ export function findPreflightFaults(config: HostConfigInputs, seen: Observation)
 
 /** What may go wrong on this host, but need not. */
 export function findPreflightWarnings(config: HostConfigInputs, seen: Observation): string[] {
-    const { preflight } = config;
-    const { os, osVersion, osName, unresolved = [] } = seen;
+    const { preflight, service } = config;
+    const { os, osVersion, osName, unresolved = [], memMiB = Infinity } = seen;
     const versions = (preflight.os ?? knownSystems)[os];
     const isKnown = versions?.length === 0 || versions?.some((version) => `${osVersion}.`.startsWith(`${version}.`));
     const warnings = isKnown === true ? [] : [`${osName} is not one of the known systems (docs/systems.md)`];
     if (unresolved.length > 0)
         warnings.push(
             `cannot resolve the names of agents such as ${unresolved.slice(0, 3).join(", ")}, so Marathon's own HTTP and TCP health checks fail there; add them to DNS, or set \`hostname\` of these hosts to their DNS names or to \`address\``,
+        );
+    if (service.kind === "mesosAgent" && service.resources.memMiB > memMiB)
+        warnings.push(
+            `the pool ${service.pool} offers ${service.resources.memMiB} MiB of memory, but the host has only ${memMiB}, so the kernel may kill tasks that keep their limits; lower resources.memMiB, and leave some for the system`,
         );
     return [...warnings, ...findSystemWarnings(config, seen)];
 }

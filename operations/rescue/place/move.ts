@@ -97,7 +97,9 @@ export function planMove(site: RescueSite, all: Resources, cloud: CloudSurvey): 
     const hosts = findLeftHosts(site, own, cloud, abandoned);
     // A bastion may have no service.
     const machines = resourcesOf(own, "Machine").filter(({ inputs }) => abandoned.has(asString(inputs?.["instance"])));
-    const forgotten = new Set([...hosts.flatMap(({ urns }) => urns), ...machines.map(({ urn }) => urn)]);
+    // Otherwise `up` would take the team's keys off the old hosts, even in a rehearsal. Hosts that stay show which keys are the site's.
+    const keys = hosts.length + machines.length > 0 ? resourcesOf(own, "AuthorizedKeys") : [];
+    const forgotten = new Set([...hosts.flatMap(({ urns }) => urns), ...[...machines, ...keys].map(({ urn }) => urn)]);
     const addresses = [
         ...hosts.flatMap((host) => host.addresses),
         ...machines.map(({ inputs }) => asString(asObject(inputs?.["connection"])["address"])),

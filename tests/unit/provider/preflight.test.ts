@@ -1,7 +1,7 @@
 import type { Observation } from "../../../provider/host/inspect";
 import { findPreflightFaults, findPreflightWarnings } from "../../../provider/host/preflight";
 import { mesosInstall } from "../../../site/plan/distribution";
-import { hostConfig, observation, zookeeperService } from "../../fakes/host";
+import { agentService, hostConfig, observation, zookeeperService } from "../../fakes/host";
 
 const configWith = (preflight: object = {}, changes: object = {}) =>
     hostConfig("m1", zookeeperService, { preflight: { freeMiB: {}, cgroup: "any", ...preflight }, ...changes });
@@ -88,4 +88,11 @@ test("a missing mount is refused, unless it is the data volume that the run moun
         volume: { state: "formatted", detail: "" },
     });
     expect(findPreflightFaults(config, seen)).toEqual([expect.stringMatching(/^\/data is not mounted/)]);
+});
+
+test("an agent that offers more memory than its host has gets a warning", () => {
+    const config = hostConfig("w1", agentService);
+    const warn = (memMiB: number) => findPreflightWarnings(config, observation(config, { memMiB }));
+    expect(warn(agentService.resources.memMiB)).toEqual([]);
+    expect(warn(7)).toEqual([expect.stringContaining("but the host has only 7,")]);
 });

@@ -97,3 +97,15 @@ test("a deployed site cannot be declared a rehearsal", () => {
         issues: [{ code: "REHEARSAL_REAL" }],
     });
 });
+
+test.each([{}, { rehearsal: {} }])("the keys of the old hosts are forgotten, not removed (%j)", (more) => {
+    const type = "mesos:index:AuthorizedKeys";
+    const keys = {
+        urn: `urn:pulumi:lab::pulumi-mesos::pulumi-mesos:shared:TeamKeys$${type}::keys`,
+        type,
+        custom: true,
+    };
+    const text = editResources(state, (all) => [...all, keys]);
+    expect(moveToNewPlace(siteWith([]), NO_CLOUD)(text)).toContain(type);
+    expect(moveToNewPlace(siteWith(NUMBERS, "drill", more), NO_CLOUD)(text)).not.toContain(type);
+});
