@@ -113,7 +113,11 @@ describeOnHosts("clients of a site of d138a8f do not notice", () => {
                 crashLoopSec: 60,
                 taskKilling: true,
                 logDefinitions: false,
-                settings: { ...marathon.settings, scale_apps_interval: 15_000 },
+                settings: {
+                    scale_apps_interval: 15_000,
+                    launch_queue_request_timeout: 30_000,
+                    leader_proxy_read_timeout: 30_000,
+                },
             },
             metronome: { ...metronome, logDefinitions: false },
             loadBalancer: { hosts: BALANCERS, drainSec: 0 },

@@ -44,7 +44,7 @@ export function declareServices(
                 ...marathon,
                 port: MARATHON_PORT,
                 ...(timeoutSec !== undefined && { timeoutSec, onFailure: "rollBack" }),
-                settings: { ...marathon.settings, ...settings },
+                settings: { ...settings },
             },
             metronome: {
                 members: [METRONOME_HOST],

@@ -51,7 +51,9 @@ async function startHost(instance?: string) {
         urn: "u",
         name: "keys",
         outputs,
-        log: (severity, line) => void (severity === "warning" && warnings.push(line)),
+        log(severity, line) {
+            if (severity === "warning") warnings.push(line);
+        },
     });
     return {
         home,
