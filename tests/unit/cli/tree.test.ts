@@ -43,7 +43,7 @@ test("completion offers Pulumi's other commands, but not the verbs of npm script
 test.each([
     ["backup", "list inspect --stack --cwd --to --from --cluster --check --color --help"],
     ["backup -s prod list", "--stack --cwd --from --cluster --color --help"],
-    ["lab host --hybrid add bm7", "--cwd --hybrid --disk --os --help"],
+    ["lab host --hybrid add bm7", "--cwd --hybrid --disk --os --own-kernel --data-disk --help"],
     ["up", "--color --stack --cwd --help"],
     ["completion", "bash zsh --help"],
     ["report --look", "yes no try"],
