@@ -4,6 +4,7 @@
  */
 import { mkdirSync, readdirSync, rmSync, statfsSync, statSync } from "node:fs";
 import { join } from "node:path";
+import type { PublishedRun } from "../../../clients/releases/types";
 import { flushTree, readJson, renameDurably, writeText } from "../../../programs/service/files";
 import { messageOf } from "../../../programs/service/process";
 import { formatJson } from "../../../programs/service/statusServer";
@@ -28,6 +29,8 @@ export interface StoreStatus {
     readonly version: string;
     /** Newest first. */
     readonly runs: readonly RunRecord[];
+    /** The newest published runs of each build and its latest one, newest first. Versions up to 1.2 lack it. */
+    readonly releases?: readonly PublishedRun[];
     readonly mirror: readonly SourceState[];
     /** Of open pull requests. */
     readonly checks: readonly Check[];
