@@ -37,11 +37,13 @@ a { color: var(--lead); } p { margin: .2rem 0; }
 .bar { display: block; width: 100%; height: .35rem; margin-top: .2rem; border-radius: .2rem; background: var(--free); } .bar rect { fill: var(--used); }
 .pages { display: flex; flex-wrap: wrap; gap: .2rem 1.1rem; list-style: none; margin: 0; padding: 0; }
 pre { background: var(--card); border: 1px solid var(--line); border-radius: .4rem; padding: .5rem .7rem; margin: .3rem 0 1rem; font-size: .85rem; white-space: pre-wrap; overflow-wrap: anywhere; }
-nav { display: flex; gap: 1.1rem; margin-top: .4rem; } .reason { margin: 1rem 0; } main { overflow-wrap: break-word; }
+nav.site { margin: 0 0 1rem; padding-bottom: .6rem; border-bottom: 1px solid var(--line); } nav.site a { padding: .1rem 0; }
+form { display: inline; } button { font: inherit; } progress { width: 100%; } figure { margin: 0; max-width: 50rem; } .good { color: var(--ok); font-weight: 600; }
+nav { display: flex; flex-wrap: wrap; align-items: baseline; gap: .2rem 1.1rem; margin-top: .4rem; } .reason { margin: 1rem 0; } main { overflow-wrap: break-word; }
 .scroll { overflow-x: auto; }
 table { border-collapse: collapse; width: 100%; font-size: .88rem; }
 th, td { text-align: left; vertical-align: top; padding: .3rem .9rem .3rem 0; border-top: 1px solid var(--line); }
-thead th { border: 0; color: var(--soft); font-weight: 600; } tbody th, td.short { white-space: nowrap; } td .bar { width: 7rem; }
+thead th { border: 0; color: var(--soft); font-weight: 600; } tbody th, td.short { white-space: nowrap; } td .bar { width: 7rem; } td.version { min-width: 9rem; }
 tr:target { outline: 2px solid var(--lead); }
 #notice { position: sticky; top: 0; z-index: 1; margin: 0; background: var(--restBack); color: var(--rest); font-weight: 600; }
 #notice:not(:empty) { border: 1px solid var(--rest); border-radius: .4rem; padding: .5rem 1rem; margin: .6rem 0; }

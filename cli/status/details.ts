@@ -1,6 +1,7 @@
 /** The pages behind the live status: tasks, their output, and the answers of `why`. They only read. */
 import { UsageError } from "../../common/errors";
 import { html, type Html, type HtmlContent, joinHtml } from "../../common/html";
+import { renderTable } from "../../common/pageShell";
 import type { Answer, Reason } from "../../operations/diagnose/answer";
 import { answerQuestion } from "../../operations/diagnose/question";
 import type { Target } from "../../operations/observe/findTarget";
@@ -10,7 +11,7 @@ import { selectTasks, type SubjectKind } from "../../operations/observe/tasks/se
 import { TaskReader } from "../../operations/observe/tasks/siteTasks";
 import { readTaskList, type TaskList, type TaskRow } from "../../operations/observe/tasks/taskList";
 import { describeEmpty, taskCells, taskColumns } from "../taskTable";
-import { renderLink, renderTable } from "./page";
+import { renderLink } from "./page";
 
 export interface DetailPage {
     readonly title: string;

@@ -1,6 +1,6 @@
 /** The state of a site as one HTML file, without scripts and without anything to load. */
 import { html, type Html, type HtmlContent, joinHtml } from "../../common/html";
-import { style } from "../../common/pageStyle";
+import { renderBar, renderDocument, renderTable } from "../../common/pageShell";
 import { toGiB } from "../../common/wording";
 import { formatTime } from "../../operations/observe/amounts";
 import {
@@ -8,12 +8,14 @@ import {
     servicesOnHosts,
     type ServiceStatus,
     type SiteStatus,
+    type WorkStatus,
 } from "../../operations/observe/status/model";
 import { type Fact, factsOf, listUndeclared, verdictOf } from "../../operations/observe/status/summary";
+import { renderRoles } from "../../operations/observe/view/roles";
+import { renderWork } from "../../operations/observe/view/work";
 import { fullNameOf, isDefinition } from "../../operations/observe/work/item";
 import { formatBackup } from "../../operations/rescue/backupStatus";
-import { anchorOf, renderBar, renderPicture } from "./picture";
-import { listRoleCells, listShareNotes, roleColumns } from "./shares";
+import { anchorOf, renderPicture } from "./picture";
 
 function renderFact({ name, text, state, load }: Fact): Html {
     const attribute = state === "well" ? "" : html` class="${state}"`;
@@ -32,30 +34,12 @@ function renderService({ what, pool, state, version, trouble }: ServiceStatus): 
 export const renderLink = (text: string, page: string, query: Readonly<Record<string, string>>): Html =>
     html`<a href="${page}?${new URLSearchParams(query).toString()}">${text}</a>`;
 
-function renderWork({ work = [] }: SiteStatus, hasDetails: boolean): Html {
-    const rows = work.map((item) => {
-        const { kind, name, state, text, progress } = item;
-        const query: Record<string, string> = isDefinition(item) ? { name, kind } : { name: fullNameOf(item) };
-        return [
-            html`<tr id="work-${encodeURIComponent(`${kind} ${name}`)}">`,
-            html`<th scope="row">${hasDetails ? renderLink(name, "why", query) : name}</th>`,
-            html`<td class="short">${kind}</td><td class="short"><span class="${state}">${state}</span></td>`,
-            html`<td>${text}${progress === undefined ? "" : renderBar(progress)}</td></tr>`,
-        ];
-    });
-    return rows.length === 0
-        ? html``
-        : html`<h2>Work</h2>\n${renderTable(["work", "kind", "state", "details"], rows)}\n`;
-}
-
-function renderRoles(status: SiteStatus): Html {
-    const rows = listRoleCells(status).map(
-        ([name = "", ...cells]) =>
-            html`<tr><th scope="row">${name}</th>${cells.map((cell) => html`<td>${cell}</td>`)}</tr>`,
+const linkToWhy = (item: WorkStatus): Html =>
+    renderLink(
+        item.name,
+        "why",
+        isDefinition(item) ? { name: item.name, kind: item.kind } : { name: fullNameOf(item) },
     );
-    const notes = listShareNotes(status).map((note) => html`<p class="soft">${note}</p>`);
-    return rows.length === 0 ? html`` : html`<h2>Roles</h2>\n${renderTable(roleColumns, rows)}${notes}\n`;
-}
 
 function renderHost(
     zone: string,
@@ -74,11 +58,6 @@ function renderHost(
         html`<td>${joinHtml(services.map(renderService), " ")}${marks}</td>`,
         html`<td class="short">${cpus ?? ""}</td><td class="short">${memory ?? ""}</td></tr>`,
     ];
-}
-
-export function renderTable(titles: readonly string[], rows: readonly HtmlContent[]): Html {
-    const head = titles.map((title) => html`<th scope="col">${title}</th>`);
-    return html`<div class="scroll" role="region" aria-label="${titles[0] ?? ""}" tabindex="0"><table><thead><tr>${head}</tr></thead><tbody>\n${joinHtml(rows)}\n</tbody></table></div>`;
 }
 
 const renderRow = (name: string, text: string): Html => html`<tr><th scope="row">${name}</th><td>${text}</td></tr>`;
@@ -141,7 +120,7 @@ export function renderMain(status: SiteStatus, hasDetails = false): Html {
 <dl class="facts">
 ${joinHtml(factsOf(status).map(renderFact))}
 </dl>
-${renderWork(status, hasDetails)}${renderRoles(status)}${renderPages(status)}<h2>Zones</h2>
+${renderWork(status.work ?? [], hasDetails ? linkToWhy : ({ name }) => name)}${renderRoles(status)}${renderPages(status)}<h2>Zones</h2>
 ${renderPicture(status)}
 <h2>Hosts</h2>
 ${renderTable(["host", "address", "zone", "services", "CPUs", "memory"], hostRows)}
@@ -152,20 +131,6 @@ ${renderDrift(status, hosts)}
 <h2>Expiries</h2>
 ${renderExpiries(status)}`;
 }
-
-/** @param head more elements for the page's head */
-export const renderDocument = (title: string, body: Html, head: HtmlContent = ""): string =>
-    html`<!DOCTYPE html>
-<html lang="en">
-<head>
-<meta charset="utf-8">
-<meta name="viewport" content="width=device-width, initial-scale=1">${head}
-<title>${title}</title>
-<style>${style}</style>
-</head>
-${body}
-</html>
-`.source;
 
 /** @param refreshSec how often a browser reloads the page. @default - never */
 export function renderPage(status: SiteStatus, refreshSec?: number): string {

@@ -1,13 +1,13 @@
 /** The picture of a site: its zones, each with its servers and the agents of each pool. */
 import { groupBy } from "../../common/groupBy";
 import { html, type Html, joinHtml } from "../../common/html";
+import { renderBar } from "../../common/pageShell";
 import { formatCount } from "../../common/wording";
 import {
     type HostStatus,
     type ServiceStatus,
     type SiteStatus,
     sumLoads,
-    type Usage,
     type Zone,
 } from "../../operations/observe/status/model";
 
@@ -24,12 +24,6 @@ const suffixes: Readonly<Record<ServiceStatus["state"], string>> = {
     down: " down",
     unknown: ": state unknown",
 };
-
-/** An image instead of a style attribute, which the policy of the served page forbids. The numbers stand beside it. */
-export function renderBar({ used, total }: Usage): Html {
-    const percent = total === 0 ? 0 : Math.min(100, Math.round((100 * used) / total));
-    return html`<svg class="bar" viewBox="0 0 100 1" preserveAspectRatio="none" aria-hidden="true"><rect width="${percent}" height="1"></rect></svg>`;
-}
 
 /** The CSS class for the worst state of the host's services. */
 function classOf({ services }: HostStatus): string {

@@ -8,9 +8,10 @@ import { join } from "node:path";
 import { privateFolder } from "../../clients/ssh/privateFolder";
 import { firstLine, isUsageError, UsageError } from "../../common/errors";
 import type { SiteStatus } from "../../operations/observe/status/model";
+import { securityHeaders } from "../../operations/observe/view/liveBody";
 import { type Answer, createHttpServer, type RequestHandler } from "../../programs/service/httpServer";
 import type { DetailReader } from "./details";
-import { contentSecurityPolicy, renderDetailPage, renderLivePage } from "./livePage";
+import { renderDetailPage, renderLivePage } from "./livePage";
 
 export interface ServeOptions {
     readonly stack: string;
@@ -37,13 +38,6 @@ export function parsePort(text = String(defaultPort)): number {
         throw new UsageError(`--port is "${text}": 0 to 65535 are allowed`);
     return Number(text);
 }
-
-const securityHeaders = {
-    "Content-Security-Policy": contentSecurityPolicy,
-    "Cache-Control": "no-store",
-    "Cross-Origin-Resource-Policy": "same-origin",
-    "Referrer-Policy": "no-referrer",
-};
 
 /** A web site whose name points to this machine (DNS rebinding) could read the page otherwise. Tunnels may change the port. */
 const isLocalName = (host = ""): boolean => /^(127\.0\.0\.1|localhost|\[::1\])(:\d+)?$/i.test(host);

@@ -1,47 +1,9 @@
-/** The roles' shares and core-hours as the cells of tables. */
+/** The roles' core-hours as a table. */
 import { UsageError } from "../../common/errors";
 import { convertAmount } from "../../common/units";
-import { alignColumns, formatCount, formatDuration } from "../../common/wording";
-import { formatMiB, formatTime, joinWords } from "../../operations/observe/amounts";
+import { alignColumns } from "../../common/wording";
+import { formatTime } from "../../operations/observe/amounts";
 import type { CoreHoursReport, Period } from "../../operations/observe/shares/coreHours";
-import type { RoleShare } from "../../operations/observe/shares/roles";
-import type { SiteStatus } from "../../operations/observe/status/model";
-
-export const roleColumns = ["role", "weight", "uses", "waiting"];
-const MAX_NAMED = 3;
-
-function describeWaiting(waiting: RoleShare["waiting"], at: string): string {
-    const named = waiting.slice(0, MAX_NAMED).map(({ name, project, count, cpus, since }) => {
-        const what = project === undefined ? name : formatCount(count, "worker");
-        const waitedSec = Math.max(0, Math.round((Date.parse(at) - Date.parse(since ?? at)) / 1000));
-        return `${what} (${formatCount(cpus, "CPU")})${since === undefined ? "" : ` for ${formatDuration(waitedSec)}`}`;
-    });
-    return [...named, ...(waiting.length > MAX_NAMED ? [`${waiting.length - MAX_NAMED} more`] : [])].join("; ");
-}
-
-/** A row for each role, and below it one for each of its projects. */
-export const listRoleCells = ({ shares, at }: SiteStatus): string[][] =>
-    (shares?.roles ?? []).flatMap((role) => {
-        const waitingOf = (project: string | undefined): string =>
-            describeWaiting(
-                role.waiting.filter((work) => work.project === project),
-                at,
-            );
-        return [
-            [
-                role.name,
-                String(role.weight),
-                `${formatCount(role.cpus, "CPU")}, ${formatMiB(role.memMiB)}`,
-                waitingOf(undefined),
-            ],
-            ...role.projects.map(({ name, cpus }) => [`- ${name}`, "", formatCount(cpus, "CPU"), waitingOf(name)]),
-        ];
-    });
-
-export const listShareNotes = ({ shares }: SiteStatus): string[] =>
-    shares === undefined || shares.unread.length === 0
-        ? []
-        : [`What waits in ${joinWords(shares.unread)} is not known.`];
 
 /** @param text `7d`, or two dates or times in ISO 8601 with `..` between them */
 export function parsePeriod(text: string, nowMs: number): Period {

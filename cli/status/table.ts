@@ -11,7 +11,7 @@ import type {
     Zone,
 } from "../../operations/observe/status/model";
 import { factsOf, listUndeclared, nextExpiry, verdictOf } from "../../operations/observe/status/summary";
-import { listRoleCells, listShareNotes, roleColumns } from "./shares";
+import { listRoleCells, listShareNotes, roleColumns } from "../../operations/observe/view/roles";
 
 export interface Terminal {
     /** Longer lines are cut. @default - no limit */

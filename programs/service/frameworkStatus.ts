@@ -2,7 +2,7 @@
 import { html, type Html } from "../../common/html";
 import type { Waiting } from "../sharing/waiting";
 import type { Clearance } from "../sharing/yielding";
-import { formatPage, formatSection, formatTroubles } from "./html";
+import { formatPage, formatSection, formatTroubles, linkToUrl } from "./html";
 import type { Answer } from "./httpServer";
 import { createMetric, type Metric } from "./prometheus";
 import { answerStatus, type StatusPages } from "./statusServer";
@@ -58,7 +58,7 @@ export const statusMetrics = ({ leads, troubles, master }: FrameworkStatus): Met
 
 function describeRole({ leads, leader, master, suppressed }: FrameworkStatus): Html {
     if (!leads) {
-        return html`On standby; the leader is ${leader ?? "unknown"}.`;
+        return html`On standby; the leader is ${leader === undefined ? "unknown" : linkToUrl(`http://${leader}/`, leader)}.`;
     }
     const subscription = master === undefined ? html`<b>not subscribed</b>` : `subscribed to ${master}`;
     return html`Leader, ${subscription}${suppressed === true ? ", needs no offers" : ""}.`;

@@ -6,6 +6,7 @@ import { formatPath } from "../fieldPath";
 import { expandRange, type RangeItem } from "../hostRanges";
 import type { Distribution, HostConfigEntry, SiteConfig, SshConfig } from "../schema";
 import { unassignedAddress } from "../unknownValues";
+import type { HostSpec } from "./hostSpec";
 import type { FaultDomain, QuorumMember } from "./types";
 
 /** An entry of kind `openstack`. */
@@ -33,6 +34,8 @@ export interface Host {
     readonly vm?: VirtualMachineEntry;
     /** By kind of service, the ports that other hosts connect to, e.g. "5050/tcp". @default - not known before the plan */
     readonly ports?: Readonly<Record<string, readonly string[] | undefined>>;
+    /** By kind of service, the files from which its page takes its links. @default - the host serves no page */
+    readonly pageFiles?: Readonly<Record<string, HostSpec["files"] | undefined>>;
     /** Position in its range, which selects the item of other ranges that pair with it. */
     readonly offset: number;
     /** Path of its entry in the stack file. */

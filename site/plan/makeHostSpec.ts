@@ -32,7 +32,7 @@ export function makeHostSpec(host: Host, service: ServiceSpec): HostSpec {
         nodejs: host.nodejs && releaseArtifact("node", host.nodejs),
         users: service.users ?? [],
         directories: service.directories ?? {},
-        files: service.files,
+        files: { ...service.files, ...host.pageFiles?.[service.service.kind] },
         units: service.units,
         service: service.service,
         protect: host.protect,

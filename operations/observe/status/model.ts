@@ -7,7 +7,7 @@ import type { WorkIds } from "../../../stack/declaredWork";
 import type { BackupStatus } from "../../rescue/backupStatus";
 import type { MachineState } from "../machines";
 import type { AutoscalerStatus } from "../pools/status";
-import type { SiteShares } from "../shares/roles";
+import type { SiteShares } from "../shares/roleShares";
 import type { WorkItem } from "../work/item";
 
 export type State = "leader" | "follower" | "serving" | "active" | "drained" | "inactive" | "down" | "unknown";

@@ -36,12 +36,17 @@ function existingPages({ marathon, metronome }: SiteConfig): ServicePage[] {
     ];
 }
 
-export function listPages(plan: SitePlan, site: SiteConfig): ServicePage[] {
-    const monitors = plan.monitoring?.monitors ?? [];
-    const monitorUrls = monitors.map(({ connection, service }) =>
-        "port" in service ? `http://${connection.address}:${service.port}` : "",
+const plainPages = (members: readonly HostSpec[] = []): ServicePage[] =>
+    memberPages(
+        members,
+        members.map(({ connection, service }) =>
+            "port" in service ? `http://${connection.address}:${service.port}` : "",
+        ),
     );
+
+export function listPages(plan: SitePlan, site: SiteConfig): ServicePage[] {
     return [
+        ...plainPages(plan.frontPages),
         ...masterPages(plan),
         ...plan.schedulers.flatMap(({ kind, members, urls }) =>
             memberPages(members, urls, kind === "metronome" ? METRONOME_PAGE : undefined),
@@ -50,6 +55,6 @@ export function listPages(plan: SitePlan, site: SiteConfig): ServicePage[] {
         ...listParts(plan, "frameworks").flatMap(({ members, urls }) => memberPages(members, urls)),
         ...listParts(plan, "pages"),
         // Only the root works in all builds: Debian's has its pages below /classic.
-        ...memberPages(monitors, monitorUrls),
+        ...plainPages(plan.monitoring?.monitors),
     ];
 }

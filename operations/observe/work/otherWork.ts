@@ -1,18 +1,18 @@
 /** The work that Marathon and Metronome do not know: orphans, what workloads report, quotas, and alerts. */
 import { HttpGroup } from "../../../clients/http/group";
-import { parseRoles, type RoleState } from "../../../clients/mesos/state";
+import { parseRoles } from "../../../clients/mesos/state";
 import { firstLine } from "../../../common/errors";
 import { groupBy } from "../../../common/groupBy";
 import { asObject, asString, isObject, type JsonObject, objectsIn } from "../../../common/json";
-import { compareNames } from "../../../common/wording";
 import { routeToMembers } from "../../../site/plan/routes";
 import { listServices } from "../../../site/plan/services";
 import type { WorkState } from "../../../site/workloads/work";
 import { listReportedWork } from "../../../site/workloads/workload";
-import { formatMoment, resourceKinds } from "../amounts";
+import { formatMoment } from "../amounts";
 import type { SiteServers } from "../servers";
 import type { WorkItem } from "./item";
 import { readOrphans } from "./orphans";
+import { listQuotas } from "./quotas";
 
 /** A page has no leader to wait for. */
 const timeouts = { answerMs: 5000, failoverMs: 0, retryMs: 100 };
@@ -57,35 +57,13 @@ async function readReportedWork(servers: SiteServers): Promise<WorkItem[]> {
     return (await Promise.all(readGroup)).flat();
 }
 
-/** A quota that is used up does its job. The work that waits for it is listed on its own. */
-export function describeQuota({ limits, guarantees, consumed }: RoleState): WorkState {
-    const shares = resourceKinds.flatMap(({ field, formatShare }) => {
-        const total = limits[field] ?? guarantees[field];
-        const used = consumed[field] ?? 0;
-        if (total === undefined) return [];
-        const isLimit = field in limits;
-        return [{ used, total, isLimit, text: `${formatShare(used, total)}${isLimit ? "" : " guaranteed"}` }];
-    });
-    const limited = shares.filter(({ isLimit, total }) => isLimit && total > 0);
-    const [fullest] = limited.sort((a, b) => b.used / b.total - a.used / a.total);
-    const isFull = fullest !== undefined && fullest.used >= fullest.total;
-    return {
-        state: isFull ? "busy" : "ok",
-        text: `${isFull ? "used up: " : ""}${shares.map(({ text }) => text).join(", ")}`,
-        progress: fullest && { used: fullest.used, total: fullest.total },
-    };
-}
-
 async function readQuotas(servers: SiteServers): Promise<WorkItem[]> {
     const answer = await servers.tryRead("Mesos", () => servers.masters.readPath("/roles"));
     if (answer === undefined) {
         const text = servers.failures.get("Mesos") ?? "";
         return Object.keys(servers.access.site.quotas).map((name) => ({ kind: "quota", name, state: "unknown", text }));
     }
-    return parseRoles(answer)
-        .map((role) => ({ kind: "quota", name: role.name, ...describeQuota(role) }))
-        .filter(({ text }) => text !== "")
-        .sort((a, b) => compareNames(a.name, b.name));
+    return listQuotas(parseRoles(answer));
 }
 
 /** @param answers of each Prometheus to `/api/v1/rules` (docs/querying/api.md of Prometheus) */
@@ -108,10 +86,17 @@ export function describeAlerts(answers: readonly JsonObject[]): WorkItem[] {
             const [first] = since.keys();
             if (first === undefined) return { kind: "alert", name, state: "ok", text: "does not fire" };
             const runbook = asString(asObject(same[0]["annotations"])["runbook"]);
+            const pages = new Set(firing.map((alert) => asString(asObject(alert["annotations"])["page"])));
             const cause = {
                 text: `Its severity is ${asString(asObject(same[0]["labels"])["severity"])}.`,
-                evidence: Array.from(since, ([summary, at]) => `since ${formatMoment(at)}: ${summary}`),
-                fix: runbook === "" ? undefined : `follow ${runbook} of pulumi-mesos`,
+                evidence: [
+                    ...Array.from(since, ([summary, at]) => `since ${formatMoment(at)}: ${summary}`),
+                    ...[...pages].filter(Boolean).map((page) => `see ${page}`),
+                ],
+                fix:
+                    runbook === ""
+                        ? undefined
+                        : `follow ${runbook}${runbook.startsWith("docs/") ? " of pulumi-mesos" : ""}`,
             };
             const more = since.size > 1 ? ` (and ${since.size - 1} more)` : "";
             return { kind: "alert", name, state: "failing", text: `${first}${more}`, causes: [cause] };

@@ -1,30 +1,14 @@
 /** A campaign's pages. Links are relative, so that they also work in the copy that the run's folder keeps. */
 import { basename } from "node:path/posix";
 import { type Action, TASK_STATES, type TaskList, type TaskReport } from "../../../clients/batch/types";
-import { html, type Html, type HtmlContent, joinHtml } from "../../../common/html";
-import { style } from "../../../common/pageStyle";
+import { html, type Html, joinHtml } from "../../../common/html";
 import { formatDuration } from "../../../common/wording";
-import { formatTable, linkTo } from "../../../programs/service/html";
+import { formatPage, formatSection, linkTo } from "../../../programs/service/html";
 import type { Status, Summary } from "./api";
 import { plotProgress } from "./plot";
 
 /** Rows of a table on the main page. */
 const MAX_ROWS = 20;
-
-function formatPage(title: string, body: Html, refresh?: string): string {
-    return html`<!DOCTYPE html>
-<html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1"><title>${title}</title>
-${refresh === undefined ? "" : html`<meta http-equiv="refresh" content="${refresh}">`}
-<style>${style}body { max-width: 70rem; } form { display: inline; } button { font: inherit; } nav { flex-wrap: wrap; align-items: baseline; margin: .6rem 0; }
-progress { width: 100%; } figure { margin: 0; max-width: 50rem; }</style></head>
-<body><main>${body}</main></body></html>
-`.source;
-}
-
-const formatSection = (title: string, head: readonly string[], rows: readonly (readonly HtmlContent[])[]): Html =>
-    rows.length === 0
-        ? html``
-        : html`<h2>${title}</h2>\n<div class="scroll" tabindex="0">${formatTable(head, rows)}</div>\n`;
 
 function formatButton(action: Action, task?: string): Html {
     const query = task === undefined ? "" : `?${new URLSearchParams({ task }).toString()}`;

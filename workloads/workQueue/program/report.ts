@@ -140,7 +140,7 @@ export function formatWorkQueuePage(status: WorkQueueStatus): string {
         formatProjects(status),
         formatSection(
             "Managers",
-            ["project", "address", "version", "tasks waiting", "on workers", "workers", ""],
+            ["project", "address", "version", "tasks waiting", "on workers", "workers", "error"],
             managers.map(({ project, address, software = "", waiting, onWorkers, workersConnected, error = "" }) => [
                 project,
                 address,
@@ -158,7 +158,7 @@ export function formatWorkQueuePage(status: WorkQueueStatus): string {
         ),
         formatSection(
             "Catalogs",
-            ["catalog", ""],
+            ["catalog", "state"],
             catalogs.map(({ address, error }) => [address, error ?? "answers"]),
         ),
     ]);

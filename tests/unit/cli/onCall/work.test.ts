@@ -7,7 +7,7 @@ import type { JsonObject } from "../../../../common/json";
 import type { WorkStatus } from "../../../../operations/observe/status/model";
 import { problemsOf } from "../../../../operations/observe/status/problems";
 import { countRestarts } from "../../../../operations/observe/status/restarts";
-import { describeInstances, describeJob } from "../../../../operations/observe/work/definitions";
+import { describeInstances, describeJob } from "../../../../operations/observe/work/states";
 import { describeAlerts } from "../../../../operations/observe/work/otherWork";
 import { planSite } from "../../../../site";
 import { loadStack } from "../../../../site/load";

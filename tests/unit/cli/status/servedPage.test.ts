@@ -78,7 +78,7 @@ withBrowser("the page says when the command has ended, and recovers when it runs
     await stop();
     await untilTitle(page, /^no answer: /);
     const notice = "document.getElementById('notice').textContent";
-    expect(await page.evaluate(notice)).toMatch(/^The command that serves this page does not answer/);
+    expect(await page.evaluate(notice)).toMatch(/^The program that serves this page does not answer/);
     expect(await page.evaluate("document.querySelectorAll('tbody tr').length")).toBeGreaterThan(60);
     status = bigSite(60, true);
     await serve(port);

@@ -1,7 +1,8 @@
 import { parseRoles } from "../../../../clients/mesos/state";
-import { listRoleCells, parsePeriod } from "../../../../cli/status/shares";
-import { listRoleShares } from "../../../../operations/observe/shares/roles";
+import { parsePeriod } from "../../../../cli/status/shares";
+import { listRoleShares } from "../../../../operations/observe/shares/roleShares";
 import type { SiteStatus } from "../../../../operations/observe/status/model";
+import { listRoleCells } from "../../../../operations/observe/view/roles";
 import { findWaitingRuns } from "../../../../programs/sharing/waiting";
 
 test("a role is listed if it uses something or waits, with its projects", () => {
@@ -18,7 +19,7 @@ test("a role is listed if it uses something or waits, with its projects", () => 
         at: "2030-01-01T01:00:40Z",
         shares: { roles: listRoleShares(roles, { waiting, shares }), unread: [] },
     };
-    expect(listRoleCells(status as SiteStatus)).toEqual([
+    expect(listRoleCells(status)).toEqual([
         ["builds", "1", "0 CPUs, 0 MiB", "job nightly (20 CPUs) for 40 s"],
         ["mc", "2", "30 CPUs, 2 GiB", ""],
         ["- production-a", "", "30 CPUs", ""],

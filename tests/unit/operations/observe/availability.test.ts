@@ -4,7 +4,7 @@ import { parseAppStatus } from "../../../../clients/marathon/status";
 import type { SiteStatus } from "../../../../operations/observe/status/model";
 import { problemsOf } from "../../../../operations/observe/status/problems";
 import { readRecovery } from "../../../../operations/observe/status/recovery";
-import { describeInstances } from "../../../../operations/observe/work/definitions";
+import { describeInstances } from "../../../../operations/observe/work/states";
 
 const errors = (count: number, total: number): DiscoveryReport => ({
     isOutdated: false,

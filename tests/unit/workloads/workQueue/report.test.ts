@@ -51,7 +51,7 @@ test("metrics have Prometheus' format, with sums by project", () => {
 test("an instance on standby names the leader, and reports no workers", () => {
     expect(formatWorkQueueMetrics(STANDBY)).toContain("workqueue_framework_leader 0\n");
     expect(formatWorkQueueMetrics(STANDBY)).not.toContain("workers");
-    expect(formatWorkQueuePage(STANDBY)).toContain("the leader is h2:9099");
+    expect(formatWorkQueuePage(STANDBY)).toContain('the leader is <a href="http://h2:9099/">h2:9099</a>');
 });
 
 test("names from others are escaped on the page", () => {

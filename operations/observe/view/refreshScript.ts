@@ -4,7 +4,7 @@
  *
  * Text, because it runs in the browser: types and libraries of Node.js do not apply there.
  */
-import { html } from "../../common/html";
+import { html } from "../../../common/html";
 
 export const refreshScript = html`"use strict";
 const refreshMs = 1000 * Number(document.body.dataset.refreshSec);
@@ -19,7 +19,7 @@ function update(old, fresh) {
         old.nodeValue = fresh.nodeValue;
         return;
     }
-    for (const { name } of [...old.attributes]) if (!fresh.hasAttribute(name)) old.removeAttribute(name);
+    for (const { name } of [...old.attributes]) if (name !== "open" && !fresh.hasAttribute(name)) old.removeAttribute(name);
     for (const { name, value } of fresh.attributes) if (old.getAttribute(name) !== value) old.setAttribute(name, value);
     const unused = [...old.childNodes];
     const children = Array.from(fresh.childNodes, (child) => {
@@ -67,7 +67,7 @@ async function refresh() {
         noticeWhenOld();
     } catch {
         clearTimeout(oldTimer);
-        notice.textContent = "The command that serves this page does not answer; it may have ended. This is its last status.";
+        notice.textContent = "The program that serves this page does not answer; it may have ended. This is its last status.";
         document.title = "no answer: " + document.querySelector("h1").textContent;
     }
     scheduleRefresh();

@@ -1,0 +1,50 @@
+/** A release's way from its build to its users, as all pages show it. */
+import type { ReleaseRow } from "../../clients/releases/row";
+import type { PublishedRun } from "../../clients/releases/types";
+import { groupBy } from "../../common/groupBy";
+import { html, type Html, joinHtml } from "../../common/html";
+import { renderTable } from "../../common/pageShell";
+import { linkToUrl } from "../service/html";
+
+const GOOD_STATES = ["built", "passed", "delivered", "latest"];
+const BAD_STATES = ["failed", "refused", "lost", "differs", "rejected"];
+
+export function renderState(state: string): Html {
+    if (GOOD_STATES.includes(state)) return html`<span class="good">${state}</span>`;
+    return BAD_STATES.includes(state) ? html`<span class="failing">${state}</span>` : html`${state}`;
+}
+
+export function renderStanding({ standing, isLatest, decision }: PublishedRun): Html {
+    return html`${renderState(isLatest ? "latest" : standing)}${decision?.kind === "accept" ? ", accepted" : ""}`;
+}
+
+const joinLines = (lines: readonly Html[]): Html => joinHtml(lines, html`<br>`);
+
+export const renderVerdicts = ({ verdicts }: PublishedRun): Html =>
+    joinLines(
+        Object.entries(verdicts).map(([name, { state, url }]) => html`${linkToUrl(url, name)}: ${renderState(state)}`),
+    );
+
+export function renderDeliveries({ deliveries }: PublishedRun): Html {
+    const lines = Array.from(groupBy(deliveries, ({ delivery, state }) => `${delivery} ${state}`).values(), (same) => {
+        const { delivery, state, url } = same[0];
+        const formats = same.map(({ format }) => format).join(", ");
+        return html`${linkToUrl(url, delivery)}: ${renderState(state)} <small>${formats}</small>`;
+    });
+    return joinLines(lines);
+}
+
+function renderRow({ build, run, url, version, at, state, qa = "", published }: ReleaseRow): Html {
+    const time = new Date(at).toISOString().slice(0, 16).replace("T", " ");
+    const cells = [
+        html`${renderState(state)} ${url === undefined ? time : html`<a href="${url}">${time}</a>`}`,
+        renderState(qa),
+        ...[renderVerdicts, renderDeliveries, renderStanding].map((render) => (published ? render(published) : "")),
+    ];
+    return html`<tr id="run-${run}"><th scope="row">${build}</th><td class="version">${version}</td>${cells.map((cell) => html`<td class="short">${cell}</td>`)}</tr>`;
+}
+
+export function renderReleases(rows: readonly ReleaseRow[]): Html {
+    const titles = ["release", "version", "build (UTC)", "QA", "verdict", "delivery", "standing"];
+    return rows.length === 0 ? html`` : html`<h2>Releases</h2>\n${renderTable(titles, rows.map(renderRow))}\n`;
+}

@@ -1,0 +1,54 @@
+/** The files from which the site's pages take their settings. */
+import type { Credential } from "../../clients/credential";
+import type { Endpoint } from "../../clients/http/group";
+import type { MesosTlsMode } from "../../clients/tls";
+import type { JsonObject } from "../../common/json";
+
+/** What a host knows about the pages of its site. Programs read it for each page, so a new link restarts none of them. */
+export const SITE_PAGES_FILE = "/etc/pulumi-mesos/pages.json";
+
+export interface SitePages {
+    readonly site: string;
+    /** Its address. @default - the site has none */
+    readonly frontPage?: string | undefined;
+    readonly pages: readonly { readonly title: string; readonly url: string }[];
+}
+
+/** A piece of work, such as one campaign, whose state a status page of the site has. */
+export interface WorkSubject {
+    /** A noun in lower case, e.g. "production". */
+    readonly kind: string;
+    readonly name: string;
+    /** The host of the page. */
+    readonly host: string;
+    /** Of the page, with a slash at the end. */
+    readonly url: string;
+    /** What its workload must know of the declaration to read the status. @default - nothing */
+    readonly facts?: JsonObject;
+}
+
+/** The settings of the front page. They include passwords. */
+export interface FrontPageFile {
+    readonly site: string;
+    readonly listen: { readonly host: string; readonly port: number };
+    /** Networks that may read it. */
+    readonly from: readonly string[];
+    readonly everySec: number;
+    readonly mesos: {
+        readonly masters: readonly { readonly name: string; readonly address: string; readonly port: number }[];
+        readonly credential?: Credential | undefined;
+        readonly tls?: { readonly mode: MesosTlsMode; readonly caFile: string } | undefined;
+    };
+    readonly marathon?: SchedulerAccess | undefined;
+    readonly metronome?:
+        (SchedulerAccess & { readonly role: string; readonly hiddenJobs: readonly string[] }) | undefined;
+    /** Titles of the schedulers that others run. They are not read: their work may be somebody else's. */
+    readonly sharedSchedulers: readonly string[];
+    readonly frameworks: readonly { readonly title: string; readonly urls: readonly string[] }[];
+    readonly work: readonly WorkSubject[];
+}
+
+export interface SchedulerAccess extends Pick<Endpoint, "urls" | "username" | "password"> {
+    /** Certificates of authorities, PEM. */
+    readonly caFile?: string | undefined;
+}
