@@ -29,7 +29,7 @@ const direction = layers.map((folder, index) => ({
 }));
 
 /** The same within operations/. */
-const operations = ["pipeline", "report", "autoscale", "reboot", "work", "diagnose", "observe", "rescue"];
+const operations = ["frontPage", "pipeline", "report", "autoscale", "reboot", "work", "diagnose", "observe", "rescue"];
 
 const rules = [
     ...direction,

@@ -24,6 +24,7 @@ const HEALTH_PATHS: Readonly<Record<string, string>> = {
     loadBalancer: "/healthy",
     monitoring: "/-/ready",
     autoscaler: "/health",
+    frontPage: "/health",
 };
 
 interface ProbedPort {

@@ -18,7 +18,7 @@ export interface OpenPorts {
 }
 
 /** Who passes the site's security groups. */
-const audiences: Readonly<Record<Exclude<Audience, "metronomeClients">, string>> = {
+const audiences: Readonly<Record<Exclude<Audience, "metronomeClients" | "frontPage">, string>> = {
     everybody: "the site's hosts, administrators and clients",
     web: "the site's hosts, administrators, clients and web clients",
     hosts: "the site's hosts",
@@ -48,6 +48,7 @@ export function listOpenPorts(site: SiteConfig, plan: SitePlan): OpenPorts[] {
     const anybody = `everybody who can reach the ${grouped.size === 0 ? "hosts" : "bare-metal hosts"}`;
     const describeAudience = (audience: Audience, host: string): string => {
         if (audience === "metronomeClients") return describeMetronomeClients(site, grouped.has(host));
+        if (audience === "frontPage") return site.frontPage?.from.join(", ") ?? "";
         return grouped.has(host) || audience === "loopback" ? audiences[audience] : anybody;
     };
     const entries = hostUses(site).flatMap(({ host, role, ports }) =>

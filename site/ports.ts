@@ -10,6 +10,8 @@ export type Audience =
     | "everybody"
     /** Web clients too. Only for HTTP ports at which nobody can run or change anything without a login. */
     | "web"
+    /** The networks of `frontPage.from`, and those who check its health. */
+    | "frontPage"
     | "hosts"
     | "hostsAndClients"
     | "people"
@@ -37,6 +39,8 @@ export interface Port {
     readonly protection: string;
     /** @default - the title of the kind of service */
     readonly title?: string;
+    /** It serves one of the site's own pages, to which the others link under this name. @default - it does not */
+    readonly page?: string;
 }
 
 /** One section of the stack file that puts something on hosts. */

@@ -5,6 +5,7 @@ import { backupSchema, rehearsalSchema } from "./schema/backup";
 import { certificatesSchema } from "./schema/certificates";
 import { discoverySchema, loadBalancerSchema } from "./schema/discovery";
 import { distributionSchema, pythonSchema, releaseArchive } from "./schema/distribution";
+import { frontPageSchema } from "./schema/frontPage";
 import { hostFilesSchema } from "./schema/hostFiles";
 import { hostsSchema, siteSshSchema } from "./schema/hosts";
 import { mastersSchema } from "./schema/masters";
@@ -145,6 +146,7 @@ const fieldsAfterWorkloads = {
     backup: backupSchema.optional(),
     rehearsal: rehearsalSchema.optional(),
     monitoring: monitoringSchema.optional(),
+    frontPage: frontPageSchema.optional(),
 };
 
 /** Spelt out, so that the package's type declarations refer to `WorkloadSchemas` instead of copying it. */

@@ -10,6 +10,7 @@ import { checkDiscovery } from "./checks/discovery";
 import { checkDistributions } from "./checks/distributions";
 import { checkFlags } from "./checks/flags";
 import { checkFrameworks } from "./checks/frameworks";
+import { checkFrontPage } from "./checks/frontPage";
 import { checkFurtherPorts } from "./checks/furtherPorts";
 import { checkHostnames } from "./checks/hostnames";
 import { checkBastions, checkHosts } from "./checks/hosts";
@@ -84,6 +85,7 @@ const checks: readonly Check[] = [
     checkMesosTls,
     checkMesosVersion,
     checkMonitoring,
+    checkFrontPage,
     checkFlags,
     checkConfirm,
 ];

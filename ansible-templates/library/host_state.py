@@ -9,9 +9,10 @@ The request says what should be on the host. The plugin decides which host is ch
 import base64
 import os
 import shutil
+import tempfile
 import time
 
-from host_base import STATE, file_state, make_directory, must, os_release, permissions, read_bytes, remove_files, user_id, write_file
+from host_base import STATE, file_state, make_directory, must, os_release, permissions, read_bytes, remove_files, run, user_id, write_file
 from host_driver import apply_driver, is_driver_outdated
 from host_holds import apply_holds, find_hold_drift
 from host_mounts import find_missing_mounts
@@ -111,8 +112,27 @@ def hand_over(path, owner):
         must("chown", "-R", "-P", "--from=%d" % former, owner + ":", os.path.realpath(path))
 
 
+def check_new_files(request):
+    """Lets a service's own checker refuse a file while the service still has the old one."""
+    for name, unit in request.get("units", {}).items():
+        check = unit.get("check")
+        want = check and request.get("files", {}).get(check["file"])
+        # Before its first installation, a service has neither a checker nor anything to lose.
+        if not want or file_state(check["file"])[0] == want or not shutil.which(check["command"][0]):
+            continue
+        with tempfile.NamedTemporaryFile() as copy:
+            copy.write(base64.b64decode(request["contents"][check["file"]]))
+            copy.flush()
+            code, out, err = run(*check["command"], copy.name)
+        if code:
+            reason = " ".join((err or out).replace(copy.name + ":", "").split())[:800]
+            raise RuntimeError("%s refuses the new %s, so %s keeps its files: %s; correct this in the stack file"
+                               % (check["command"][0], check["file"], name, reason))
+
+
 def apply_files(request, changes):
     """Returns the paths of files whose content has changed."""
+    check_new_files(request)
     if request.get("volume"):
         mount_volume(request["volume"], changes)
     missing = find_missing_mounts(request.get("dataFolders", []))

@@ -18,6 +18,7 @@ import { OperatorSettings } from "../mesos/operatorSettings";
 import { FrameworkRelays } from "../mesos/frameworkRelays";
 import { MetronomeFirewall } from "../metronome/metronomeFirewall";
 import { MetronomeWork } from "../metronome/metronomeWork";
+import { FrontPages } from "../monitoring/frontPages";
 import type { MonitoringArgs } from "../monitoring/monitors";
 import type { SiteCloud } from "../openstack";
 import type { ProgramCloud } from "../openstack/programCloud";
@@ -213,7 +214,7 @@ export class Site<P extends Pool = Pool> {
         );
     }
 
-    /** Backups, relays, monitoring and the autoscaler. */
+    /** Backups, relays, the front page, monitoring and the autoscaler. */
     private createServicesBesideMesos(): void {
         const { plan, scoped } = this;
         const options = this.optionsFor("masters");
@@ -225,6 +226,8 @@ export class Site<P extends Pool = Pool> {
             new FrameworkRelays(scoped("relays"), { members: plan.relays, ...args }, options);
         if (plan.autoscaler !== undefined)
             new Autoscaler(scoped("autoscaler"), { members: [plan.autoscaler], ...args }, options);
+        if (plan.frontPages !== undefined)
+            new FrontPages(scoped("front-page"), { members: plan.frontPages, ...args }, options);
         if (plan.monitoring !== undefined) this.layout.monitoring({ ...plan.monitoring, ...args }, options);
     }
 

@@ -156,6 +156,20 @@ function renderRoutes(backends: readonly Backend[]): string[] {
     });
 }
 
+/** A redirect, so that the page sees each client's own address. An app that has the same host name keeps it. */
+function renderFrontPage(backends: readonly Backend[], { frontPage }: BalancerSettings): string[] {
+    if (frontPage === undefined) return [];
+    const taken = new Set(
+        backends.flatMap(({ routes }) => routes.flatMap(({ host, path }) => (path === "" ? host : []))),
+    );
+    return [
+        `    acl front_page ${REQUEST_HOST} -m reg ^[0-9.]+$`,
+        ...frontPage.names.map((name) => `    acl front_page ${REQUEST_HOST} -m str ${name}`),
+        ...Array.from(taken, (host) => `    acl has_app ${REQUEST_HOST} -m str ${host}`),
+        `    http-request redirect location ${frontPage.url} if { path / } front_page${taken.size > 0 ? " !has_app" : ""}`,
+    ];
+}
+
 /**
  * Renders the configuration. A task that has just ended refuses connections until HAProxy learns of it: such a request goes to another task. A
  * request that a task has received, but not answered, is only repeated if that is safe.
@@ -172,7 +186,7 @@ export function renderHaproxy(
     services.forEach((service) => list.add(service));
     const { backends, faults } = list;
     const { httpPort, healthPort, connectTimeoutSec, idleTimeoutSec, drainSec, maxConnections } = settings;
-    const routes = renderRoutes(backends);
+    const routes = [...renderFrontPage(backends, settings), ...renderRoutes(backends)];
     const renderByName = (name: string, port: number, tls?: Backend["tls"]): string[] => [
         "",
         `frontend ${name}`,

@@ -44,6 +44,8 @@ export interface BalancerSettings {
     /** After a reload, existing connections may continue for this time; 0 for no limit. */
     readonly drainSec: number;
     readonly maxConnections: number;
+    /** Where browsers are sent that open an address of the load balancer, or one of these names. @default - they get a 503 */
+    readonly frontPage?: { readonly url: string; readonly names: readonly string[] };
 }
 
 export interface HaproxyPaths {

@@ -5,6 +5,7 @@
  */
 import type { Server } from "node:http";
 import { type Answer, createHttpServer, DEFAULT_LIMITS, type HttpRequest } from "../service/httpServer";
+import { JobWatch } from "./jobs";
 import { formatSamples } from "./metrics";
 import { probeTarget } from "./probe";
 import { type ExporterFile, readSettings } from "./settings";
@@ -28,7 +29,8 @@ class FailureLog {
     }
 }
 
-export function createExporter(jobs: ExporterFile["jobs"]): Server {
+export function createExporter(jobs: ExporterFile["jobs"], dueRunsFile?: string): Server {
+    const jobWatch = new JobWatch(dueRunsFile);
     const targets = new Map(Object.entries(jobs));
     const failures = new FailureLog();
     const answerProbe = async ({ path, query }: HttpRequest): Promise<Answer> => {
@@ -37,7 +39,7 @@ export function createExporter(jobs: ExporterFile["jobs"]): Server {
         if (path !== "/probe" || target === undefined)
             return [404, "text/plain", "use /probe?job=JOB&host=HOST with a job and a host of the site\n"];
         let failure: string | undefined;
-        const samples = await probeTarget(target, (line) => (failure = line));
+        const samples = await probeTarget(target, (line) => (failure = line), jobWatch);
         failures.update(job, target.host, failure);
         return [200, "text/plain; version=0.0.4; charset=utf-8", formatSamples(samples)];
     };
@@ -57,7 +59,7 @@ if (require.main === module) {
         process.stderr.write("usage: exporter.js FILE\n");
         process.exit(2);
     }
-    const { listen, jobs } = readSettings(file);
+    const { listen, jobs, dueRunsFile } = readSettings(file);
     const onListening = (): void => printLine(`listening at ${listen.address}:${listen.port}`);
-    createExporter(jobs).listen(listen.port, listen.address, onListening);
+    createExporter(jobs, dueRunsFile).listen(listen.port, listen.address, onListening);
 }

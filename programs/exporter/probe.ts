@@ -8,6 +8,7 @@ import { probeClient } from "../../clients/probe";
 import { schedulerClient } from "../../clients/schedulerHealth";
 import { fetchCertificateValidity } from "../../clients/x509/validity";
 import { readMonitoringData } from "../../clients/zookeeper/client";
+import { JOBS_PATH, JobWatch } from "./jobs";
 import { appSamples, discoverySamples, mesosSamples, roleSamples, type Sample, zookeeperSamples } from "./metrics";
 import type { Login, Target } from "./settings";
 
@@ -43,7 +44,10 @@ async function readMesos(target: Extract<Target, { readonly kind: "mesos" }>): P
     return isLeader ? [...samples, ...(await read("/roles").then(roleSamples, () => []))] : samples;
 }
 
-async function readScheduler(target: Extract<Target, { readonly kind: "marathon" | "metronome" }>): Promise<Sample[]> {
+async function readScheduler(
+    target: Extract<Target, { readonly kind: "marathon" | "metronome" }>,
+    jobs: JobWatch,
+): Promise<Sample[]> {
     const { kind, host, address, port, login, tls } = target;
     const ca = tls?.caFile === undefined ? undefined : readFileSync(tls.caFile, "utf8");
     const url = `${tls === undefined ? "http" : "https"}://${address}:${port}`;
@@ -55,10 +59,12 @@ async function readScheduler(target: Extract<Target, { readonly kind: "marathon"
     // Other servers would only forward the request to the leader.
     if (isLeader && kind === "marathon")
         samples.push(...appSamples(await getJson(`${url}/v2/apps?embed=apps.counts`, credential, ca)));
+    if (isLeader && kind === "metronome")
+        samples.push(...jobs.listSamples(await getJson(`${url}${JOBS_PATH}`, credential, ca), Date.now()));
     return samples;
 }
 
-async function readMetrics(target: Target): Promise<Sample[]> {
+async function readMetrics(target: Target, jobs: JobWatch): Promise<Sample[]> {
     switch (target.kind) {
         case "mesos":
             return readMesos(target);
@@ -66,7 +72,7 @@ async function readMetrics(target: Target): Promise<Sample[]> {
             return zookeeperSamples(await readMonitoringData(target.address, target.port));
         case "marathon":
         case "metronome":
-            return readScheduler(target);
+            return readScheduler(target, jobs);
         case "access":
             if (await probeClient.isHealthy(target.service, target.address, {}))
                 return discoverySamples(await readDiscoveryReport(target.service, target.address, {}));
@@ -113,9 +119,13 @@ async function readNamedCertificates(target: Target): Promise<Sample[]> {
  *
  * @returns `probe_success` (1 or 0), `probe_duration_seconds`, the expiry of the certificate, and the server's own metrics
  */
-export async function probeTarget(target: Target, log: (line: string) => void): Promise<Sample[]> {
+export async function probeTarget(
+    target: Target,
+    log: (line: string) => void,
+    jobs = new JobWatch(),
+): Promise<Sample[]> {
     const startedAt = Date.now();
-    const metrics = await readMetrics(target).catch((error: unknown) => {
+    const metrics = await readMetrics(target, jobs).catch((error: unknown) => {
         log(`${target.host}: ${target.kind} at ${target.address}:${target.port}: ${(error as Error).message}`);
         return undefined;
     });

@@ -55,6 +55,8 @@ export interface ExporterFile {
     readonly listen: { readonly address: string; readonly port: number };
     /** By the name of the Prometheus job. */
     readonly jobs: Readonly<Record<string, readonly Target[]>>;
+    /** Where it notes when Metronome's jobs are due. @default - the site runs no Metronome */
+    readonly dueRunsFile?: string | undefined;
 }
 
 export const readSettings = (file: string): ExporterFile => JSON.parse(readFileSync(file, "utf8")) as ExporterFile;

@@ -1,6 +1,12 @@
 /** `frameworks`, `readers` and `authentication`: principals, their roles and users. */
 import { formatPath } from "../fieldPath";
-import { agentPrincipal, mesosDnsPrincipal, monitorPrincipal, operatorPrincipal } from "../plan/principals";
+import {
+    agentPrincipal,
+    frontPagePrincipal,
+    mesosDnsPrincipal,
+    monitorPrincipal,
+    operatorPrincipal,
+} from "../plan/principals";
 import type { SiteConfig } from "../schema";
 import { listNeeds } from "../workloads/workload";
 import { checkName, checkRoleName } from "./names";
@@ -11,6 +17,7 @@ function checkPrincipalName(site: SiteConfig, principal: string, path: string, r
     checkName("PRINCIPAL_NAME", path, principal, report);
     const reserved = [operatorPrincipal, agentPrincipal];
     if (site.monitoring !== undefined) reserved.push(monitorPrincipal);
+    if (site.frontPage !== undefined) reserved.push(frontPagePrincipal);
     if (site.discovery?.mesosDns !== undefined) reserved.push(mesosDnsPrincipal);
     if (reserved.includes(principal))
         report.addError("PRINCIPAL_RESERVED", path, "the site itself uses this principal", {

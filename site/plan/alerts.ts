@@ -18,7 +18,7 @@ export interface MonitoredServices {
     readonly dataSets?: readonly { readonly name: string; readonly hosts: readonly string[] }[];
     /** @default false */
     readonly autoscaler?: boolean;
-    /** The alerts of workloads. @default - none */
+    /** The alerts of jobs and workloads. @default - none */
     readonly workloads?: readonly { readonly group: string; readonly alert: Alert }[];
     /** Some service uses TLS. */
     readonly certificates: boolean;
@@ -46,7 +46,7 @@ export interface AlertRule {
     readonly expr: string;
     readonly for: string;
     readonly labels: { readonly severity: Severity; readonly cluster: string };
-    readonly annotations: { readonly summary: string; readonly runbook: string };
+    readonly annotations: { readonly summary: string; readonly runbook: string; readonly page?: string | undefined };
 }
 
 export interface RuleGroup {
@@ -63,6 +63,10 @@ export interface Alert {
     readonly summary: string;
     /** Page in docs/runbooks. */
     readonly runbook: string;
+    /** Address of the page that shows the cause, with Prometheus' templates. @default - none */
+    readonly page?: string;
+    /** They tell rules of the same name apart. @default - none */
+    readonly labels?: Readonly<Record<string, string>>;
 }
 
 const warning = (alert: string, runbook: string, expr: string, summary: string): Alert => ({
@@ -353,12 +357,12 @@ export function alertRules(services: MonitoredServices, thresholds: Thresholds):
         .filter(([, alerts]) => alerts.length > 0)
         .map(([name, alerts]) => ({
             name,
-            rules: alerts.map(({ alert, expr, severity, summary, runbook }) => ({
+            rules: alerts.map(({ alert, expr, severity, summary, runbook, page, labels }) => ({
                 alert,
                 expr,
                 for: `${thresholds.forSec}s`,
-                labels: { severity, cluster },
-                annotations: { summary, runbook: `docs/runbooks/${runbook}.md` },
+                labels: { ...labels, severity, cluster },
+                annotations: { summary, runbook: `docs/runbooks/${runbook}.md`, page },
             })),
         }));
 }

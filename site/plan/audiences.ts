@@ -1,4 +1,5 @@
 /** The hosts and networks that each audience of a port consists of. */
+import { expandRanges } from "../hostRanges";
 import type { Audience } from "../ports";
 import type { SiteConfig } from "../schema";
 import type { Tier } from "../serviceKind";
@@ -44,6 +45,7 @@ export function listAudiences(site: SiteConfig): Audiences {
         operators,
         everybody,
         web: [...everybody, ...ofNetworks(security?.webClients)],
+        frontPage: [...ofNetworks(site.frontPage?.from), ...ofTiers("monitors"), ...operators],
         hosts: [...siteHosts, ...masters],
         hostsAndClients: [...siteHosts, ...clients],
         people: [...admins, ...clients],
@@ -53,6 +55,7 @@ export function listAudiences(site: SiteConfig): Audiences {
             ...ofTiers("metronome", "balancers", "monitors", "bastions", "autoscaler"),
             // The firewalls of these hosts keep their other tasks away.
             { hosts: listNeeds(site, "metronomeClients").map(({ host }) => host) },
+            { hosts: expandRanges(site.frontPage?.hosts ?? []) },
             ...admins,
             ...ofNetworks(site.metronome?.access.networks ?? security?.clients),
         ],

@@ -1,6 +1,12 @@
 /** Plans load balancers and name servers: programs that follow the apps of Marathon. */
 import { parseRange } from "../../common/ranges";
-import type { BalancerTls, HaproxyPaths, LoadBalancerFile, NamesFile } from "../../programs/discovery/settings";
+import type {
+    BalancerSettings,
+    BalancerTls,
+    HaproxyPaths,
+    LoadBalancerFile,
+    NamesFile,
+} from "../../programs/discovery/settings";
 import { renderTemplate } from "../render/templates";
 import type { SiteConfig } from "../schema";
 import { type BalancerTlsPlan, listCertificateNames, planBalancerTls } from "./balancerTls";
@@ -11,6 +17,7 @@ import { resolveHosts, resolveMembers } from "./hosts";
 import { makeHostSpec } from "./makeHostSpec";
 import { planMesosDns } from "./mesosDns";
 import { planDelayedStop } from "./nameServerStop";
+import { frontPageUrl } from "./pages";
 import { HAPROXY_DIR } from "./paths";
 import { schedulerServer } from "./schedulers";
 import { secretMark, valueMark } from "./secrets";
@@ -131,6 +138,11 @@ function certificateFiles(tls: BalancerTlsPlan, host: string): Record<string, Ma
     };
 }
 
+function planRedirect({ site, hosts }: PlanContext): BalancerSettings["frontPage"] {
+    const url = frontPageUrl(site, hosts);
+    return url === undefined ? undefined : { url, names: site.frontPage?.names ?? [] };
+}
+
 export function planLoadBalancers(context: PlanContext, schedulers: readonly SchedulerPlan[]): HostSpec[] {
     const { site, hosts } = context;
     const config = site.loadBalancer;
@@ -157,6 +169,7 @@ export function planLoadBalancers(context: PlanContext, schedulers: readonly Sch
                     drainSec,
                     maxConnections,
                     tls: tls && tlsSettings(tls),
+                    frontPage: planRedirect(context),
                 },
                 place: haproxy,
                 hasPeers: members.length > 1,

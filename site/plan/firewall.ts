@@ -25,7 +25,7 @@ ExecStartPost=${reload}
 ExecReload=${reload}
 ExecStopPost=${reload}
 `;
-const clientKinds: readonly ServiceKindName[] = ["metronome", "loadBalancer", "monitoring", "autoscaler"];
+const clientKinds: readonly ServiceKindName[] = ["metronome", "loadBalancer", "monitoring", "autoscaler", "frontPage"];
 
 /** Networks outside the site that Metronome's hosts admit; undefined for all. */
 export function metronomeNetworks({ metronome, openstack }: SiteConfig): string[] | undefined {

@@ -47,6 +47,11 @@ export interface ManagedUnit {
      * @default - it has no certificate, or needs a restart for a new one
      */
     readonly shows?: { readonly address: string; readonly port: number; readonly file: string };
+    /**
+     * A command that gets the path of a copy of the new file. If it fails, none of the service's files is replaced.
+     * @default - nothing is checked
+     */
+    readonly check?: { readonly file: string; readonly command: readonly string[] };
 }
 
 /** A package from the host's package manager. */
@@ -225,6 +230,7 @@ export interface AccessKinds {
     readonly nodeExporter: true;
     readonly autoscaler: true;
     readonly relay: true;
+    readonly frontPage: true;
 }
 
 /** Marathon, Metronome or one of the site's own frameworks: one server leads, the others stand by. */

@@ -12,7 +12,9 @@ import type { PlanContext } from "./context";
 import { listElasticPools, listPoolHosts } from "./elastic";
 import { deferFile, enabledUnit, jsonFile, managedDirectory, managedFile, programFile } from "./files";
 import { type Host, resolveHosts, resolveMembers } from "./hosts";
+import { listJobAlerts } from "./jobAlerts";
 import { makeHostSpec } from "./makeHostSpec";
+import { frontPageUrl } from "./pages";
 import { monitorPrincipal, principalSecret } from "./principals";
 import { secretMark } from "./secrets";
 import { listServices, type ServicesPlan } from "./services";
@@ -37,6 +39,7 @@ const paths = {
     notes: "/var/lib/prometheus/node-exporter",
 };
 const user = "pulumi-mesos";
+const stateDirectory = "pulumi-mesos-exporter";
 const exporterUnit = "pulumi-mesos-exporter.service";
 
 /** Logins of the APIs that require one, with the names of their secrets. */
@@ -102,7 +105,7 @@ function planExporterJobs(site: SiteConfig, plan: ServicesPlan): ExporterJobs {
     return Object.fromEntries(Object.entries(jobs).filter(([, targets]) => targets.length > 0));
 }
 
-function monitoredServices(site: SiteConfig, plan: ServicesPlan, jobs: ExporterJobs): MonitoredServices {
+function monitoredServices({ site, hosts }: PlanContext, plan: ServicesPlan, jobs: ExporterJobs): MonitoredServices {
     const activeAgents = plan.pools
         .flatMap(({ agents, autoscale }) => agents.slice(0, autoscale?.min))
         .filter(({ service, offline }) => service.kind === "mesosAgent" && service.drained !== true && !offline);
@@ -117,7 +120,10 @@ function monitoredServices(site: SiteConfig, plan: ServicesPlan, jobs: ExporterJ
         schedulers: (["marathon", "metronome"] as const).filter((kind) => jobs[kind] !== undefined),
         access: independentJobs.filter((name) => jobs[name] !== undefined),
         autoscaler: plan.autoscaler !== undefined,
-        workloads: listParts(plan, "alerts"),
+        workloads: [
+            ...listJobAlerts(plan, frontPageUrl(site, hosts)).map((alert) => ({ group: "jobs", alert })),
+            ...listParts(plan, "alerts"),
+        ],
         backups: plan.backups.length > 0,
         dataSets: listDataSets(site),
         certificates: Object.values(jobs)
@@ -182,6 +188,17 @@ function prometheusConfig(
     };
 }
 
+function ownRuleGroups(cluster: string, { rules = {}, alerts }: MonitoringConfig): object[] {
+    const own = Object.entries(rules).map(([alert, rule]) => ({
+        alert,
+        expr: rule.expr,
+        for: `${rule.forSec ?? alerts.forSec}s`,
+        labels: { ...rule.labels, severity: rule.severity, cluster },
+        annotations: { summary: rule.summary, runbook: rule.runbook, page: rule.page },
+    }));
+    return own.length === 0 ? [] : [{ name: "monitoring.rules", rules: own }];
+}
+
 function yamlFile(value: object): ManagedFile {
     const text = stringify(value, { lineWidth: 0, aliasDuplicateObjects: false });
     return managedFile(`# Written by pulumi-mesos from the stack file: changes by hand are undone.\n${text}`);
@@ -241,6 +258,7 @@ function exporterFiles(site: SiteConfig, plan: ServicesPlan, settings: ExporterF
                 after: "",
                 user,
                 lowPort: false,
+                stateDirectory: settings.dueRunsFile && stateDirectory,
                 command: `${nodeCommand} ${paths.program} ${paths.settings}`,
             }),
         ),
@@ -248,16 +266,24 @@ function exporterFiles(site: SiteConfig, plan: ServicesPlan, settings: ExporterF
 }
 
 function planPrometheus(
-    { site, hosts }: PlanContext,
+    context: PlanContext,
     config: MonitoringConfig,
     plan: ServicesPlan,
     nodes: readonly Host[],
 ): HostSpec[] {
+    const { site, hosts } = context;
     const { port, exporterPort, keepDays, maxDiskPercent = 100, healthTimeoutSec } = config;
     const members = resolveMembers(config.hosts, hosts);
     const jobs = planExporterJobs(site, plan);
-    const exporter = exporterFiles(site, plan, { listen: { address: "127.0.0.1", port: exporterPort }, jobs });
-    const groups = alertRules(monitoredServices(site, plan, jobs), config.alerts);
+    const dueRunsFile = jobs["metronome"] && `/var/lib/${stateDirectory}/due-runs.json`;
+    const exporter = exporterFiles(site, plan, {
+        listen: { address: "127.0.0.1", port: exporterPort },
+        jobs,
+        dueRunsFile,
+    });
+    const own = ownRuleGroups(site.cluster, config);
+    const groups = [...alertRules(monitoredServices(context, plan, jobs), config.alerts), ...own];
+    const check = own.length === 0 ? undefined : { file: paths.rules, command: ["promtool", "check", "rules"] };
     const shared = {
         [paths.config]: deferFile(() => yamlFile(prometheusConfig(config, plan, jobs, nodes))),
         [paths.rules]: yamlFile({ groups }),
@@ -284,7 +310,7 @@ function planPrometheus(
             files: { ...exporter, ...prometheus },
             units: {
                 [exporterUnit]: enabledUnit(Object.keys(exporter)),
-                "prometheus.service": enabledUnit(Object.keys(prometheus)),
+                "prometheus.service": omitUndefined({ ...enabledUnit(Object.keys(prometheus)), check }),
             },
             service: { kind: "monitoring", port, members },
         });

@@ -163,11 +163,32 @@ export const nodeExporterPort = ({ monitoring }: SiteConfig): Port => ({
 
 function placeAutoscaler({ autoscaler }: SiteConfig): Placement[] {
     if (autoscaler === undefined) return [];
-    const port: Port = { field: "port", value: autoscaler.port, audience: "everybody", protection: readOnly };
+    const port: Port = {
+        field: "port",
+        value: autoscaler.port,
+        audience: "everybody",
+        protection: readOnly,
+        page: "autoscaler",
+    };
     return [
         { role: "autoscaler", section: ["autoscaler"], hosts: { field: "host", name: autoscaler.host }, ports: [port] },
     ];
 }
+
+const placeFrontPages = ({ frontPage }: SiteConfig): Placement[] =>
+    placeOn(
+        "frontPage",
+        ["frontPage"],
+        ["hosts", frontPage?.hosts],
+        [
+            {
+                field: "port",
+                value: frontPage?.port,
+                audience: "frontPage",
+                protection: `${readOnly}; others can read only its health`,
+            },
+        ],
+    );
 
 const placeRelays = ({ frameworks }: SiteConfig): Placement[] =>
     Object.entries(frameworks).flatMap(([principal, { relay }]) =>
@@ -225,5 +246,6 @@ export const listPlacements = (site: SiteConfig): Placement[] => [
     ...placeMonitors(site),
     ...listNeeds(site, "placements"),
     ...placeRelays(site),
+    ...placeFrontPages(site),
     ...Object.entries(site.pools).flatMap(([name, pool]) => placePool(site, name, pool)),
 ];

@@ -10,6 +10,8 @@ export const operatorPrincipal = "operator";
 export const agentPrincipal = "agent";
 /** Used by the exporter. It may read metrics and what roles use, and nothing else. */
 export const monitorPrincipal = "monitor";
+/** Used by the front page. It may read what roles use, and nothing else. */
+export const frontPagePrincipal = "front-page";
 /** Used by Mesos-DNS. It may read the masters' state and nothing else. */
 export const mesosDnsPrincipal = "mesos-dns";
 /** The password of `masters.zkUser`. */
@@ -30,6 +32,9 @@ export function requiredByMasters({ authentication }: SiteConfig): Record<"agent
 /** Whether the exporter needs credentials for masters and agents. */
 export const hasMonitorPrincipal = ({ monitoring, authentication }: SiteConfig): boolean =>
     monitoring !== undefined && authentication.http !== false;
+
+export const hasFrontPagePrincipal = ({ frontPage, authentication }: SiteConfig): boolean =>
+    frontPage !== undefined && authentication.http !== false;
 
 /** Whether Mesos-DNS needs credentials for the masters. */
 const hasMesosDnsPrincipal = ({ authentication, discovery }: SiteConfig): boolean =>
@@ -55,6 +60,7 @@ export const masterPrincipals = (site: SiteConfig): string[] => [
     agentPrincipal,
     ...(hasMonitorPrincipal(site) ? [monitorPrincipal] : []),
     ...(hasMesosDnsPrincipal(site) ? [mesosDnsPrincipal] : []),
+    ...(hasFrontPagePrincipal(site) ? [frontPagePrincipal] : []),
     ...declaredPrincipals(site),
 ];
 
@@ -75,6 +81,7 @@ export function principalSecrets(site: SiteConfig): SecretPlan[] {
         ...(hasMesosDnsPrincipal(site) ? [planPrincipal(mesosDnsPrincipal)] : []),
         { name: executorKeySecret, length: 64 },
         ...(hasMonitorPrincipal(site) ? [planPrincipal(monitorPrincipal)] : []),
+        ...(hasFrontPagePrincipal(site) ? [planPrincipal(frontPagePrincipal)] : []),
         ...declaredPrincipals(site).map(planPrincipal),
     ];
 }
@@ -218,6 +225,7 @@ export function masterAcls(site: SiteConfig, ownFrameworks: readonly DeclaredFra
         addAcl("destroy_volumes", { principals, creator_principals: principals });
     }
     if (hasMonitorPrincipal(site)) addAcl("view_roles", { principals: entities(monitorPrincipal), roles: anybody });
+    if (hasFrontPagePrincipal(site)) addAcl("view_roles", { principals: entities(frontPagePrincipal), roles: anybody });
     for (const { config, viewsRoles, viewsTasks } of ownFrameworks) {
         const principals = entities(config.principal);
         if (viewsRoles) addAcl("view_roles", { principals, roles: anybody });

@@ -4,7 +4,7 @@ import type { HostSpec, NamedAgent, SitePlan } from "./types";
 /** The parts of a plan that run on hosts. */
 export type ServicesPlan = Pick<
     SitePlan,
-    | ("cluster" | "zookeeper" | "masters" | "pools" | "schedulers" | "loadBalancers" | "nameServers")
+    | ("cluster" | "zookeeper" | "masters" | "pools" | "schedulers" | "loadBalancers" | "nameServers" | "frontPages")
     | ("workloads" | "backups" | "dataBackups" | "endpoints" | "monitoring" | "autoscaler" | "firewalls" | "relays")
 >;
 
@@ -21,6 +21,7 @@ export function listServices(plan: ServicesPlan): HostSpec[] {
         ...listParts(plan, "services"),
         ...(plan.relays ?? []),
         ...(plan.autoscaler === undefined ? [] : [plan.autoscaler]),
+        ...(plan.frontPages ?? []),
         ...plan.backups,
         ...(plan.dataBackups ?? []),
         ...(plan.monitoring?.nodes ?? []),

@@ -9,6 +9,7 @@ import { planCertificates } from "./certificates";
 import type { PlanContext, SiteFiles } from "./context";
 import { planLoadBalancers, planNameServers } from "./discovery";
 import { planFirewalls } from "./firewall";
+import { planFrontPages } from "./frontPage";
 import { siteSecrets } from "./generations";
 import { withPorts } from "./hostPorts";
 import type { Host } from "./hosts";
@@ -16,6 +17,7 @@ import { masterEndpoints, masterMembers, planMasters, quorumSize } from "./maste
 import { mesosClientTls } from "./mesosTls";
 import { planMonitoring } from "./monitoring";
 import { planOpenStack } from "./openstack";
+import { withPages } from "./pages";
 import { operatorPrincipal, principalSecret } from "./principals";
 import { stripComments } from "./publicKeys";
 import { planRelays } from "./relays";
@@ -91,6 +93,7 @@ function planServices(context: PlanContext): ServicesPlan {
         nameServers: planNameServers(context, schedulers),
         workloads: ofWorkloads,
         relays: planRelays(context),
+        frontPages: planFrontPages(context, { schedulers, workloads: ofWorkloads }),
         backups: planBackups(context, frameworks),
         dataBackups: planDataBackups(context, pools),
         pools,
@@ -112,7 +115,7 @@ export function makePlan(
 ): SitePlan {
     const servers = zookeeperServers(site, zookeeperMembers(site, hosts));
     const masters = masterEndpoints(site, masterMembers(site, hosts));
-    const context = { site, hosts: withPorts(site, hosts), servers, masters, siteFiles };
+    const context = { site, hosts: withPages(site, withPorts(site, hosts)), servers, masters, siteFiles };
     const services = planServices(context);
     const monitoring = planMonitoring(context, services);
     const specs = listServices({ ...services, monitoring });

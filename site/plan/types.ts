@@ -264,6 +264,8 @@ export interface SitePlan {
     readonly workloads: WorkloadsPlan;
     /** @default - no framework has a `relay` */
     readonly relays?: readonly HostSpec[];
+    /** @default - the site has no `frontPage` */
+    readonly frontPages?: readonly HostSpec[];
     /** Rules that guard Metronome. @default - none */
     readonly firewalls?: readonly HostSpec[];
     readonly backups: readonly HostSpec[];

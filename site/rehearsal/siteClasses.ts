@@ -133,6 +133,7 @@ const backup = keep("recipients to keep programs maxAgeHours", {
 
 const monitoring = keep("hosts port exporterPort nodeExporterPort everySec keepDays maxDiskPercent healthTimeoutSec", {
     alertmanagers: dropped([]),
+    rules: each(keep("expr summary severity forSec labels page runbook")),
     alerts: keep(
         "forSec diskFreePercent memoryFreePercent clockOffsetMs usedPercent failedTasks certificateDays backupAgeHours",
     ),
@@ -180,4 +181,5 @@ export const siteClasses = (): FieldClass =>
         backup,
         rehearsal: keep("apps"),
         monitoring,
+        frontPage: keep("hosts from port names everySec healthTimeoutSec"),
     });

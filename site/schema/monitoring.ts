@@ -1,6 +1,6 @@
 /** `monitoring`: Prometheus, its exporters and its alerts. */
 import * as z from "zod";
-import { durationSec, hostList, integerField, rolloutFields, tcpPort } from "./values";
+import { durationSec, hostList, integerField, nonEmptyText, rolloutFields, tcpPort } from "./values";
 
 const percentage = (meaning: string, defaultPercent: number) =>
     z.number().min(0).max(100).default(defaultPercent).describe(`${meaning}, in percent.`);
@@ -24,6 +24,34 @@ const alertsSchema = z.strictObject({
         ),
     backupAgeHours: z.number().positive().default(26).describe("Maximum age of the last good backup, in hours."),
 });
+
+const webAddress = (meaning: string) =>
+    z
+        .string()
+        .regex(/^https?:\/\/\S/, { error: "must begin with http:// or https://" })
+        .optional()
+        .describe(`${meaning} Default: none.`);
+
+const ruleSchema = z
+    .strictObject({
+        expr: nonEmptyText("Condition in PromQL. Each series of its result is one alert."),
+        summary: nonEmptyText(
+            "One line for people. It can use Prometheus' templates, such as `{{ $labels.instance }}`.",
+        ),
+        severity: z.enum(["warning", "critical"]).default("warning").describe("Value of the label `severity`."),
+        forSec: z
+            .int()
+            .min(0)
+            .optional()
+            .describe("Time for which the condition must hold, in seconds. Default: `alerts.forSec`."),
+        labels: z
+            .record(z.string(), z.string())
+            .optional()
+            .describe("Further labels, for Alertmanager's routes. Default: none."),
+        page: webAddress("Address of the page that shows the cause. It can use templates too."),
+        runbook: webAddress("Address of the instructions to follow."),
+    })
+    .describe("An alert of the site's own.");
 
 export const monitoringSchema = z
     .strictObject({
@@ -51,6 +79,7 @@ export const monitoringSchema = z
                 "`host:port` of each Alertmanager that receives the alerts. Without one, alerts appear on Prometheus' page only.",
             ),
         alerts: alertsSchema.prefault({}).describe("Thresholds of the alerts."),
+        rules: z.record(z.string(), ruleSchema).optional().describe("The site's own alerts, by name. Default: none."),
         ...rolloutFields(120),
     })
     .describe(

@@ -12,6 +12,7 @@ import { zookeeperUrl } from "../plan/zookeeper";
 import type { Audience, Placement } from "../ports";
 import { renderTemplate } from "../render/templates";
 import type { SiteConfig } from "../schema";
+import { serviceKinds } from "../serviceKinds";
 import type { FrameworkConfig } from "./frameworkSchema";
 import { type HostProgram, planProgram } from "./hostProgram";
 import type { DeclaredFramework } from "./needs";
@@ -116,5 +117,5 @@ export const placeFramework = (
     role: kind,
     section: path.split("."),
     hosts: { field: "members", list: config.members },
-    ports: [{ field: "port", value: config.port, audience, protection }],
+    ports: [{ field: "port", value: config.port, audience, protection, page: serviceKinds()[kind].title }],
 });

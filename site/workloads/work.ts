@@ -1,5 +1,7 @@
 /** How a workload reports its work to `status` and `why`. */
+import type { ReleaseRow } from "../../clients/releases/row";
 import type { JsonObject } from "../../common/json";
+import type { WorkSubject } from "../../programs/pages/settings";
 
 /** Why a piece of work fails. */
 export interface WorkCause {
@@ -24,15 +26,14 @@ export interface WorkState {
     readonly causes?: readonly WorkCause[];
 }
 
-/** A piece of work, such as one campaign, whose state a status page of the site has. */
-export interface ReportedWork {
-    /** A noun in lower case, e.g. "production". */
-    readonly kind: string;
-    readonly name: string;
-    /** The host of the page. */
-    readonly host: string;
-    /** Of the page, with a slash at the end. */
-    readonly url: string;
+/** How the front page reads one kind of work. It runs on a host, without the stack file. */
+export interface WorkReader {
+    readonly describe: (status: JsonObject, subject: WorkSubject) => WorkState;
+    /** The newest few. @default - the work makes no releases */
+    readonly listReleases?: (status: JsonObject, subject: WorkSubject) => ReleaseRow[];
+}
+
+export interface ReportedWork extends WorkSubject {
     /** Makes it a batch (clients/batch) that `logs`, `tasks` and `run` accept: the name of its token's secret. @default - it is none */
     readonly tokenSecret?: string;
     /** @param status the page's `/status.json`, possibly from an older version of its program */

@@ -31,6 +31,8 @@ export interface Parts {
     /** Tasks that serve metrics for Prometheus at a fixed place. */
     readonly scrapes: readonly (Endpoint & { readonly job: string })[];
     readonly alerts: readonly { readonly group: string; readonly alert: Alert }[];
+    /** Ids of jobs that its own alerts cover. */
+    readonly watchedJobs: readonly string[];
 }
 
 /** What runs on the agents after a restore, and what the backup has. */

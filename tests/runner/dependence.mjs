@@ -153,6 +153,7 @@ export const declared = [
         needs: ["bin/host/relay.js", "programs/driver/mesos-http-driver.jar"],
         why: "a relay's hosts get them",
     },
+    { word: /\bfrontPage\b/, places: inPlans, needs: ["bin/host/frontPage.js"], why: "it serves the front page" },
     { word: /\bautoscaler\b/, places: inPlans, needs: ["bin/host/autoscaler.js"], why: "it resizes elastic pools" },
 ];
 

@@ -1,8 +1,19 @@
 /** The store's status as pages and as metrics. */
-import { html } from "../../../common/html";
-import { formatPage, formatSection, formatTable, formatTroubles, linkTo } from "../../../programs/service/html";
-import { createMetric, formatMetrics } from "../../../programs/service/prometheus";
+import type { Decision, PublishedRun } from "../../../clients/releases/types";
+import { groupBy } from "../../../common/groupBy";
+import { html, type Html, type HtmlContent } from "../../../common/html";
+import { renderDeliveries, renderStanding, renderState, renderVerdicts } from "../../../programs/pages/releases";
+import {
+    formatPage,
+    formatSection,
+    formatTable,
+    formatTroubles,
+    linkTo,
+    linkToUrl,
+} from "../../../programs/service/html";
+import { createMetric, formatMetrics, type Metric } from "../../../programs/service/prometheus";
 import { CHECK_STATES } from "./checks/queue";
+import { findLastResult, formatTags, hasFailed, listObjections } from "./outcomes";
 import { formatPackageCounts, type RunRecord, STATES } from "./runs";
 import { CHECK_PREFIX } from "./settings";
 import type { StoreStatus } from "./store";
@@ -13,15 +24,44 @@ const REFRESH_SEC = 10;
 const formatTime = (time: number | undefined): string =>
     time === undefined ? "" : new Date(time).toISOString().replace("T", " ").slice(0, 19);
 
-export function formatStorePage({ runs, mirror, checks, freeMiB, troubles }: StoreStatus): string {
-    const runRows = runs.map((run) => [
+const RUN_COLUMNS = [
+    "run",
+    "version",
+    "state",
+    "verdict",
+    "delivery",
+    "packages",
+    "builder",
+    "start (UTC)",
+    "seconds",
+    "reason",
+];
+
+function listRunCells(run: RunRecord, published: PublishedRun | undefined): HtmlContent[] {
+    const state = run.state === "running" ? `running: ${run.stage}` : renderState(run.state);
+    return [
         linkTo(`/results/${run.run}/`, run.run),
-        run.state === "running" ? `running: ${run.stage}` : run.state,
+        published?.version ?? formatTags(run),
+        published ? html`${state}, ${renderStanding(published)}` : state,
+        published ? renderVerdicts(published) : "",
+        published ? renderDeliveries(published) : "",
         run.packages.length === 0 ? "" : formatPackageCounts(run),
         run.host,
         formatTime(run.startedAt),
         run.endedAt === undefined ? "" : Math.round((run.endedAt - run.startedAt) / 1000),
         run.message.split("\n")[0] ?? "",
+    ];
+}
+
+export function formatStorePage(status: StoreStatus): string {
+    const { runs, releases = [], tags = [], mirror, checks, freeMiB, troubles } = status;
+    const published = new Map(releases.map((release) => [release.run, release]));
+    const runRows = runs.map((run) => listRunCells(run, published.get(run.run)));
+    const tagRows = tags.map(({ build, tag, run, attempts }) => [
+        tag,
+        build,
+        run === undefined ? "queued" : linkTo(`/results/${run}/`, "being built"),
+        attempts,
     ]);
     const checkRows = checks.map(({ build, pull, state, run, reason = "" }) => [
         build,
@@ -36,15 +76,37 @@ export function formatStorePage({ runs, mirror, checks, freeMiB, troubles }: Sto
         "Release builds",
         html`<h1>Release builds</h1>
 ${formatTroubles(troubles)}
-${formatTable(["run", "state", "packages", "builder", "start (UTC)", "seconds", "reason"], runRows)}
+${formatSection("Tags to build", ["tag", "build", "state", "attempts"], tagRows)}<h2>Runs</h2>${formatTable(RUN_COLUMNS, runRows)}
 ${formatSection("Pull requests", ["check", "number", "commit", "author", "state", "reason"], checkRows)}<h2>Sources</h2>${formatTable(["repository", "fetched (UTC)", "error"], sourceRows)}
 <p>${freeMiB} MiB of disk space are free.</p>`,
         REFRESH_SEC,
     );
 }
 
+function formatDecision({ kind, by, at, reason }: Decision): Html {
+    return html`<p>${kind === "accept" ? "Accepted" : "Withdrawn"} by ${by} at ${formatTime(at)} UTC${reason === "" ? "." : `: ${reason}`}</p>`;
+}
+
+function formatChain(published: PublishedRun): Html {
+    const { version, decision, verdicts, deliveries } = published;
+    const verdictRows = Object.entries(verdicts).map(([name, { state, url, reference, text = "" }]) => [
+        linkToUrl(url, name),
+        renderState(state),
+        reference === undefined ? "" : linkTo(`/results/${reference}/`, reference),
+        text,
+    ]);
+    const deliveryRows = deliveries.map(({ delivery, url, format, state, detail }) => [
+        linkToUrl(url, delivery),
+        format,
+        renderState(state),
+        detail,
+    ]);
+    return html`<p><a href="#packages">${version}</a>: ${renderStanding(published)}.</p>${decision ? formatDecision(decision) : ""}
+${formatSection("Verdicts", ["validation", "verdict", "compared with", "reason"], verdictRows)}${formatSection("Deliveries", ["delivery", "format", "state", "place or reason"], deliveryRows)}`;
+}
+
 /** @param files paths below the run's folder */
-export function formatRunPage(run: RunRecord, files: readonly string[]): string {
+export function formatRunPage(run: RunRecord, files: readonly string[], published?: PublishedRun): string {
     const title = `${run.run}: ${run.state}`;
     const times = `from ${formatTime(run.startedAt)} to ${formatTime(run.endedAt)} UTC`;
     const recipes = run.recipes ? `, recipes ${run.recipes}` : "";
@@ -60,19 +122,46 @@ export function formatRunPage(run: RunRecord, files: readonly string[]): string 
         html`<h1>${title}</h1>
 <p>${run.build} for ${run.architecture} on ${run.host}, ${times}${recipes}.</p>
 ${run.message === "" ? "" : html`<pre class="trouble">${run.message}</pre>`}
-${formatSection("Tags", ["package", "tag"], Object.entries(run.tags ?? {}))}
+${published ? formatChain(published) : ""}${formatSection("Tags", ["package", "tag"], Object.entries(run.tags ?? {}))}
 ${formatSection(
     "Variables",
     ["name"],
     (run.variables ?? []).map((name) => [name]),
 )}
 <h2>Logs and results</h2><ul>${files.map((file) => html`<li>${linkTo(file, file)}</li>`)}</ul>
-<h2>Packages</h2>${formatTable(["package", "version", ""], packageRows)}`,
-        run.state === "running" ? REFRESH_SEC : undefined,
+<h2 id="packages">Packages</h2>${formatTable(["package", "version", "origin"], packageRows)}`,
+        run.state === "running" || published?.standing === "held" ? REFRESH_SEC : undefined,
     );
 }
 
-export function formatStoreMetrics({ runs, mirror, checks, tokens, freeMiB, troubles }: StoreStatus): string {
+/** What the alerts read. */
+function listOutcomeMetrics({ runs, releases = [], tags = [] }: StoreStatus): Metric[] {
+    const failures = [...groupBy(runs, ({ build }) => build)].flatMap(([build, own]) => {
+        const last = build.startsWith(CHECK_PREFIX) ? undefined : findLastResult(own);
+        return last !== undefined && hasFailed(last) ? { value: 1, labels: { build, run: last.run } } : [];
+    });
+    const objections = listObjections(releases).map(({ release: { build, run, version }, validation, verdict }) => ({
+        value: 1,
+        labels: { build, run, version, validation, verdict: verdict.state, report: verdict.url ?? "" },
+    }));
+    const idleQueues = Array.from(
+        groupBy(tags, ({ build }) => build),
+        ([build, queue]) => ({ value: Number(queue[0].run === undefined), labels: { build } }),
+    );
+    return [
+        createMetric("gauge", "failed_run", "The build's last result, if it is a failure.", failures),
+        createMetric(
+            "gauge",
+            "negative_verdict",
+            "A negative verdict that awaits a decision or a better run.",
+            objections,
+        ),
+        createMetric("gauge", "tag_waiting", "Whether the next followed tag waits for a builder.", idleQueues),
+    ];
+}
+
+export function formatStoreMetrics(status: StoreStatus): string {
+    const { runs, mirror, checks, tokens, freeMiB, troubles } = status;
     const builds = [...new Set(runs.map(({ build }) => build))].sort();
     const endsOf = (build: string): number[] =>
         runs.filter((run) => run.build === build && run.state === "published").map(({ endedAt = 0 }) => endedAt);
@@ -117,6 +206,7 @@ export function formatStoreMetrics({ runs, mirror, checks, tokens, freeMiB, trou
             "Whether the forge refuses the token of a check.",
             tokens.map(({ check, isRefused }) => ({ value: Number(isRefused), labels: { check } })),
         ),
+        ...listOutcomeMetrics(status),
         createMetric("gauge", "store_free_mebibytes", "Free disk space of the store.", freeMiB),
         createMetric("gauge", "troubles", "Problems that need an administrator's attention.", troubles.length),
     ]);

@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { html } from "../../../../common/html";
+import { renderState } from "../../../../programs/pages/releases";
 import { formatPage, formatTable, formatTroubles, linkTo } from "../../../../programs/service/html";
 import type { Answer, FileAnswer } from "../../../../programs/service/httpServer";
 import { createMetric, formatMetrics } from "../../../../programs/service/prometheus";
@@ -11,13 +12,14 @@ import { type DeliveryStatus, STATES } from "./delivery";
 const REFRESH_SEC = 10;
 
 function formatDeliveryPage({ items, troubles }: DeliveryStatus): string {
-    const rows = items.map(({ run, format, state, detail }) => [
+    const rows = items.map(({ run, version, format, state, detail }) => [
         run,
+        version ?? "",
         format,
-        state,
+        renderState(state),
         state === "delivered" && format === "tarball" ? linkTo(detail, detail) : detail,
     ]);
-    const table = formatTable(["run", "format", "state", "place or reason"], rows);
+    const table = formatTable(["run", "version", "format", "state", "place or reason"], rows);
     return formatPage("Delivery", html`<h1>Delivery</h1>\n${formatTroubles(troubles)}\n${table}`, REFRESH_SEC);
 }
 
@@ -41,7 +43,7 @@ function answerFile(path: string, dir: string): Answer | FileAnswer {
     if (path.split("/").includes("..") || !existsSync(file)) return [404, "text/plain", "not found\n"];
     if (statSync(file).isFile()) return { file, isDownload: true };
     const rows = readdirSync(file).map((name) => [linkTo(join(path, name), name)]);
-    return [200, "text/html; charset=utf-8", formatPage(path, formatTable(["name"], rows))];
+    return [200, "text/html; charset=utf-8", formatPage(path, html`<h1>${path}</h1>\n${formatTable(["name"], rows)}`)];
 }
 
 export function answerDelivery(path: string, dir: string, status: () => DeliveryStatus): Answer | FileAnswer {

@@ -1,0 +1,154 @@
+/** Reads the `/status.json` of the store and of deliveries. */
+import type { ReleaseRow } from "../../clients/releases/row";
+import { isPending, type PublishedRun } from "../../clients/releases/types";
+import { groupBy } from "../../common/groupBy";
+import { asNumber, asString, type JsonObject, objectsIn } from "../../common/json";
+import { abbreviateList } from "../../common/wording";
+import type { WorkSubject } from "../../programs/pages/settings";
+import { listTroubles, type WorkCause, type WorkReader, type WorkState } from "../../site/workloads/work";
+import { findLastResult, formatTags, hasFailed, listObjections, type Objection, RECENT_RUNS } from "./program/outcomes";
+import type { RunRecord } from "./program/runs";
+import type { StoreStatus } from "./program/store";
+
+const formatTime = (ms: unknown): string =>
+    `${new Date(asNumber(ms)).toISOString().slice(0, 16).replace("T", " ")} UTC`;
+
+/** `2 running, 1 failed` */
+const countStates = (items: readonly JsonObject[]): string =>
+    Array.from(
+        groupBy(items, ({ state }) => asString(state)),
+        ([state, group]) => `${group.length} ${state}`,
+    ).join(", ");
+
+type BuildStatus = Required<Pick<StoreStatus, "runs" | "releases" | "tags">>;
+
+function selectBuild(status: JsonObject, name: string): BuildStatus {
+    const select = (field: keyof BuildStatus): unknown =>
+        objectsIn(status[field]).filter(({ build }) => build === name);
+    return { runs: select("runs"), releases: select("releases"), tags: select("tags") } as BuildStatus;
+}
+
+function describeChain({ releases, tags }: BuildStatus, objections: readonly Objection[]): string[] {
+    const versionsOf = (runs: readonly PublishedRun[]): string[] => [...new Set(runs.map(({ version }) => version))];
+    const disputed = objections.map(({ release }) => release);
+    const lists = {
+        latest: versionsOf(releases.filter(({ isLatest }) => isLatest)),
+        held: versionsOf(releases.filter(({ standing }) => standing === "held")),
+        rejected: versionsOf(disputed.filter(({ standing }) => standing === "rejected")),
+        "negative verdict": versionsOf(disputed.filter(({ standing }) => standing !== "rejected")),
+        queued: tags.filter(({ run }) => run === undefined).map(({ tag }) => tag),
+    };
+    return Object.entries(lists).flatMap(([title, list]) =>
+        list.length === 0 ? [] : `${title}: ${abbreviateList(list).join(", ")}`,
+    );
+}
+
+const explainFailure = ({ run, host, message }: RunRecord, { name, url }: WorkSubject): WorkCause => ({
+    text: `The logs of run ${run} on ${host} are at ${url}results/${run}/.`,
+    evidence: asString(message).split("\n").filter(Boolean),
+    fix: `remove the cause, then run \`pulumi-mesos build ${name}\``,
+});
+
+function explainObjection({ release: { build, run, version }, validation, verdict }: Objection): WorkCause {
+    const finding = verdict.state === "differs" ? "found a difference in" : "could not finish with";
+    const report = verdict.url === undefined ? "" : ` Its report is at ${verdict.url}.`;
+    return {
+        text: `The validation ${validation} ${finding} run ${run} (${version}).${report}`,
+        evidence: verdict.text?.split("\n"),
+        fix: `if the run is good, \`pulumi-mesos build ${build} --accept ${run}\`; otherwise \`--withdraw ${run}\``,
+    };
+}
+
+function explainHold({ run, version, verdicts }: PublishedRun): WorkCause {
+    const pending = Object.keys(verdicts).filter((name) => isPending(verdicts[name]));
+    return {
+        text: `Run ${run} (${version}) is held until ${pending.join(" and ")} has passed it.`,
+        fix: pending[0] && `\`pulumi-mesos why validation/${pending[0]}\` shows its progress`,
+    };
+}
+
+/** A failure counts until a later run has a result. */
+function describeBuild(status: JsonObject, subject: WorkSubject): WorkState {
+    const own = selectBuild(status, subject.name);
+    const running = own.runs.find(({ state }) => state === "running");
+    const last = findLastResult(own.runs);
+    const parts = [
+        ...(running === undefined ? [] : [`${running.stage} on ${running.host}`]),
+        ...(last === undefined ? [] : [`${last.state} at ${formatTime(last.endedAt ?? last.startedAt)}`]),
+    ];
+    const objections = listObjections(own.releases);
+    const text = [parts.join("; before that, ") || "no result yet", ...describeChain(own, objections)].join("; ");
+    const faults = [
+        ...(last !== undefined && hasFailed(last) ? [explainFailure(last, subject)] : []),
+        ...objections.map(explainObjection),
+    ];
+    const holds = own.releases.filter(({ standing }) => standing === "held").map(explainHold);
+    if (faults.length > 0) return { state: "failing", text, causes: [...faults, ...holds] };
+    if (holds.length > 0) return { state: "busy", text, causes: holds };
+    return { state: running === undefined && own.tags.length === 0 ? "ok" : "busy", text };
+}
+
+/** A run's record names the stage in which it has ended. */
+function describeSteps(
+    { state, stage }: Pick<RunRecord, "state" | "stage">,
+    hasQa: boolean,
+): Pick<ReleaseRow, "state" | "qa"> {
+    const qa = hasQa ? "passed" : "none";
+    if (state === "published") return { state: "built", qa };
+    if (stage === "qa") return { state: "built", qa: state };
+    return { state: state === "running" ? stage : state, qa: stage === "publishing" ? qa : undefined };
+}
+
+function listReleases(status: JsonObject, { name: build, url, facts }: WorkSubject): ReleaseRow[] {
+    const { runs, releases } = selectBuild(status, build);
+    const shown = [...runs.slice(0, RECENT_RUNS), ...releases.filter(({ isLatest }) => isLatest)];
+    return Array.from(new Set(shown.map(({ run }) => run)), (run) => {
+        const [record, published] = [runs.find((one) => one.run === run), releases.find((one) => one.run === run)];
+        return {
+            build,
+            run,
+            url: record && `${url}results/${encodeURIComponent(run)}/`,
+            version: published?.version ?? (record ? formatTags(record) : ""),
+            at: asNumber(published?.endedAt ?? record?.endedAt ?? record?.startedAt),
+            ...describeSteps(record ?? { state: "published", stage: "publishing" }, facts?.["hasQa"] === true),
+            published,
+        };
+    });
+}
+
+/** A pull request that fails is its author's problem. One that cannot be checked is the site's. */
+function describeChecks(status: JsonObject, name: string): WorkState {
+    const checks = objectsIn(status["checks"]).filter(({ build }) => build === name);
+    const text = checks.length === 0 ? "no open pull request" : `pull requests: ${countStates(checks)}`;
+    const errors = checks.filter(({ state }) => state === "error");
+    if (errors.length > 0) {
+        const evidence = errors.map(({ reason }) => asString(reason));
+        return { state: "failing", text, causes: [{ text: "Some checks could not be run.", evidence }] };
+    }
+    return { state: checks.some(({ state }) => state === "running" || state === "queued") ? "busy" : "ok", text };
+}
+
+/** @param well its state if it reports no trouble */
+function withTroubles(status: JsonObject, url: string, well: WorkState): WorkState {
+    const troubles = listTroubles(status);
+    const [first] = troubles;
+    if (first === undefined) return well;
+    const text = `${first.split("\n")[0] ?? ""}${troubles.length > 1 ? ` (and ${troubles.length - 1} more)` : ""}`;
+    return { state: "failing", text, causes: [{ text: `Its page is ${url}.`, evidence: troubles }] };
+}
+
+function describeDelivery(status: JsonObject, url: string): WorkState {
+    const items = objectsIn(status["items"]);
+    const state = items.some((item) => item["state"] === "delivering") ? "busy" : "ok";
+    return withTroubles(status, url, { state, text: countStates(items) || "no release yet" });
+}
+
+export const buildReaders = {
+    store: {
+        describe: (status, { url }) =>
+            withTroubles(status, url, { state: "ok", text: `${asNumber(status["freeMiB"])} MiB free` }),
+    },
+    build: { describe: describeBuild, listReleases },
+    check: { describe: (status, { facts }) => describeChecks(status, asString(facts?.["build"])) },
+    delivery: { describe: (status, { url }) => describeDelivery(status, url) },
+} satisfies Record<string, WorkReader>;
