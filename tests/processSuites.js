@@ -37,6 +37,8 @@ module.exports = [
     "unit/provider/definitionTypes",
     "unit/provider/schema/packageReader",
     "unit/site/launchers",
+    "unit/site/workAlerts",
+    "unit/operations/frontPage/served",
     "unit/common/formats/readers",
     "unit/clients/http/https",
     "unit/clients/knownHosts",

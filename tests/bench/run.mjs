@@ -30,6 +30,7 @@ async function runTyped(file) {
         bundle: true,
         platform: "node",
         format: "esm",
+        loader: { ".sh": "text", ".py": "text" },
         plugins,
     });
     return (await import(outfile)).measurePart();
@@ -45,6 +46,7 @@ const parts = {
     },
     changes: () => runTyped("fleet/changes.ts"),
     offers: () => runTyped("offers.ts"),
+    frontPage: () => runTyped("frontPage.ts"),
     week: async () => {
         await ensureBundle();
         return runTyped("week/part.ts");

@@ -12,6 +12,7 @@ import { say } from "../../toolchain/steps.mjs";
 import { cctoolsPackages, ensureCctools7, ensureSshd, explainNoPython36, preparePython36 } from "./conda.mjs";
 import { isUnderCi } from "./limit.js";
 import { prepareBackupVersions } from "./otherDebians.mjs";
+import { ensurePromtool } from "./promtool.mjs";
 import { commandSuite, jestSuites, nodeSuites, outcome, withVariables } from "./suites.mjs";
 
 /**
@@ -160,6 +161,7 @@ async function withPrograms(run, work) {
     await tryToPrepare("the tests of the load balancer", () =>
         ensurePackages([{ file: "/usr/sbin/haproxy", package: "haproxy" }]),
     );
+    await tryToPrepare("the tests of alerts", ensurePromtool);
     await tryToPrepare("some tests of file formats", () =>
         ensurePackages([...javaPackages, { command: "systemd-analyze", package: "systemd" }]),
     );

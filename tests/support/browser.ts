@@ -47,6 +47,8 @@ export interface Page {
     /** The value of a JavaScript expression, or of its promise. */
     evaluate<T>(expression: string): Promise<T>;
     reload(): Promise<void>;
+    /** The whole page as PNG. */
+    screenshot(): Promise<Buffer>;
     /** What the browser logged, such as violations of a policy. */
     readonly log: readonly string[];
 }
@@ -126,7 +128,11 @@ export class Browser {
         await send("Emulation.setDeviceMetricsOverride", size);
         await send("Emulation.setScriptExecutionDisabled", { value: !scripts });
         await load("Page.navigate", { url });
-        return { evaluate, log, reload: () => load("Page.reload") };
+        const screenshot = async (): Promise<Buffer> => {
+            const { data } = await send<{ data: string }>("Page.captureScreenshot", { captureBeyondViewport: true });
+            return Buffer.from(data, "base64");
+        };
+        return { evaluate, log, screenshot, reload: () => load("Page.reload") };
     }
 
     public async close(): Promise<void> {

@@ -1,18 +1,14 @@
-/** Reads a campaign's `/status.json`. */
+/** Explains a campaign's state for `why`. */
 import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import { resourcePrefix } from "../../site/serviceKinds";
 import { listTroubles, type ReportedWork, type WorkCause, type WorkState } from "../../site/workloads/work";
 import { campaignProjectName } from "./plan";
+import { isMakeflow, listNotes, listTexts, summarizeCampaign } from "./readers";
 import type { CampaignPlan } from "./types";
 
 /** The tasks of a campaign mostly fail for one reason. */
 const MAX_FAILURES = 3;
 const EVIDENCE_LINES = 5;
-
-/** Whether the host still runs a version up to 1.2. */
-const isMakeflow = (status: JsonObject): boolean => status["failures"] === undefined;
-
-const listTexts = (value: unknown): string[] => (Array.isArray(value) ? value.map(String) : []);
 
 function listFailures(status: JsonObject, { kind, name, member }: CampaignPlan): WorkCause[] {
     const ended = objectsIn(asObject(status["summary"])["failures"]);
@@ -57,25 +53,13 @@ function findFix(status: JsonObject, { kind, name, member }: CampaignPlan): stri
 }
 
 function describeCampaign(status: JsonObject, campaign: CampaignPlan): WorkState {
-    const state = asString(status["state"]);
-    const tasks = asObject(status["tasks"]);
-    const [done, total, failed] = [asNumber(tasks["done"]), asNumber(tasks["total"]), asNumber(tasks["failed"])];
-    const troubles = listTroubles(status);
-    const notes = [...troubles, ...listTexts(status["warnings"])];
-    const counts = `${state}, ${done} of ${total} tasks done${failed > 0 ? `, ${failed} failed` : ""}`;
-    const text = notes[0] === undefined ? counts : `${counts}: ${notes[0]}`;
-    const page = { text: `Its page is ${campaign.url}.`, evidence: notes.slice(1), fix: findFix(status, campaign) };
-    const project = state === "running" ? campaignProjectName(`${campaign.kind}s`, campaign.name) : undefined;
-    const details = {
-        text,
-        project,
-        progress: { used: done, total },
-        causes: [...listFailures(status, campaign), page],
+    const page = {
+        text: `Its page is ${campaign.url}.`,
+        evidence: listNotes(status).slice(1),
+        fix: findFix(status, campaign),
     };
-    const isWaiting = isMakeflow(status) ? state === "checking" && done === 0 : status["isWaiting"] === true;
-    if (state === "failed" || (failed > 0 && isMakeflow(status)) || (troubles.length > 0 && !isWaiting))
-        return { state: "failing", ...details };
-    return { state: state === "passed" || state === "cancelled" ? "ok" : "busy", ...details };
+    const project = status["state"] === "running" ? campaignProjectName(`${campaign.kind}s`, campaign.name) : undefined;
+    return { ...summarizeCampaign(status), project, causes: [...listFailures(status, campaign), page] };
 }
 
 export const reportCampaign = (campaign: CampaignPlan): ReportedWork => ({

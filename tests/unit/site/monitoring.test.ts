@@ -219,3 +219,18 @@ test("a new host changes no other node exporter of a large site", () => {
     expect(planFirst(100)).toMatchObject({ service: { members: [{ name: "n1", address: "10.30.0.1" }] } });
     expect(planFirst(101)).toEqual(planFirst(100));
 });
+
+test.each([
+    ["Fine", { expr: 'sum(up{a=")",b=~`"`}) >= 1 # (' }, []],
+    ["load high", {}, ["RULE_NAME"]],
+    ...["sum(up", "up)", 'up{a="b}', "up = 0", "up >"].map((expr): [string, object, string[]] => [
+        "Slip",
+        { expr },
+        ["RULE_EXPRESSION"],
+    ]),
+    ["Open", { summary: "{{ $value }" }, ["RULE_TEMPLATE"]],
+    ["Label", { labels: { severity: "page" } }, ["RULE_LABEL"]],
+])("the site's own rule %s with %j has the errors %j", (name, fields, codes) => {
+    const rules = { [name]: { expr: "up == 0", summary: "down", ...fields } };
+    expect(faultsOf(changed({ monitoring: { hosts: ["bm3"], rules } })).map(({ code }) => code)).toEqual(codes);
+});

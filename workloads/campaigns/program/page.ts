@@ -3,7 +3,8 @@ import { basename } from "node:path/posix";
 import { type Action, TASK_STATES, type TaskList, type TaskReport } from "../../../clients/batch/types";
 import { html, type Html, joinHtml } from "../../../common/html";
 import { formatDuration } from "../../../common/wording";
-import { formatPage, formatSection, linkTo } from "../../../programs/service/html";
+import { renderState } from "../../../programs/pages/releases";
+import { formatPage, formatSection, linkTo, linkToUrl } from "../../../programs/service/html";
 import type { Status, Summary } from "./api";
 import { plotProgress } from "./plot";
 
@@ -47,18 +48,18 @@ function listActions({ state, tasks, summary }: Status): Action[] {
 }
 
 const formatControls = (status: Status): Html =>
-    html`<nav>Tasks: ${linksToLists}<div>${listActions(status).map((action) => formatButton(action))}</div></nav>
+    html`<nav aria-label="tasks">Tasks: ${linksToLists}<div>${listActions(status).map((action) => formatButton(action))}</div></nav>
 <p class="soft">Links and buttons ask for the campaign's token. Enter it as the password, with any user name.</p>`;
 
-function formatOverview({ tasks, troubles, warnings, expectedEnd, summary }: Status): Html {
+function formatOverview({ tasks, troubles, isWaiting, warnings, expectedEnd, summary }: Status): Html {
     const verdicts = { agrees: "Agrees with the reference", differs: "Differs from the reference" };
     const headline =
         summary?.verdict === undefined ? `${tasks.done} of ${tasks.total} tasks done` : verdicts[summary.verdict];
     const notes = [
-        ...troubles.map((text) => html`<li class="trouble">${text}</li>`),
+        ...troubles.map((text) => (isWaiting ? html`<li>${text}</li>` : html`<li class="trouble">${text}</li>`)),
         ...warnings.map((text) => html`<li>Warning: ${text}</li>`),
     ];
-    return html`<div class="verdict${troubles.length > 0 ? " bad" : ""}"><strong>${headline}</strong>
+    return html`<div class="verdict${troubles.length > 0 && !isWaiting ? " bad" : ""}"><strong>${headline}</strong>
 ${summary ? "" : html`<progress aria-label="Tasks done" value="${tasks.done}" max="${tasks.total}"></progress>`}
 ${expectedEnd === undefined ? "" : html`<p>Expected end: ${expectedEnd.slice(0, 16).replace("T", " ")} UTC</p>`}
 ${notes.length === 0 ? "" : html`<ul>${notes}</ul>`}</div>`;
@@ -83,6 +84,24 @@ ${formatSection(`Duration: ${formatDuration(wallSec)}`, ["stage", "duration", "s
 ${formatSection("Hosts", ["host", "tasks"], Object.entries(hosts))}`;
 }
 
+function formatRelease({ release }: Status): Html {
+    if (release === undefined) return html``;
+    const { version, run, location, reference } = release;
+    const comparison = reference === undefined ? "" : ` It is compared with ${reference}.`;
+    return html`<p>Release: <b>${version}</b>, run ${run}, from ${linkToUrl(location, location)}.${comparison}</p>`;
+}
+
+function formatVerdicts({ verdicts = [] }: Status): Html {
+    const rows = verdicts.map(({ run, version, state, reference = "", text = "" }) => [
+        linkTo(`/runs/${run}/`, run),
+        version,
+        renderState(state),
+        reference,
+        text,
+    ]);
+    return formatSection("Verdicts", ["report", "version", "verdict", "compared with", "reason"], rows);
+}
+
 /** @param isServed false for the copy in the run's folder */
 export function formatCampaignPage(status: Status, isServed = true): string {
     const { name, kind, state, stages, failures, running, summary, run } = status;
@@ -102,14 +121,15 @@ export function formatCampaignPage(status: Status, isServed = true): string {
         joinHtml(tasks.map(linkToLog)),
         hosts.join(", "),
     ]);
+    const isFinal = !isServed || (summary !== undefined && status.verdicts === undefined);
     const body = html`<h1>${kind} ${name}: ${state}</h1>
-${formatOverview(status)}
+${formatRelease(status)}${formatOverview(status)}
 ${isServed ? formatControls(status) : ""}
-${formatSection("Stages", ["stage", "tasks", "waiting", "running", "done", "failed", "done after a retry"], stageRows)}
+${isServed ? formatVerdicts(status) : ""}${formatSection("Stages", ["stage", "tasks", "waiting", "running", "done", "failed", "done after a retry"], stageRows)}
 ${formatSection("Failures by cause", ["cause", "being retried", "failed", "examples", "hosts"], failureRows)}
 ${formatTasks(running.length > MAX_ROWS ? "The longest-running tasks" : "Running tasks", running.slice(0, MAX_ROWS))}
 ${summary ? formatSummary(summary, run) : ""}`;
-    return formatPage(`${name}: ${state}`, body, summary ? undefined : "5");
+    return formatPage(`${name}: ${state}`, body, isFinal ? undefined : 5);
 }
 
 /** @param state empty for all */
@@ -119,7 +139,7 @@ export function formatTasksPage({ name, kind }: Status, state: string, { tasks, 
         next === undefined
             ? ""
             : html`<p><a href="tasks?${new URLSearchParams({ state, after: next }).toString()}">Next page</a></p>`;
-    const body = html`<h1>${kind} ${name}</h1><nav><a href=".">overview</a>${linksToLists}</nav>
+    const body = html`<h1>${kind} ${name}</h1><nav aria-label="tasks"><a href=".">overview</a>${linksToLists}</nav>
 ${tasks.length === 0 ? html`<p>There are no such tasks.</p>` : formatTasks(title, tasks)}${more}`;
     return formatPage(`${name}: tasks`, body);
 }

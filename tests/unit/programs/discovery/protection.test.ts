@@ -150,6 +150,7 @@ describeWithHaproxy("a load balancer that faces the network", () => {
                     tls,
                 },
                 monitoring: { hosts: ["bm3"] },
+                frontPage: { hosts: ["bm3"], from: ["10.1.0.0/16"], names: ["site.test", "taken.test"] },
             }),
         );
         await installFiles("first");
@@ -162,6 +163,14 @@ describeWithHaproxy("a load balancer that faces the network", () => {
         await new Promise((resolve) => haproxy.once("exit", resolve).kill("SIGTERM"));
         tasks.forEach((server) => server.close());
         rmSync(folder, { recursive: true });
+    });
+
+    test("its own address and the front page's names lead there, unless an app has the name", async () => {
+        await serve({ VHOST: "taken.test" });
+        const open = (name: string): Promise<Answer> => get(ports.http, { headers: { host: name } });
+        for (const name of [`${NEAR}:${ports.http}`, "Site.test"])
+            expect(await open(name)).toMatchObject({ result: 302, headers: { location: "http://10.0.0.3:4051/" } });
+        expect([(await open("taken.test")).result, (await open("other.test")).result]).toEqual([served, 503]);
     });
 
     test("a path is removed once, as a whole segment, and the query stays", async () => {
