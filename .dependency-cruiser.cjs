@@ -72,7 +72,8 @@ const rules = [
     },
     {
         name: "separate-workloads",
-        comment: "A workload can be removed without touching another. Only campaigns need one: Work Queue.",
+        comment:
+            "A workload can be removed without touching another. Only campaigns need others: Work Queue, and builds for their releases.",
         from: { path: "^workloads/([^/]+)/", pathNot: "^workloads/campaigns/" },
         to: { path: "^workloads/", pathNot: "^workloads/$1/" },
     },

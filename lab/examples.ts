@@ -50,6 +50,22 @@ export const examples: Readonly<Record<string, Example>> = {
         pages: [["build store", "http://10.213.0.16:8731/"]],
         tries: [["Run the nightly build now", "build -s lab daily.lab"]],
     },
+    release: {
+        after: ["builds", "validation"],
+        pages: [
+            ["build store", "http://10.213.0.16:8731/"],
+            ["validation of the release", "http://10.213.0.16:9184/"],
+        ],
+        tries: [
+            ["Watch the tag v1 become the latest run", "build -s lab tagged --list"],
+            ["Push a tag that changes the physics, and list the runs again", "ssh -s lab bm6 push-tag v2 300"],
+            [
+                "Accept the difference, or withdraw the run",
+                "build -s lab tagged --accept RUN",
+                "build -s lab tagged --withdraw RUN",
+            ],
+        ],
+    },
     analysis: {
         pages: [["JupyterLab", "http://alice.lab.test/"]],
         tries: [

@@ -1,4 +1,4 @@
-/** `pulumi-mesos build`: runs one declared build immediately. */
+/** `pulumi-mesos build`: runs one declared build immediately, or manages its published runs. */
 import type { Endpoint } from "../../clients/http/group";
 import { MetronomeClient } from "../../clients/metronome/client";
 import { UsageError } from "../../common/errors";
@@ -14,6 +14,7 @@ import { completeAddresses } from "../../stack/placedSite";
 import { PulumiStack } from "../../stack/pulumiStack";
 import { locateSite } from "../../stack/recordedSite";
 import { planBuilds } from "../../workloads/builds/plan/definitions";
+import { manageRuns } from "./manageRuns";
 import { runBuild } from "./runBuild";
 import { formatResult } from "./runState";
 import { selectBuild } from "./selectBuild";
@@ -45,8 +46,7 @@ function metronomeEndpoint(site: SiteConfig, plan: SitePlan): Endpoint {
     return user === undefined || password === undefined ? endpoint : { ...endpoint, username: user, password };
 }
 
-/** @returns the exit status */
-export async function buildNow(
+async function buildNow(
     name: string,
     { ref, defaults, package: packages, tag, env, wait, ...options }: BuildOptions,
 ): Promise<number> {
@@ -70,4 +70,12 @@ export async function buildNow(
     });
     process.stdout.write(`${record === undefined ? page : formatResult(record, page)}\n`);
     return record === undefined || record.state === "published" ? 0 : 1;
+}
+
+/** @returns the exit status */
+export function runBuildVerb(name: string, options: BuildOptions): Promise<number> {
+    const { list, accept, withdraw, reason } = options;
+    const isDecision = (accept ?? withdraw) !== undefined;
+    if (reason !== undefined && !isDecision) throw new UsageError("--reason needs --accept or --withdraw");
+    return list === true || isDecision ? manageRuns(name, options) : buildNow(name, options);
 }

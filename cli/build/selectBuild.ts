@@ -68,6 +68,15 @@ function findBuilder(name: string, release: string, builders: readonly string[])
     throw new UsageError(`${release} ${problem}: name one of ${builds}`);
 }
 
+/** The store's names of a release's builds and their candidates. @param name `RELEASE` or `RELEASE.BUILDER` */
+export function listBuildNames({ workloads }: SiteConfig, name: string): string[] {
+    const releases = workloads.builds?.releases ?? {};
+    const release = findRelease(name, Object.keys(releases));
+    const all = releases[release]?.builders ?? [];
+    const builders = name === release ? all : [findBuilder(name, release, all)];
+    return [release, temporaryRelease(release)].flatMap((one) => builders.map((builder) => buildName(one, builder)));
+}
+
 /**
  * @param name `RELEASE`, if it has one builder, or `RELEASE.BUILDER`
  * @throws {UsageError} with every error
@@ -98,6 +107,7 @@ export function selectBuild(
         tags: data.tags === undefined ? declared.tags : { ...declared.tags, ...data.tags },
         environment: { ...declared.environment, ...data.environment },
         schedule: undefined,
+        follow: undefined,
     };
     const changedRelease = temporaryRelease(release);
     const workloads = { ...site.workloads, builds: { ...builds, releases: { [changedRelease]: changed } } };

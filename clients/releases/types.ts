@@ -52,7 +52,9 @@ export interface PublishedRun {
     readonly endedAt: number;
     readonly standing: Standing;
     readonly isLatest: boolean;
-    /** A validation is going to use it, so it must be delivered and kept. */
+    /** It had to wait for a verdict. @default false */
+    readonly wasHeld?: boolean;
+    /** A campaign is going to use it, so it must be delivered and kept. */
     readonly isNeeded: boolean;
     /** By validation. */
     readonly verdicts: Readonly<Record<string, Verdict>>;
@@ -67,8 +69,36 @@ export const isPending = (verdict: Verdict | undefined): boolean =>
     verdict?.state === "waiting" || verdict?.state === "running";
 
 /** Whether later runs may be compared with it. */
-export function isReference({ verdicts, decision }: Pick<PublishedRun, "verdicts" | "decision">, name: string): boolean {
+function isReference({ verdicts, decision }: Pick<PublishedRun, "verdicts" | "decision">, name: string): boolean {
     const state = verdicts[name]?.state;
     if (decision?.kind === "withdraw") return false;
     return state === "passed" || (state === "differs" && decision?.kind === "accept");
+}
+
+/**
+ * The runs that a validation works on or compares with, in the order of its work.
+ * @param runs newest first
+ */
+export function listWork<Run extends Pick<PublishedRun, "verdicts" | "decision">>(
+    runs: readonly Run[],
+    name: string,
+): { readonly reference: Run | undefined; readonly open: readonly Run[] } {
+    const own = runs.filter(({ verdicts, decision }) => Object.hasOwn(verdicts, name) && decision?.kind !== "withdraw");
+    // The newest run gets another try when the reference or the validation changes.
+    const isOpen = ({ verdicts, decision }: Run, age: number): boolean =>
+        isPending(verdicts[name]) || (age === 0 && decision === undefined && isNegative(verdicts[name]));
+    return { reference: own.find((run) => isReference(run, name)), open: own.filter(isOpen).reverse() };
+}
+
+/**
+ * Released runs count separately, so that a series of bad builds displaces no good one.
+ * @param runs newest first
+ */
+export function selectKept<Run extends Pick<PublishedRun, "standing" | "isNeeded">>(
+    runs: readonly Run[],
+    count: number,
+): Run[] {
+    const newest = (standing: Standing): Run[] => runs.filter((run) => run.standing === standing).slice(0, count);
+    const kept = new Set([...newest("released"), ...newest("rejected")]);
+    return runs.filter((run) => kept.has(run) || run.isNeeded);
 }

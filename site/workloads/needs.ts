@@ -80,7 +80,19 @@ export interface SiteFile {
     readonly parseList?: ListParser;
 }
 
+/** Work that runs the software of a release that the site builds. */
+export interface ReleaseUser {
+    readonly name: string;
+    /** Of the field that names the release. */
+    readonly path: string;
+    /** `RELEASE`, `RELEASE.BUILDER` or a run. */
+    readonly release: string;
+    /** Where it serves its verdicts. @default - it gives none */
+    readonly verdicts?: { readonly host: string; readonly port: number } | undefined;
+}
+
 export interface Needs {
+    readonly releases: readonly ReleaseUser[];
     readonly data: readonly WorkloadData[];
     /** Hosts and ports. */
     readonly placements: readonly Placement[];

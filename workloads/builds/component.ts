@@ -5,6 +5,7 @@ import type { IScheduler } from "../../components/shared/schedulerService";
 import { ServiceGroup, type ServiceGroupArgs } from "../../components/shared/serviceGroup";
 import type { CreateWorkload } from "../../components/workload";
 import type { Work, WorkItem } from "../../site/plan/work";
+import { releaseTokenSecret } from "./plan/agents";
 
 export interface ReleaseBuilderArgs extends Pick<Work, "jobs"> {
     readonly store: WorkItem;
@@ -49,8 +50,9 @@ export const createBuilds: CreateWorkload = ({ plan, core, work, marathon, metro
     const [store] = items;
     if (store !== undefined && marathon !== undefined && metronome !== undefined)
         new ReleaseBuilder(scoped("builds"), { store, jobs, marathon, metronome, pools }, options);
-    if (deliveries === undefined) return { builds };
+    const releaseToken = site.secrets.value(releaseTokenSecret);
+    if (deliveries === undefined) return { builds, releaseToken };
     const after = [...zookeeper.ready, ...masters.ready];
     new ReleaseDelivery(scoped("deliveries"), { members: deliveries.members, site, after }, options);
-    return { builds, deliveries: deliveries.urls };
+    return { builds, releaseToken, deliveries: deliveries.urls };
 };

@@ -6,10 +6,12 @@ import type { SiteConfig } from "../../site/schema";
 import type { Needs } from "../../site/workloads/needs";
 import type { Parts, Workload } from "../../site/workloads/workload";
 import { checkBuilds } from "./checks/builds";
+import { checkChains } from "./checks/chains";
 import { checkBuildUsers } from "./checks/definitions";
 import { checkDeliveries } from "./checks/delivery";
 import { checkSharedUsers } from "./checks/users";
 import { buildSecrets, withBuildFiles } from "./plan/agents";
+import { planChains } from "./plan/chains";
 import {
     buildDefinitions,
     buildJobId,
@@ -110,18 +112,22 @@ export const builds: Workload = {
     rehearsal: { builds: buildsClasses },
     listNeeds,
     check(input, report) {
-        for (const check of [checkBuilds, checkDeliveries, checkSharedUsers]) check(input, report);
+        for (const check of [checkBuilds, checkDeliveries, checkChains, checkSharedUsers]) check(input, report);
     },
     referencedSections: {
         BUILDER_POOL: "pools",
         RELEASE_BUILDER: "workloads.builds.builders",
         RELEASE_SIZE: "workloads.builds.builders",
         RELEASE_RECIPES: "workloads.builds.mirror",
+        FOLLOW_SOURCE: "workloads.builds.mirror",
+        CAMPAIGN_RELEASE: "workloads.builds",
+        RELEASE_WAIT: "workloads.validations",
         CHECK_SOURCE: "workloads.builds.mirror",
         DELIVERY_RELEASE: "workloads.builds.releases",
     },
     plan: (context, pools) => ({
         deliveries: planDeliveries(context),
+        releaseChains: planChains(context),
         builds: planBuilds(context.site, { pools }),
         buildMetrics: planBuildMetrics(context.site, { pools }),
     }),

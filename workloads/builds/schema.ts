@@ -7,6 +7,7 @@ import { deliveriesSchema } from "./deliverySchema";
 import {
     architectureSchema,
     checkFields,
+    followFields,
     httpUrlSchema,
     storeFields,
     mirrorSourcesSchema,
@@ -100,12 +101,23 @@ const releaseSchema = z
             .describe("Builders of the release, at most one for each architecture."),
         size: nonEmptyText("Size of the build, from the builders' `sizes`."),
         schedule: scheduleSchema.optional().describe("When to build the release. Default: on demand only."),
+        follow: z
+            .strictObject(followFields)
+            .optional()
+            .describe("Builds each new tag of a repository that matches a pattern. Default: tags start no build."),
+        waitFor: z
+            .array(z.string().min(1))
+            .min(1)
+            .optional()
+            .describe(
+                "Validations that a run must pass before it becomes `latest` and enters the package repositories. Default: it does so at once.",
+            ),
         ...releaseFields,
     })
     .describe("Packages that are built together, e.g. every night or for a tag.");
 
 const checkSchema = releaseSchema
-    .omit({ schedule: true })
+    .omit({ schedule: true, follow: true, waitFor: true })
     .extend({
         source: nonEmptyText(
             "The repository whose pull requests are checked, from `mirror.sources`: that of a package, or of the recipes.",

@@ -14,5 +14,13 @@ export const buildsTraits: WorkloadTraits = {
         },
     },
     program: "mesos-builds",
-    secrets: [{ name: /^(builds|checks)-password$/, isOneLine: true }],
+    secrets: [
+        { name: /^(builds|checks)-password$/, isOneLine: true },
+        {
+            name: /^builds-release-token$/,
+            isOneLine: true,
+            renewal:
+                "the store refuses the old token at once; give the release managers the new one from the stack's outputs",
+        },
+    ],
 };

@@ -1,5 +1,7 @@
 /** The types that release builds add to those of a site. */
+import type { Output } from "@pulumi/pulumi";
 import type { Endpoint, HostSpec } from "../../site/plan/types";
+import type { ChainConfig } from "./program/settings";
 import type { buildsFields } from "./schema";
 
 /** Addresses of the store of release builds. */
@@ -38,12 +40,16 @@ declare module "../../site/plan/types" {
         /** Where the store serves its metrics, and whether it checks pull requests. */
         readonly buildMetrics?: Endpoint & { readonly hasChecks: boolean };
         readonly deliveries?: DeliveryPlan;
+        /** The campaigns that use each build. */
+        readonly releaseChains?: Readonly<Record<string, ChainConfig>>;
     }
 }
 
 declare module "../../components/workload" {
     interface WorkloadOutputs {
         readonly builds?: BuildsPlan;
+        /** Lets a release manager accept and withdraw runs. */
+        readonly releaseToken?: Output<string>;
         /** URLs of the deliveries' pages, by name. */
         readonly deliveries?: Readonly<Record<string, string>>;
     }

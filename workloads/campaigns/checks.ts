@@ -53,7 +53,8 @@ function checkCampaign({ kind, name, config }: DeclaredCampaign, site: SiteConfi
     const work = campaignWork(kind, config);
     for (const { path: field, message, value, allowed } of workFaults(work))
         report.addError("CAMPAIGN_WORK", `${path}.${field}`, message, { value, allowed });
-    for (const stage of listStages(work)) checkCommand(`${path}.${stage.path}command`, stage, report);
+    for (const stage of listStages(work))
+        checkCommand(`${path}.${stage.path}command`, stage, work.release !== undefined, report);
     if (work.kind === "validation" && work.inputsFrom !== undefined)
         checkInputsFrom(`${path}.inputsFrom`, work.inputsFrom, config.host, site, report);
     const project = campaignProjectName(kind, name);

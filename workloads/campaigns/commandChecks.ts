@@ -1,10 +1,10 @@
 /** Warnings about commands that run, but probably without a value that they were meant to get. */
 import { editDistance } from "../../common/nearest";
 import type { Report } from "../../site/checks/report";
-import { listQuotedVariables, PLACEHOLDERS } from "./program/placeholders";
+import { listQuotedVariables, PLACEHOLDERS, RELEASE_PLACEHOLDERS } from "./program/placeholders";
 import type { Stage } from "./program/stages";
 
-const ALL_PLACEHOLDERS = Object.values(PLACEHOLDERS).flat();
+const ALL_PLACEHOLDERS = [...Object.values(PLACEHOLDERS).flat(), ...RELEASE_PLACEHOLDERS];
 
 const sortLetters = (word: string): string => word.split("").sort().join("");
 
@@ -17,10 +17,21 @@ const resembles = (word: string, placeholder: string): boolean =>
     word.endsWith(`_${placeholder}`);
 
 /** @param path of the command in the stack file */
-export function checkCommand(path: string, { kind, command }: Stage, report: Report): void {
+export function checkCommand(path: string, { kind, command }: Stage, hasRelease: boolean, report: Report): void {
+    const known = [...PLACEHOLDERS[kind], ...(hasRelease ? RELEASE_PLACEHOLDERS : [])];
     for (const written of new Set(command.match(/(?<!\$)\{ *[\w-]+ *\}/g))) {
         const word = written.slice(1, -1);
-        const meant = PLACEHOLDERS[kind].find((name) => resembles(word.trim().toLowerCase(), name));
+        if (!hasRelease && RELEASE_PLACEHOLDERS.includes(word))
+            report.addWarning(
+                "CAMPAIGN_PLACEHOLDER",
+                path,
+                `the campaign names no release, so tasks get ${written} as written`,
+                {
+                    value: command,
+                    fix: "set its `release`",
+                },
+            );
+        const meant = known.find((name) => resembles(word.trim().toLowerCase(), name));
         if (meant === undefined || ALL_PLACEHOLDERS.includes(word)) continue;
         report.addWarning("CAMPAIGN_PLACEHOLDER", path, `${written} is not a placeholder, so tasks get it as written`, {
             value: command,

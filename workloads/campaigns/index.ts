@@ -1,4 +1,5 @@
 /** Campaigns: release validations and Monte Carlo productions, which run on Work Queue. */
+import { formatPath } from "../../site/fieldPath";
 import type { WorkloadsPlan } from "../../site/plan/types";
 import type { Placement } from "../../site/ports";
 import { dropped } from "../../site/rehearsal/fieldClass";
@@ -54,7 +55,13 @@ function listNeeds(site: SiteConfig): Partial<Needs> {
         name: campaignTokenSecret(kind, name),
         length: 32,
     }));
-    return { placements, secrets, siteFiles, data: listData(site) };
+    const releases = listCampaigns(site).flatMap(({ kind, name, config: { release, host, statusPort } }) => {
+        const verdicts = kind === "validations" ? { host, port: statusPort } : undefined;
+        return release === undefined
+            ? []
+            : { name, path: formatPath(["workloads", kind, name, "release"]), release, verdicts };
+    });
+    return { placements, releases, secrets, siteFiles, data: listData(site) };
 }
 
 const listParts = (plan: WorkloadsPlan): Partial<Parts> => ({

@@ -10,6 +10,7 @@ import { renderTemplate } from "../../site/render/templates";
 import type { SiteConfig } from "../../site/schema";
 import { planProgram } from "../../site/workloads/hostProgram";
 import type { ListParser, SiteFile } from "../../site/workloads/needs";
+import { resolveRelease } from "../builds/plan/chains";
 import { cctoolsPackage, cctoolsProgram } from "../workQueue/cctools";
 import { catalogAddresses, type WorkQueueConfig, workQueuePasswordSecret } from "../workQueue/plan";
 import { campaignPaths, campaignUnit, SETTINGS_DIR } from "./paths";
@@ -99,6 +100,17 @@ function resolveWork({ kind, name, config }: DeclaredCampaign, site: SiteConfig)
     };
 }
 
+function planReleases(
+    name: string | undefined,
+    { site, hosts }: Pick<PlanContext, "site" | "hosts">,
+): Campaign["releases"] {
+    const named = name === undefined ? undefined : resolveRelease(site, name);
+    const store = site.workloads.builds?.store;
+    if (named?.source === undefined || store === undefined) return undefined;
+    const url = `http://${hosts.get(store.host)?.address}:${store.statusPort}/`;
+    return { store: url, build: named.build, run: named.run, ...named.source };
+}
+
 function planCampaign(
     campaign: DeclaredCampaign,
     workQueue: WorkQueueConfig,
@@ -127,6 +139,7 @@ function planCampaign(
         replaceWorkerSec: workQueue.idleSec + WORKER_START_SEC,
         port,
         statusPort,
+        releases: planReleases(config.release, { site, hosts }),
         work: resolveWork(campaign, site),
     };
     const unitName = campaignUnit(project);

@@ -23,9 +23,12 @@ const etc = "/etc/mesos-builds";
 /** The rsync user that may publish. */
 export const builderLogin = { user: "builder", passwordFile: `${etc}/password` };
 export const loginsFile = `${etc}/logins`;
+export const releaseTokenSecret = "builds-release-token";
+export const releaseTokenFile = `${etc}/release-token`;
 
 export function buildSecrets(site: SiteConfig): SecretPlan[] {
-    return site.workloads.builds === undefined ? [] : [{ name: passwordSecret, length: 32 }, ...checkSecrets(site)];
+    if (site.workloads.builds === undefined) return [];
+    return [{ name: passwordSecret, length: 32 }, { name: releaseTokenSecret, length: 32 }, ...checkSecrets(site)];
 }
 
 // The group stays root: not every user has a group of the same name.
@@ -64,6 +67,7 @@ export function withBuildFiles(site: SiteConfig, pool: string, spec: HostSpec): 
         directories[store.dir] = directory(owner);
         freeMiB[store.dir] = store.freeMiB;
         files[loginsFile] = secretFile(owner, `${builderLogin.user}:${secretMark(passwordSecret)}\n${checkLogin}`);
+        files[releaseTokenFile] = secretFile(owner, secretMark(releaseTokenSecret));
         for (const name of listGivenSecrets(site)) files[givenSecretFile(name)] = secretFile(owner, secretMark(name));
     }
     const agent = addProgram({ ...spec, directories, files, preflight: { ...spec.preflight, freeMiB } }, hostProgram);

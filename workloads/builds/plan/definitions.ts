@@ -13,7 +13,7 @@ import { type BuildText, CHECK_LOGIN, type StoreText } from "../program/settings
 import hostProgram from "../program.json";
 import type { BuildsConfig } from "../schema";
 import type { BuildsPlan } from "../types";
-import { builderLogin, loginsFile } from "./agents";
+import { builderLogin, loginsFile, releaseTokenFile } from "./agents";
 import {
     checkBuildName,
     checkCopiesDir,
@@ -147,6 +147,7 @@ function buildText(
         hostEnvironment: builder.environment,
         publicStores,
         checkedSource,
+        follow: release.follow && { source: release.follow.source, hasSchedule: release.schedule !== undefined },
         timeoutSec,
         qa,
         jobs: Math.max(1, Math.floor(sizes[size]?.cpus ?? 1)),
@@ -217,6 +218,14 @@ function patrolSettings({ releases }: BuildsConfig, site: SiteConfig, plan: Buil
     return jobs.length === 0 || metronome.urls.length === 0 ? undefined : { ...metronome, jobs };
 }
 
+function followSettings(config: BuildsConfig, site: SiteConfig, plan: BuildsContext): StoreText["follow"] {
+    const builds = listBuilds(config).flatMap(({ jobId, name, release: { follow } }) =>
+        follow === undefined ? [] : { job: jobId, build: name, ...follow },
+    );
+    if (builds.length === 0) return undefined;
+    return { metronome: metronomeSettings(schedulerServer("metronome", site, plan)), builds };
+}
+
 function storeDefinition(config: BuildsConfig, site: SiteConfig, plan: BuildsContext): JsonObject {
     const { store, mirror } = config;
     const settings: StoreText = {
@@ -241,6 +250,9 @@ function storeDefinition(config: BuildsConfig, site: SiteConfig, plan: BuildsCon
             `http://${storeAddress(config, plan)}:${store.statusPort}`,
         ),
         deliveries: plan.workloads?.deliveries?.urls,
+        follow: followSettings(config, site, plan),
+        chains: plan.workloads?.releaseChains,
+        tokenFile: releaseTokenFile,
     };
     return {
         id: storeAppId,

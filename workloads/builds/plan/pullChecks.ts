@@ -26,7 +26,8 @@ export function listGivenSecrets({ workloads: { builds }, metronome }: SiteConfi
     const tokens = Object.values(builds?.checks ?? {}).map(({ tokenSecret }) => tokenSecret);
     const password = metronome?.existing?.passwordSecret;
     const asksMetronome =
-        tokens.length > 0 || Object.values(builds?.releases ?? {}).some(({ schedule }) => schedule !== undefined);
+        tokens.length > 0 ||
+        Object.values(builds?.releases ?? {}).some(({ schedule, follow }) => (schedule ?? follow) !== undefined);
     return [...new Set(asksMetronome && password !== undefined ? [...tokens, password] : tokens)];
 }
 

@@ -33,7 +33,6 @@ export interface RunOptions {
 }
 
 class BuildRun {
-    private readonly name: string;
     private readonly startedAt = Date.now();
     private readonly folder: string;
     private stage: Stage = "preparing";
@@ -43,9 +42,11 @@ class BuildRun {
     private readonly store: StoreClient;
     private readonly sources: BuildSources;
 
-    public constructor(private readonly options: RunOptions) {
+    public constructor(
+        private readonly options: RunOptions,
+        private readonly name = createRunName(options.build.name, new Date(), Math.random()),
+    ) {
         this.folder = resolve(options.folder);
-        this.name = createRunName(options.build.name, new Date(this.startedAt), Math.random());
         const { build, signal } = options;
         this.store = new StoreClient(build, this.name, this.pathTo("out"), options.log, signal);
         const log = (line: string): void => {
@@ -59,6 +60,25 @@ class BuildRun {
     public async claimPull(): Promise<{ readonly pull?: Assignment } | undefined> {
         return (await this.store.ask("/checks", { build: this.options.build.name })) as
             { pull?: Assignment } | undefined;
+    }
+
+    /** Asks the store for the tag to build. @returns this run with that tag; undefined when the store could not be reached */
+    public async withNextTag(): Promise<BuildRun | undefined> {
+        const { build, log } = this.options;
+        const { follow, recipes, tags } = build;
+        if (follow === undefined) return this;
+        const claim = (await this.store.ask("/tags", { build: build.name })) as
+            { tag?: string; last?: string } | undefined;
+        if (claim === undefined) return undefined;
+        if (claim.tag === undefined && follow.hasSchedule) return this;
+        const tag = claim.tag ?? claim.last;
+        if (tag === undefined) throw new Error(`${follow.source} has no tag that this release follows; push one`);
+        log(`tag ${tag} of ${follow.source}`);
+        const changes =
+            follow.source === recipes.source
+                ? { recipes: { ...recipes, ref: tag } }
+                : { tags: { ...tags, [follow.source]: tag } };
+        return new BuildRun({ ...this.options, build: { ...build, ...changes } }, this.name);
     }
 
     private pathTo(...names: string[]): string {
@@ -251,8 +271,11 @@ const MAX_ATTEMPTS = 3;
 /** Builds a release, again if the store asks for it. */
 export async function buildRelease(options: RunOptions): Promise<RunRecord | undefined> {
     for (let attempt = 1; ; attempt += 1) {
-        const run = new BuildRun({ ...options, folder: join(options.folder, `attempt-${attempt}`) });
-        const record = await run.runStages();
+        const run = await new BuildRun({
+            ...options,
+            folder: join(options.folder, `attempt-${attempt}`),
+        }).withNextTag();
+        const record = await run?.runStages();
         if (record?.state !== "refused" || record.again !== true || attempt === MAX_ATTEMPTS) return record;
         options.log(`${record.message}; building again`);
     }

@@ -1,4 +1,4 @@
-/** Answers the signed requests of builders: `/mirror` for a source, and `/checks` for a pull request to check. */
+/** Answers the signed requests of builders: `/mirror` for a source, `/tags` for a tag to build, and `/checks` for a pull request to check. */
 import * as z from "zod";
 import type { Answer, HttpRequest } from "../../../programs/service/httpServer";
 import { findSigner, SIGNATURE_HEADER } from "./logins";
@@ -11,7 +11,7 @@ const claimSchema = z.object({ run: nameSchema, build: nameSchema });
 const toAnswer = (value: object): Answer => [200, "application/json", JSON.stringify(value)];
 
 export const isBuilderRequest = ({ method, path }: HttpRequest): boolean =>
-    method === "POST" && ["/mirror", "/checks"].includes(path);
+    method === "POST" && ["/mirror", "/checks", "/tags"].includes(path);
 
 export async function answerBuilder({ path, headers, readBody }: HttpRequest, store: Store): Promise<Answer> {
     const body = await readBody();
@@ -20,6 +20,11 @@ export async function answerBuilder({ path, headers, readBody }: HttpRequest, st
     if (path === "/checks") {
         const { run, build } = claimSchema.parse(JSON.parse(body));
         return toAnswer({ pull: store.checkers.find((checker) => checker.hasBuild(build))?.claim(build, run) });
+    }
+    if (path === "/tags") {
+        if (user === CHECK_LOGIN.user) return [403, "text/plain", "a check cannot build a tag\n"];
+        const { run, build } = claimSchema.parse(JSON.parse(body));
+        return toAnswer(store.followers.find((follower) => follower.build === build)?.claim(run) ?? {});
     }
     // Otherwise a pull request could read any repository with the store's credentials.
     const answer = await store.mirror.answer(mirrorRequestSchema.parse(JSON.parse(body)), user !== CHECK_LOGIN.user);

@@ -24,6 +24,8 @@ export interface CopyOptions {
     readonly branchesAndTagsOnly?: boolean;
     /** Git fails instead of allocating more, for which Mesos would kill the whole task. @default no limit */
     readonly memMiB?: number | undefined;
+    /** A lock that git waits for, shared with pack.sh. @default none */
+    readonly turnFile?: string;
     readonly signal?: AbortSignal | undefined;
 }
 
@@ -31,8 +33,13 @@ function gitCommand({ credentialFile, memMiB }: CopyOptions): string[] {
     const login =
         credentialFile === undefined ? [] : ["-c", `credential.helper=store --file=${quoteForShell(credentialFile)}`];
     if (memMiB === undefined) return ["git", ...login];
-    const part = `${Math.floor(memMiB / 4)}m`;
-    const settings = ["pack.threads=1", `core.deltaBaseCacheLimit=${part}`, `core.bigFileThreshold=${part}`];
+    const part = `${Math.max(8, Math.floor(memMiB / 16))}m`;
+    const settings = [
+        "pack.threads=1",
+        `core.deltaBaseCacheLimit=${part}`,
+        `pack.deltaCacheSize=${part}`,
+        `core.bigFileThreshold=${part}`,
+    ];
     return [
         "prlimit",
         `--data=${memMiB * 1_048_576}`,
@@ -65,7 +72,8 @@ async function changeCopy(
 ): Promise<CommandResult> {
     const { credentialFile, environment, signal } = options;
     const script = ["sh", "-c", copyScript, "copy.sh", verb, path, ...args];
-    const git = [...gitCommand(options), "-c", "core.fsync=all"];
+    const turn = options.turnFile === undefined ? [] : ["flock", options.turnFile];
+    const git = [...turn, ...gitCommand(options), "-c", "core.fsync=all"];
     const { code, text } = await runCommand("flock", [`${path}.lock`, ...script, ...git], {
         env: { ...ENVIRONMENT, HOME: dirname(path), ...environment },
         timeoutSec: 3600,

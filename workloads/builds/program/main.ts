@@ -13,7 +13,6 @@ import { MetronomeClient } from "../../../clients/metronome/client";
 import { exitWith, logLine, messageOf, VERSION } from "../../../programs/service/process";
 import { buildRelease, checkNextPull } from "./build";
 import { runDelivery } from "./delivery/main";
-import { readDeliveryTroubles } from "./delivery/watch";
 import { tidyCopies } from "./git";
 import { Patrol } from "./patrol";
 import { startFileServers, startPageServer } from "./serve";
@@ -21,8 +20,8 @@ import { buildSchema, type ChecksConfig, type PatrolConfig, storeSchema } from "
 import { Store } from "./store";
 
 const PROCESS_INTERVAL_MS = 500;
-const CHECKS_INTERVAL_MS = 3000;
-const DELIVERIES_INTERVAL_MS = 10_000;
+const QUEUES_INTERVAL_MS = 3000;
+const CHAIN_INTERVAL_MS = 10_000;
 const TIDY_INTERVAL_MS = 6 * 3_600_000;
 /** Errors are logged soon, and the next patrol tries again. */
 const METRONOME_PATIENCE = { answerMs: 10_000, failoverMs: 10_000, retryMs: 300 };
@@ -75,9 +74,12 @@ function patrolRuns(store: Store, { jobs, everySec, ...metronome }: PatrolConfig
     });
 }
 
-function checkPulls({ checkers }: Store, { metronome }: ChecksConfig): Promise<unknown> {
+function startRuns(
+    queues: Store["checkers" | "followers"],
+    { metronome }: Pick<ChecksConfig, "metronome">,
+): Promise<unknown> {
     const connect = (): MetronomeClient => connectToMetronome(metronome);
-    return Promise.all(checkers.map((checker) => repeatForever(CHECKS_INTERVAL_MS, () => checker.advance(connect))));
+    return Promise.all(queues.map((queue) => repeatForever(QUEUES_INTERVAL_MS, () => queue.advance(connect))));
 }
 
 async function runStore(): Promise<void> {
@@ -101,11 +103,10 @@ async function runStore(): Promise<void> {
         repeatForever(config.mirror.everySec * 1000, () => store.mirror.fetchDeclared(stop.signal)),
         repeatForever(TIDY_INTERVAL_MS, () => store.mirror.tidy(stop.signal)),
         repeatForever(PROCESS_INTERVAL_MS, () => store.processRuns()),
-        repeatForever(DELIVERIES_INTERVAL_MS, async () => {
-            store.deliveryTroubles = await readDeliveryTroubles(config.deliveries);
-        }),
+        repeatForever(CHAIN_INTERVAL_MS, () => store.watchChain()),
         config.patrol && patrolRuns(store, config.patrol),
-        config.checks && checkPulls(store, config.checks),
+        config.checks && startRuns(store.checkers, config.checks),
+        config.follow && startRuns(store.followers, config.follow),
     ]);
 }
 

@@ -2,10 +2,11 @@
  * Moves a run's packages into the store, in the layout of aliBuild 1.17 (`RsyncRemoteSync`). Others see a package as soon as its link
  * exists, so links are created last. An interrupted publication can be repeated.
  */
-import { existsSync, lstatSync, mkdirSync, readlinkSync, symlinkSync } from "node:fs";
+import { existsSync, lstatSync, mkdirSync, symlinkSync } from "node:fs";
 import { dirname, join, posix } from "node:path";
 import { flush, renameDurably, sha256OfFile, writeText } from "../../../programs/service/files";
 import { formatJson } from "../../../programs/service/statusServer";
+import { readLinkTarget } from "./delivery/files";
 import { describeMissing, type Package, type RunResult } from "./runs";
 
 const tarballName = ({ name, version, revision }: Package, architecture: string): string =>
@@ -20,14 +21,6 @@ const linkPath = (pkg: Package, architecture: string): string =>
 
 const linkTarget = (pkg: Package, architecture: string): string =>
     `../../${architecture}/store/${tarballPath(pkg, architecture)}`;
-
-function readLinkTarget(path: string): string | undefined {
-    try {
-        return readlinkSync(path);
-    } catch {
-        return undefined;
-    }
-}
 
 const isFile = (path: string): boolean => lstatSync(path, { throwIfNoEntry: false })?.isFile() === true;
 
@@ -131,5 +124,4 @@ async function writeRelease(result: RunResult, store: string): Promise<void> {
     });
     mkdirSync(folder, { recursive: true });
     writeText(join(folder, `${run}.json`), text);
-    writeText(join(folder, "latest.json"), text);
 }

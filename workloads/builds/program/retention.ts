@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import * as z from "zod";
+import { type PublishedRun, selectKept } from "../../../clients/releases/types";
 
 const releaseSchema = z.object({
     run: z.string(),
@@ -21,7 +22,8 @@ function readRelease(file: string): Release {
 
 /** Newest first. The run in `latest.json` counts as the newest, whatever its builder's clock said. */
 function listReleases(folder: string): Release[] {
-    const latest = readRelease(join(folder, "latest.json")).run;
+    const file = join(folder, "latest.json");
+    const latest = existsSync(file) ? readRelease(file).run : undefined;
     return readdirSync(folder)
         .filter((name) => name.endsWith(".json") && name !== "latest.json")
         .map((name) => readRelease(join(folder, name)))
@@ -33,15 +35,26 @@ function listReleases(folder: string): Release[] {
  * delivered package to different contents.
  *
  * @param keep number of releases of each build
+ * @param known other runs count as released
  * @returns the runs whose releases were removed
  * @throws {Error} before it deletes anything, if a release cannot be read
  */
-export function removeOldReleases(store: string, keep: number): string[] {
+export function removeOldReleases(store: string, keep: number, known: readonly PublishedRun[] = []): string[] {
     const root = join(store, "releases");
     const builds = (existsSync(root) ? readdirSync(root) : []).map((build) => listReleases(join(root, build)));
     const foldersOf = ({ packages }: Release): string[] => packages.map(({ tarball }) => dirname(tarball));
-    const used = new Set(builds.flatMap((releases) => releases.slice(0, keep)).flatMap(foldersOf));
-    const old = builds.flatMap((releases) => releases.slice(keep));
+    const byName = new Map(known.map((run) => [run.run, run]));
+    const withStanding = (release: Release) => ({
+        standing: "released" as const,
+        isNeeded: false,
+        ...byName.get(release.run),
+        release,
+    });
+    const kept = new Set(
+        builds.flatMap((releases) => selectKept(releases.map(withStanding), keep)).map(({ release }) => release),
+    );
+    const used = new Set([...kept].flatMap(foldersOf));
+    const old = builds.flat().filter((release) => !kept.has(release));
     for (const release of old) {
         for (const folder of foldersOf(release))
             if (!used.has(folder)) rmSync(join(store, folder), { recursive: true, force: true });

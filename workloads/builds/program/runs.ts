@@ -80,6 +80,18 @@ export interface RunRecord extends RunProgress, Partial<RunDetails> {
     readonly again?: boolean | undefined;
 }
 
+/** E.g. `O2 v1.2-1`: the requested packages, or else the one that was built last. */
+export function formatVersion(release: {
+    readonly requested?: readonly string[] | undefined;
+    readonly packages: readonly Pick<Package, "name" | "version" | "revision">[];
+}): string {
+    const { packages, requested = [] } = release;
+    const named = packages.filter(({ name }) => requested.some((other) => other.toLowerCase() === name.toLowerCase()));
+    return (named.length === 0 ? packages.slice(-1) : named)
+        .map(({ name, version, revision }) => `${name} ${version}-${revision}`)
+        .join(", ");
+}
+
 /** E.g. `2 built, 40 reused`. @param noun follows the first number */
 export function formatPackageCounts({ packages, imported = [] }: RunRecord, noun = ""): string {
     const reused = packages.filter((pkg) => pkg.reused).length;

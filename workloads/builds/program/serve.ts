@@ -3,11 +3,15 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { lstatSync, readdirSync, writeFileSync } from "node:fs";
 import type { Server } from "node:http";
 import { join } from "node:path";
+import { quoteForShell } from "../../../common/formats/shell";
 import { type Answer, type FileAnswer, startHttpServer } from "../../../programs/service/httpServer";
 import { answerStatus, formatJson } from "../../../programs/service/statusServer";
 import { answerBuilder, isBuilderRequest } from "./builderRequests";
+import { answerReleases } from "./chain/requests";
+import { putText } from "./delivery/files";
 import { answerStorePath, NOT_FOUND } from "./httpStore";
 import { servedDir } from "./mirror";
+import packScript from "./pack.sh";
 import { formatRunPage, formatStoreMetrics, formatStorePage } from "./report";
 import { CHECK_LOGIN, type StoreConfig } from "./settings";
 import { CHECK_UPLOADS, type Store } from "./store";
@@ -84,6 +88,7 @@ export const startPageServer = (port: number, store: Store): Promise<Server> =>
     startHttpServer({ port }, (request) => {
         const { path } = request;
         if (isBuilderRequest(request)) return answerBuilder(request, store);
+        if (path.startsWith("/releases/")) return answerReleases(request, store.ledger, store.tokenFile);
         if (/^\/store(\/|$)/.test(path)) return answerStorePath(store.pathTo("store"), path.slice("/store".length));
         return answerPath(path, store);
     });
@@ -91,6 +96,21 @@ export const startPageServer = (port: number, store: Store): Promise<Server> =>
 export function gitDaemonArguments(config: StoreConfig): string[] {
     const served = servedDir(config);
     return ["--reuseaddr", `--port=${config.ports.git}`, "--export-all", `--base-path=${served}`, served];
+}
+
+/** Git takes the hook only from its user's own settings. The others halve the memory for a clone. @returns its HOME */
+function prepareGitHome({ dir }: StoreConfig): string {
+    const [home, hook] = [join(dir, "mirror", ".daemon"), join(dir, "mirror", ".pack.sh")];
+    const settings = [
+        `[uploadpack] packObjectsHook = ${JSON.stringify(`sh ${quoteForShell(hook)}`)}`,
+        "[core] deltaBaseCacheLimit = 8m",
+        "[core] bigFileThreshold = 8m",
+        "[pack] threads = 1",
+        "[pack] window = 0",
+    ];
+    putText(hook, packScript);
+    putText(join(home, ".gitconfig"), `${settings.join("\n")}\n`);
+    return home;
 }
 
 /**
@@ -104,8 +124,9 @@ export function startFileServers(config: StoreConfig, onEnd: (message: string) =
         ["rsync", ["--daemon", "--no-detach", `--config=${rsyncConfig}`, "--log-file=/dev/null"]],
         ["git", ["daemon", ...gitDaemonArguments(config)]],
     ];
+    const env = { ...process.env, HOME: prepareGitHome(config) };
     return servers.map(([program, args]) => {
-        const child = spawn(program, args, { stdio: ["ignore", "inherit", "inherit"] });
+        const child = spawn(program, args, { env, stdio: ["ignore", "inherit", "inherit"] });
         child.once("error", ({ message }) => onEnd(`${program}: ${message}`));
         child.once("exit", (code, signal) => onEnd(`${program} has ended (${code ?? signal})`));
         return child;

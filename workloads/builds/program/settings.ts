@@ -111,6 +111,8 @@ export const buildSchema = z.strictObject({
     publicStores: z.array(httpUrlSchema).default([]),
     /** Set for the check of a pull request: the name of its repository in `mirror.sources`. */
     checkedSource: z.string().optional(),
+    /** Set for a release that follows tags. If no tag waits, a run builds the last one again, or with a schedule the declared sources. */
+    follow: z.strictObject({ source: z.string(), hasSchedule: z.boolean() }).optional(),
     /** Number of parallel jobs in aliBuild. */
     jobs: z.int().min(1),
     program: plainPathSchema.default("/usr/bin/aliBuild"),
@@ -190,6 +192,32 @@ const checksSchema = z.strictObject({
     repositories: z.array(checkSchema),
 });
 
+export const followFields = {
+    source: z
+        .string()
+        .min(1)
+        .describe("The repository with the tags, from `mirror.sources`: that of a package, or of the recipes."),
+    tags: z
+        .string()
+        .regex(/^[A-Za-z0-9*?][A-Za-z0-9._/+*?-]*$/, {
+            error: "must be a pattern such as v*, in which * stands for any text and ? for one character",
+        })
+        .describe("Pattern of the tags, such as `v*`: `*` stands for any text, and `?` for one character."),
+    everySec: z.int().min(1).default(60).describe("Interval at which the tags are read; seconds."),
+};
+
+const followSchema = z.strictObject({ job: z.string(), build: nameSchema, ...followFields });
+
+/** The campaigns that use a build's runs. */
+const chainSchema = z.strictObject({
+    /** Addresses of their pages, by name. */
+    validations: z.record(z.string(), z.string()),
+    /** Those that a run must pass to be released. */
+    waitFor: z.array(z.string()),
+    /** Runs that productions name. */
+    pinned: z.array(z.string()),
+});
+
 /** Settings that the store's app passes to the program. */
 export const storeSchema = z.strictObject({
     dir: plainPathSchema,
@@ -205,10 +233,17 @@ export const storeSchema = z.strictObject({
     }),
     patrol: patrolSchema.optional(),
     checks: checksSchema.optional(),
+    follow: z.strictObject({ metronome: checksSchema.shape.metronome, builds: z.array(followSchema) }).optional(),
+    /** By build. */
+    chains: z.record(z.string(), chainSchema).optional(),
+    /** Has the release manager's token. */
+    tokenFile: plainPathSchema.optional(),
     /** Addresses of the deliveries' pages, by name. */
     deliveries: z.record(z.string(), z.string()).optional(),
 });
 
+export type ChainConfig = z.output<typeof chainSchema>;
+export type FollowConfig = z.output<typeof followSchema>;
 export type CheckConfig = z.output<typeof checkSchema>;
 export type ChecksConfig = z.output<typeof checksSchema>;
 export type PatrolConfig = z.output<typeof patrolSchema>;

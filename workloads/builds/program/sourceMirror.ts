@@ -84,19 +84,28 @@ export class SourceMirror {
             await this.refresh(name, url, signal);
     }
 
+    /** Asks the source itself, which is cheaper than a fetch. @throws {Error} with git's message */
+    public async readDeclaredRefs(name: string): Promise<string> {
+        const { sources, credentialFile } = this.options.config.mirror;
+        const result = await this.turns.refs.run(() => listRefs(sources[name] ?? "", this.dir, { credentialFile }));
+        if (result.code !== 0) throw new Error(describeGitError(result));
+        return result.text;
+    }
+
     /** Keeps the mirror from growing for ever. */
     public async tidy(signal?: AbortSignal): Promise<void> {
         const { config, log } = this.options;
         for (const name of Object.keys(config.mirror.sources)) markUsed(this.dir, name);
-        await this.turns.copy.run(() => tidyCopies(this.dir, log, { memMiB: this.gitMemMiB(), signal }));
+        const options = { memMiB: this.gitMemMiB(1 / 2), turnFile: join(this.dir, ".packing"), signal };
+        await this.turns.copy.run(() => tidyCopies(this.dir, log, options));
         for (const { name, isAutomatic } of this.status())
             if (isAutomatic === true && !existsSync(join(this.dir, name))) this.states.delete(name);
     }
 
-    /** Serving a repository takes more memory than fetching it. */
-    private gitMemMiB(): number | undefined {
+    /** Packing a repository, to serve or to tidy it, takes more memory than fetching it. */
+    private gitMemMiB(share: number): number | undefined {
         const { memMiB } = this.options;
-        return memMiB && Math.max(64, Math.floor(memMiB / 4));
+        return memMiB && Math.max(64, Math.floor(memMiB * share));
     }
 
     /**
@@ -162,7 +171,7 @@ export class SourceMirror {
         const result = await updateCopy(url, this.dir, name, {
             credentialFile: config.mirror.credentialFile,
             branchesAndTagsOnly: true,
-            memMiB: this.gitMemMiB(),
+            memMiB: this.gitMemMiB(1 / 4),
         });
         return this.recordFetch({ name, isAutomatic: true }, result);
     }

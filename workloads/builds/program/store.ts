@@ -8,6 +8,9 @@ import type { PublishedRun } from "../../../clients/releases/types";
 import { flushTree, readJson, renameDurably, writeText } from "../../../programs/service/files";
 import { messageOf } from "../../../programs/service/process";
 import { formatJson } from "../../../programs/service/statusServer";
+import { Ledger } from "./chain/ledger";
+import { type QueuedTag, TagFollower } from "./chain/tags";
+import { collectVerdicts, readDeliveries } from "./chain/watch";
 import { Checker, type TokenStatus } from "./checks/checker";
 import type { Check } from "./checks/queue";
 import { findRefusal, publishRun, type Refusal } from "./publish";
@@ -31,6 +34,8 @@ export interface StoreStatus {
     readonly runs: readonly RunRecord[];
     /** The newest published runs of each build and its latest one, newest first. Versions up to 1.2 lack it. */
     readonly releases?: readonly PublishedRun[];
+    /** Followed tags that have not been built yet. Versions up to 1.2 lack it. */
+    readonly tags?: readonly QueuedTag[];
     readonly mirror: readonly SourceState[];
     /** Of open pull requests. */
     readonly checks: readonly Check[];
@@ -59,11 +64,13 @@ const readDetails = (folder: string): Partial<RunDetails> =>
     detailsSchema.safeParse(readJson(join(folder, "details.json"))).data ?? {};
 
 export class Store {
-    public deliveryTroubles: readonly string[] = [];
+    public readonly ledger: Ledger;
+    public readonly followers: readonly TagFollower[];
     public readonly mirror: SourceMirror;
     public readonly checkers: readonly Checker[];
     private readonly runs = new Map<string, RunRecord>();
     private readonly startMs: number;
+    private chainTroubles: readonly string[] = [];
     private isBusy = false;
     private isRetentionDue = true;
     private retentionTroubles: readonly string[] = [];
@@ -78,6 +85,12 @@ export class Store {
             const file = this.pathTo("checks", `${check.name}.json`);
             return new Checker({ config: check, file, url, lostSec: config.lostSec, runs: this, now, log });
         });
+        this.ledger = new Ledger(config, log);
+        this.followers = (config.follow?.builds ?? []).map((follow) => {
+            const file = this.pathTo("tags", `${follow.build}.json`);
+            const readRefs = (): Promise<string> => this.mirror.readDeclaredRefs(follow.source);
+            return new TagFollower({ config: follow, file, lostSec: config.lostSec, readRefs, runs: this, now, log });
+        });
         this.startMs = this.currentMs();
         for (const name of readdirSync(this.pathTo("results"))) {
             const run = readJson(this.pathTo("results", name, "run.json"));
@@ -87,6 +100,10 @@ export class Store {
 
     public get secretsFile(): string {
         return this.options.config.secretsFile;
+    }
+
+    public get tokenFile(): string | undefined {
+        return this.options.config.tokenFile;
     }
 
     public pathTo(...names: string[]): string {
@@ -110,12 +127,18 @@ export class Store {
         const troubles = mirror
             .filter(({ trouble, isAutomatic }) => trouble !== undefined && isAutomatic !== true)
             .map(({ name, trouble }) => `cannot fetch ${name}: ${trouble}`);
-        troubles.push(...this.deliveryTroubles, ...this.retentionTroubles);
-        troubles.push(...this.checkers.flatMap((checker) => checker.troubles));
+        troubles.push(...this.chainTroubles, ...this.retentionTroubles);
+        troubles.push(...[...this.checkers, ...this.followers].flatMap((part) => part.troubles));
         if (freeMiB < config.freeMiB) troubles.unshift(`only ${freeMiB} MiB are free: nothing is published`);
         return {
             version,
             runs: separateOldRuns([...this.runs.values()], config.keepRuns).kept,
+            releases: this.ledger
+                .listBuilds()
+                .flatMap((build) =>
+                    this.ledger.list(build).filter((run, age) => age < config.keepRuns || run.isLatest),
+                ),
+            tags: this.followers.flatMap(({ queue }) => queue),
             mirror,
             checks: this.checkers.flatMap(({ checks }) => checks),
             tokens: this.checkers.map(({ token }) => token),
@@ -137,6 +160,17 @@ export class Store {
     /** @param id Metronome's id of the run, which is part of the Mesos task's id */
     public findMetronomeRun(build: string, id: string): RunRecord | undefined {
         return [...this.runs.values()].find((run) => run.build === build && run.task?.includes(id) === true);
+    }
+
+    /** Learns what deliveries and validations have done with the published runs. */
+    public async watchChain(): Promise<void> {
+        const { deliveries, chains } = this.options.config;
+        const [delivered, troubles] = await Promise.all([
+            readDeliveries(deliveries),
+            collectVerdicts(this.ledger, chains),
+        ]);
+        this.ledger.deliveries = delivered.byRun;
+        this.chainTroubles = [...delivered.troubles, ...troubles];
     }
 
     /** Handles what builders have uploaded, and a new password. Does nothing while an earlier call is running. */
@@ -223,6 +257,9 @@ export class Store {
         const free = this.freeMiB();
         if (free < required)
             return { message: `the store has ${free} MiB of free space, and needs ${required}`, again: false };
+        const twin = this.ledger.findWithdrawnTwin(result);
+        if (twin !== undefined)
+            return { message: `it has the same packages as ${twin}, which was withdrawn`, again: false };
         return findRefusal(result, folder, this.pathTo("store"));
     }
 
@@ -234,7 +271,9 @@ export class Store {
             rmSync(folder, { recursive: true });
             return;
         }
-        await publishRun({ ...result, ...readDetails(folder) }, folder, this.pathTo("store"));
+        const release = { ...result, ...readDetails(folder) };
+        await publishRun(release, folder, this.pathTo("store"));
+        this.ledger.add(release);
         this.closeRun(result, folder, { state: "published", message: "" });
         this.isRetentionDue = true;
     }
@@ -273,10 +312,15 @@ export class Store {
 
     private applyRetention(): void {
         const { config, log } = this.options;
-        if (config.keepReleases === undefined || !this.isRetentionDue) return;
+        if (!this.isRetentionDue) return;
         try {
-            for (const run of removeOldReleases(this.pathTo("store"), config.keepReleases))
-                log(`${run}: removed, because keepReleases is ${config.keepReleases}`);
+            this.ledger.reconcile();
+            if (config.keepReleases !== undefined) {
+                const runs = this.ledger.listBuilds().flatMap((build) => this.ledger.list(build));
+                for (const run of removeOldReleases(this.pathTo("store"), config.keepReleases, runs))
+                    log(`${run}: removed, because keepReleases is ${config.keepReleases}`);
+                this.ledger.reconcile();
+            }
             this.isRetentionDue = false;
             this.retentionTroubles = [];
         } catch (error) {

@@ -1,15 +1,18 @@
 /**
- * What a campaign's server answers. Everybody may read `/`, `/status.json`, `/metrics` and `/health`. The rest needs the campaign's token,
- * as `Authorization: Bearer TOKEN` or as the password of HTTP's basic authentication:
+ * What a campaign's server answers. Everybody may read `/`, `/status.json`, `/metrics`, `/health`, `/verdicts.json` and the reports at
+ * `/runs/RUN/`. The rest needs the campaign's token, as `Authorization: Bearer TOKEN` or as the password of HTTP's basic authentication:
  *
  *     GET  /tasks.json                          a TaskList; the parameters `state` and `after` are optional
  *     GET  /logs/TASK.log                       the output of its running or last attempt, as text
  *     GET  /results/NAME, /failed/NAME, /results.sha256, /summary.json
+ *     GET  /runs/RUN/PATH                       the same files and logs for a published run that a validation has worked on
  *     POST /ACTION?task=TASK                    one sentence; only `retry` and `cancel` take a task
  *
  * Errors are one sentence too: 401 for a wrong token, 404 for an unknown task or file, 409 for an action that does not apply.
  */
 import type { TaskReport } from "../../../clients/batch/types";
+import type { Verdict } from "../../../clients/releases/types";
+import type { UsedRelease } from "./settings";
 
 export const STATES = ["checking", "running", "paused", "cancelled", "passed", "failed"] as const;
 export type State = (typeof STATES)[number];
@@ -61,6 +64,8 @@ export interface StageSummary extends Counts {
 /** Written to `summary.json`. */
 export interface Summary {
     readonly passed: boolean;
+    /** Of a campaign that names a release. */
+    readonly release?: UsedRelease;
     /** Of a validation that has a stage with `verdict`. Failed tasks can leave it without one. */
     readonly verdict?: "agrees" | "differs";
     /** Tasks with a negative verdict, and their reports. */
@@ -87,6 +92,8 @@ export interface Summary {
     };
 }
 
+export type RunVerdict = Pick<UsedRelease, "run" | "version"> & Omit<Verdict, "url">;
+
 /** Served as `/status.json`. Versions up to 1.2 lack `isWaiting`, `warnings`, `running`, `failures`, `avoided` and `expectedEnd`. */
 export interface Status {
     readonly name: string;
@@ -96,6 +103,10 @@ export interface Status {
     readonly state: State;
     /** Folder of the run. */
     readonly run: string;
+    /** The published run that it works on, if it names a release. */
+    readonly release?: UsedRelease | undefined;
+    /** Of a validation that follows a release, newest first. */
+    readonly verdicts?: readonly RunVerdict[] | undefined;
     /** Problems that need attention, such as tasks that cannot start, a task that seems to hang, or a pause because all tasks fail. */
     readonly troubles: readonly string[];
     /** Its only trouble is a wait that its settings allow, such as for a release. */

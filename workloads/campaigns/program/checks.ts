@@ -74,7 +74,10 @@ export async function checkRequirements(
     return { missing: abbreviateList(missing.map((path) => `${path} does not exist`)), faults };
 }
 
-/** Waits for missing files up to `waitSec`. Once the requirements are met or refused, they stay so. */
+/**
+ * Waits for missing files up to `waitSec`. Once the requirements are met or refused, they stay so. Only a campaign that names a release
+ * recovers from a refusal by itself, because nobody watches it start.
+ */
 export class Requirements {
     public state: "waiting" | "met" | "refused" = "waiting";
     public troubles: readonly string[] = [];
@@ -82,8 +85,9 @@ export class Requirements {
 
     /** @returns whether they are met */
     public async check(campaign: Campaign, hasBegun: boolean): Promise<boolean> {
-        if (this.state !== "waiting") return this.state === "met";
-        const { work } = campaign;
+        const { work, releases, awaited } = campaign;
+        if (this.state === "met") return true;
+        if (this.state === "refused" && releases === undefined) return false;
         if (
             !hasBegun &&
             work.kind === "validation" &&
@@ -96,7 +100,10 @@ export class Requirements {
         this.startMs ??= Date.now();
         const { missing, faults } = await checkRequirements(campaign, hasBegun);
         this.troubles = [...faults, ...missing];
-        if (this.troubles.length === 0) this.state = "met";
+        if (this.troubles.length === 0 && awaited !== undefined) {
+            this.state = "waiting";
+            this.troubles = [awaited];
+        } else if (this.troubles.length === 0) this.state = "met";
         else if (faults.length > 0 || Date.now() >= this.startMs + work.requires.waitSec * 1000) this.state = "refused";
         return this.state === "met";
     }

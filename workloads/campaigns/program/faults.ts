@@ -108,9 +108,27 @@ function validationFaults({ stages, inputs, inputList, inputsFrom }: Validation)
     return faults;
 }
 
+function releaseFaults(work: Work): WorkFault[] {
+    if (work.release === undefined) {
+        const value = work.kind === "validation" ? work.keepRuns : undefined;
+        return value === undefined ? [] : [{ path: "keepRuns", message: "has no effect without `release`", value }];
+    }
+    return listStages(work)
+        .filter(({ kind }, index) => kind !== "each" || index === 0)
+        .filter(({ command }) => listPlaceholders(command, true).includes("reference"))
+        .map(({ path, command }) => ({
+            path: `${path}command`,
+            message:
+                "{reference} stands for a result of the previous stage in the last good run, and this command has none",
+            value: command,
+            allowed: "{reference} in a validation's stages of the kind each, except the first stage",
+        }));
+}
+
 export const workFaults = (work: Work): WorkFault[] => [
     ...fileFaults(work.files),
     ...credentialFaults(work),
+    ...releaseFaults(work),
     ...listStages(work).flatMap((stage) => [...commandFaults(stage), ...outputFaults(stage)]),
     ...(work.kind === "production" ? productionFaults(work) : validationFaults(work)),
 ];

@@ -53,6 +53,8 @@ export function listTroubles(progress: Progress, campaign: Campaign): string[] {
     const troubles = summary === undefined ? describeStall(progress, campaign) : describeEnd(summary, progress, work);
     const mainCause = failures[0]?.cause ?? "";
     const hasFatalFailures = !areFailuresTolerated || tasks.failed > (stages[0]?.failed ?? 0);
+    const doubt = summary && campaign.assignment?.doubt;
+    if (doubt !== undefined) troubles.push(doubt);
     if (refusal !== undefined) troubles.push(refusal);
     if (phase === "probing" && work.requires.onWorkers !== undefined) {
         const { waitSec, paths } = work.requires.onWorkers;

@@ -3,18 +3,16 @@ import { existsSync, mkdirSync, readFileSync, rmSync, statSync, symlinkSync } fr
 import { copyFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { flush, renameDurably, sha256OfFile, writeText } from "../../../programs/service/files";
+import { formatJson } from "../../../programs/service/statusServer";
 import { identifyRun } from "./identity";
 import { parseInputList } from "./inputList";
-import { type Campaign, projectOf, type Work } from "./settings";
+import { type Campaign, projectOf, type RunFolder, type Work } from "./settings";
 
 /** Has a line `LOCATION` or `LOCATION SHA256` for each input of a validation. */
 const INPUTS = "_inputs";
 
-export interface RunFolder {
-    readonly path: string;
-    readonly files: readonly { readonly source: string; readonly sha256: string }[];
-    readonly inputs: readonly string[];
-}
+/** The published run that its tasks use. */
+export const RELEASE_RECORD = "_release.json";
 
 /** For what neither backups nor other users should get. Campaigns may share a `dir`. */
 export const privateFolder = (campaign: Campaign): string => join(campaign.dir, ".private", projectOf(campaign));
@@ -51,7 +49,7 @@ export function readInputs(work: Work): { lines: readonly string[]; faults: stri
  * Files and lists that have been removed are taken from the current run, so that it goes on, or stays finished.
  * @returns undefined if something is missing or wrong
  */
-export async function findRun({ work, dir }: Campaign): Promise<RunFolder | undefined> {
+export async function findDeclaredRun({ work, dir }: Campaign): Promise<RunFolder | undefined> {
     const listed = readInputs(work);
     const isProductionAtWork =
         work.kind === "validation" && work.inputsFrom !== undefined && existsSync(join(work.inputsFrom, "current"));
@@ -63,8 +61,12 @@ export async function findRun({ work, dir }: Campaign): Promise<RunFolder | unde
     return { path: join(dir, `run-${identifyRun(work, digests, inputs)}`), files, inputs };
 }
 
+/** For a campaign that names a release, the run also depends on what has been published. */
+export const findRun = async (campaign: Campaign): Promise<RunFolder | undefined> =>
+    campaign.releases === undefined ? findDeclaredRun(campaign) : campaign.assignment?.folder;
+
 /** Also makes it the target of the link `current`. */
-export async function prepareFolder({ dir }: Campaign, { path, files, inputs }: RunFolder): Promise<void> {
+export async function prepareFolder({ dir, assignment }: Campaign, { path, files, inputs }: RunFolder): Promise<void> {
     mkdirSync(path, { recursive: true });
     // Copies, so that later changes of the user's files do not affect this run.
     for (const { source, sha256 } of files) {
@@ -76,6 +78,7 @@ export async function prepareFolder({ dir }: Campaign, { path, files, inputs }: 
         await flush(partial);
         renameDurably(partial, copy);
     }
+    if (assignment !== undefined) writeText(join(path, RELEASE_RECORD), formatJson(assignment.release));
     if (inputs.length > 0) writeText(join(path, INPUTS), `${inputs.join("\n")}\n`);
     rmSync(join(dir, "current.new"), { force: true });
     symlinkSync(basename(path), join(dir, "current.new"));

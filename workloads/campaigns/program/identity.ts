@@ -29,6 +29,7 @@ export function identifyRun(work: Work, fileDigests: readonly string[], listedIn
               ];
     const identity: unknown[] = [work.kind, settings, work.files.map((file) => basename(file)), fileDigests];
     if (work.upload !== undefined) identity.push(work.upload);
+    if (work.release !== undefined) identity.push({ release: work.release });
     // A production's merge is repeated within the run when it changes.
     const stages = listStages(work).filter(({ kind }) => work.kind === "validation" || kind === "job");
     if (stages.some(({ outputs }) => outputs.length > 0)) identity.push(stages.map(({ outputs }) => outputs));
@@ -45,9 +46,10 @@ export function identifyService({
     python,
     port,
     statusPort,
+    releases,
     work,
 }: Campaign): string {
     const sources = work.kind === "validation" ? [work.inputList, work.inputsFrom] : [];
-    const run = [identifyRun(work, []), work.files, sources];
+    const run = [identifyRun(work, []), work.files, sources, ...(releases === undefined ? [] : [releases])];
     return sha256Of(JSON.stringify([name, dir, catalogs, passwordFile, python, port, statusPort, run]));
 }

@@ -89,6 +89,16 @@ export async function prepareManager(campaign: Campaign): Promise<string> {
     throw new Error(`${failure}; install python3-workqueue, or set workloads.workQueue.cctools`);
 }
 
+/** Reads a run's record in a process of its own; see query.py. */
+export async function queryRecord<T>(
+    { campaign, python, runFolder }: Pick<ManagerOptions, "campaign" | "python" | "runFolder">,
+    question: readonly string[],
+): Promise<T | undefined> {
+    const args = ["-B", "-m", "campaign_manager.query", runFolder, ...question];
+    const { stdout } = await runProgram(python, args, { cwd: privateFolder(campaign), maxBuffer: 2 ** 25 });
+    return (JSON.parse(stdout) as T | null) ?? undefined;
+}
+
 export interface ManagerOptions {
     readonly campaign: Campaign;
     readonly python: string;
@@ -106,18 +116,13 @@ export class Manager {
     private readonly ended: Promise<void>;
     /** In the order of their requests. */
     private readonly waiting: ((answer: ActionAnswer) => void)[] = [];
-    private readonly processOptions: { readonly cwd: string; readonly env: NodeJS.ProcessEnv };
 
     public constructor(private readonly options: ManagerOptions) {
         const { campaign, python, runFolder, log, onChange } = options;
         const home = privateFolder(campaign);
         // Python imports from its working folder first, and that of the run has the user's files.
-        this.processOptions = { cwd: home, env: { ...process.env, CATALOG_HOST: campaign.catalogs.join(",") } };
-        this.child = spawn(
-            python,
-            ["-B", "-m", "campaign_manager", runFolder, join(home, "lock")],
-            this.processOptions,
-        );
+        const processOptions = { cwd: home, env: { ...process.env, CATALOG_HOST: campaign.catalogs.join(",") } };
+        this.child = spawn(python, ["-B", "-m", "campaign_manager", runFolder, join(home, "lock")], processOptions);
         let lastLine = "";
         createInterface(this.child.stderr).on("line", (line) => {
             lastLine = line;
@@ -157,14 +162,6 @@ export class Manager {
         if (this.failure !== undefined) return Promise.resolve(NO_MANAGER);
         this.child.stdin.write(`${JSON.stringify(request)}\n`);
         return new Promise((resolve) => this.waiting.push(resolve));
-    }
-
-    /** Reads the record in a process of its own; see query.py. */
-    public async query<T>(...question: readonly string[]): Promise<T | undefined> {
-        const { python, runFolder } = this.options;
-        const args = ["-B", "-m", "campaign_manager.query", runFolder, ...question];
-        const { stdout } = await runProgram(python, args, { ...this.processOptions, maxBuffer: 2 ** 25 });
-        return (JSON.parse(stdout) as T | null) ?? undefined;
     }
 
     public async stop(): Promise<void> {

@@ -2,20 +2,22 @@
 import { basename } from "node:path";
 import { LEAVING, OUT_OF_MEMORY } from "../../../programs/service/jobNotices";
 import { credentialCopy } from "./credentials";
-import { compileCommand } from "./placeholders";
-import { type Campaign, type Production, projectOf, type Work } from "./settings";
+import { compileCommand, listPlaceholders } from "./placeholders";
+import { type Assignment, type Campaign, type Production, projectOf, type Work } from "./settings";
 import { listStages, resultSuffix, type Stage } from "./stages";
 
 /** Work Queue looks through all its tasks at each step. */
 const VALIDATION_WINDOW = 1000;
 
 interface ManagerStage extends Omit<Stage, "outputs"> {
+    readonly placeholders: readonly string[];
     readonly parts: readonly string[];
     /** `{output}` comes first. */
     readonly outputs: readonly { readonly file: string; readonly suffix: string }[];
 }
 
-export interface ManagerSettings extends Omit<Campaign, "work">, Pick<Work, "kind" | "retries"> {
+export interface ManagerSettings extends Omit<Campaign, "work" | "assignment">, Pick<Work, "kind" | "retries"> {
+    readonly assignment: Omit<Assignment, "folder"> | undefined;
     readonly project: string;
     readonly stages: readonly ManagerStage[];
     readonly production: Pick<Production, "jobs" | "seed" | "eventsPerJob" | "maxFailedPercent"> | undefined;
@@ -32,21 +34,28 @@ export interface ManagerSettings extends Omit<Campaign, "work">, Pick<Work, "kin
     readonly leavingNotice: string;
 }
 
-const compileStage = (stage: Stage): ManagerStage => ({
+const compileStage = (stage: Stage, hasRelease: boolean): ManagerStage => ({
     ...stage,
-    parts: compileCommand(stage.command),
+    placeholders: listPlaceholders(stage.command, hasRelease),
+    parts: compileCommand(stage.command, hasRelease),
     outputs: ["{output}", ...stage.outputs].map((file) => ({ file, suffix: resultSuffix(file, stage.extension) })),
 });
 
 export function toManagerSettings(campaign: Campaign, runFolder: string): ManagerSettings {
-    const { work, ...service } = campaign;
+    const { work, assignment, ...service } = campaign;
     const { kind, retries, credentials = [], upload } = work;
     return {
         ...service,
         kind,
         retries,
         project: projectOf(campaign),
-        stages: listStages(work).map(compileStage),
+        stages: listStages(work).map((stage) => compileStage(stage, assignment !== undefined)),
+        assignment: assignment && {
+            release: assignment.release,
+            tarball: assignment.tarball,
+            referenceFolder: assignment.referenceFolder,
+            doubt: assignment.doubt,
+        },
         production: kind === "production" ? { ...work, maxFailedPercent: work.maxFailedPercent ?? 0 } : undefined,
         window: kind === "production" ? work.chunk : VALIDATION_WINDOW,
         files: work.files.map((file) => basename(file)),

@@ -11,6 +11,8 @@ export const PLACEHOLDERS: Readonly<Record<Stage["kind"], readonly string[]>> = 
     merge: ["inputs", "output"],
 };
 
+export const RELEASE_PLACEHOLDERS = ["release", "reference"];
+
 interface Use {
     readonly name: string;
     readonly before: string;
@@ -21,9 +23,11 @@ interface Use {
     readonly isVariable: boolean;
 }
 
-function listUses(command: string): Use[] {
+/** @param hasRelease without one, `{release}` and `{reference}` are ordinary text */
+function listUses(command: string, hasRelease = false): Use[] {
     const expandable = findExpandable(command);
-    return Array.from(command.matchAll(/\{(inputs|input|output|seed|events|job)\}/g), (match) => {
+    const names = [...Object.values(PLACEHOLDERS).flat(), ...(hasRelease ? RELEASE_PLACEHOLDERS : [])];
+    return Array.from(command.matchAll(new RegExp(`\\{(${names.join("|")})\\}`, "g")), (match) => {
         const [text, name = ""] = match;
         const before = command.slice(0, match.index);
         const after = command.slice(match.index + text.length);
@@ -33,8 +37,8 @@ function listUses(command: string): Use[] {
     });
 }
 
-export const listPlaceholders = (command: string): string[] => [
-    ...new Set(listUses(command).flatMap(({ name, isVariable }) => (isVariable ? [] : name))),
+export const listPlaceholders = (command: string, hasRelease = false): string[] => [
+    ...new Set(listUses(command, hasRelease).flatMap(({ name, isVariable }) => (isVariable ? [] : name))),
 ];
 
 /** Names that are written as `${NAME}` where the shell leaves that as it is, such as in single quotes. */
@@ -46,11 +50,11 @@ const needsVariable = ({ name, before, after, isExpandable }: Use): boolean =>
     isExpandable && (name === "inputs" || /^\d*[<>]/.test(after) || /\$\w+$/.test(before));
 
 /** @returns texts, with the name of a value between each two. They expect each value in the shell's variable `_NAME`. */
-export function compileCommand(command: string): string[] {
+export function compileCommand(command: string, hasRelease = false): string[] {
     const parts: string[] = [];
     let text = "";
     let position = 0;
-    for (const use of listUses(command).filter(({ isVariable }) => !isVariable)) {
+    for (const use of listUses(command, hasRelease).filter(({ isVariable }) => !isVariable)) {
         text += use.before.slice(position);
         position = command.length - use.after.length;
         if (needsVariable(use)) {

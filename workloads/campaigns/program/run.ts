@@ -1,6 +1,7 @@
 /** Supervises a campaign: chooses its run, keeps a manager working on it, and holds tasks back while something that they need is missing. */
 import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import type { Action } from "../../../clients/batch/types";
 import { writeText } from "../../../programs/service/files";
@@ -10,13 +11,23 @@ import { checkReserve, Requirements } from "./checks";
 import { CredentialCopies } from "./credentials";
 import { listTroubles, listWarnings } from "./findings";
 import { findRun, prepareFolder, stampInputs } from "./folder";
-import { type ActionAnswer, type Hold, Manager, type Phase, prepareManager, type Progress } from "./manager";
+import {
+    type ActionAnswer,
+    type Hold,
+    Manager,
+    type Phase,
+    prepareManager,
+    type Progress,
+    queryRecord,
+} from "./manager";
 import { toManagerSettings } from "./managerSettings";
 import { formatCampaignPage } from "./page";
 import { plotProgress } from "./plot";
+import { ReleaseFollower } from "./releases/follower";
 import type { Campaign } from "./settings";
 
 const INTERVAL_MS = 1000;
+const FOLLOW_SEC = 5;
 /** A manager that has lived this long has recovered. */
 const RECOVERY_MS = 5000;
 /** After so many crashes in a row, the campaign counts as failed until a manager recovers. */
@@ -58,15 +69,36 @@ export class CampaignRun {
     private diskTroubles: readonly string[] = [];
     private crashes: { readonly count: number; readonly cause: string } | undefined;
     private loggedTroubles: readonly string[] = [];
+    private python: string | undefined;
     private stopped = false;
     private isWoken = false;
     private endPause: (() => void) | undefined;
 
-    public constructor(private readonly options: CampaignOptions) {}
+    private readonly options: CampaignOptions;
+    private readonly follower: ReleaseFollower | undefined;
 
-    /** The manager and folder of the current run, once it has a record. */
-    public get current(): Pick<Session, "manager" | "folder"> | undefined {
-        return this.session?.manager.progress && this.session;
+    public constructor(options: CampaignOptions) {
+        const { releases } = options.readCampaign();
+        const follower = releases && new ReleaseFollower(options.readCampaign, releases);
+        this.follower = follower;
+        this.options = follower === undefined ? options : { ...options, readCampaign: () => follower.campaign };
+    }
+
+    /** The folder in which a validation has worked on a published run. */
+    public findFolder(publishedRun: string): string | undefined {
+        const trial = this.follower?.series.findTrial(publishedRun);
+        return trial && join(this.options.readCampaign().dir, trial.folder);
+    }
+
+    /** The folder of the current run, once it has a record. */
+    public get current(): string | undefined {
+        return this.session?.manager.progress && this.session.folder;
+    }
+
+    public async query<T>(runFolder: string, ...question: readonly string[]): Promise<T | undefined> {
+        const campaign = this.options.readCampaign();
+        this.python ??= await prepareManager(campaign);
+        return queryRecord({ campaign, python: this.python, runFolder }, question);
     }
 
     private findState(campaign: Campaign): State {
@@ -83,11 +115,19 @@ export class CampaignRun {
     private listOwnTroubles(): string[] {
         const { requirements, credentials, diskTroubles, crashes } = this;
         const crash = crashes !== undefined && crashes.count >= MAX_CRASHES ? [crashes.cause] : [];
-        return [...crash, ...requirements.troubles, ...credentials.troubles, ...diskTroubles];
+        return [
+            ...crash,
+            ...requirements.troubles,
+            ...(this.follower?.troubles ?? []),
+            ...credentials.troubles,
+            ...diskTroubles,
+        ];
     }
 
     public status(): Status {
-        const campaign = this.options.readCampaign();
+        const { follower, session } = this;
+        // Until the manager has moved on to the next published run, its progress is that of the previous one.
+        const campaign = (follower && session?.campaign) ?? this.options.readCampaign();
         const { name, work, dir } = campaign;
         const progress = this.session?.manager.progress;
         const state = this.findState(campaign);
@@ -103,9 +143,11 @@ export class CampaignRun {
             version: this.options.version,
             state,
             run: this.session?.folder ?? dir,
+            release: campaign.assignment?.release,
+            verdicts: work.kind === "validation" ? follower?.series.listVerdicts() : undefined,
             troubles,
             isWaiting: waits > 0 && waits === troubles.length,
-            warnings: progress ? listWarnings(progress, campaign) : [],
+            warnings: [...(follower?.warnings ?? []), ...(progress ? listWarnings(progress, campaign) : [])],
             tasks: progress?.tasks ?? { total, done: 0, failed: 0, running: 0, waiting: total, retried: 0 },
             stages: progress?.stages ?? [],
             running: progress?.running ?? [],
@@ -137,6 +179,7 @@ export class CampaignRun {
 
     /** Goes on after the campaign's end, because its settings may change, and its owner may retry. */
     public async serve(): Promise<void> {
+        void this.followRelease();
         do {
             try {
                 const session = await this.openSession();
@@ -150,6 +193,18 @@ export class CampaignRun {
             this.isWoken = false;
         } while (await this.pause(Math.min(30_000, 100 * 3 ** (this.crashes?.count ?? 0))));
         this.credentials.remove(this.options.readCampaign());
+    }
+
+    private async followRelease(): Promise<void> {
+        const { follower } = this;
+        while (follower !== undefined && !this.stopped) {
+            const { session } = this;
+            const progress = session?.manager.progress;
+            await follower.advance(
+                session && progress && { folder: session.folder, campaign: session.campaign, progress },
+            );
+            await sleep((follower.campaign.releases?.everySec ?? FOLLOW_SEC) * 1000);
+        }
     }
 
     private wake(): void {
@@ -191,6 +246,7 @@ export class CampaignRun {
         // The files may have changed during the wait, so the next round looks at them again.
         if (run === undefined) return undefined;
         const python = await prepareManager(campaign);
+        this.python = python;
         await prepareFolder(campaign, run);
         log(`${campaign.work.kind} ${campaign.name} is in ${run.path}`);
         const manager = new Manager({ campaign, python, runFolder: run.path, log, onChange: () => this.wake() });
@@ -205,7 +261,11 @@ export class CampaignRun {
             if (manager.failure !== undefined) throw new Error(manager.failure);
             if (manager.progress === undefined) continue;
             if (Date.now() - session.startMs > RECOVERY_MS) this.crashes = undefined;
-            if (!(await this.applyChanges(session))) return;
+            if (!(await this.applyChanges(session))) {
+                // Also a run that was given up has a verdict, which links to this page.
+                if (this.follower !== undefined) this.writePage(session);
+                return;
+            }
             this.reportEnd(session, manager.progress);
             const hold = await this.decideHold(session.campaign, manager.progress);
             if (!isDeepStrictEqual(hold, session.hold)) await manager.send(hold);
@@ -245,16 +305,28 @@ export class CampaignRun {
         this.diskTroubles = await checkReserve(campaign.dir);
         const isDiskFull = this.diskTroubles.length > 0;
         return {
-            isHeld: !areMet || isDiskFull || this.credentials.troubles.length > 0,
+            isHeld:
+                !areMet ||
+                isDiskFull ||
+                this.credentials.troubles.length > 0 ||
+                (this.follower?.troubles.length ?? 0) > 0,
             excuseFailures: isDiskFull || this.credentials.hasExpired,
         };
+    }
+
+    private writePage({ folder }: Session): void {
+        if (existsSync(folder))
+            writeText(
+                join(folder, "summary.html"),
+                formatCampaignPage({ ...this.status(), verdicts: undefined }, false),
+            );
     }
 
     private reportEnd(session: Session, { summary }: Progress): void {
         if (summary === undefined || summary === session.summary) return;
         const status = this.status();
         writeText(join(session.folder, "summary.svg"), plotProgress(summary).source);
-        writeText(join(session.folder, "summary.html"), formatCampaignPage(status, false));
+        this.writePage(session);
         if (!isDeepStrictEqual(summary, session.summary)) {
             const { done, total, failed, retried } = summary.tasks;
             const counts = `${done} of ${total} tasks done, ${failed} failed, ${retried} done after a retry`;

@@ -1,11 +1,10 @@
 /** Answers the requests that api.ts describes. */
-import { timingSafeEqual } from "node:crypto";
-import { lstatSync, readFileSync } from "node:fs";
+import { existsSync, lstatSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Action, ACTIONS, TASK_STATES, type TaskList } from "../../../clients/batch/types";
-import { sha256Of } from "../../../programs/service/files";
 import type { Answer, FileAnswer, HttpRequest } from "../../../programs/service/httpServer";
 import { answerStatus, formatJson } from "../../../programs/service/statusServer";
+import { hasToken, say } from "../../../programs/service/token";
 import { formatCampaignMetrics } from "./metrics";
 import { formatAnswerPage, formatCampaignPage, formatTasksPage } from "./page";
 import type { CampaignRun } from "./run";
@@ -24,20 +23,8 @@ export const HEADERS = {
     "Cache-Control": "no-store",
 };
 
-const say = (status: number, text: string): Answer => [status, "text/plain; charset=utf-8", `${text}\n`];
+const NEEDS_TOKEN = say(401, "This needs the campaign's token, as the password of any user name.");
 const NO_SUCH_TASK = say(404, "The campaign has no such task.");
-
-function hasToken({ headers }: HttpRequest, tokenFile: string | undefined): boolean {
-    const [, scheme = "", value = ""] = /^(basic|bearer) +(\S+)$/i.exec(headers.authorization ?? "") ?? [];
-    const given = /^basic$/i.test(scheme)
-        ? Buffer.from(value, "base64")
-              .toString()
-              .replace(/^[^:]*:/, "")
-        : value;
-    if (given === "" || tokenFile === undefined) return false;
-    const token = readFileSync(tokenFile, "utf8").trim();
-    return timingSafeEqual(Buffer.from(sha256Of(given)), Buffer.from(sha256Of(token)));
-}
 
 async function answerAction(
     run: CampaignRun,
@@ -62,7 +49,7 @@ async function answerAction(
 async function listTasks(run: CampaignRun, state: string, after: string): Promise<TaskList | undefined> {
     const { running } = run.status();
     if (state === "running" || run.current === undefined) return { tasks: running };
-    const list = await run.current.manager.query<TaskList>("tasks", state, after);
+    const list = await run.query<TaskList>(run.current, "tasks", state, after);
     if (list === undefined) return undefined;
     const byId = new Map(running.map((report) => [report.task, report]));
     const tasks = list.tasks.map((report) => (report.state === "waiting" ? (byId.get(report.task) ?? report) : report));
@@ -87,12 +74,39 @@ function answerFile(folder: string | undefined, path: string): Answer | FileAnsw
     return lstatSync(file, { throwIfNoEntry: false })?.isFile() === true ? { file, isDownload: true } : notFound;
 }
 
+/** A task's log, or a result. */
+async function answerOutput(run: CampaignRun, folder: string | undefined, path: string): Promise<Answer | FileAnswer> {
+    const task = /^\/logs\/(.*)\.log$/.exec(path)?.[1];
+    if (task === undefined) return answerFile(folder, path);
+    const log = folder !== undefined && TASK_ID.test(task) ? await run.query<string>(folder, "log", task) : undefined;
+    return log === undefined ? NO_SUCH_TASK : [200, "text/plain; charset=utf-8", log];
+}
+
+function answerReport(folder: string | undefined): Answer {
+    const page = folder && join(folder, "summary.html");
+    return page !== undefined && existsSync(page)
+        ? [200, HTML, readFileSync(page)]
+        : say(404, "The validation has no report of this run. It has yet to begin, or is older than keepRuns allows.");
+}
+
 export async function answerRequest(
     run: CampaignRun,
     tokenFile: string | undefined,
     request: HttpRequest,
 ): Promise<Answer | FileAnswer> {
     const { path } = request;
+    if (path === "/verdicts.json") {
+        const { verdicts = [] } = run.status();
+        return [200, "application/json", formatJson(Object.fromEntries(verdicts.map((one) => [one.run, one])))];
+    }
+    const [, published, rest = ""] = /^\/runs\/([^/]+)(\/.*)$/.exec(path) ?? [];
+    if (published !== undefined) {
+        const folder = run.findFolder(published);
+        const isCurrent = folder !== undefined && folder === run.current;
+        if (isCurrent || rest.startsWith("/runs/")) return answerRequest(run, tokenFile, { ...request, path: rest });
+        if (rest === "/") return answerReport(folder);
+        return hasToken(request, tokenFile) ? answerOutput(run, folder, rest) : NEEDS_TOKEN;
+    }
     if (PUBLIC_PATHS.includes(path)) {
         const status = run.status();
         return answerStatus(path, {
@@ -104,13 +118,9 @@ export async function answerRequest(
     }
     // A browser would ask for the token.
     if (path === "/favicon.ico") return say(404, "There is no such file.");
-    if (!hasToken(request, tokenFile))
-        return say(401, "This needs the campaign's token, as the password of any user name.");
+    if (!hasToken(request, tokenFile)) return NEEDS_TOKEN;
     const action = ACTIONS.find((name) => path === `/${name}`);
     if (action !== undefined) return answerAction(run, action, request);
     if (path === "/tasks" || path === "/tasks.json") return answerTasks(run, request);
-    const task = /^\/logs\/(.*)\.log$/.exec(path)?.[1];
-    if (task === undefined) return answerFile(run.current?.folder, path);
-    const log = TASK_ID.test(task) ? await run.current?.manager.query<string>("log", task) : undefined;
-    return log === undefined ? NO_SUCH_TASK : [200, "text/plain; charset=utf-8", log];
+    return answerOutput(run, run.current, path);
 }

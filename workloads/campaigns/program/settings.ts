@@ -17,7 +17,7 @@ const resources = z
     })
     .describe("Resources of one task. At least one size of workers must be large enough.");
 
-const onWorkers = z
+export const onWorkers = z
     .strictObject({
         paths: z.array(plainPathSchema).min(1).describe("Files or folders that tasks must see."),
         waitSec: z
@@ -155,6 +155,13 @@ const merge = z
 
 export const productionFields = {
     ...common,
+    release: z
+        .string()
+        .min(1)
+        .optional()
+        .describe(
+            "`RELEASE` or `RELEASE.BUILDER` of `workloads.builds`, or one of its runs. The production takes the latest run when it begins, and stays with it. Jobs start with its environment, and `{release}` is its folder. Default: none.",
+        ),
     jobs: z.int().min(1).max(1_000_000).describe("Number of jobs. You can add jobs later; finished ones are kept."),
     eventsPerJob: z.int().min(1).describe("Number of events in each job."),
     seed: z
@@ -217,6 +224,20 @@ const stage = z
 
 export const validationFields = {
     ...common,
+    release: z
+        .string()
+        .min(1)
+        .optional()
+        .describe(
+            "`RELEASE` or `RELEASE.BUILDER` of `workloads.builds`. Each of its published runs is validated. Tasks start with its environment; `{release}` is its folder, and `{reference}` what `{input}` was in the last good run. Default: the validation runs once.",
+        ),
+    keepRuns: z
+        .int()
+        .min(1)
+        .optional()
+        .describe(
+            "With `release`, the number of runs whose results and reports are kept, besides the last good one. Default: 10.",
+        ),
     inputs: z
         .array(z.string().refine(isInput, { error: `must be ${INPUT_FORM}` }))
         .default([])
@@ -228,6 +249,47 @@ export const validationFields = {
 
 export const productionSchema = z.strictObject({ kind: z.literal("production"), ...productionFields });
 export const validationSchema = z.strictObject({ kind: z.literal("validation"), ...validationFields });
+
+/** Where a campaign finds the release that its work names. */
+const releasesSchema = z.strictObject({
+    /** Address of the build store's page. */
+    store: z.string(),
+    build: z.string(),
+    /** Set if it names a single run. */
+    run: z.string().optional(),
+    delivery: z.string(),
+    format: z.enum(["cvmfs", "tarball"]),
+    everySec: z.number().positive().optional(),
+});
+
+export type ReleasesConfig = z.output<typeof releasesSchema>;
+
+export interface UsedRelease extends Pick<ReleasesConfig, "format"> {
+    readonly run: string;
+    readonly version: string;
+    /** A folder in CVMFS, or the URL of a tarball. */
+    readonly location: string;
+    /** The run with which a validation compares it. */
+    readonly reference?: string | undefined;
+}
+
+export interface RunFolder {
+    readonly path: string;
+    readonly files: readonly { readonly source: string; readonly sha256: string }[];
+    readonly inputs: readonly string[];
+}
+
+/** The published run that a campaign works on now. */
+export interface Assignment {
+    readonly folder: RunFolder;
+    readonly release: UsedRelease;
+    /** On the campaign's host. */
+    readonly tarball: string | undefined;
+    /** Of the validation of the last good run. */
+    readonly referenceFolder?: string | undefined;
+    /** Why it cannot pass, even if all tasks agree. */
+    readonly doubt?: string | undefined;
+}
 
 /** The file that the program reads. */
 export const campaignSchema = z.strictObject({
@@ -246,13 +308,18 @@ export const campaignSchema = z.strictObject({
     /** Port of the manager. */
     port: z.int(),
     statusPort: z.int(),
+    releases: releasesSchema.optional(),
     work: z.discriminatedUnion("kind", [productionSchema, validationSchema]),
 });
 
 export type Production = z.output<typeof productionSchema>;
 export type Validation = z.output<typeof validationSchema>;
 export type Work = Production | Validation;
-export type Campaign = z.output<typeof campaignSchema>;
+/** With `releases`, the program adds either its assignment, or what it is waiting for. */
+export type Campaign = z.output<typeof campaignSchema> & {
+    readonly assignment?: Assignment;
+    readonly awaited?: string;
+};
 export type CampaignText = z.input<typeof campaignSchema>;
 export type TaskCredential = z.output<typeof taskCredential>;
 export type Resources = Production["resources"];

@@ -66,8 +66,23 @@ _check_input() {
     [ "$(sha256sum <"$1")" = "$2  -" ] || _fail 74 "the input $1 is damaged: it does not have its recorded digest"
 }
 
+# TARBALL FOLDER
+_unpack_release() {
+    mkdir -p "$2"
+    tar -xzf "$1" --strip-components=1 -C "$2" || _fail 74 "the release could not be unpacked; diskMiB must cover it"
+}
+
+# FOLDER. The script of a tarball finds its folder by a variable that only bash sets.
+_load_release() {
+    # shellcheck disable=SC2034,SC3028
+    [ -n "${BASH_VERSION:-}" ] || BASH_SOURCE=$1/env.sh
+    . "$1/env.sh" || _fail 74 "the release's $1/env.sh could not be loaded"
+}
+
+# [RELEASE]. Only the command gets the release's environment, whose libraries could break the transfers.
 _run_command() {
     (
+        [ $# -eq 0 ] || _load_release "$1"
         set -e
         . ./_command.sh
     )

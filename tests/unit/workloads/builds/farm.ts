@@ -90,6 +90,7 @@ export async function startFarm(
     upstream: Upstream,
     declared: Readonly<Record<string, string>> = {},
     checks?: StoreText["checks"],
+    settings: Partial<StoreText> = {},
 ) {
     const dir = mkdtempSync(join(tmpdir(), "farm-"));
     const write = (name: string, text: string): string => {
@@ -109,6 +110,7 @@ export async function startFarm(
         freeMiB: 0,
         mirror: { everySec: 600, sources },
         checks,
+        ...settings,
     });
     const store = new Store({ config, version: "test", log: () => undefined, memMiB: 256 });
     const page = await startPageServer(ports.page, store);

@@ -1,4 +1,4 @@
-/** Keeps as many runs of a check's job as it has work for. Metronome's runs take no arguments: each asks the store what to check. */
+/** Keeps as many runs of a job as it has pull requests or tags for. Metronome's runs take no arguments: each asks the store what to build. */
 import type { MetronomeClient } from "../../../../clients/metronome/client";
 import { type ActiveRun, isUnreachable } from "../patrol";
 

@@ -1,7 +1,8 @@
 /** Delivers to a CVMFS repository, one transaction for each release. The repository itself records what it has. */
 import { copyFileSync, existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { listNames, putLink, putText, removeTree, withParent } from "./files";
+import { groupBy } from "../../../../common/groupBy";
+import { listNames, putLink, putText, readLinkTarget, removeTree, withParent } from "./files";
 import {
     BASE_MODULE,
     formatBaseModule,
@@ -13,12 +14,14 @@ import {
     writeReleaseFolder,
 } from "./layout";
 import {
-    isLatest,
+    chooseLatest,
+    isWithdrawn,
     type Package,
     platformOf,
     readReleaseFile,
     type Release,
     type ReleaseName,
+    type StoredRuns,
     type Target,
 } from "./release";
 import type { CvmfsConfig } from "./settings";
@@ -41,6 +44,7 @@ function isInstalled(root: string, pkg: Package): boolean {
 
 export class CvmfsTarget implements Target {
     public readonly format = "cvmfs";
+    public readonly takesUnreleased = true;
     private readonly repository: CvmfsRepository;
     /** By folder. A repository may have the releases of years, too many to read in each round. */
     private readonly names = new Map<string, ReleaseName>();
@@ -54,6 +58,10 @@ export class CvmfsTarget implements Target {
 
     private rootOf(release: ReleaseName): string {
         return join(this.repository.mountPoint(), platformOf(release));
+    }
+
+    private linkOf(release: ReleaseName): string {
+        return join(this.rootOf(release), latestPath(release));
     }
 
     public locate(release: ReleaseName): string {
@@ -82,7 +90,7 @@ export class CvmfsTarget implements Target {
         return this.readReleases();
     }
 
-    public async add(release: Release): Promise<void> {
+    public async add(release: Release, stored: StoredRuns): Promise<void> {
         this.repository.requireIdle();
         const root = this.rootOf(release);
         const findMissing = (): Package[] => release.packages.filter((pkg) => !isInstalled(root, pkg));
@@ -97,7 +105,9 @@ export class CvmfsTarget implements Target {
             if (!existsSync(join(root, BASE_MODULE))) putText(join(root, BASE_MODULE), formatBaseModule(root));
             writeReleaseFolder(release, root, root);
             putText(join(root, releasePath(release), OWN_MARK), "");
-            if (isLatest(release, this.readReleases())) putLink(join(root, latestPath(release)), release.run);
+            const link = this.linkOf(release);
+            const present = this.readReleases().filter((other) => this.linkOf(other) === link);
+            if (chooseLatest(present, readLinkTarget(link), stored) === release.run) putLink(link, release.run);
         });
     }
 
@@ -119,9 +129,34 @@ export class CvmfsTarget implements Target {
         renameSync(partial, target);
     }
 
-    public async settle(_kept: readonly ReleaseName[], old: readonly ReleaseName[]): Promise<void> {
-        if (!this.config.prune || old.length === 0) return;
+    /** Between deliveries, `latest` moves only for a verdict or a withdrawal. Otherwise, the repository's owner may have set it. */
+    private findMoves(
+        releases: readonly ReleaseName[],
+        stored: StoredRuns,
+    ): { link: string; run: string | undefined }[] {
+        const byLink = groupBy(releases, (release) => join(platformOf(release), release.build));
+        return [...byLink.values()].flatMap((present) => {
+            const link = this.linkOf(present[0]);
+            const current = readLinkTarget(link);
+            const run = chooseLatest(present, current, stored);
+            const wasHeld = stored.get(run ?? "")?.wasHeld === true;
+            return run !== current && (wasHeld || isWithdrawn(current, stored)) ? { link, run } : [];
+        });
+    }
+
+    public async settle(
+        kept: readonly ReleaseName[],
+        unwanted: readonly ReleaseName[],
+        stored: StoredRuns,
+    ): Promise<void> {
+        const old = unwanted.filter(({ run }) => this.config.prune || isWithdrawn(run, stored));
+        const moves = this.findMoves([...kept, ...unwanted], stored);
+        if (old.length === 0 && moves.length === 0) return;
         await this.repository.transact(async () => {
+            for (const { link, run } of moves) {
+                if (run === undefined) await removeTree(link);
+                else putLink(link, run);
+            }
             const oldPackages = this.listPackages(old);
             for (const release of old) await removeTree(join(this.rootOf(release), releasePath(release)));
             const used = new Set(this.listPackages(this.readReleases()).map(({ folder }) => folder));

@@ -1,9 +1,19 @@
 /** Compares the store's newest releases with each target, and delivers what is missing. One failure holds up nothing else. */
+import { selectKept } from "../../../../clients/releases/types";
 import { messageOf } from "../../../../programs/service/process";
 import { CvmfsTarget } from "./cvmfs";
 import { DebFormat } from "./deb";
 import { PackageTarget } from "./packages";
-import { candidateBuildOf, countNewer, type ReleaseName, type Target, TargetBusy } from "./release";
+import {
+    candidateBuildOf,
+    countNewer,
+    isWithdrawn,
+    type ReleaseName,
+    type StoredRun,
+    type StoredRuns,
+    type Target,
+    TargetBusy,
+} from "./release";
 import { RpmFormat } from "./rpm";
 import type { DeliveryConfig } from "./settings";
 import { StoreReader } from "./storeReader";
@@ -18,6 +28,8 @@ const TOO_OLD = "published by an older version without all digests; run the buil
 export interface Item {
     readonly build: string;
     readonly run: string;
+    /** Empty from a store up to version 1.2. */
+    readonly version: string;
     readonly format: Target["format"];
     readonly state: (typeof STATES)[number];
     /** Where the release is, or why it is not. */
@@ -32,8 +44,6 @@ export interface DeliveryStatus {
     readonly items: readonly Item[];
     readonly troubles: readonly string[];
 }
-
-type Run = Pick<Item, "build" | "run">;
 
 export interface DeliveryOptions {
     readonly config: DeliveryConfig;
@@ -58,6 +68,7 @@ export class Delivery {
     private readonly targets: readonly Target[];
     private readonly builds: readonly string[];
     private readonly items = new Map<string, Item>();
+    private stored: StoredRuns = new Map();
     /** Failures that concern no single release, by step. */
     private readonly troubles = new Map<string, string>();
 
@@ -90,7 +101,8 @@ export class Delivery {
         const runs = new Set(wanted.map(({ run }) => run));
         for (const [key, { run }] of this.items) if (!runs.has(run)) this.items.delete(key);
         for (const run of wanted) {
-            for (const [target, releases] of present) await this.deliver(run, target, releases);
+            for (const [target, releases] of present)
+                if (run.standing === "released" || target.takesUnreleased) await this.deliver(run, target, releases);
             await this.clearScratch();
         }
         for (const target of present.keys())
@@ -117,22 +129,26 @@ export class Delivery {
     }
 
     /** The newest run of every build comes first. */
-    private async listWanted(): Promise<Run[]> {
-        const wanted: (Run & { age: number })[] = [];
-        for (const build of this.builds) {
-            const runs = (await this.store.listRuns(build)).slice(0, this.options.config.keep);
-            wanted.push(...runs.map((run, age) => ({ build, run, age })));
-        }
-        return wanted.sort((a, b) => a.age - b.age);
+    private async listWanted(): Promise<StoredRun[]> {
+        const lists: StoredRun[][] = [];
+        for (const build of this.builds) lists.push(await this.store.listRuns(build));
+        this.stored = new Map(lists.flat().map((run) => [run.run, run]));
+        return lists
+            .flatMap((runs) => selectKept(runs, this.options.config.keep).map((run, age) => ({ ...run, age })))
+            .sort((a, b) => a.age - b.age);
     }
 
-    private async deliver({ build, run }: Run, target: Target, present: readonly ReleaseName[]): Promise<void> {
+    private async deliver(
+        { build, run, version }: StoredRun,
+        target: Target,
+        present: readonly ReleaseName[],
+    ): Promise<void> {
         const { config, log, signal, now = Date.now } = this.options;
         const { format } = target;
         const key = `${run} (${format})`;
         const before = this.items.get(key);
-        const record = (outcome: Omit<Item, keyof Run | "format">): void => {
-            this.items.set(key, { build, run, format, ...outcome });
+        const record = (outcome: Omit<Item, keyof StoredRun | "format">): void => {
+            this.items.set(key, { build, run, version, format, ...outcome });
             if (outcome.detail !== before?.detail) log(`${key}: ${outcome.state} ${outcome.detail}`.trim());
         };
         let release = present.find((other) => other.run === run);
@@ -142,7 +158,7 @@ export class Delivery {
                 // A failure stays visible during further attempts.
                 if (before?.state !== "failed") record({ state: "delivering", detail: "" });
                 const stored = await this.store.readRelease(build, run);
-                if (stored !== undefined) await target.add(stored);
+                if (stored !== undefined) await target.add(stored, this.stored);
                 release = stored;
             }
             record(
@@ -160,11 +176,14 @@ export class Delivery {
     /** Only delivered releases displace older ones, so neither failures nor an emptied store remove anything. */
     private async settle(target: Target, wanted: ReadonlySet<string>): Promise<void> {
         const all = await target.list();
+        const { stored } = this;
+        const released = all.filter(({ run }) => (stored.get(run)?.standing ?? "released") === "released");
+        const isDisplaced = (release: ReleaseName): boolean =>
+            countNewer(release, released.includes(release) ? released : all) >= this.options.config.keep;
         const isOld = (release: ReleaseName): boolean =>
-            this.builds.includes(release.build) &&
-            !wanted.has(release.run) &&
-            countNewer(release, all) >= this.options.config.keep;
+            isWithdrawn(release.run, stored) ||
+            (this.builds.includes(release.build) && !wanted.has(release.run) && isDisplaced(release));
         const kept = all.filter((release) => !isOld(release));
-        await target.settle(kept, all.filter(isOld));
+        await target.settle(kept, all.filter(isOld), stored);
     }
 }

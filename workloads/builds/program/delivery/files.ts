@@ -1,5 +1,5 @@
 /** File operations that create missing folders. */
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, symlinkSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readlinkSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { flush, renameDurably, writeText } from "../../../../programs/service/files";
@@ -28,4 +28,12 @@ export function putLink(path: string, target: string): void {
 export async function moveDurably(source: string, target: string): Promise<void> {
     await flush(source);
     renameDurably(source, withParent(target));
+}
+
+export function readLinkTarget(path: string): string | undefined {
+    try {
+        return readlinkSync(path);
+    } catch {
+        return undefined;
+    }
 }

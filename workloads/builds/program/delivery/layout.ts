@@ -19,7 +19,7 @@ export const versionPath = ({ name, version, revision }: Package): string => `${
 export const packagePath = (pkg: Package): string => `Packages/${versionPath(pkg)}`;
 export const modulePath = (pkg: Package): string => `${MODULES}/${versionPath(pkg)}`;
 export const releasePath = ({ build, run }: ReleaseName): string => `Releases/${build}/${run}`;
-export const latestPath = ({ build }: Release): string => `Releases/${build}/latest`;
+export const latestPath = ({ build }: ReleaseName): string => `Releases/${build}/latest`;
 
 export const formatBaseModule = (root: string): string => `#%Module1.0\nsetenv BASEDIR ${root}/Packages\n`;
 

@@ -66,6 +66,7 @@ function planParts(prefix: string, release: Release): Part[] {
 
 export class PackageTarget implements Target<Release> {
     public readonly format: PackageFormat["extension"];
+    public readonly takesUnreleased = false;
 
     public constructor(
         private readonly config: PackagesConfig,

@@ -1,6 +1,7 @@
 /** A release as it is delivered, and the interface of the places to which it is delivered. */
 import { readFileSync } from "node:fs";
 import * as z from "zod";
+import type { PublishedRun } from "../../../../clients/releases/types";
 import { messageOf } from "../../../../programs/service/process";
 
 /** Becomes part of paths, scripts and package headers without quotes. */
@@ -47,8 +48,32 @@ export const isCandidate = ({ build }: ReleaseName): boolean => build.includes("
 export const countNewer = (release: ReleaseName, all: readonly ReleaseName[]): number =>
     all.filter(({ build, run }) => build === release.build && run > release.run).length;
 
-export const isLatest = (release: ReleaseName, all: readonly ReleaseName[]): boolean =>
-    !isCandidate(release) && countNewer(release, all) === 0;
+/** What the store says of a run. */
+export type StoredRun = Pick<PublishedRun, "build" | "run" | "version" | "standing" | "isNeeded" | "wasHeld">;
+/** By run. Those that the store has deleted are missing. */
+export type StoredRuns = ReadonlyMap<string, StoredRun>;
+
+export const isWithdrawn = (run: string | undefined, stored: StoredRuns): boolean =>
+    stored.get(run ?? "")?.standing === "withdrawn";
+
+/**
+ * @param present the delivered releases of one build
+ * @param current the latest run so far. It may stay although the store has forgotten it; other forgotten runs may be rejected ones
+ */
+export function chooseLatest(
+    present: readonly ReleaseName[],
+    current: string | undefined,
+    stored: StoredRuns,
+): string | undefined {
+    const isEligible = (run: string): boolean =>
+        run === current ? !isWithdrawn(run, stored) : stored.get(run)?.standing === "released";
+    return present
+        .filter((release) => !isCandidate(release))
+        .map(({ run }) => run)
+        .filter(isEligible)
+        .sort()
+        .at(-1);
+}
 
 /** The name of an architecture in ALICE's CVMFS repository: `slc9_x86-64` is `el9-x86_64`. */
 export const platformOf = ({ architecture }: ReleaseName): string =>
@@ -60,12 +85,14 @@ export class TargetBusy extends Error {}
 /** @typeParam Listed what `list` returns and `settle` gets back */
 export interface Target<Listed extends ReleaseName = ReleaseName> {
     readonly format: "cvmfs" | "tarball" | "rpm" | "deb";
+    /** Whether validations can use a run here before it is released. Package managers would install it. */
+    readonly takesUnreleased: boolean;
     /** The releases that are complete here. */
     list(): Promise<Listed[]>;
     /** Can be repeated after a failure at any point. */
-    add(release: Release): Promise<void>;
-    /** Removes the old releases, and brings indexes up to date. Changes nothing if there is nothing to do. */
-    settle(kept: readonly Listed[], old: readonly Listed[]): Promise<void>;
+    add(release: Release, stored: StoredRuns): Promise<void>;
+    /** Removes the old and withdrawn releases, and brings indexes and `latest` up to date. Changes nothing if there is nothing to do. */
+    settle(kept: readonly Listed[], old: readonly Listed[], stored: StoredRuns): Promise<void>;
     /** Where users find a release: a path, or the name of a package. */
     locate(release: ReleaseName): string;
 }

@@ -5,10 +5,11 @@ import { basename } from "node:path";
 import { pipeline } from "node:stream/promises";
 import * as z from "zod";
 import { readText, sendRequest } from "../../../../clients/http/request";
+import { ReleasesClient } from "../../../../clients/releases/client";
 import { encodeUrlPath } from "../../../../common/formats/url";
 import { sha256OfFile } from "../../../../programs/service/files";
 import { messageOf } from "../../../../programs/service/process";
-import { type Package, type Release, releaseSchema } from "./release";
+import { type Package, type Release, releaseSchema, type StoredRun } from "./release";
 
 const SILENCE_MS = 120_000;
 const listingSchema = z.array(z.object({ name: z.string() }));
@@ -51,12 +52,16 @@ export class StoreReader {
     }
 
     /** The published runs of a build, newest first. */
-    public async listRuns(build: string): Promise<string[]> {
+    public async listRuns(build: string): Promise<StoredRun[]> {
+        const runs = await new ReleasesClient(this.url).listRuns(build);
+        if (runs !== undefined) return runs;
+        // A store up to version 1.2 holds nothing back.
         return (await this.listFolder(`releases/${build}`))
             .filter((name) => name.startsWith(`${build}-`) && name.endsWith(".json"))
             .map((name) => basename(name, ".json"))
             .sort()
-            .reverse();
+            .reverse()
+            .map((run) => ({ build, run, version: "", standing: "released", isNeeded: false }));
     }
 
     /**

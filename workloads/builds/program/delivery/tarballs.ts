@@ -1,11 +1,11 @@
 /** Delivers each release as one tarball that works wherever it is unpacked. */
-import { existsSync, realpathSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 import { sha256OfFile } from "../../../../programs/service/files";
 import { formatJson } from "../../../../programs/service/statusServer";
-import { listNames, moveDurably, putLink, putText, removeTree } from "./files";
+import { listNames, moveDurably, putLink, putText, readLinkTarget, removeTree } from "./files";
 import { BASE_MODULE, findOwnFile, formatBaseModule, formatEnvironment, modulePath, packagePath } from "./layout";
-import { isLatest, readReleaseFile, type Release, type ReleaseName, type Target } from "./release";
+import { chooseLatest, readReleaseFile, type Release, type ReleaseName, type StoredRuns, type Target } from "./release";
 import type { Workspace } from "./workspace";
 
 /** aliBuild's scripts start from `.unrelocated` copies, so the tree can be moved again. They do not quote paths. */
@@ -40,6 +40,7 @@ ${formatEnvironment(release, '"$_release_root"')}`;
 
 export class TarballTarget implements Target<Release> {
     public readonly format = "tarball";
+    public readonly takesUnreleased = true;
 
     public constructor(private readonly workspace: Workspace) {}
 
@@ -80,10 +81,17 @@ export class TarballTarget implements Target<Release> {
         await removeTree(scratch);
     }
 
-    public async settle(kept: readonly Release[], old: readonly Release[]): Promise<void> {
-        for (const file of kept.filter((release) => isLatest(release, kept)).map((release) => this.fileOf(release))) {
-            const link = join(dirname(file), "latest.tar.gz");
-            if (!existsSync(link) || realpathSync(link) !== realpathSync(file)) putLink(link, basename(file));
+    public async settle(kept: readonly Release[], old: readonly Release[], stored: StoredRuns): Promise<void> {
+        for (const build of new Set([...kept, ...old].map((release) => release.build))) {
+            const link = this.workspace.pathTo("files", "tarballs", build, "latest.tar.gz");
+            const current = readLinkTarget(link)?.replace(/\.tar\.gz$/, "");
+            const latest = chooseLatest(
+                kept.filter((release) => release.build === build),
+                current,
+                stored,
+            );
+            if (latest === undefined) await removeTree(link);
+            else if (latest !== current) putLink(link, `${latest}.tar.gz`);
         }
         for (const release of old)
             for (const extension of ["tar.gz", "sha256", "json"]) await removeTree(this.fileOf(release, extension));

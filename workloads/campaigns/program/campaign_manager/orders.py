@@ -12,6 +12,8 @@ from .plan import STEP, Input, Json, Plan, is_url
 
 TASK_SCRIPT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "task.sh")
 PROBE_ID = "probe"
+# In a task's folder.
+RELEASE, TARBALL, REFERENCE = "_release", "_release.tar.gz", "_reference"
 
 
 def call(*words: object) -> str:
@@ -48,6 +50,17 @@ def order_with_inputs(plan: Plan, key: int, inputs: List[Input], steps: List[str
     return create_order(plan.task_id(key), plan.stage(key), first + steps, sent)
 
 
+def locate_release(plan: Plan) -> str:
+    return RELEASE if "tarball" in plan.assignment else str(plan.assignment["release"]["location"])
+
+
+def list_running_steps(plan: Plan) -> List[str]:
+    if not plan.assignment:
+        return ["_run_command"]
+    unpack = [call("_unpack_release", TARBALL, RELEASE)] if "tarball" in plan.assignment else []
+    return [*unpack, call("_run_command", locate_release(plan))]
+
+
 def format_command(plan: Plan, key: int, input_names: List[str]) -> str:
     values = {"output": f"results/{plan.result_names(key)[0]}"}
     if plan.production and plan.is_job(key):
@@ -55,6 +68,10 @@ def format_command(plan: Plan, key: int, input_names: List[str]) -> str:
         values.update(seed=str(seed), events=str(events), job=str(key))
     else:
         values.update(input=input_names[0], inputs=" ".join(input_names))
+    if plan.assignment:
+        values["release"] = locate_release(plan)
+    if plan.uses_reference(key):
+        values["reference"] = f"{REFERENCE}/{input_names[0]}"
     variables = [f"{name}={call(value)} _{name}={call(value)}" for name, value in values.items()]
     command = "".join(values[part] if index % 2 else part for index, part in enumerate(plan.stage(key)["parts"]))
     # On the command's first line, so that the shell's messages have its line numbers.
@@ -88,7 +105,12 @@ def order_task(flow: Flow, key: int) -> Order:
     else:
         inputs = [Input(item.url or item.path, item.path, item.sha256) for item in record.results(plan.sources(key))]
         names = [item.path for item in record.results(plan.sources(key), only_main=True)]
-    order = order_with_inputs(plan, key, inputs, ["_run_command", *list_closing_steps(plan, key)])
+    if plan.uses_reference(key):
+        folder = plan.assignment.get("referenceFolder", os.getcwd())
+        inputs += [Input(f"{folder}/{item.name}", f"{REFERENCE}/{item.name}", None) for item in inputs]
+    order = order_with_inputs(plan, key, inputs, [*list_running_steps(plan), *list_closing_steps(plan, key)])
+    if "tarball" in plan.assignment:
+        order.cached_files[TARBALL] = plan.assignment["tarball"]
     order.texts["_command.sh"] = format_command(plan, key, names)
     order.cached_files.update({name: os.path.abspath(name) for name in plan.settings["files"]})
     return order

@@ -34,6 +34,7 @@ class Plan:
         """The settings are the `ManagerSettings` of managerSettings.ts."""
         self.settings = settings
         self.production: Optional[Json] = settings.get("production")
+        self.assignment: Json = settings.get("assignment", {})
         self.steps: List[Step] = []
         self.tolerated_failures = 0
         if self.production:
@@ -68,6 +69,9 @@ class Plan:
     def result_names(self, key: int) -> List[str]:
         """That of {output} comes first."""
         return [self.task_id(key) + output["suffix"] for output in self.stage(key)["outputs"]]
+
+    def uses_reference(self, key: int) -> bool:
+        return "reference" in self.stage(key)["placeholders"]
 
     def is_last(self, key: int) -> bool:
         return key // STEP == len(self.steps) - 1

@@ -7,7 +7,7 @@ from typing import Any, Iterator, List, Optional, TextIO
 
 from . import audit, files, logs
 from .flow import PENDING, Flow
-from .plan import Json
+from .plan import Json, Step
 from .record import Reader
 
 # Entries of each list in the copy that the page serves.
@@ -82,6 +82,10 @@ def summarize(flow: Flow, strays: List[str], limit: Optional[int]) -> Json:
             {"task": plan.task_id(key), "files": [result.url or result.path for result in record.results_of(key)]}
             for key in differing[:limit]
         )
+    if plan.assignment:
+        summary["release"] = plan.assignment["release"]
+    if summary["passed"] and "doubt" in plan.assignment:
+        summary.update(passed=False, verdict="differs")
     if plan.production:
         jobs, events, seed = plan.production["jobs"], plan.production["eventsPerJob"], plan.production["seed"]
         summary["production"] = {
@@ -110,13 +114,17 @@ def write_json(value: Any, file: TextIO, indent: str = "\n") -> None:
     file.write((indent if separator == "," else opener) + closer)
 
 
+def write_digests(path: str, record: Reader, steps: List[Step]) -> None:
+    with files.replacing(path) as file:
+        file.writelines(f"{result.sha256}  {result.path}\n" for step in steps for result in record.results(step.keys))
+
+
 def write_summary(flow: Flow) -> None:
     record, plan = flow.record, flow.plan
     strays = audit.list_strays(flow)
     summary = summarize(flow, strays, None)
     listed = [plan.steps[0 if plan.production else -1], *(plan.steps[-1:] if "merged" in summary else [])]
-    with files.replacing("results.sha256") as file:
-        file.writelines(f"{result.sha256}  {result.path}\n" for step in listed for result in record.results(step.keys))
+    write_digests("results.sha256", record, listed)
     with files.replacing("summary.json") as file:
         write_json({"name": plan.settings["name"], "kind": plan.settings["kind"], **summary}, file)
         file.write("\n")
@@ -125,6 +133,9 @@ def write_summary(flow: Flow) -> None:
         with files.replacing("_outputs") as file:
             for result in record.results(plan.steps[-1].keys, only_main=True):
                 file.write(f"{result.url or os.path.abspath(result.path)} {result.sha256}\n")
+    compared = [step for step, reader in zip(plan.steps, plan.steps[1:]) if plan.uses_reference(reader.keys[0])]
+    if compared and is_complete(flow):
+        write_digests("_comparable.sha256", record, compared)
     if is_complete(flow):
         record.set_fact("completed", record.sql("SELECT max(ended) FROM tasks").fetchone()[0])
     record.set_fact("summary", json.loads(json.dumps(summarize(flow, strays, SHORT), default=list)))

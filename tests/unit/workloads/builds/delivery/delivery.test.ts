@@ -5,12 +5,13 @@ import type { Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import type { Standing } from "../../../../../clients/releases/types";
 import { startHttpServer } from "../../../../../programs/service/httpServer";
 import { Delivery } from "../../../../../workloads/builds/program/delivery/delivery";
-import { listNames, putText } from "../../../../../workloads/builds/program/delivery/files";
+import { listNames, putText, readLinkTarget } from "../../../../../workloads/builds/program/delivery/files";
 import { answerDelivery } from "../../../../../workloads/builds/program/delivery/serve";
 import { deliverySchema, type DeliveryText } from "../../../../../workloads/builds/program/delivery/settings";
-import { readDeliveryTroubles } from "../../../../../workloads/builds/program/delivery/watch";
+import { readDeliveries } from "../../../../../workloads/builds/program/chain/watch";
 import { runTool, Workspace } from "../../../../../workloads/builds/program/delivery/workspace";
 import { answerStorePath } from "../../../../../workloads/builds/program/httpStore";
 import { buildPackages, publishRelease, runName, shell } from "./store";
@@ -24,20 +25,32 @@ let server: Server;
 let url: string;
 let delivery: Delivery;
 let nowMs = 0;
+/** Of the runs 1, 2 and so on. Without any, the store is one of version 1.2. */
+let standings: Standing[] = [];
 
 const has = (...programs: string[]): boolean => spawnSync("bash", ["-c", `type ${programs.join(" ")}`]).status === 0;
 const testIf = (condition: boolean): jest.It => (condition ? test : test.skip);
 
 beforeAll(async () => {
     await buildPackages(top);
-    server = await startHttpServer({ port: 0, host: "127.0.0.1" }, ({ path }) =>
-        path.startsWith("/store/")
+    server = await startHttpServer({ port: 0, host: "127.0.0.1" }, ({ path }) => {
+        const runs = standings.map((standing, index) => ({
+            build: "daily.el9",
+            run: runName(index + 1),
+            standing,
+            wasHeld: true,
+            isNeeded: standing === "held",
+        }));
+        if (path === "/releases/daily.el9.json" && runs.length > 0)
+            return [200, "application/json", JSON.stringify(runs.reverse())];
+        return path.startsWith("/store/")
             ? answerStorePath(store, path.slice("/store".length))
-            : answerDelivery(path, out, () => delivery.status()),
-    );
+            : answerDelivery(path, out, () => delivery.status());
+    });
     url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }, 300_000);
 beforeEach(async () => {
+    standings = [];
     await shell(`rm -rf ${dir} ${store}/releases; mkdir ${dir}`);
     publishRelease(store, runName(1), "1");
 });
@@ -78,7 +91,7 @@ describe("tarballs", () => {
         await deliver({ tarballs: true });
         publishRelease(store, runName(2), "2", spoilDigests);
         expect(await deliver({ tarballs: true, keep: 1 })).toMatch(/Lib_A.* has the digest \w+ instead of 000/);
-        expect(await readDeliveryTroubles({ web: `${url}/` })).toEqual([
+        expect((await readDeliveries({ web: `${url}/` })).troubles).toEqual([
             expect.stringContaining(`delivery web: ${runName(2)}`),
         ]);
         expect(await (await fetch(`${url}/metrics`)).text()).toContain("delivery_troubles 1");
@@ -255,6 +268,45 @@ describe("CVMFS", () => {
         expect(readFileSync(`${root}/Modules/modulefiles/App/2-local1`, "utf8")).toContain("/App/2-local1/bin");
         expect(await shell(`find ${root} -type f -links +1; grep -rl INSTALLROOT ${root} || true`)).toBe("");
     });
+
+    testIf(has("dpkg-deb", "rpmbuild", "createrepo_c"))(
+        "latest and the repositories wait for a verdict, and a withdrawn run leaves all formats",
+        async () => {
+            publishRelease(store, runName(2), "2");
+            const days = (text = ""): string => [...new Set(text.match(/(?<=2026110)\d/g))].sort().join();
+            const play = async (...now: Standing[]): Promise<object> => {
+                standings = now;
+                expect(
+                    await deliver({
+                        cvmfs,
+                        tarballs: true,
+                        keep: 1,
+                        packages: { formats: ["deb", "rpm"], name: "sw" },
+                    }),
+                ).toBe("");
+                const latest = days(readLinkTarget(`${spool}/rdonly/el9-x86_64/Releases/daily.el9/latest`));
+                expect(days(readLinkTarget(`${out}/files/tarballs/daily.el9/latest.tar.gz`))).toBe(latest);
+                expect(days(await shell("cat deb/*/Packages; ls deb/*", `${out}/files`))).toBe(latest);
+                expect(days(await shell("zcat rpm/*/repodata/*primary.xml.gz; ls rpm/*", `${out}/files`))).toBe(latest);
+                return {
+                    latest,
+                    cvmfs: days(published("Releases/daily.el9").join()),
+                    apps: published("Packages/App").length,
+                };
+            };
+            expect(await play("released", "held")).toEqual({ latest: "1", cvmfs: "1,2", apps: 2 });
+            expect(await play("released", "rejected")).toEqual({ latest: "1", cvmfs: "1,2", apps: 2 });
+            // The store has deleted the rejected run.
+            expect(await play("released")).toMatchObject({ latest: "1" });
+            expect(await play("released", "released")).toEqual({ latest: "2", cvmfs: "1,2", apps: 2 });
+            expect(await play("released", "withdrawn")).toEqual({ latest: "1", cvmfs: "1", apps: 1 });
+            await takeCalls();
+            await play("released", "withdrawn");
+            expect(await takeCalls()).toBe("");
+            expect(await play("withdrawn", "withdrawn")).toEqual({ latest: "", cvmfs: "", apps: 0 });
+        },
+        180_000,
+    );
 
     test("nothing is opened for a bad digest, and a failed transaction is aborted", async () => {
         publishRelease(store, runName(2), "2", spoilDigests);

@@ -1,0 +1,27 @@
+/**
+ * Requests about published runs. Decisions need the release manager's token.
+ *
+ *     GET  /releases/BUILD.json
+ *     POST /releases/RUN/accept?by=NAME&reason=TEXT
+ *     POST /releases/RUN/withdraw?by=NAME&reason=TEXT
+ */
+import { DECISIONS } from "../../../../clients/releases/types";
+import type { Answer, HttpRequest } from "../../../../programs/service/httpServer";
+import { hasToken, say } from "../../../../programs/service/token";
+import { NOT_FOUND } from "../httpStore";
+import type { Ledger } from "./ledger";
+
+const toLine = (text: string): string => text.replace(/\p{Cc}+/gu, " ").trim();
+
+export function answerReleases(request: HttpRequest, ledger: Ledger, tokenFile: string | undefined): Answer {
+    const { path, method, query, clientAddress } = request;
+    const build = /^\/releases\/([^/]+)\.json$/.exec(path)?.[1];
+    if (build !== undefined) return [200, "application/json", JSON.stringify(ledger.list(build))];
+    const [, run = "", action] = /^\/releases\/([^/]+)\/(\w+)$/.exec(path) ?? [];
+    const kind = DECISIONS.find((name) => name === action);
+    if (kind === undefined) return NOT_FOUND;
+    if (method !== "POST") return say(405, `Use POST to ${kind} a run.`);
+    if (!hasToken(request, tokenFile)) return say(401, "This needs the release manager's token.");
+    const [by, reason] = [toLine(query.get("by") ?? clientAddress), toLine(query.get("reason") ?? "")];
+    return say(...ledger.decide(run, { kind, by, reason, at: Date.now() }));
+}

@@ -1,0 +1,157 @@
+/** Completes the settings of a campaign that names a release with the published run that it works on. */
+import { statSync } from "node:fs";
+import { basename, join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import { readJson } from "../../../../programs/service/files";
+import { messageOf } from "../../../../programs/service/process";
+import { listTroubles } from "../findings";
+import { findDeclaredRun, RELEASE_RECORD, stampInputs } from "../folder";
+import type { Progress } from "../manager";
+import {
+    type Assignment,
+    type Campaign,
+    onWorkers,
+    projectOf,
+    type ReleasesConfig,
+    type RunFolder,
+    type UsedRelease,
+} from "../settings";
+import { Series, type Trial } from "./series";
+import { NotYet, ReleaseSource } from "./source";
+
+/** With more runs than this in its queue, a validation warns that it falls behind. */
+const MAX_BACKLOG = 2;
+
+/** @returns undefined for a phase that says nothing new, such as the check of a finished run after a restart */
+function readOutcome(progress: Progress, campaign: Campaign): Trial["outcome"] | undefined {
+    const { phase, summary, failures } = progress;
+    const text = listTroubles(progress, campaign).join("; ");
+    if (summary?.passed === true) return { state: "passed" };
+    if (summary?.verdict === "differs") return { state: "differs", text };
+    if (phase === "ended" || phase === "refused") return { state: "failed", text };
+    // A release that crashes on every input must not hold up the one that fixes it.
+    if (phase === "hopeless") return { state: "failed", text: `all tasks fail: ${failures[0]?.cause ?? ""}` };
+    if (phase === "cancelled") return { state: "failed", text: "the validation was cancelled" };
+    return phase === "running" || phase === "probing" ? { state: "running" } : undefined;
+}
+
+/** Each CVMFS client sees a run only when its own catalog has expired. */
+function assign(declared: Campaign, assignment: Assignment): Campaign {
+    const { format, location } = assignment.release;
+    if (format !== "cvmfs") return { ...declared, assignment };
+    const { work } = declared;
+    const paths = [`${location}/env.sh`, ...(work.requires.onWorkers?.paths ?? [])];
+    const requires = { ...work.requires, onWorkers: onWorkers.parse({ ...work.requires.onWorkers, paths }) };
+    return { ...declared, assignment, work: { ...work, requires } };
+}
+
+export class ReleaseFollower {
+    /** The same object until the settings or the run change. */
+    public campaign: Campaign;
+    /** They keep tasks from starting. */
+    public troubles: readonly string[] = [];
+    public warnings: readonly string[] = [];
+    public readonly series: Series;
+    private readonly source: ReleaseSource;
+    /** Finding it reads all of the user's files. */
+    private declaredRun: { readonly stamps: unknown; readonly run: RunFolder | undefined } | undefined;
+
+    public constructor(
+        private readonly readDeclared: () => Campaign,
+        config: ReleasesConfig,
+    ) {
+        const declared = readDeclared();
+        this.campaign = { ...declared, awaited: `waiting for a run of ${config.build}` };
+        this.source = new ReleaseSource(config, join(declared.dir, `releases-${projectOf(declared)}`));
+        this.series = new Series(declared.name, this.source);
+    }
+
+    /** @param current the work of the manager, if one runs */
+    public async advance(current?: {
+        readonly folder: string;
+        readonly campaign: Campaign;
+        readonly progress: Progress;
+    }): Promise<void> {
+        const declared = this.readDeclared();
+        let next = this.campaign;
+        try {
+            const outcome = current && readOutcome(current.progress, current.campaign);
+            if (outcome !== undefined && declared.work.kind === "validation")
+                this.series.record(current?.folder ?? "", outcome);
+            next = assign(declared, await this.choose(declared, current?.progress));
+        } catch (error) {
+            if (error instanceof NotYet) next = { ...declared, awaited: error.message };
+            this.troubles = error instanceof NotYet ? [] : [`cannot prepare the release: ${messageOf(error)}`];
+            this.warnings = [];
+        }
+        if (!isDeepStrictEqual(next, this.campaign)) this.campaign = next;
+    }
+
+    /** As without a release, a changed file on the host does not interrupt a production that has begun. */
+    private async findBasis(declared: Campaign, hasBegun: boolean): Promise<RunFolder> {
+        const { work } = declared;
+        const files = work.files.concat((work.kind === "validation" && work.inputList) || []);
+        const stamps = [stampInputs(work), ...files.map((file) => statSync(file, { throwIfNoEntry: false })?.ctimeMs)];
+        const isCurrent =
+            (hasBegun && work.kind === "production") || isDeepStrictEqual(stamps, this.declaredRun?.stamps);
+        if (!isCurrent || this.declaredRun?.run === undefined)
+            this.declaredRun = { stamps, run: await findDeclaredRun(declared) };
+        if (this.declaredRun.run === undefined) throw new NotYet("waiting for its files and inputs");
+        return this.declaredRun.run;
+    }
+
+    private async choose(declared: Campaign, progress: Progress | undefined): Promise<Assignment> {
+        const { work, dir } = declared;
+        const basis = await this.findBasis(declared, progress !== undefined);
+        if (work.kind === "production") return this.pin(basis, progress?.phase === "ended");
+        const trial = await this.series.choose(work, basename(basis.path));
+        const { release, folder, referenceFolder, purpose, doubt } = trial;
+        const tarball = await this.source.fetchTarball(release);
+        const { backlog } = this.series;
+        this.troubles = [];
+        this.warnings = [
+            ...(purpose === "reference"
+                ? [`the results of ${release.run} are being made again, as the reference`]
+                : []),
+            ...(backlog > MAX_BACKLOG
+                ? [`${backlog} runs wait for a verdict; withdraw those that you do not need`]
+                : []),
+        ];
+        return {
+            folder: { ...basis, path: join(dir, folder) },
+            release: { ...release, reference: trial.reference },
+            tarball,
+            referenceFolder: referenceFolder && join(dir, referenceFolder),
+            doubt,
+        };
+    }
+
+    /** Once a production has begun, it needs neither the store nor the delivery. */
+    private async pin(folder: RunFolder, hasEnded: boolean): Promise<Assignment> {
+        const { source } = this;
+        const release =
+            (readJson(join(folder.path, RELEASE_RECORD)) as UsedRelease | undefined) ?? (await this.findFirst());
+        const runs = await source.listRuns().catch(() => []);
+        const isWithdrawn = runs.find(({ run }) => run === release.run)?.standing === "withdrawn";
+        const note = `its release ${release.run} was withdrawn`;
+        this.troubles =
+            isWithdrawn && !hasEnded
+                ? [`${note}, so no job starts; name another run in \`release\` to start again`]
+                : [];
+        this.warnings = isWithdrawn && hasEnded ? [note] : [];
+        return { folder, release, tarball: await source.fetchTarball(release) };
+    }
+
+    private async findFirst(): Promise<UsedRelease> {
+        const { build, run: named } = this.source.config;
+        const found = (await this.source.listRuns()).find(({ run, isLatest }) =>
+            named === undefined ? isLatest : run === named,
+        );
+        if (found?.standing === "released") return this.source.locate(found);
+        if (named === undefined || found?.standing === "held")
+            throw new NotYet(`waiting for ${named ?? `a run of ${build}`} to be released`);
+        throw new Error(
+            `${named} ${found === undefined ? "is not in the store" : `was ${found.standing}`}; name another run`,
+        );
+    }
+}

@@ -1,0 +1,148 @@
+/** A validation's work on a release: one run after the other, each compared with the last good one. */
+import { randomBytes } from "node:crypto";
+import { existsSync, readFileSync } from "node:fs";
+import { rm } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import { isPending, listWork, type PublishedRun, type Verdict } from "../../../../clients/releases/types";
+import { readJson, sha256OfFile, writeText } from "../../../../programs/service/files";
+import { formatJson } from "../../../../programs/service/statusServer";
+import type { RunVerdict } from "../api";
+import { listPlaceholders } from "../placeholders";
+import type { UsedRelease, Validation } from "../settings";
+import { NotYet, type ReleaseSource } from "./source";
+
+/** The manager writes it when all tasks are done: the digests of the files that `{reference}` can stand for. */
+const COMPARABLE = "_comparable.sha256";
+const DEFAULT_KEEP_RUNS = 10;
+
+/** The validation of one published run, with one reference. */
+export interface Trial {
+    readonly release: UsedRelease;
+    /** The name of its folder. It begins with the `basis`, which stands for the validation's settings, files and inputs. */
+    readonly folder: string;
+    /** `verdict`, or `reference` if it only makes a good run's results again. */
+    readonly purpose: "verdict" | "reference";
+    /** The last good run when it began. */
+    readonly reference?: string | undefined;
+    /** Has the results of `reference`. Without it, tasks compare their inputs with themselves. */
+    readonly referenceFolder?: string | undefined;
+    /** Why it cannot pass, although such a comparison finds no difference. */
+    readonly doubt?: string | undefined;
+    readonly outcome: Pick<Verdict, "state" | "text">;
+}
+
+async function hasWholeResults(folder: string): Promise<boolean> {
+    const list = join(folder, COMPARABLE);
+    if (!existsSync(list)) return false;
+    for (const [, digest, file = ""] of readFileSync(list, "utf8").matchAll(/^(\w+) {2}(.+)$/gm))
+        if ((await sha256OfFile(join(folder, file)).catch(() => "")) !== digest) return false;
+    return true;
+}
+
+export class Series {
+    /** Runs that have no verdict yet. */
+    public backlog = 0;
+    /** Newest first. */
+    private trials: readonly Trial[];
+    private readonly file: string;
+    private readonly dir: string;
+
+    public constructor(
+        private readonly name: string,
+        private readonly source: ReleaseSource,
+    ) {
+        this.dir = dirname(source.dir);
+        this.file = join(source.dir, "trials.json");
+        this.trials = (readJson(this.file) as Trial[] | undefined) ?? [];
+    }
+
+    private save(trials: readonly Trial[]): void {
+        writeText(this.file, formatJson(trials));
+        this.trials = trials;
+    }
+
+    public findTrial(run: string | undefined): Trial | undefined {
+        return this.trials.find(({ release, purpose }) => release.run === run && purpose === "verdict");
+    }
+
+    /** Newest first. */
+    public listVerdicts(): RunVerdict[] {
+        return this.trials
+            .filter((trial) => trial === this.findTrial(trial.release.run))
+            .map(({ release: { run, version }, reference, outcome }) => ({ run, version, reference, ...outcome }));
+    }
+
+    public record(folder: string, outcome: Trial["outcome"]): void {
+        const isOpen = (trial: Trial): boolean => trial.folder === basename(folder) && trial.outcome.state !== "passed";
+        this.save(this.trials.map((trial) => (isOpen(trial) ? { ...trial, outcome } : trial)));
+    }
+
+    /** The store collects verdicts only some seconds later. */
+    private withOwnVerdict(run: PublishedRun): PublishedRun {
+        const [stored, own] = [run.verdicts[this.name], this.findTrial(run.run)?.outcome];
+        const isFinal = stored?.state === "passed" || (run.decision !== undefined && !isPending(stored));
+        return stored === undefined || own === undefined || isFinal ? run : { ...run, verdicts: { [this.name]: own } };
+    }
+
+    /** @returns the trial to work on, or else that of the newest run. @throws {NotYet} if there is neither */
+    public async choose(work: Validation, basis: string): Promise<Trial> {
+        const { name, source } = this;
+        const stored = await source.listRuns();
+        const runs = stored.map((run) => this.withOwnVerdict(run));
+        const { open, reference: lastGood } = listWork(runs, name);
+        const compares = work.stages.some(({ command }) => listPlaceholders(command, true).includes("reference"));
+        const reference = compares ? lastGood : undefined;
+        const uncollected = stored.filter(({ verdicts }) => isPending(verdicts[name]));
+        await this.removeOld(
+            work.keepRuns ?? DEFAULT_KEEP_RUNS,
+            [lastGood, ...open, ...uncollected].map((run) => run?.run),
+        );
+        this.backlog = open.filter(({ verdicts }) => isPending(verdicts[name])).length;
+        const [next] = open;
+        const shown = next ?? runs.find(({ standing }) => standing !== "withdrawn");
+        const trial = this.findTrial(shown?.run);
+        const hasBasis = trial?.folder.startsWith(basis) === true;
+        if (next === undefined) {
+            if (hasBasis && trial.outcome.state === "passed") return trial;
+            throw new NotYet(`waiting for the next run of ${source.config.build}`);
+        }
+        if (hasBasis && trial.reference === reference?.run) return trial;
+        if (reference !== undefined) return this.compare(next, reference, basis);
+        const hadReference = runs.some(
+            ({ run, verdicts }) => run < next.run && ["passed", "differs"].includes(verdicts[name]?.state ?? ""),
+        );
+        const doubt = compares && hadReference ? "no good run is left to compare it with" : undefined;
+        return this.begin(basis, { release: source.locate(next), purpose: "verdict", doubt });
+    }
+
+    /** Results that are lost, or come from other inputs or commands, are made again first. */
+    private async compare(next: PublishedRun, reference: PublishedRun, basis: string): Promise<Trial> {
+        const earlier = this.trials.find(
+            ({ release, folder }) => release.run === reference.run && folder.startsWith(basis),
+        );
+        const remake = earlier?.purpose === "reference" ? earlier : undefined;
+        if (remake !== undefined && isPending(remake.outcome)) return remake;
+        const trial = { release: this.source.locate(next), purpose: "verdict", reference: reference.run } as const;
+        if (earlier !== undefined && (await hasWholeResults(join(this.dir, earlier.folder))))
+            return this.begin(basis, { ...trial, referenceFolder: earlier.folder });
+        // One try for each run to be validated.
+        if (remake === undefined || remake !== this.trials[0])
+            return this.begin(basis, { release: this.source.locate(reference), purpose: "reference" });
+        const doubt = `it was not compared, because the results of ${reference.run} could not be made again: ${remake.outcome.text ?? "they are damaged"}`;
+        return this.begin(basis, { ...trial, doubt });
+    }
+
+    private begin(basis: string, plan: Omit<Trial, "folder" | "outcome">): Trial {
+        const folder = `${basis}-${plan.release.run}-${randomBytes(2).toString("hex")}`;
+        const trial: Trial = { ...plan, folder, outcome: { state: "running" } };
+        this.save([trial, ...this.trials]);
+        return trial;
+    }
+
+    private async removeOld(keep: number, neededRuns: readonly (string | undefined)[]): Promise<void> {
+        const old = this.trials.slice(keep).filter(({ release }) => !neededRuns.includes(release.run));
+        for (const { folder } of old) await rm(join(this.dir, folder), { recursive: true, force: true });
+        this.save(this.trials.filter((trial) => !old.includes(trial)));
+        this.source.removeTarballs(neededRuns);
+    }
+}
