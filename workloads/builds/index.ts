@@ -5,6 +5,7 @@ import { type Placement, type Port, readOnly } from "../../site/ports";
 import type { SiteConfig } from "../../site/schema";
 import type { Needs } from "../../site/workloads/needs";
 import type { Parts, Workload } from "../../site/workloads/workload";
+import { listBuildAlerts, planUnattendedBuilds } from "./alerts";
 import { checkBuilds } from "./checks/builds";
 import { checkChains } from "./checks/chains";
 import { checkBuildUsers } from "./checks/definitions";
@@ -37,6 +38,7 @@ const placeStore = ({ store }: BuildsConfig): Placement => ({
         value: store[field],
         audience: field === "statusPort" ? "web" : "everybody",
         title: "build store",
+        page: field === "statusPort" ? "release builds" : undefined,
         protection: "password for uploads and private sources; packages and logs are public",
     })),
 });
@@ -46,7 +48,9 @@ const placeDeliveries = ({ deliveries = {} }: BuildsConfig): Placement[] =>
         role: "delivery",
         section: ["workloads", "builds", "deliveries", name],
         hosts: { field: "host", name: host },
-        ports: [{ field: "statusPort", value: statusPort, audience: "web", protection: readOnly }],
+        ports: [
+            { field: "statusPort", value: statusPort, audience: "web", protection: readOnly, page: `delivery ${name}` },
+        ],
     }));
 
 function listNeeds(site: SiteConfig): Partial<Needs> {
@@ -91,18 +95,23 @@ const tokenAlert: Alert = {
     runbook: "secrets",
 };
 
-const listParts = ({ builds: store, buildMetrics, deliveries }: WorkloadsPlan): Partial<Parts> => ({
-    services: deliveries?.members,
-    pages: [
-        ...(store === undefined ? [] : [{ title: "release builds", url: store.url }]),
-        ...Object.entries(deliveries?.urls ?? {}).map(([name, url]) => ({ title: `delivery ${name}`, url })),
-    ],
-    scrapes: buildMetrics && [{ ...buildMetrics, job: "build-store" }],
-    alerts: [
-        ...(deliveries === undefined ? [] : [{ group: "delivery", alert: deliveryAlert }]),
-        ...(buildMetrics?.hasChecks === true ? [{ group: "checks", alert: tokenAlert }] : []),
-    ],
-});
+function listParts(plan: WorkloadsPlan): Partial<Parts> {
+    const { builds: store, buildMetrics, deliveries, unattendedBuilds } = plan;
+    return {
+        services: deliveries?.members,
+        pages: [
+            ...(store === undefined ? [] : [{ title: "release builds", url: store.url }]),
+            ...Object.entries(deliveries?.urls ?? {}).map(([name, url]) => ({ title: `delivery ${name}`, url })),
+        ],
+        scrapes: buildMetrics && [{ ...buildMetrics, job: "build-store" }],
+        alerts: [
+            ...(deliveries === undefined ? [] : [{ group: "delivery", alert: deliveryAlert }]),
+            ...(buildMetrics?.hasChecks === true ? [{ group: "checks", alert: tokenAlert }] : []),
+            ...listBuildAlerts(plan).map((alert) => ({ group: "builds", alert })),
+        ],
+        watchedJobs: unattendedBuilds?.map(({ job }) => job),
+    };
+}
 
 export const builds: Workload = {
     name: "builds",
@@ -127,6 +136,7 @@ export const builds: Workload = {
     },
     plan: (context, pools) => ({
         deliveries: planDeliveries(context),
+        unattendedBuilds: planUnattendedBuilds(context.site),
         releaseChains: planChains(context),
         builds: planBuilds(context.site, { pools }),
         buildMetrics: planBuildMetrics(context.site, { pools }),

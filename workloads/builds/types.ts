@@ -16,6 +16,14 @@ export interface BuildsPlan {
     readonly mirror: string;
 }
 
+/** A build that a schedule or a tag starts. */
+export interface UnattendedBuild {
+    readonly build: string;
+    /** Its id in Metronome. */
+    readonly job: string;
+    readonly isScheduled: boolean;
+}
+
 export interface DeliveryPlan {
     readonly members: readonly HostSpec[];
     /** Pages by the name of their delivery. */
@@ -40,6 +48,7 @@ declare module "../../site/plan/types" {
         /** Where the store serves its metrics, and whether it checks pull requests. */
         readonly buildMetrics?: Endpoint & { readonly hasChecks: boolean };
         readonly deliveries?: DeliveryPlan;
+        readonly unattendedBuilds?: readonly UnattendedBuild[];
         /** The campaigns that use each build. */
         readonly releaseChains?: Readonly<Record<string, ChainConfig>>;
     }

@@ -6,6 +6,7 @@ import { dropped } from "../../site/rehearsal/fieldClass";
 import type { SiteConfig } from "../../site/schema";
 import type { Needs, WorkloadData } from "../../site/workloads/needs";
 import type { Parts, Workload } from "../../site/workloads/workload";
+import { listCampaignAlerts } from "./alerts";
 import { checkCampaigns } from "./checks";
 import { checkMixedVersions } from "./mixedVersions";
 import { campaignUnit, NOT_SAVED } from "./paths";
@@ -46,6 +47,7 @@ function listNeeds(site: SiteConfig): Partial<Needs> {
                 value: config.statusPort,
                 audience: "web",
                 title: "campaign page",
+                page: `${kind === "validations" ? "validation" : "production"} ${name}`,
                 protection: "token for logs, results and actions",
             },
         ],
@@ -67,6 +69,7 @@ function listNeeds(site: SiteConfig): Partial<Needs> {
 const listParts = (plan: WorkloadsPlan): Partial<Parts> => ({
     services: plan.campaigns.map(({ member }) => member),
     pages: plan.campaigns.map(({ name, url }) => ({ title: `campaign ${name}`, url })),
+    alerts: plan.campaigns.flatMap(listCampaignAlerts).map((alert) => ({ group: "campaigns", alert })),
 });
 
 export const campaigns: Workload = {

@@ -11,6 +11,7 @@ import { answerReleases } from "./chain/requests";
 import { putText } from "./delivery/files";
 import { answerStorePath, NOT_FOUND } from "./httpStore";
 import { servedDir } from "./mirror";
+import { abridgeStatus } from "./outcomes";
 import packScript from "./pack.sh";
 import { formatRunPage, formatStoreMetrics, formatStorePage } from "./report";
 import { CHECK_LOGIN, type StoreConfig } from "./settings";
@@ -60,11 +61,11 @@ function listFiles(dir: string, prefix = ""): string[] {
 
 type StoreAnswer = Answer | FileAnswer;
 
-export function answerPath(path: string, store: Store): StoreAnswer {
+export function answerPath(path: string, store: Store, isBrief = false): StoreAnswer {
     if (path.startsWith("/results/")) return answerResult(path, store);
     return answerStatus(path, {
         page: () => formatStorePage(store.status()),
-        status: () => store.status(),
+        status: () => (isBrief ? abridgeStatus(store.status()) : store.status()),
         metrics: () => formatStoreMetrics(store.status()),
         health: () => "keeps",
     });
@@ -79,7 +80,7 @@ function answerResult(path: string, store: Store): StoreAnswer {
     const file = rest.join("/");
     if (file === "run.json") return [200, "application/json", formatJson(run)];
     const files = listFiles(folder).filter((entry) => entry.startsWith("log/"));
-    if (file === "") return [200, "text/html; charset=utf-8", formatRunPage(run, files)];
+    if (file === "") return [200, "text/html; charset=utf-8", formatRunPage(run, files, store.ledger.find(name))];
     // Only listed files are sent, so no path leads out of the folder.
     return files.includes(file) ? { file: join(folder, file) } : NOT_FOUND;
 }
@@ -90,7 +91,7 @@ export const startPageServer = (port: number, store: Store): Promise<Server> =>
         if (isBuilderRequest(request)) return answerBuilder(request, store);
         if (path.startsWith("/releases/")) return answerReleases(request, store.ledger, store.tokenFile);
         if (/^\/store(\/|$)/.test(path)) return answerStorePath(store.pathTo("store"), path.slice("/store".length));
-        return answerPath(path, store);
+        return answerPath(path, store, request.query.has("brief"));
     });
 
 export function gitDaemonArguments(config: StoreConfig): string[] {
