@@ -2,7 +2,6 @@
 import { HttpMesosClient } from "../../clients/mesos/client";
 import { connectSources } from "../../operations/frontPage/sources";
 import type { FrontPageFile } from "../../programs/pages/settings";
-import "../../workloads";
 import { changed, planOf, textOf } from "../unit/site/sites";
 import { Cluster } from "./cluster";
 

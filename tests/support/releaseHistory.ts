@@ -49,7 +49,7 @@ export function openHistory(dir: string, runs: readonly ReturnType<typeof makeRu
     const store = new Store({ config, version: "test", log: () => undefined, freeMiB: () => 412_000 });
     for (const run of runs.filter(({ state }) => state === "published")) {
         putText(join(dir, "store", "releases", BUILD, `${run.run}.json`), JSON.stringify(run));
-        store.ledger.add(run);
+        store.ledger.add({ ...run, packages: [...run.packages] });
     }
     return store;
 }

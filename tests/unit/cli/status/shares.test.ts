@@ -19,7 +19,7 @@ test("a role is listed if it uses something or waits, with its projects", () => 
         at: "2030-01-01T01:00:40Z",
         shares: { roles: listRoleShares(roles, { waiting, shares }), unread: [] },
     };
-    expect(listRoleCells(status)).toEqual([
+    expect(listRoleCells(status as SiteStatus)).toEqual([
         ["builds", "1", "0 CPUs, 0 MiB", "job nightly (20 CPUs) for 40 s"],
         ["mc", "2", "30 CPUs, 2 GiB", ""],
         ["- production-a", "", "30 CPUs", ""],
