@@ -118,7 +118,10 @@ test("only builders and the store's host get programs, folders and a password, w
             .filter(([path]) => path.startsWith("/etc/mesos-builds/"))
             .map(([path, { mode, owner, secrets: names }]) => [path, mode, owner, ...names]);
     expect(secrets(build01)).toEqual([["/etc/mesos-builds/password", "0600", "mesos-build", "builds-password"]]);
-    expect(secrets(store1)).toEqual([["/etc/mesos-builds/logins", "0600", "mesos-store", "builds-password"]]);
+    expect(secrets(store1)).toEqual([
+        ["/etc/mesos-builds/logins", "0600", "mesos-store", "builds-password"],
+        ["/etc/mesos-builds/release-token", "0600", "mesos-store", "builds-release-token"],
+    ]);
     expect(build01?.packages.map(({ name }) => name)).toEqual(["mesos", "curl", "nodejs", "git", "rsync"]);
     for (const host of [build01, store1]) expect(host?.files["/usr/lib/mesos-builds/mesos-builds.js"]).toBeDefined();
     expect(build01?.artifacts).toMatchObject([{ kind: "python", prefix: "/usr/lib/alibuild", commands: ["aliBuild"] }]);
@@ -291,7 +294,7 @@ describe("checks of pull requests", () => {
         expect(["build01", "arm01", "store1"].map(filesOn)).toEqual([
             ["password mesos-build 0600", "checks-password mesos-check 0600"],
             ["password mesos-build 0600"],
-            ["logins mesos-store 0600", "secret-forge-token mesos-store 0600"],
+            ["logins mesos-store 0600", "release-token mesos-store 0600", "secret-forge-token mesos-store 0600"],
         ]);
         expect(plan.secrets).toContainEqual({ name: "forge-token", length: 0, given: true });
     });
