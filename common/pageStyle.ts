@@ -43,7 +43,9 @@ nav { display: flex; flex-wrap: wrap; align-items: baseline; gap: .2rem 1.1rem; 
 .scroll { overflow-x: auto; }
 table { border-collapse: collapse; width: 100%; font-size: .88rem; }
 th, td { text-align: left; vertical-align: top; padding: .3rem .9rem .3rem 0; border-top: 1px solid var(--line); }
-thead th { border: 0; color: var(--soft); font-weight: 600; } tbody th, td.short { white-space: nowrap; } td .bar { width: 7rem; } td.version { min-width: 9rem; }
+thead th { border: 0; color: var(--soft); font-weight: 600; } tbody th, .short { white-space: nowrap; } td .bar { width: 7rem; }
+@media (max-width: 36rem) { tbody th { white-space: normal; } [aria-label=work] tr { display: flex; flex-wrap: wrap; border-top: 1px solid var(--line); }
+  [aria-label=work] thead { display: none; } [aria-label=work] tr > * { border: 0; } [aria-label=work] td:last-child { width: 100%; padding-top: 0; } }
 tr:target { outline: 2px solid var(--lead); }
 #notice { position: sticky; top: 0; z-index: 1; margin: 0; background: var(--restBack); color: var(--rest); font-weight: 600; }
 #notice:not(:empty) { border: 1px solid var(--rest); border-radius: .4rem; padding: .5rem 1rem; margin: .6rem 0; }

@@ -30,7 +30,7 @@ export function renderFrontPage(overview: Overview, refreshSec: number): string 
     const roles =
         shares?.roles.length === 0 ? html`<h2>Roles</h2>\n<p>No role uses any CPUs.</p>` : renderRoles(overview);
     const header = html`${renderNavigation()}<h1>${site}</h1>
-<p class="time">at <time datetime="${at}">${formatTime(at)}</time>, updated every ${refreshSec} s</p>`;
+<p class="time">at <time datetime="${at}">${formatTime(at)}</time>, updated every ${refreshSec}&nbsp;s</p>`;
     const main = html`<section class="verdict${count === 0 ? "" : " bad"}" aria-label="summary"><strong>${verdict}</strong>${problems}</section>
 ${renderReleases(releases)}${roles}${renderWork(work, ({ url, name }) => linkToUrl(url, name))}`;
     return renderDocument(`${site}: ${verdict}`, renderBody(header, "", main, refreshSec));

@@ -20,6 +20,10 @@ export function renderStanding({ standing, isLatest, decision }: PublishedRun): 
 
 const joinLines = (lines: readonly Html[]): Html => joinHtml(lines, html`<br>`);
 
+/** A line for each package. */
+export const renderVersion = (version: string): Html =>
+    joinLines(version.split(", ").map((part) => html`<span class="short">${part}</span>`));
+
 export const renderVerdicts = ({ verdicts }: PublishedRun): Html =>
     joinLines(
         Object.entries(verdicts).map(([name, { state, url }]) => html`${linkToUrl(url, name)}: ${renderState(state)}`),
@@ -37,14 +41,16 @@ export function renderDeliveries({ deliveries }: PublishedRun): Html {
 function renderRow({ build, run, url, version, at, state, qa = "", published }: ReleaseRow): Html {
     const time = new Date(at).toISOString().slice(0, 16).replace("T", " ");
     const cells = [
+        renderVersion(version),
+        published ? renderStanding(published) : "not published",
         html`${renderState(state)} ${url === undefined ? time : html`<a href="${url}">${time}</a>`}`,
         renderState(qa),
-        ...[renderVerdicts, renderDeliveries, renderStanding].map((render) => (published ? render(published) : "")),
+        ...[renderVerdicts, renderDeliveries].map((render) => (published ? render(published) : "")),
     ];
-    return html`<tr id="run-${run}"><th scope="row">${build}</th><td class="version">${version}</td>${cells.map((cell) => html`<td class="short">${cell}</td>`)}</tr>`;
+    return html`<tr id="run-${run}"><th scope="row">${build}</th>${cells.map((cell) => html`<td class="short">${cell}</td>`)}</tr>`;
 }
 
 export function renderReleases(rows: readonly ReleaseRow[]): Html {
-    const titles = ["release", "version", "build (UTC)", "QA", "verdict", "delivery", "standing"];
+    const titles = ["release", "version", "standing", "build (UTC)", "QA", "verdict", "delivery"];
     return rows.length === 0 ? html`` : html`<h2>Releases</h2>\n${renderTable(titles, rows.map(renderRow))}\n`;
 }

@@ -2,7 +2,13 @@
 import type { Decision, PublishedRun } from "../../../clients/releases/types";
 import { groupBy } from "../../../common/groupBy";
 import { html, type Html, type HtmlContent } from "../../../common/html";
-import { renderDeliveries, renderStanding, renderState, renderVerdicts } from "../../../programs/pages/releases";
+import {
+    renderDeliveries,
+    renderStanding,
+    renderState,
+    renderVerdicts,
+    renderVersion,
+} from "../../../programs/pages/releases";
 import {
     formatPage,
     formatSection,
@@ -41,7 +47,7 @@ function listRunCells(run: RunRecord, published: PublishedRun | undefined): Html
     const state = run.state === "running" ? `running: ${run.stage}` : renderState(run.state);
     return [
         linkTo(`/results/${run.run}/`, run.run),
-        published?.version ?? formatTags(run),
+        renderVersion(published?.version ?? formatTags(run)),
         published ? html`${state}, ${renderStanding(published)}` : state,
         published ? renderVerdicts(published) : "",
         published ? renderDeliveries(published) : "",

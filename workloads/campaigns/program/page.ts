@@ -49,7 +49,7 @@ function listActions({ state, tasks, summary }: Status): Action[] {
 
 const formatControls = (status: Status): Html =>
     html`<nav aria-label="tasks">Tasks: ${linksToLists}<div>${listActions(status).map((action) => formatButton(action))}</div></nav>
-<p class="soft">Links and buttons ask for the campaign's token. Enter it as the password, with any user name.</p>`;
+<p class="soft">Tasks, files and buttons ask for the campaign's token. Enter it as the password, with any user name.</p>`;
 
 function formatOverview({ tasks, troubles, isWaiting, warnings, expectedEnd, summary }: Status): Html {
     const verdicts = { agrees: "Agrees with the reference", differs: "Differs from the reference" };

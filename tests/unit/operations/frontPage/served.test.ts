@@ -80,10 +80,10 @@ withBrowser.each([
     const page = await open(front.url, width, dark);
     await checkLooks(page, `front-${name}`);
     expect(await select(page, "tr[id^=run-]", "innerText.replaceAll('\\t', '|')")).toEqual([
-        "daily.el9|O2 v1.4-1|built 2026-12-04 02:30|passed|physics: running|public: delivered cvmfs|held",
-        "daily.el9|O2 v1.3-1|built 2026-12-03 02:30|passed|physics: differs|public: delivered cvmfs|rejected",
-        "daily.el9|O2 v1.2|built 2026-12-02 02:30|failed|||",
-        "daily.el9|O2 v1.1-1|built 2026-12-01 02:30|passed|physics: passed|public: delivered cvmfs|latest",
+        "daily.el9|O2 v1.4-1|held|built 2026-12-04 02:30|passed|physics: running|public: delivered cvmfs",
+        "daily.el9|O2 v1.3-1|rejected|built 2026-12-03 02:30|passed|physics: differs|public: delivered cvmfs",
+        "daily.el9|O2 v1.2|not published|built 2026-12-02 02:30|failed||",
+        "daily.el9|O2 v1.1-1|latest|built 2026-12-01 02:30|passed|physics: passed|public: delivered cvmfs",
     ]);
     expect(await page.evaluate("document.body.innerText")).toMatch(
         /job certificate \(1 CPU\).*104 CPUs.*26 of 40 tasks done.*1 of 1 instance healthy/s,
@@ -116,7 +116,11 @@ withBrowser("all pages have the same links, and a run's page leads to its verdic
 withBrowser("an open page says which servers are gone, and keeps their last data", async () => {
     const page = await open(front.url);
     await Promise.all(Object.values(servers).map(stopServer));
-    await until(async () => (await page.evaluate("document.title")) === "alice: 7 problems");
+    await until(
+        async () =>
+            (await select(page, ".verdict li", "innerText")).filter((line) => line.includes("cannot be read"))
+                .length === 7,
+    );
     await checkLooks(page, "front-gone");
     const text = await page.evaluate<string>("document.body.innerText");
     expect(text).toMatch(
