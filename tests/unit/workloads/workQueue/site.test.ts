@@ -48,10 +48,14 @@ test("only the service's user can read its secrets", () => {
     );
 });
 
-test("instances change one at a time, and any change of their files restarts them", () => {
+test("instances change one at a time, and any change of their files but the links restarts them", () => {
     const [first] = workQueue?.members ?? [];
     expect(first?.rollout).toMatchObject({ tier: "workQueue", maxUnavailable: 1 });
-    expect(first?.units["mesos-workqueue.service"]?.restartOn).toEqual(Object.keys(first?.files ?? {}).sort());
+    expect(first?.units["mesos-workqueue.service"]?.restartOn).toEqual(
+        Object.keys(first?.files ?? {})
+            .filter((path) => !path.endsWith("/pages.json"))
+            .sort(),
+    );
 });
 
 test("a catalog does not report to other catalogs", () => {
