@@ -14,7 +14,7 @@ const REFRESH_SEC = 10;
 function formatDeliveryPage({ items, troubles }: DeliveryStatus): string {
     const rows = items.map(({ run, version, format, state, detail }) => [
         run,
-        version ?? "",
+        version,
         format,
         renderState(state),
         state === "delivered" && format === "tarball" ? linkTo(detail, detail) : detail,
