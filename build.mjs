@@ -80,8 +80,7 @@ const lazyVerbs = {
 };
 
 /**
- * Every bundle by its file: the entry point, and esbuild's options besides the common ones. The test runner reads it too
- * (`npm test -- --since`): a suite that runs a bundle depends on what the bundle is made of.
+ * Every bundle by its file: the entry point, and esbuild's options besides the common ones.
  * @type {Record<string, {entry: string} & import("esbuild").BuildOptions>}
  */
 export const bundles = {

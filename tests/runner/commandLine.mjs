@@ -28,7 +28,7 @@ export function describeUsage(tiers) {
 ${lines.join("\n")}
 
   --except TIER    not this tier; can be repeated
-  --since REV      only suites affected by changes since this git revision, including uncommitted ones
+  --since REV      of jest's suites, only those that import a file changed since this git revision
   --share N/COUNT  only this share of each tier's suites, for example 2/5
   --resume         leave out the suites that have passed on this machine, with the same code
   --no-repeat      do not run a failed suite once more

@@ -1,6 +1,4 @@
-// Lists the checkout's files and its changes since a revision, using git.
-import { existsSync } from "node:fs";
-import { join } from "node:path";
+// Lists the checkout's changes since a revision, using git.
 import { Failure, run } from "../../toolchain/steps.mjs";
 
 /** @returns {Promise<{code: number, stdout: string, stderr: string}>} */
@@ -48,10 +46,4 @@ export async function findChanges(root, revision) {
         listPaths(root, "ls-files", "--others", "--exclude-standard", "-z"),
     ]);
     return [...new Set(lists.flat())].sort();
-}
-
-/** All files of the checkout, except those that git ignores. */
-export async function listFiles(root) {
-    const files = await listPaths(root, "ls-files", "--cached", "--others", "--exclude-standard", "-z");
-    return [...new Set(files)].filter((path) => existsSync(join(root, path))).sort();
 }

@@ -5,12 +5,11 @@ import { join } from "node:path";
 import { cacheDir, projectDir } from "../../toolchain/places.mjs";
 import { Failure, say, tail } from "../../toolchain/steps.mjs";
 import { chooseTiers, describeUsage, readCommandLine } from "./commandLine.mjs";
+import { findChanges } from "./files.mjs";
 import { isLimitOver, minutesFor, setLimit } from "./limit.js";
 import { RECORD_VARIABLE } from "./limitedRunner.js";
 import { identifyCode, readPassed, recordOf, takeShare } from "./parts.mjs";
 import { countResults, countSuites, describeGaps, describeResults, describeTier, largerCommand } from "./report.mjs";
-import { describeReason } from "./select.mjs";
-import { selectSince } from "./since.mjs";
 import { allowRepeats, joinOutcomes, outcome, withVariables } from "./suites.mjs";
 import { removeTestLab, tiers as allTiers } from "./tiers.mjs";
 import { countUnsteady } from "./unsteady.mjs";
@@ -23,7 +22,7 @@ import { countUnsteady } from "./unsteady.mjs";
 /**
  * Which suites run; by default, all.
  * @typedef {object} Choice
- * @property {Map<string, import("./select.mjs").Reason>} [affected] by the changes since a revision
+ * @property {string[]} [changed] the files that have changed since a revision
  * @property {import("./parts.mjs").Share} [share]
  * @property {boolean} [resume]
  * @property {string} [code] its digest; without it, passed suites are not recorded
@@ -58,11 +57,12 @@ const runWith =
  * @param {Tier} tier
  * @param {Choice} [choice]
  */
-async function listWanted(name, { parts }, { affected, share, resume, code } = {}) {
-    const lists = await Promise.all(parts.map((part) => part.list()));
+async function listWanted(name, { parts }, { changed, share, resume, code } = {}) {
+    if (changed?.length === 0) return parts.map(() => []);
+    const lists = await Promise.all(parts.map((part) => part.list(changed)));
     const shared = share === undefined ? lists.flat() : takeShare(lists.flat(), share);
     const passed = resume && code !== undefined ? readPassed(recordOf(code, name)) : [];
-    const isWanted = (suite) => (affected?.has(suite) ?? true) && shared.includes(suite) && !passed.includes(suite);
+    const isWanted = (suite) => shared.includes(suite) && !passed.includes(suite);
     return lists.map((suites) => suites.filter(isWanted));
 }
 
@@ -96,8 +96,8 @@ async function runTier(name, tier, choice, log) {
         say(`tier ${name} (${tier.what}): skipped: ${reason}`);
         return { name, state: "skipped", outcome: ended };
     };
-    const { affected, share, resume, code } = choice;
-    const wanted = affected || share || resume ? await listWanted(name, tier, choice) : undefined;
+    const { changed, share, resume, code } = choice;
+    const wanted = changed || share || resume ? await listWanted(name, tier, choice) : undefined;
     if (wanted?.every((suites) => suites.length === 0))
         return skip(`nothing to do, ${share || resume ? "no suite is left" : "the changes do not affect it"}`);
     const obstacle = tier.skip?.();
@@ -173,10 +173,7 @@ async function printSuites(tiers, choice) {
     for (const [name, tier] of Object.entries(tiers)) {
         const reason = tier.skip?.();
         if (reason !== undefined) say(`tier ${name} would be skipped: ${reason}`);
-        for (const suite of (await listWanted(name, tier, choice)).flat()) {
-            const reasons = choice.affected ? [describeReason(suite, choice.affected.get(suite))] : [];
-            console.log([name, suite, ...reasons].join("  "));
-        }
+        for (const suite of (await listWanted(name, tier, choice)).flat()) console.log(`${name}  ${suite}`);
     }
 }
 
@@ -196,12 +193,10 @@ export async function runTests(args) {
     const limit = wish.limit ?? minutesFor(process.env);
     allowRepeats(!wish["no-repeat"]);
     setLimit(limit, performance.timeOrigin);
-    const since = wish.since === undefined ? undefined : await selectSince(wish.since, allTiers);
-    if (since !== undefined) {
-        say(`changed since ${wish.since}: ${since.changed.length === 1 ? "1 file" : `${since.changed.length} files`}`);
-        if (since.without.length > 0) say(`no suite depends on ${since.without.join(", ")}`);
-    }
-    const choice = { affected: since?.suites, share: wish.share, resume: wish.resume, code: await identifyCode() };
+    const changed = wish.since === undefined ? undefined : await findChanges(projectDir, wish.since);
+    if (changed !== undefined)
+        say(`changed since ${wish.since}: ${changed.length === 1 ? "1 file" : `${changed.length} files`}`);
+    const choice = { changed, share: wish.share, resume: wish.resume, code: await identifyCode() };
     if (wish.resume && choice.code === undefined)
         throw new Failure("--resume needs a Git checkout, to know that the code is the same");
     if (wish.list) {

@@ -23,9 +23,8 @@ import { LEFT_OUT } from "./limitedRunner.js";
 
 /**
  * @typedef {object} Part
- * @property {() => Promise<string[]>} list names of the suites, usually their paths in the checkout
- * @property {string[]} reads files and folders that all of them depend on, for `--since`
- * @property {boolean} [onlyReads] true if files mentioned in these do not matter
+ * @property {(changed?: string[]) => Promise<string[]>} list names of the suites, usually their paths; with changed files, jest lists only
+ * those that import one
  * @property {(run: Run, suites: string[] | undefined) => Promise<Outcome>} start undefined: all of them
  */
 
@@ -94,10 +93,11 @@ function readReport(file) {
  * @returns {Part}
  */
 export function jestSuites({ config, args = [], repeats = false }) {
-    const list = async () => {
+    const list = async (changed) => {
+        const related = changed === undefined ? [] : ["--findRelatedTests", ...changed.map((file) => `./${file}`)];
         const { stdout } = await capture(
             process.execPath,
-            [jest, "--config", config, ...args, "--listTests", "--json"],
+            [jest, "--config", config, ...args, "--listTests", "--json", ...related],
             {
                 cwd: projectDir,
             },
@@ -144,7 +144,7 @@ export function jestSuites({ config, args = [], repeats = false }) {
         const second = await runOnce(run, first.ran ? first.failed : suites);
         return outcome({ ...judgeRepeat(first, second), skipped: first.ran ? skipped : (second.skipped ?? []) });
     };
-    return { list, reads: [config], start };
+    return { list, start };
 }
 
 /**
@@ -204,20 +204,17 @@ export function nodeSuites(folder, mention = "") {
         await Promise.all(Array.from({ length: Math.max(1, availableParallelism() - 1) }, work));
         return result;
     };
-    return { list, reads: [], start };
+    return { list, start };
 }
 
 /**
  * A command that counts as one suite.
  * @param {string} name
- * @param {string[]} reads files and folders that affect the result
  * @param {(run: Run) => Promise<boolean>} work
  * @returns {Part}
  */
-export const commandSuite = (name, reads, work) => ({
+export const commandSuite = (name, work) => ({
     list: async () => [name],
-    reads,
-    onlyReads: true,
     start: async (run) => {
         if (isLimitOver()) return outcome({ leftOut: [name] });
         return outcome({ failed: (await work(run)) ? [] : [name] });

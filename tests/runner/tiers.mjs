@@ -22,7 +22,6 @@ import { commandSuite, jestSuites, nodeSuites, outcome, withVariables } from "./
  * @property {import("./suites.mjs").Part[]} parts run one after the other
  * @property {boolean} [atOnce] the parts run at the same time
  * @property {boolean} [asked] runs only when it is named
- * @property {boolean} [always] with `--since`, runs after any change
  * @property {() => string | undefined} [skip] the reason if it cannot run here
  * @property {(run: Run, work: (variables?: NodeJS.ProcessEnv) => Promise<Outcome>) => Promise<Outcome>} [around] sets up and removes what the suites need
  * @property {string} [beside] another tier to run at the same time, once that is set up; the output of this one goes to a log file
@@ -256,8 +255,7 @@ const onHosts = (config) => jestSuites({ config, args: ["--runInBand"], repeats:
 export const tiers = {
     check: {
         what: "types, lint, format, generated files",
-        always: true,
-        parts: [commandSuite("npm run check", [], (run) => runOnSpareTime(run, "npm", ["run", "-s", "check"]))],
+        parts: [commandSuite("npm run check", (run) => runOnSpareTime(run, "npm", ["run", "-s", "check"]))],
         beside: "e2e",
     },
     fast: {
@@ -290,10 +288,8 @@ export const tiers = {
         what: "the engine's parts that are ours, in Go; the workflow files",
         skip: () => (process.env.PULUMI_MESOS_ENGINE === "installed" ? "an installed engine is used" : undefined),
         parts: [
-            commandSuite("go test toolchain/core", ["toolchain/core"], (run) =>
-                runGo(run, ["-C", "toolchain/core", "test", "./..."]),
-            ),
-            commandSuite("actionlint", ["toolchain/lint", ".github/workflows"], (run) =>
+            commandSuite("go test toolchain/core", (run) => runGo(run, ["-C", "toolchain/core", "test", "./..."])),
+            commandSuite("actionlint", (run) =>
                 runGo(run, ["-C", "toolchain/lint", "tool", "actionlint", ...workflows]),
             ),
         ],

@@ -6,12 +6,10 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { after, describe, test } from "node:test";
 import { readCommandLine } from "../../runner/commandLine.mjs";
-import { findChanges, listFiles } from "../../runner/files.mjs";
-import { readGraph } from "../../runner/graph.mjs";
+import { findChanges } from "../../runner/files.mjs";
 import limits from "../../runner/limit.js";
 import { countResults, describeResults, describeTier } from "../../runner/report.mjs";
-import { describeReason, selectSuites } from "../../runner/select.mjs";
-import { judgeRepeat, outcome } from "../../runner/suites.mjs";
+import { jestSuites, judgeRepeat, outcome } from "../../runner/suites.mjs";
 import { countUnsteady } from "../../runner/unsteady.mjs";
 
 const dir = mkdtempSync(join(tmpdir(), "pulumi-mesos-runner-"));
@@ -63,74 +61,11 @@ test("the time limit applies under CI only, and is passed on in the environment"
     assert.deepEqual([env, limits.isLimitOver(env)], [{}, false]);
 });
 
-describe("the selection of suites", () => {
-    const files = {
-        "site/plan.ts": 'import type { Host } from "./types";\nexport const plan = (host: Host) => host;',
-        "site/types.ts": "export interface Host { name: string }",
-        "site/zoo.cfg.j2": "",
-        "site/index.ts": 'import zoo from "./zoo.cfg.j2"; export { plan } from "./plan"; export const text = zoo;',
-        "lab/hosts.mjs": "// As in site/plan.ts\nexport const up = 1;",
-        "lab/guest/a.sh": "exec node lab/hosts.mjs",
-        "lab/Pulumi.lab.yaml": "",
-        "lab/Pulumi.other.txt": "",
-        "tests/broken.ts": "export const = ;",
-        "tests/imports.test.ts": 'import { plan } from "../site"; plan({ name: "" });',
-        "tests/runs.test.ts": 'import { join } from "node:path"; export const file = join(root, "lab", "hosts.mjs");',
-        "tests/folder.test.ts": 'import { join } from "node:path"; join(__dirname, "..", "lab", "guest");',
-        "tests/stack.test.ts": 'join(root, "lab", `Pulumi.${stack}.yaml`);',
-        "tests/bundle.test.ts": 'tool("report"); join(dir, "bin");',
-        "tests/__snapshots__/bundle.test.ts.snap": "",
-        "cli/report/verb.ts": 'export const run = () => import("./cli");',
-        "cli/report/cli.ts": "export const cli = 1;",
-    };
-    const all = Object.keys(files);
-    const suites = all.filter((file) => file.endsWith(".test.ts"));
-    const reading = readGraph(place("graph", files), all);
-    const reasons = async (...changed) => {
-        const { suites: chosen, without } = selectSuites({ changed, suites, ...(await reading) });
-        return [...[...chosen].map(([suite, reason]) => `${suite}: ${describeReason(suite, reason)}`), ...without];
-    };
-
-    for (const [changed, expected] of [
-        ["site/plan.ts", ["tests/imports.test.ts: site/plan.ts → site/index.ts"]],
-        ["site/zoo.cfg.j2", ["tests/imports.test.ts: site/zoo.cfg.j2 → site/index.ts"]],
-        ["site/types.ts", ["site/types.ts"]],
-        [
-            "lab/hosts.mjs",
-            ["tests/runs.test.ts: lab/hosts.mjs", "tests/folder.test.ts: lab/hosts.mjs → lab/guest/a.sh"],
-        ],
-        ["lab/Pulumi.lab.yaml", ["tests/stack.test.ts: lab/Pulumi.lab.yaml"]],
-        ["lab/Pulumi.other.txt", ["lab/Pulumi.other.txt"]],
-        ["cli/report/cli.ts", ["tests/bundle.test.ts: cli/report/cli.ts → cli/report/verb.ts"]],
-        ["tests/__snapshots__/bundle.test.ts.snap", ["tests/bundle.test.ts: tests/__snapshots__/bundle.test.ts.snap"]],
-        ["tests/runs.test.ts", ["tests/runs.test.ts: changed"]],
-        ["LICENSE", ["LICENSE"]],
-        ["tests/bench/run.mjs", ["tests/bench/run.mjs"]],
-    ]) {
-        test(`a change of ${changed}`, async () => assert.deepEqual(await reasons(changed), expected));
-    }
-
-    test("general files and source code without a known suite select everything", async () => {
-        for (const file of ["package-lock.json", "tests/runner/new.mjs", "site/unknown.py", "tests/broken.ts"]) {
-            assert.equal((await reasons(file)).length, suites.length, file);
-        }
-    });
-
-    test("a suite that only reads a file does not depend on files mentioned there", async () => {
-        const graph = new Map([
-            ["lint", ["workflow.yml"]],
-            ["workflow.yml", ["run.sh"]],
-        ]);
-        const chosen = (changed) =>
-            selectSuites({
-                changed: [changed],
-                suites: ["lint"],
-                readers: new Set(["lint"]),
-                graph,
-                isInert: () => true,
-            });
-        assert.deepEqual([chosen("workflow.yml").suites.size, chosen("run.sh").suites.size], [1, 0]);
-    });
+test("a changed file of this checkout selects the suites that import it", async () => {
+    const changed = ["workloads/builds/program/chain/tags.ts", "README.md", "deleted.ts"];
+    const suites = await jestSuites({ config: "jest.config.js" }).list(changed);
+    assert.ok(suites.includes("tests/unit/workloads/builds/store.test.ts"));
+    assert.ok(!suites.includes("tests/unit/provider/tier.test.ts"));
 });
 
 describe("changes since a revision", () => {
@@ -165,7 +100,6 @@ describe("changes since a revision", () => {
     test("include commits of this branch and the work tree", async () => {
         const expected = ["committed.ts", "deleted.ts", "edited.ts", "new ü.ts", "old name.ts", "untracked.ts"];
         assert.deepEqual(await findChanges(root, "main"), expected);
-        assert.ok(!(await listFiles(root)).includes("deleted.ts"));
     });
 
     test("an unknown revision is an error with advice", async () => {
