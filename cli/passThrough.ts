@@ -8,7 +8,7 @@ import { UserError } from "../common/errors";
 import { importSteps } from "../common/importModule";
 import { backUpDeployed } from "../operations/rescue/stateBackup";
 import { prepareCloudVariables } from "../stack/cloudVariables";
-import { runGuarded } from "../stack/deploy/commands";
+import { type GuardOptions, runGuarded } from "../stack/deploy/commands";
 import { PREVIEW_COMMANDS, readArguments, splitAtDashes } from "../stack/engine/arguments";
 import { says } from "../stack/engine/formats";
 import { preparePulumi } from "../stack/engine/run";
@@ -18,6 +18,11 @@ import { PulumiStack } from "../stack/pulumiStack";
 /** For these, a stack that was never created is created first. */
 const CREATING_COMMANDS = ["preview", "pre", "up", "update", "refresh", "import", "config"];
 const STACK_COMMANDS = [...CREATING_COMMANDS, "destroy", "logs", "watch"];
+
+const GUARD_OPTIONS: GuardOptions = {
+    backUp: backUpDeployed,
+    createDisplay: async (location) => (await import("./upDisplay")).createUpDisplay(location),
+};
 
 const wasCreated = (file: string): boolean => hasOwnKey(readFileSync(file, "utf8"));
 
@@ -71,7 +76,7 @@ async function prepareArguments([command = "", ...rest]: readonly string[]): Pro
 export async function runPulumiVerb(args: readonly string[]): Promise<void> {
     try {
         const prepared = await prepareArguments(args);
-        await (await importSteps()).main(async () => (await runGuarded(prepared, { backUp: backUpDeployed })).code);
+        await (await importSteps()).main(async () => (await runGuarded(prepared, GUARD_OPTIONS)).code);
     } catch (error) {
         process.stderr.write(`error: ${(error as Error).message}\n`);
         process.exitCode = 3;

@@ -4,7 +4,7 @@ import { RECEIVED_CHANNEL } from "../clients/http/body";
 import { runningSweeps } from "../operations/observe/sweep";
 
 const INTERVAL_MS = 1000;
-const CLEAR_LINE = "\r\u001b[K";
+export const CLEAR_LINE = "\r\u001b[K";
 
 type Terminal = Pick<NodeJS.WriteStream, "isTTY" | "columns"> & { write(text: string): unknown };
 

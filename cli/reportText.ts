@@ -23,7 +23,7 @@ const styledText = (spans: Spans): string =>
     spans.map(({ kind, text }) => (kind === "strong" ? paint("bold", text) : text)).join("");
 
 /** Breaks at spaces. Further lines are indented by the width of `lead`. */
-function wrapText(text: string, columns: number, lead = ""): string[] {
+export function wrapText(text: string, columns: number, lead = ""): string[] {
     const lines: string[] = [];
     for (const word of text.split(" ")) {
         const last = lines.pop();

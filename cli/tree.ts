@@ -54,34 +54,30 @@ export function createTree(): Verb {
     });
     const printVersion = (): Promise<void> => createTree().run(["--version"]);
     const groups: Record<string, CommandUnknownOpts[]> = {
-        "Write and check a site": [
-            initVerb(),
-            captureVerb(),
-            pinVerb(),
-            checkVerb(),
-            planVerb(),
-            pictureVerb(),
-            reportVerb(),
-        ],
-        "Run a site": [
+        "Every day": [
             statusVerb(),
             whyVerb(),
-            tasksVerb(),
             logsVerb(),
-            restartVerb(),
+            tasksVerb(),
+            checkVerb(),
+            ...pulumiVerbs("preview", "up"),
             runVerb(),
+            buildVerb(),
+            restartVerb(),
+        ],
+        "Write and review a site": [initVerb(), captureVerb(), pinVerb(), planVerb(), pictureVerb(), reportVerb()],
+        "Maintain and repair a site": [
             execVerb(),
             sshVerb(),
-            autoscaleVerb(),
             rebootVerb(),
-            buildVerb(),
+            autoscaleVerb(),
             backupVerb(),
             restoreVerb(),
             adoptVerb(),
             unlockVerb(),
             exportVerb(),
         ],
-        "Pulumi's own commands": pulumiVerbs(),
+        "Pulumi's other commands": pulumiVerbs("config", "stack", "refresh", "import", "destroy"),
         "A site on this machine": [labVerb(), demoVerb()],
         Other: [ciVerb(), packagesVerb(), completionVerb(root)],
     };

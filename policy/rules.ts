@@ -163,7 +163,7 @@ export function checkPlainSecrets(
             .map((name) =>
                 createViolation(
                     resource,
-                    `${name} is plain text in its definition; write \${secret:NAME} and pulumi config set --secret pulumi-mesos:NAME`,
+                    `${name} is plain text in its definition; write \${secret:NAME} and pulumi-mesos config set --secret pulumi-mesos:NAME`,
                 ),
             );
     });

@@ -10,7 +10,9 @@ import { PluginInfo } from "@pulumi/pulumi/proto/plugin_pb";
 import * as rpc from "@pulumi/pulumi/proto/provider_pb";
 import { Empty } from "google-protobuf/google/protobuf/empty_pb";
 import type { Struct } from "google-protobuf/google/protobuf/struct_pb";
+import { noteCancellation } from "../common/cancellation";
 import { ChangeTracker } from "../common/changeTracker";
+import { noteStack } from "../common/commandText";
 import { UnreachableError, UserError } from "../common/errors";
 import { isRunFor, readRunContext, wasInterrupted } from "../common/runContext";
 import { isOwnMark, requireMarked } from "./bulkRun";
@@ -34,7 +36,7 @@ import { PlainStruct, providerService } from "./structCodec";
 import { decodeStruct, encodeStruct } from "./structs";
 import { UnfinishedError } from "./unfinished";
 import { addReason, splitRecorded } from "./unfinishedReason";
-import { nameOf, typeOf } from "./urn";
+import { nameOf, stackOf, typeOf } from "./urn";
 import {
     type DecodedProperties,
     decodeProperties,
@@ -118,6 +120,7 @@ export class ProviderServer {
         isChanging: (request: Request) => boolean = () => false,
     ): Call<Request, Response> {
         return handleCall(async (request: Request) => {
+            noteStack(stackOf(request.getUrn()));
             const log = new ResourceLog(this.engine, request, isChanging(request));
             try {
                 return await serve(request, log);
@@ -182,6 +185,7 @@ export class ProviderServer {
                 return response;
             }),
             cancel: handleCall(() => {
+                noteCancellation();
                 this.options.onCancel();
                 return new Empty();
             }),

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { parse } from "yaml";
 import { findPulumiProject, stackFileOf } from "../clients/pulumiProject";
 import { parseExport, parseState, type RecordedResource } from "../clients/pulumiState";
+import { formatCommand } from "../common/commandText";
 import { UserError } from "../common/errors";
 import { asObject, asString, type Json } from "../common/json";
 import { type ProcessResult, runProcess } from "../common/process";
@@ -371,7 +372,9 @@ export class PulumiStack implements StackCommands {
         // One after the other: the first may create the stack.
         for (const name of names)
             if ((await this.readConfigSecret(name)) === undefined)
-                messages.push(`the stack has no secret ${name}: pulumi config set -s ${this.name} --secret ${name}`);
+                messages.push(
+                    `the stack has no secret ${name}: ${formatCommand("config set", this.name)} --secret ${name}`,
+                );
         return messages;
     }
 

@@ -8,6 +8,7 @@ import {
     type PulumiProject,
     stackFileOf,
 } from "../clients/pulumiProject";
+import { noteStack } from "../common/commandText";
 import { UsageError } from "../common/errors";
 import { PROJECT_DIR } from "../common/project";
 
@@ -50,5 +51,6 @@ export function locateStack(
     const file = stackFileOf(project, name);
     if (needsFile && !existsSync(file))
         throw new UsageError(`there is no stack file ${basename(file)} in ${project.stackFolder}; ${choice}`);
+    noteStack(name);
     return { stack: name, folder: project.folder, file };
 }

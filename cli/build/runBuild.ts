@@ -3,6 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { HttpGroup } from "../../clients/http/group";
 import type { MetronomeClient } from "../../clients/metronome/client";
 import type { Route } from "../../clients/ssh/connection";
+import { formatCommand } from "../../common/commandText";
 import type { RunRecord } from "../../workloads/builds/program/runs";
 import type { StoreStatus } from "../../workloads/builds/program/store";
 import { type RunState, runStateOf } from "./runState";
@@ -44,7 +45,7 @@ async function readRecords(page: string, route: Route | undefined): Promise<read
 async function ensureJob({ metronome, build: { jobId, temporaryJob } }: RunOptions): Promise<void> {
     const exists = (await metronome.getJob(jobId)) !== undefined;
     if (temporaryJob === undefined) {
-        if (!exists) throw new BuildError(`job ${jobId} does not exist: pulumi up creates it`);
+        if (!exists) throw new BuildError(`job ${jobId} does not exist: ${formatCommand("up")} creates it`);
         return;
     }
     // A run with --no-wait leaves its job behind.

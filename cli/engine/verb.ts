@@ -13,6 +13,17 @@ const SUMMARIES = {
     stack: "manage stacks",
 };
 
+/** Follows Pulumi's own. */
+const UP_HELP = `
+With pulumi-mesos:
+  A change that would lose data, tasks or a quorum is refused. The refusal names
+  a consent, which allows that one effect (docs/consents.md):
+
+      PULUMI_MESOS_CONFIRM=prod:outage:zookeeper pulumi-mesos up -s prod
+
+  In a terminal, PULUMI_MESOS_DISPLAY=pulumi selects Pulumi's own display.
+`;
+
 const OTHERS = [
     "about",
     "api",
@@ -63,13 +74,15 @@ const pulumiVerb = (name: string, summary: string) =>
         async (args) => {
             const { runPulumiVerb } = await import("../passThrough");
             await runPulumiVerb([name, ...args]);
+            if (name === "up" && hasFlag(readArguments([name, ...args]), "--help", "h")) process.stdout.write(UP_HELP);
         },
         CHANGING_COMMANDS.includes(name) ? findChangeOf(name) : undefined,
     )
         .addOption(stackOption())
         .addOption(cwdOption());
 
-export const pulumiVerbs = () => Object.entries(SUMMARIES).map(([name, summary]) => pulumiVerb(name, summary));
+export const pulumiVerbs = (...names: (keyof typeof SUMMARIES)[]) =>
+    names.map((name) => pulumiVerb(name, SUMMARIES[name]));
 
 /** The commands that the help does not list. */
 export const otherPulumiVerbs = () => OTHERS.map((name) => pulumiVerb(name, `run pulumi ${name}`));

@@ -20,7 +20,7 @@ import { describeProgram, readEncryptedProgram, readProgram } from "../../operat
 import { describeBareSite, ProgramSites } from "../../operations/rescue/programSites";
 import { Progress } from "../../operations/rescue/progress";
 import { checkRestore, planStateRestore, runRestore } from "../../operations/rescue/restore/command";
-import { readSite, requirementsFor, type RescueSite } from "../../operations/rescue/site";
+import { readSite, requirementsFor, type RescueSite, requireBackup } from "../../operations/rescue/site";
 import { connectMachines } from "../../operations/rescue/siteStore";
 import { keepMembers } from "../../site/plan/elastic";
 import { prepareCloudVariables } from "../../stack/cloudVariables";
@@ -117,6 +117,8 @@ async function checkState(call: Call): Promise<void> {
 async function openForBackup(call: Call): Promise<{ context: Call; store: BackupStore }> {
     if (call.site.site.rehearsal !== undefined)
         throw new UserError("this stack is a rehearsal, which makes no backups");
+    // Its advice is for a first backup; that of the store is for reading one.
+    requireBackup(call.site);
     const store = await openDeclaredStore(call);
     return { context: { ...call, site: await connectMachines(call) }, store };
 }

@@ -48,13 +48,15 @@ interface Declaration {
     /** As the user types it. */
     readonly title: string;
     readonly summary: string;
+    readonly description?: string;
     readonly options: readonly Option<string, unknown, unknown, unknown>[];
     readonly exitStatuses: ExitStatuses;
 }
 
-function declareVerb(command: RescueCommand, { title, summary, options, exitStatuses }: Declaration) {
+function declareVerb(command: RescueCommand, { title, summary, description, options, exitStatuses }: Declaration) {
     const verb = stackVerb(command, {
         summary,
+        description,
         changesSite: CHANGES[command],
         exitStatuses,
         errorStatus: 1,
@@ -101,6 +103,13 @@ const restoreSiteVerb = () =>
     declareVerb("restore", {
         title: "restore",
         summary: "restore what is lost",
+        description: `Finds out what the site has lost, and restores that from the latest backup. KEY is a private key for one of backup.recipients.
+
+    pulumi-mesos restore -s prod -i KEY --check
+    pulumi-mesos restore -s prod -i KEY
+    pulumi-mesos restore -s prod --data db --replace db
+
+The first only says what the second would do. The third rolls one app's data back.`,
         options: [
             ...readOptions(),
             survivorOption(),

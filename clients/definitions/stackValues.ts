@@ -1,4 +1,5 @@
 /** Fills the stack's values into definitions. */
+import { formatCommand } from "../../common/commandText";
 import type { Escape } from "../../common/formats/escapes";
 import { isObject, type Json, type JsonObject } from "../../common/json";
 import { absoluteId } from "../marathon/definitions/paths";
@@ -189,7 +190,10 @@ export class ValueFiller {
     }
 
     private refuseMissing(kind: "value" | "secret", name: string, source: string): string {
-        const fix = kind === "secret" ? `pulumi config set --secret ${name}` : `pulumi config set ${name} …`;
+        const fix =
+            kind === "secret"
+                ? `${formatCommand("config set")} --secret ${name}`
+                : `${formatCommand("config set")} ${name} …`;
         this.findings.refuse("FILE_VALUE_MISSING", source, `the stack has no ${kind} "${name}"`, { fix });
         // Most fields accept this text, so that the error has no consequences.
         return "missing";
@@ -202,7 +206,7 @@ export class ValueFiller {
             this.findings.refuse("FILE_NOT_A_BOOLEAN", source, `the stack's value "${name}" is not a boolean`, {
                 value: text,
                 allowed: "true or false",
-                fix: `pulumi config set ${name} false`,
+                fix: `${formatCommand("config set")} ${name} false`,
             });
         return text === "true";
     }

@@ -1,4 +1,5 @@
 /** Waits for deployments: until all instances of an app or pod run the new version and are healthy. */
+import { endWaitIfCancelled } from "../../common/cancellation";
 import { objectsIn } from "../../common/json";
 import type { Accepted } from "./changes";
 import type { DefinitionKind, MarathonClient } from "./client";
@@ -132,6 +133,7 @@ export class DeploymentWatch {
         return this.listenDuring(async () => {
             while (!(await condition())) {
                 if (Date.now() > deadline) return false;
+                endWaitIfCancelled("Marathon has not finished the change");
                 await this.waitForEvent();
             }
             return true;
@@ -194,6 +196,7 @@ export class DeploymentWatch {
                     return { kind: "late", reason, isServing };
                 }
             }
+            endWaitIfCancelled(`Marathon goes on deploying ${id}, and nothing rolls it back if that fails`);
             await this.waitForEvent();
         }
     }

@@ -13,7 +13,7 @@ import { startSocksProxy } from "./socks";
 /** This machine cannot log in to a bastion. Nothing is known about the hosts behind it. */
 export class BastionError extends Error {
     public readonly fix =
-        "check that it is up, and that its host key and this machine's key are accepted; if it was recreated, run pulumi up first";
+        "check that it is up, and that its host key and this machine's key are accepted; if it was recreated, run pulumi-mesos up first";
 
     public constructor(bastion: Pick<Bastion, "name">, reason: string) {
         super(`cannot connect through the bastion ${bastion.name} (${reason})`);

@@ -92,7 +92,7 @@ function explainHostKey(connection: Connection): SshFailure {
         };
     return {
         reason: `${reason} the state`,
-        fix: "another machine may be answering; if the host was reinstalled, replace it: pulumi up --replace with the URN of its instance",
+        fix: "another machine may be answering; if the host was reinstalled, replace it: pulumi-mesos up --replace with the URN of its instance",
         hasOtherHostKey: true,
     };
 }

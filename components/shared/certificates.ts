@@ -1,4 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
+import { formatCommand } from "../../common/commandText";
 import { Certificate, CertificateAuthority } from "../../provider/sdk";
 import {
     type AdoptedCertificates,
@@ -82,6 +83,6 @@ function warnOfAdoptedCertificates(count: number, key: string): void {
     if (count === 0) return;
     const subject = count === 1 ? "1 certificate is" : `${count} certificates are`;
     void pulumi.log.warn(
-        `${subject} signed by the authority that was lost with Pulumi's state, and cannot be renewed\n  fix: after this run, pulumi config rm ${key}, then pulumi up (docs/runbooks/secrets.md#adopted)`,
+        `${subject} signed by the authority that was lost with Pulumi's state, and cannot be renewed\n  fix: after this run, ${formatCommand("config rm")} ${key}, then ${formatCommand("up")} (docs/runbooks/secrets.md#adopted)`,
     );
 }

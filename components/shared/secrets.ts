@@ -1,4 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
+import { formatCommand } from "../../common/commandText";
 import { GeneratedSecret, type GeneratedSecretArgs } from "../../provider/sdk";
 import { KEPT_DEFAULTS } from "../../site/deployed/keptDefaults";
 import type { LeavingServer } from "../../site/deployed/leaving";
@@ -56,7 +57,7 @@ export class SiteSecrets extends pulumi.ComponentResource {
         }
         if (notRenewable.length > 0) {
             void pulumi.log.warn(
-                `${notRenewable.join(", ")}: set in the stack's configuration, so a new generation does not change the value\n  fix: pulumi config rm NAME to generate it, or set another value`,
+                `${notRenewable.join(", ")}: set in the stack's configuration, so a new generation does not change the value\n  fix: ${formatCommand("config rm")} NAME to generate it, or set another value`,
             );
         }
         for (const [mark, value] of created) this.values.set(mark, value);

@@ -1,6 +1,7 @@
 /** The site that a program declares, checked and planned before the engine registers anything. */
 import { homedir } from "node:os";
 import * as pulumi from "@pulumi/pulumi";
+import { formatCommand } from "../../common/commandText";
 import { type Issue, makeIssue } from "../../common/issue";
 import {
     formatIssues,
@@ -125,7 +126,7 @@ export function requireSecrets({ secrets }: SitePlan, work: WorkPlan, present: G
         (name) => present.value(name) === undefined,
     );
     if (missing.length === 0) return;
-    const commands = missing.map((name) => `    pulumi config set --stack ${pulumi.getStack()} --secret ${name}`);
+    const commands = missing.map((name) => `    ${formatCommand("config set", pulumi.getStack())} --secret ${name}`);
     throw new pulumi.RunError(
         `the configuration lacks secrets that the site does not generate; nothing was changed\n${commands.join("\n")}`,
     );
@@ -150,7 +151,7 @@ export function requireOwnKeys({ site, secrets }: PlannedSite): void {
         const key = secrets.text(tls.keySecret);
         const fault = key === undefined ? undefined : findKeyFault(tls.certificate, key);
         if (fault === undefined) return [];
-        const fix = `pulumi config set --secret ${tls.keySecret} < key.pem`;
+        const fix = `${formatCommand("config set")} --secret ${tls.keySecret} < key.pem`;
         return [makeIssue("TLS_KEY", `${path}.keySecret`, fault, { value: tls.keySecret, fix })];
     });
     if (issues.length > 0) throw makeError(issues);

@@ -248,25 +248,53 @@ export const commentMark = (stack: string): string => formatHidden(`pulumi-mesos
 /** Bytes for the note about incomplete sections, if it names all of them. */
 const noteBytes = 340;
 
+function renderHead(report: Report): Block[] {
+    const { stack, cluster, verdict, dangers } = report;
+    const name = cluster === "" ? stack : `${stack} (cluster ${cluster})`;
+    const refused = verdict === "refused" ? [strong("Refused."), " "] : "";
+    const dangerCount =
+        dangers.length === 0 ? "No dangers found." : strong(`${formatCount(dangers.length, "danger")}.`);
+    return [
+        heading(2, `Preview of ${name}`),
+        paragraph(refused, `${summarizeChanges(report)}. `, dangerCount),
+        ...summarizeRestarts(report),
+    ];
+}
+
+/** Entries of a section in the short form. */
+const maxShortPieces = 6;
+
+/** For the screen above a question, so what matters most comes last. Errors and dangers are never shortened. */
+export function renderShortPage(report: Report): Block[] {
+    const sections = sectionsOf(report);
+    const urgent = sections.filter(({ title }) => ["Dangers", "Errors"].includes(title));
+    const others = sections.filter(
+        (section) => !urgent.includes(section) && !["Capacity", "Elastic pools"].includes(section.title),
+    );
+    const shorten = ({ title, pieces }: Section): Block[] => [
+        heading(3, title),
+        ...pieces.slice(0, maxShortPieces).map(({ short, text }) => short ?? text),
+        ...(pieces.length > maxShortPieces ? [listItem(`and ${pieces.length - maxShortPieces} more`)] : []),
+    ];
+    const head = renderHead(report);
+    return [
+        ...head.slice(0, 1),
+        ...others.flatMap(shorten),
+        ...urgent.flatMap(({ title, pieces }) => [heading(3, title), ...pieces.map(({ text }) => text)]),
+        ...head.slice(1),
+    ];
+}
+
 /**
  * Renders the page. If it is too long, details of hosts are left out first, then the last sections.
  *
  * @param maxBytes in UTF-8; at least 1000
  */
 export function renderReportPage(report: Report, maxBytes = defaultMaxBytes): Block[] {
-    const { stack, cluster, verdict, dangers } = report;
-    const name = cluster === "" ? stack : `${stack} (cluster ${cluster})`;
-    const refused = verdict === "refused" ? [strong("Refused."), " "] : "";
-    const dangerCount =
-        dangers.length === 0 ? "No dangers found." : strong(`${formatCount(dangers.length, "danger")}.`);
-    const head = [
-        heading(2, `Preview of ${name}`),
-        paragraph(refused, `${summarizeChanges(report)}. `, dangerCount),
-        ...summarizeRestarts(report),
-    ];
+    const head = renderHead(report);
     const { blocks, incomplete } = fitSections(
         sectionsOf(report),
-        maxBytes - commentMark(stack).length - sizeOf(head) - noteBytes,
+        maxBytes - commentMark(report.stack).length - sizeOf(head) - noteBytes,
     );
     const note = `Too long for one page; shortened or left out: ${incomplete.join(", ")}. The JSON report is complete.`;
     return [...head, ...blocks, ...(incomplete.length === 0 ? [] : [paragraph(note)])];

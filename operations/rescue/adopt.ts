@@ -3,6 +3,7 @@
  * everything as planned.
  */
 import { HttpOpenStack } from "../../clients/openstack/client";
+import { formatCommand } from "../../common/commandText";
 import { UsageError, UserError } from "../../common/errors";
 import { ownConfigKey } from "../../site/deployed/record";
 import { adoptedCertificatesKey, formerAuthoritiesKey } from "../../site/plan/certificates";
@@ -87,7 +88,7 @@ async function requireAdoptable(
     const state = await stack.exportState();
     if (state !== undefined && !canDiscard)
         throw new UserError(
-            `the stack ${site.stack} has a state: there is nothing to adopt, pulumi up continues from it\n  fix: if the state was only created after the loss, replace it, which changes neither hosts nor clouds: pulumi-mesos adopt -s ${site.stack} --discard-state`,
+            `the stack ${site.stack} has a state: there is nothing to adopt, ${formatCommand("up")} continues from it\n  fix: if the state was only created after the loss, replace it, which changes neither hosts nor clouds: pulumi-mesos adopt -s ${site.stack} --discard-state`,
         );
     return state;
 }
@@ -153,7 +154,7 @@ function explainMissingSecrets(
     const lines = [...unknown.map((name) => `${name}: on no host`), ...conflicts, ...errors];
     if (unknown.length > 0)
         lines.push(
-            `fix: bring the hosts with these secrets back, or set them yourself: pulumi config set -s ${stackName} --secret NAME`,
+            `fix: bring the hosts with these secrets back, or set them yourself: ${formatCommand("config set", stackName)} --secret NAME`,
         );
     if (conflicts.length > 0)
         lines.push(

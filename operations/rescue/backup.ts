@@ -7,6 +7,7 @@ import { manifestName } from "../../clients/backups/location";
 import { hasOwnKey } from "../../clients/pulumiProject";
 import type { RecordedResource } from "../../clients/pulumiState";
 import { openSsh } from "../../clients/ssh/ssh";
+import { formatCommand } from "../../common/commandText";
 import { firstLine, UserError } from "../../common/errors";
 import { loadStack } from "../../site/load";
 import { listIds, type StackState, type StateResource } from "../../stack/pulumiStack";
@@ -79,7 +80,8 @@ export async function backUpState(
     deployed?: StackState,
 ): Promise<EncryptedPart> {
     const state = deployed ?? (await stack.exportState());
-    if (state === undefined) throw new UserError(`the stack ${site.stack} has no resources yet: run pulumi up first`);
+    if (state === undefined)
+        throw new UserError(`the stack ${site.stack} has no resources yet: run ${formatCommand("up")} first`);
     const stackFile = existsSync(site.file) ? readFileSync(site.file, "utf8") : "";
     // A scheduled job may not have the passphrase, and its backup is far better than none.
     const revealed = await revealStack(stack, stackFile).catch((error: unknown) => {

@@ -33,10 +33,14 @@ export interface Call extends RescueContext {
     readonly programSites: ProgramSites;
 }
 
+/** A new key would open no backup. */
+const FIND_BACKUPS =
+    "if the site has backups, name their place with --from LOCATION. Without any, `restore --survivor HOST` and `adopt` use what is left on the hosts (docs/runbooks/rescue.md)";
+
 export const openDeclaredStore = (call: Call): Promise<BackupStore> =>
     openSiteStore(
         { ...call, stack: call.stack.readOnly() },
-        call.options.to ?? call.options.from ?? requireBackup(call.site).to,
+        call.options.to ?? call.options.from ?? requireBackup(call.site, FIND_BACKUPS).to,
     );
 
 export async function openParts(call: Call, parts: readonly Part[], asOf?: string): Promise<OpenedBackup> {

@@ -73,12 +73,16 @@ export function readSite(location: StackLocation): RescueSite {
     return { ...location, site, plan, members: findMembers(site, plan) };
 }
 
+const START_BACKUPS =
+    'run age-keygen -o KEYFILE, keep that file safe, and declare its public key:\n    backup: { recipients: ["age1…"] }';
+
 /** @throws {UserError} when the stack file has no `backup` */
-export function requireBackup({ site, file, recorded }: RescueSite): NonNullable<SiteConfig["backup"]> {
+export function requireBackup(
+    { site, file, recorded }: RescueSite,
+    fix = START_BACKUPS,
+): NonNullable<SiteConfig["backup"]> {
     if (site.backup === undefined)
-        throw new UserError(
-            `${recorded === undefined ? file : "the program"} declares no backup\n  fix: run age-keygen -o KEYFILE, keep that file safe, and declare its public key:\n    backup: { recipients: ["age1…"] }`,
-        );
+        throw new UserError(`${recorded === undefined ? file : "the program"} declares no backup\n  fix: ${fix}`);
     return site.backup;
 }
 

@@ -70,7 +70,10 @@ export function listStoreConnections(site: PlannedSite, location: string): Conne
  * @throws {UserError} with everything that is missing
  */
 async function readS3Access({ site, stack }: SiteAndStack): Promise<S3Access> {
-    const { s3 } = requireBackup(site);
+    const { s3 } = requireBackup(
+        site,
+        "declare `backup` with the address of the store in `s3`; to read backups, use the section with which they were made",
+    );
     const readKey = async (variable: string, secret: string): Promise<string | undefined> =>
         process.env[variable] ||
         stack.readConfigSecret(secret).catch((error: unknown) => {

@@ -6,6 +6,7 @@ import type { OpenStack } from "../../clients/openstack/client";
 import type { CloudRef } from "../../clients/openstack/credentials";
 import { deleteServerAndWait } from "../../clients/openstack/deleteServer";
 import { type Clock, realClock } from "../../common/clock";
+import { formatCommand } from "../../common/commandText";
 import { UserError } from "../../common/errors";
 import { isRunFor } from "../../common/runContext";
 import type { PluginFunction } from "../resources/resource";
@@ -52,7 +53,7 @@ async function clearAttachment(api: OpenStack, args: ClearLeftoversArgs, clock: 
     if (!(await isAttached())) return [];
     await api.detachVolume(server, volume).catch((error: unknown) => {
         throw new UserError(
-            `an interrupted run has half attached the volume ${volume}, and it cannot be detached: ${(error as Error).message}\n  fix: replace the machine (pulumi up --replace with the URN of its instance); the volume stays`,
+            `an interrupted run has half attached the volume ${volume}, and it cannot be detached: ${(error as Error).message}\n  fix: replace the machine (${formatCommand("up")} --replace with the URN of its instance); the volume stays`,
         );
     });
     for (let waitedSec = 0; await isAttached(); waitedSec += 2) {

@@ -5,6 +5,7 @@
 import type { Endpoint } from "../../clients/http/group";
 import type { MarathonClient } from "../../clients/marathon/client";
 import { countOld, describeFailure, formatProgress, isNewestServing } from "../../clients/marathon/progress";
+import { endWaitIfCancelled } from "../../common/cancellation";
 import { type Clock, realClock } from "../../common/clock";
 import { HostError } from "../../common/errors";
 import { UNKNOWN } from "../../common/json";
@@ -88,6 +89,7 @@ export class UpdateGate {
         const deadline = this.clock.now() + WAIT_SEC * 1000;
         for (;;) {
             await this.clock.sleep(POLL_MS);
+            endWaitIfCancelled("the server was not stopped, because updates of apps are unfinished");
             const updates = await this.listUpdates(server);
             if (updates.length === 0) return;
             if (this.clock.now() >= deadline) throw this.createRefusal(server, updates);

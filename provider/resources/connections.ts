@@ -7,6 +7,7 @@ import { DeploymentWatch } from "../../clients/marathon/deploymentWatch";
 import { HttpMesosClient, type OperatorApi } from "../../clients/mesos/client";
 import { changeInTurn } from "../../clients/mesos/maintenance";
 import { MetronomeClient } from "../../clients/metronome/client";
+import { formatCommand } from "../../common/commandText";
 import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { UserError } from "../../common/errors";
 import { omitUndefined } from "../../common/json";
@@ -97,7 +98,7 @@ export class Connections implements Dependencies {
         const urls = this.readSetting(name);
         if (urls === undefined)
             throw new UserError(
-                `the plugin does not know where ${name === "masters" ? "the masters are" : `${name} is`}\n  fix: pulumi config set mesos:${name} http://HOST:PORT, and up; or PULUMI_MESOS_${name.toUpperCase()}=http://HOST:PORT in the environment`,
+                `the plugin does not know where ${name === "masters" ? "the masters are" : `${name} is`}\n  fix: ${formatCommand("config set")} mesos:${name} http://HOST:PORT, and up; or PULUMI_MESOS_${name.toUpperCase()}=http://HOST:PORT in the environment`,
             );
         const [username = "", ...password] = (this.readSetting(`${name}Credentials`) ?? "").split(":");
         const caFile = this.readSetting(`${name}Ca`);
@@ -159,7 +160,7 @@ export class Connections implements Dependencies {
         const isSecure = urls.some((url) => url.startsWith("https:"));
         if (isSecure && ca === undefined)
             throw new UserError(
-                "the authority that has signed the masters' certificates is not configured\n  fix: pulumi config set mesos:mastersCa FILE, its certificates as PEM; or PULUMI_MESOS_MASTERS_CA=FILE in the environment",
+                `the authority that has signed the masters' certificates is not configured\n  fix: ${formatCommand("config set")} mesos:mastersCa FILE, its certificates as PEM; or PULUMI_MESOS_MASTERS_CA=FILE in the environment`,
             );
         return {
             masters: urls.map((url) => {

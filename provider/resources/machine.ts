@@ -9,6 +9,7 @@ import type { CloudRef } from "../../clients/openstack/credentials";
 import { deleteServerAndWait } from "../../clients/openstack/deleteServer";
 import { replaceHostKeys } from "../../clients/ssh/arguments";
 import type { Ssh } from "../../clients/ssh/ssh";
+import { endWaitIfCancelled } from "../../common/cancellation";
 import { type Clock, realClock } from "../../common/clock";
 import { firstLine, HostError } from "../../common/errors";
 import { asString, omitUndefined, UNKNOWN } from "../../common/json";
@@ -115,6 +116,7 @@ class Boot {
                     `the machine did not boot within ${BOOT_TIMEOUT_SEC} s: ${this.problem}`,
                     `look at its console: openstack console log show ${this.inputs.host}; the administrators' networks in openstack.security.admins must include this machine`,
                 );
+            endWaitIfCancelled(`${this.inputs.host} is still booting`);
             await this.dependencies.clock.sleep(PAUSE_MS);
         }
     }

@@ -22,6 +22,7 @@ import { countOld } from "../../clients/marathon/progress";
 import { MAX_RESTARTS } from "../../clients/marathon/stall";
 import type { AppStatus } from "../../clients/marathon/status";
 import { listSuspectAgents } from "../../clients/marathon/suspects";
+import { formatCommand } from "../../common/commandText";
 import { UserError } from "../../common/errors";
 import { asObject, asString, type JsonObject, omitKeys } from "../../common/json";
 import type { Properties } from "../wire";
@@ -154,7 +155,7 @@ export class MarathonDeployer {
         const { kind, id, normalize } = this.options;
         const status = await this.connection.client.getDetailedStatus(kind, id);
         if (status === undefined)
-            throw new UserError(`${id} no longer exists\n  fix: pulumi refresh, then up creates it again`);
+            throw new UserError(`${id} no longer exists\n  fix: ${formatCommand("refresh")}, then up creates it again`);
         return { status, definition: normalize(status.definition) };
     }
 

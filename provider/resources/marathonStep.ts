@@ -25,6 +25,8 @@ import { isAutoscaled, keepScale } from "../../clients/marathon/definitions/auto
 import { findReservationChanges } from "../../clients/marathon/definitions/reservation";
 import { isHealthy, type Outcome } from "../../clients/marathon/deploymentWatch";
 import { isMarkedAsRestored } from "../../clients/marathon/restoredLabel";
+import { refuseIfCancelled } from "../../common/cancellation";
+import { formatCommand } from "../../common/commandText";
 import { UserError } from "../../common/errors";
 import { asObject, formatValue, isObject, type JsonObject } from "../../common/json";
 import { wasInterrupted } from "../../common/runContext";
@@ -298,7 +300,7 @@ export class DefinitionStep {
     public async update(id: string, wanted: App, recorded = wanted): Promise<State> {
         const live = await this.readLive(id);
         if (live === undefined)
-            throw new UserError(`${id} no longer exists\n  fix: pulumi refresh, then up creates it again`);
+            throw new UserError(`${id} no longer exists\n  fix: ${formatCommand("refresh")}, then up creates it again`);
         const definition = this.fitToLive(wanted, live.definition);
         this.warnOfScaling(recorded, live.definition, definition);
         const deployer = await this.openDeployer(id);
@@ -365,6 +367,9 @@ export class DefinitionStep {
 
     /** Runs the work when fewer of our deployments than allowed are running. */
     public inTurn<T>(work: (step: this) => Promise<T>): Promise<T> {
-        return this.connection.deploys.run(() => work(this));
+        return this.connection.deploys.run(() => {
+            refuseIfCancelled(this.inputs.definition.id);
+            return work(this);
+        });
     }
 }

@@ -14,7 +14,9 @@ import {
 } from "../../clients/metronome/definitions";
 import { type DependentJobs, describeMissedRuns } from "../../clients/metronome/dependents";
 import { checkJobVersion, fitsEveryVersion } from "../../clients/metronome/versions";
+import { endWaitIfCancelled } from "../../common/cancellation";
 import { realClock } from "../../common/clock";
+import { formatCommand } from "../../common/commandText";
 import { UserError } from "../../common/errors";
 import { formatIssues } from "../../common/issue";
 import { type JsonObject, asObject, objectsIn, formatValue, UNKNOWN } from "../../common/json";
@@ -196,6 +198,7 @@ export function metronomeJobType(dependencies: MetronomeDependencies): ResourceT
                     throw new UserError(
                         `job ${id} is still running, and deleting a job never stops a run: ${runs}\n  fix: stop it: POST /v1/jobs/${id}/runs/RUN/actions/stop`,
                     );
+                endWaitIfCancelled(`job ${id} is still running, and was not deleted`);
                 await realClock.sleep(PAUSE_MS);
             }
         },
@@ -274,7 +277,7 @@ export function metronomeScheduleType(dependencies: MetronomeDependencies): Reso
             } else if (!isSameSchedule(present, schedule)) {
                 const presentId = formatValue(present["id"]);
                 throw new UserError(
-                    `job ${jobId} has the schedule ${presentId} already, and a job has only one; nothing was changed\n  fix: import it first: pulumi import mesos:index:MetronomeSchedule ${context.name} ${jobId}/${presentId}, or delete it`,
+                    `job ${jobId} has the schedule ${presentId} already, and a job has only one; nothing was changed\n  fix: import it first: ${formatCommand("import")} mesos:index:MetronomeSchedule ${context.name} ${jobId}/${presentId}, or delete it`,
                 );
             } else if (!runsAsDeclared(formatValue(present["cron"]), formatValue(schedule["cron"]))) {
                 warnOfWrongStarts(await client.updateSchedule(jobId, schedule), context);
@@ -290,7 +293,7 @@ export function metronomeScheduleType(dependencies: MetronomeDependencies): Reso
                 const client = openClient(dependencies, properties);
                 if ((await findSchedule(client, id)) === undefined)
                     throw new UserError(
-                        `the schedule ${id} no longer exists\n  fix: pulumi refresh, then up creates it again`,
+                        `the schedule ${id} no longer exists\n  fix: ${formatCommand("refresh")}, then up creates it again`,
                     );
                 warnOfWrongStarts(await client.updateSchedule(parseScheduleId(id).jobId, schedule), context);
             }

@@ -2,6 +2,7 @@
 import type { Credential } from "../../clients/credential";
 import type { Connection } from "../../clients/ssh/connection";
 import type { ZooKeeperClient } from "../../clients/zookeeper/client";
+import { formatCommand } from "../../common/commandText";
 import { UserError } from "../../common/errors";
 import type { Properties } from "../wire";
 import { diffProperties, type ResourceType, warnKeptAsRecorded } from "./resource";
@@ -25,7 +26,7 @@ export function zookeeperOwnerType(client: ZooKeeperClient): ResourceType {
             return await client.takeOwnership({ servers, path, route: connection }, owner);
         } catch (error) {
             throw new UserError(
-                `${path} in ZooKeeper cannot be restricted to its owner: ${(error as Error).message}\n  fix: see that all of its servers have the current password (pulumi refresh), then run up again`,
+                `${path} in ZooKeeper cannot be restricted to its owner: ${(error as Error).message}\n  fix: see that all of its servers have the current password (${formatCommand("refresh")}), then run up again`,
             );
         }
     }

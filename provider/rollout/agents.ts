@@ -1,5 +1,6 @@
 /** Changes Mesos agents: most changes restart an agent in place, others drain it first, and some give it a new id. */
 import type { Agent, HeldTask, MesosClient } from "../../clients/mesos/client";
+import { CancelledError, endWaitIfCancelled } from "../../common/cancellation";
 import { type Clock, realClock } from "../../common/clock";
 import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { adviseConsent } from "../../common/consent";
@@ -151,6 +152,7 @@ export class AgentStrategy implements Strategy {
                 warn: (line) => host.warn(line),
             });
         } catch (error) {
+            if (error instanceof CancelledError) throw error;
             const hasLeftWithMachine = this.gate
                 .listReplaced(host.config)
                 .some(({ service }) => service.kind === "marathon");
@@ -245,6 +247,7 @@ export class AgentStrategy implements Strategy {
         const client = this.connect(host.config);
         let checkedMs = this.clock.now();
         const isDrained = async (): Promise<true | undefined> => {
+            endWaitIfCancelled(`Mesos goes on draining ${host.host}`);
             // A change of leader or a lost answer does not end a drain.
             const agents = await client.listAgents().catch(() => undefined);
             const now = agents?.find(({ id }) => id === agentId);
@@ -257,7 +260,8 @@ export class AgentStrategy implements Strategy {
         const timeoutSec = graceSec + DRAIN_MARGIN_SEC;
         const createError = (tasks: readonly HeldTask[] = []): HostError =>
             drainError(host.host, agentId, timeoutSec, tasks);
-        await waitFor(isDrained, timeoutSec, createError, this.clock).catch(async () => {
+        await waitFor(isDrained, timeoutSec, createError, this.clock).catch(async (error: unknown) => {
+            if (error instanceof CancelledError) throw error;
             throw createError(await client.listTasks(agentId).catch(() => []));
         });
     }

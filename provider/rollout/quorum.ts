@@ -1,5 +1,6 @@
 /** Changes the members of a quorum: never without a quorum, followers first, the leader last. */
 import { type Clock, realClock } from "../../common/clock";
+import { formatCommand } from "../../common/commandText";
 import { adviseConsent } from "../../common/consent";
 import { HostError, UserError } from "../../common/errors";
 import type { Issue } from "../../common/issue";
@@ -177,7 +178,7 @@ export class QuorumStrategy implements Strategy {
         const quorum = this.service.quorumSize(config);
         if (serving > 0 && newcomers >= quorum)
             throw new UserError(
-                `${newcomers} new members would be a quorum of ${this.service.title} on their own and could outvote the ${serving} that hold its data\n  fix: add fewer than ${quorum} at a time, one pulumi up after the other`,
+                `${newcomers} new members would be a quorum of ${this.service.title} on their own and could outvote the ${serving} that hold its data\n  fix: add fewer than ${quorum} at a time, one ${formatCommand("up")} after the other`,
             );
     }
 
@@ -287,6 +288,6 @@ function removalFix(isReplacement: boolean, staying: readonly string[], serving:
     if (isReplacement) return "bring the other members back first, then run again; to do it all the same";
     // A run that failed between removing a member and creating it again looks like the end of the site.
     if (staying.length > 0 && !staying.some((name) => serving.has(name)))
-        return `to keep the site, bring ${staying.join(", ")} back with pulumi up; to end the whole site`;
+        return `to keep the site, bring ${staying.join(", ")} back with ${formatCommand("up")}; to end the whole site`;
     return "put the host back into the stack file; to do it all the same";
 }

@@ -1,4 +1,5 @@
 /** Changes the hosts of one batch, in the order and with the health checks of their strategy. */
+import { CancelledError } from "../../common/cancellation";
 import { ChangeTracker } from "../../common/changeTracker";
 import { HostError, HostUnreachableError, UserError } from "../../common/errors";
 import { maskPasswords } from "../../common/masking";
@@ -243,7 +244,7 @@ export class Rollout {
             this.requests.get(host.host)?.resolve(await inspectAfterChange(this.tools.ssh, host.config));
         } catch (error) {
             const explained = await this.addLog(host.config, error);
-            if (explained instanceof HostError) explained.mayHaveChanged = true;
+            if (explained instanceof HostError || explained instanceof CancelledError) explained.mayHaveChanged = true;
             this.failHost(host, explained);
         }
     }

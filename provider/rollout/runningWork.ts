@@ -2,6 +2,7 @@
 import type { HeldTask, MesosClient } from "../../clients/mesos/client";
 import { findOwner } from "../../clients/mesos/taskOwner";
 import { isEndedState } from "../../clients/mesos/tasks";
+import { endWaitIfCancelled } from "../../common/cancellation";
 import type { Clock } from "../../common/clock";
 import { consentTo } from "../../common/consent";
 import { groupBy } from "../../common/groupBy";
@@ -46,6 +47,7 @@ export async function waitForRunningWork(
                 : `tasks that cannot be listed (${found.reason})`;
         const nowMs = clock.now();
         if (text === "") return;
+        endWaitIfCancelled(`${host.host} takes no new tasks, and still runs ${text}`);
         if (isHurried || nowMs >= deadlineMs) return host.warn(`ends unfinished work: ${text}`);
         if (said === undefined)
             host.info(

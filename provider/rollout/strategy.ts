@@ -1,6 +1,7 @@
 /** What a tier's rollout must know about the service that it changes. One implementation per kind of service. */
 import { sshAddressOf } from "../../clients/ssh/connection";
 import type { Agent } from "../../clients/mesos/client";
+import { endWaitIfCancelled } from "../../common/cancellation";
 import { type Clock, realClock } from "../../common/clock";
 import { HostError } from "../../common/errors";
 import type { Issue } from "../../common/issue";
@@ -146,8 +147,10 @@ export function waitForHost<T>(
 ): Promise<T> {
     const probeOrFail = async (): Promise<T | undefined> => {
         const value = await probe();
-        if (value === undefined) await checkRestarts?.();
-        return value;
+        if (value !== undefined) return value;
+        endWaitIfCancelled(`${config.host} has its change, but is not healthy yet`);
+        await checkRestarts?.();
+        return undefined;
     };
     return waitFor(probeOrFail, config.rollout.healthTimeoutSec, createError, clock);
 }

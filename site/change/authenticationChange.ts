@@ -1,5 +1,6 @@
 /** How a running site turns authentication on without locking out its clients. */
 import type { Framework } from "../../clients/mesos/client";
+import { formatCommand } from "../../common/commandText";
 import { type Issue, makeIssue } from "../../common/issue";
 import { agentPaths, masterPaths } from "../plan/paths";
 import { frameworkPrincipals } from "../plan/principals";
@@ -31,7 +32,7 @@ export function checkAuthenticationStep(old: MasterService, before: Files, after
             {
                 value: true,
                 allowed: "false or offered",
-                fix: "one `pulumi up` for each step: offered, then true",
+                fix: `one \`${formatCommand("up")}\` for each step: offered, then true`,
             },
         ),
     ];

@@ -1,4 +1,5 @@
 /** What a change of the masters does to their registry. It is known at preview, from the old and the new plan. */
+import { formatCommand } from "../../common/commandText";
 import { type Issue, makeIssue } from "../../common/issue";
 import type { MasterService } from "../plan/types";
 
@@ -21,7 +22,7 @@ function describeSteps(old: MasterService, next: MasterService): string {
                 `then masters.quorum: ${quorum - 1}`,
             );
     }
-    return `one \`pulumi up\` for each step: ${steps.join("; ")}`;
+    return `one \`${formatCommand("up")}\` for each step: ${steps.join("; ")}`;
 }
 
 /**
@@ -74,7 +75,7 @@ export function checkMasterChange(old: MasterService, next: MasterService): Issu
             makeIssue("MASTER_REPLACE_MANY", "masters.members", `${removed} masters are replaced at once`, {
                 value,
                 allowed: "one",
-                fix: "replace one master, run `pulumi up`, then replace the next",
+                fix: `replace one master, run \`${formatCommand("up")}\`, then replace the next`,
             }),
         ];
     return [];

@@ -1,4 +1,5 @@
 /** How servers that are connected to each other turn TLS on or off without refusing one another in between. */
+import { formatCommand } from "../../common/commandText";
 import { type Issue, makeIssue } from "../../common/issue";
 
 /** The steps from plain text to TLS only. */
@@ -33,7 +34,7 @@ export function checkTlsStep({ path, modes }: TlsLadder, before = "none", after 
             {
                 value: after,
                 allowed: `${before} or ${needed[0] ?? ""}`,
-                fix: `one \`pulumi up\` for each step: ${needed.join(", then ")}`,
+                fix: `one \`${formatCommand("up")}\` for each step: ${needed.join(", then ")}`,
             },
         ),
     ];

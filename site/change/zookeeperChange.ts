@@ -1,4 +1,5 @@
 /** What a change of the ZooKeeper members puts at risk. It is known at preview, from the old and the new members. */
+import { formatCommand } from "../../common/commandText";
 import { type Issue, makeIssue } from "../../common/issue";
 import { majority } from "../plan/quorum";
 import type { ZooKeeperMember } from "../plan/types";
@@ -69,7 +70,7 @@ export function checkZooKeeperChange(old: readonly ZooKeeperMember[], next: read
     const newcomers = next.map(({ name }) => name).filter((name) => old.every((member) => member.name !== name));
     const removed = old.length + newcomers.length - next.length;
     const value = next.map(({ name }) => name);
-    const oneByOne = "run `pulumi up` after each (with zookeeper.allowEven: true in between)";
+    const oneByOne = `run \`${formatCommand("up")}\` after each (with zookeeper.allowEven: true in between)`;
     const replacement = classifyReplacement(old, next);
     if (replacement === "outage")
         issues.push(

@@ -1,6 +1,7 @@
 /** Certificates and private keys, parsed by Node.js. Nothing is fetched. */
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
+import { formatCommand } from "../../common/commandText";
 import type { Report } from "./report";
 
 const dayMs = 86_400_000;
@@ -22,7 +23,7 @@ function readCertificates(pem: string, path: string, report: Report): X509Certif
     if (pem.includes("PRIVATE KEY")) {
         report.addError("TLS_CERTIFICATE", path, "a private key does not belong in the stack file", {
             allowed: "only certificates",
-            fix: "create a new key, because this one has been disclosed; then run pulumi config set --secret NAME < key.pem, and set keySecret: NAME",
+            fix: `create a new key, because this one has been disclosed; then run ${formatCommand("config set")} --secret NAME < key.pem, and set keySecret: NAME`,
         });
         return [];
     }

@@ -1,4 +1,5 @@
 /** Passwords from the stack's configuration that their readers cannot take, however they are written. */
+import { formatCommand } from "../../common/commandText";
 import { type Issue, makeIssue } from "../../common/issue";
 import { zookeeperSecret } from "../plan/principals";
 import type { SecretPlan } from "../plan/types";
@@ -38,8 +39,8 @@ export function checkGivenSecrets(
         const fault = value === undefined ? undefined : findFault(secret, value);
         const fix =
             format === undefined
-                ? `set a password without it: pulumi config set --secret ${name}; or have one generated: pulumi config rm ${name}`
-                : `set it again: pulumi config set --secret ${name}`;
+                ? `set a password without it: ${formatCommand("config set")} --secret ${name}; or have one generated: ${formatCommand("config rm")} ${name}`
+                : `set it again: ${formatCommand("config set")} --secret ${name}`;
         return fault === undefined
             ? []
             : [makeIssue("SECRET_VALUE", name, `this secret of the stack's configuration ${fault}`, { fix })];

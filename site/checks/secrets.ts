@@ -1,4 +1,5 @@
 /** `secrets`: which secrets can be replaced. */
+import { formatCommand } from "../../common/commandText";
 import { suggestName } from "../../common/nearest";
 import { isHeldByTasks, siteSecrets } from "../plan/generations";
 import type { CheckInput, Report } from "./report";
@@ -23,7 +24,7 @@ export function checkSecrets({ site }: CheckInput, report: Report): void {
         else if (secrets.some((secret) => secret.name === name))
             report.addError("SECRET_GIVEN", path, "is not generated: it is set in the stack's configuration", {
                 value,
-                fix: `pulumi config set --secret ${name}, then up`,
+                fix: `${formatCommand("config set")} --secret ${name}, then up`,
             });
         else
             report.addError("SECRET_UNKNOWN", path, "is not a generated secret of this site", {

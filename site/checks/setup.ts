@@ -1,4 +1,5 @@
 /** `setup`: names, scripts and environment variables of the site's own scripts. */
+import { formatCommand } from "../../common/commandText";
 import { isSecretName } from "../../programs/service/settings";
 import { formatPath } from "../fieldPath";
 import { findScriptFault, listSetupSections, maximumScriptBytes } from "../plan/setup";
@@ -37,7 +38,7 @@ function checkEnvironment(path: FieldPath, { environment }: SetupStepConfig, rep
                 variablePath,
                 "looks like a secret, but is plain text in the stack file",
                 {
-                    fix: `pulumi config set --secret NAME, and write "\${secret:NAME}" here`,
+                    fix: `${formatCommand("config set")} --secret NAME, and write "\${secret:NAME}" here`,
                 },
             );
     }

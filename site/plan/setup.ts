@@ -2,6 +2,7 @@
 import { statSync } from "node:fs";
 import { resolve } from "node:path";
 import { referenceFormats, replaceReferences } from "../../clients/definitions/references";
+import { formatCommand } from "../../common/commandText";
 import { applyEscapes } from "../../common/formats/escapes";
 import { type Issue, makeIssue } from "../../common/issue";
 import { findPastedCommand } from "../../common/source/pastedText";
@@ -151,7 +152,7 @@ class StepReader {
             const [thing, option] = kind === "secret" ? ["secret", "--secret "] : ["value", ""];
             this.issues.push(
                 makeIssue("SETUP_VALUE", path, `the stack has no ${thing} "${name}"`, {
-                    fix: `pulumi config set ${option}${name}`,
+                    fix: `${formatCommand("config set")} ${option}${name}`,
                 }),
             );
             return "";

@@ -20,7 +20,7 @@ const subjectName = z
     .regex(/^(\*\.)?[A-Za-z0-9]([A-Za-z0-9.:-]*[A-Za-z0-9])?$/, { error: "must be a host name or an address" });
 
 const keySecret = secretName.describe(
-    "Name of the stack's secret that holds the certificate's private key, in PEM format and without a passphrase (`pulumi config set --secret NAME < key.pem`).",
+    "Name of the stack's secret that holds the certificate's private key, in PEM format and without a passphrase (`pulumi-mesos config set --secret NAME < key.pem`).",
 );
 
 /** @param servers whose names they are */
@@ -100,7 +100,7 @@ export const certificatesSchema = z
             .max(825)
             .default(90)
             .describe(
-                "Lifetime of a server's certificate, in days. `pulumi up` renews it when less than a third is left.",
+                "Lifetime of a server's certificate, in days. `pulumi-mesos up` renews it when less than a third is left.",
             ),
         authority: z
             .strictObject({
@@ -122,7 +122,7 @@ export const certificatesSchema = z
                     1,
                 ),
                 protect: booleanField(
-                    "Make `pulumi up` and `pulumi destroy` refuse to delete the authority, because all clients would have to trust a new one.",
+                    "Make `pulumi-mesos up` and `pulumi-mesos destroy` refuse to delete the authority, because all clients would have to trust a new one.",
                     true,
                 ),
             })

@@ -58,7 +58,7 @@ const hostFields = {
         .union([z.boolean(), z.array(z.string().min(1))])
         .default(false)
         .describe(
-            "Make `pulumi up` and `pulumi destroy` refuse to delete the host or anything on it: `true`, or a list of names for some hosts of a range.",
+            "Make `pulumi-mesos up` and `pulumi-mesos destroy` refuse to delete the host or anything on it: `true`, or a list of names for some hosts of a range.",
         ),
     offline: z
         .union([z.boolean(), z.array(z.string().min(1))])

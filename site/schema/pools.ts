@@ -76,7 +76,7 @@ const registrySchema = z.strictObject({
     loginSecret: z
         .string()
         .regex(/^[A-Za-z0-9][\w.-]*$/, { error: "must be the name of a secret, such as registry-login" })
-        .describe("Name of the stack's secret that holds `USER:PASSWORD`: `pulumi config set --secret NAME`."),
+        .describe("Name of the stack's secret that holds `USER:PASSWORD`: `pulumi-mesos config set --secret NAME`."),
 });
 
 const overrideSchema = z.strictObject({

@@ -14,7 +14,7 @@ export const secretsSchema = z
             .record(z.string(), generation)
             .default({})
             .describe(
-                "The same for individual secrets, e.g. `{marathon-http: 2}`. Previews and `pulumi stack` show their names.",
+                "The same for individual secrets, e.g. `{marathon-http: 2}`. Previews and `pulumi-mesos stack` show their names.",
             ),
     })
     .describe("Rotation of the generated secrets (docs/runbooks/secrets.md).");

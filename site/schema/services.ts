@@ -32,7 +32,9 @@ const existingServers = (title: string, examplePort: number) =>
             user: nonEmptyText("User for HTTP basic authentication. Default: none.").optional(),
             passwordSecret: secretName
                 .optional()
-                .describe("Name of the stack's secret that holds the password (`pulumi config set --secret NAME`)."),
+                .describe(
+                    "Name of the stack's secret that holds the password (`pulumi-mesos config set --secret NAME`).",
+                ),
             ca: authorityCertificates("the certificates of `https` servers"),
         })
         .describe(`${title} servers that this stack does not run; instead of \`members\`.`);

@@ -89,11 +89,13 @@ export async function* readEvents(fd: number, kind: keyof EngineEvent): AsyncGen
         if (line.includes(`"${kind}"`)) yield* parseEvents(line);
 }
 
+export function noteUpdate({ resOutputsEvent: done }: EngineEvent, urns: Set<string>): void {
+    if (done?.metadata.op === "update" && done.planning !== true) urns.add(done.metadata.urn);
+}
+
 /** Closes the file. @returns the URNs of the updates that have succeeded */
 export async function readUpdates(fd: number): Promise<Set<string>> {
     const urns = new Set<string>();
-    for await (const { resOutputsEvent: done } of readEvents(fd, "resOutputsEvent")) {
-        if (done?.metadata.op === "update" && done.planning !== true) urns.add(done.metadata.urn);
-    }
+    for await (const event of readEvents(fd, "resOutputsEvent")) noteUpdate(event, urns);
     return urns;
 }

@@ -15,11 +15,13 @@ import {
 import type { CommandStack } from "../engine/backends";
 import { type ForegroundResult, runPulumi, type StackRun } from "../engine/run";
 import { startPrepared } from "../engine/start";
+import type { StackLocation } from "../location";
 import { askForPassphrase, isInTerminal } from "../passphrase";
 import { PulumiStack } from "../pulumiStack";
 import { checkCheckout, deploy, DeploymentRefused, type DeployRequest } from "./deploy";
-import { parseScope, parseUp } from "./deployment";
+import { parseScope, parseUp, type UpCommand } from "./deployment";
 import { checkDestroy } from "./destroyCheck";
+import type { UpDisplay } from "./display";
 import { preparePreview, recover } from "./interrupted";
 import { readOfflineHosts } from "./offlineHosts";
 import { runUp, type UpOptions } from "./up";
@@ -45,7 +47,21 @@ async function requirePassphrase(
         : {};
 }
 
-export type GuardOptions = UpOptions & Pick<DeployRequest, "backUp" | "consents">;
+function wantsOwnDisplay({ isPlain, isInteractive, args }: UpCommand): boolean {
+    const { PULUMI_MESOS_DISPLAY: chosen = "", TERM } = process.env;
+    if (!["", "pulumi"].includes(chosen))
+        throw new DeploymentRefused(
+            `nothing was changed: PULUMI_MESOS_DISPLAY is "${chosen}"\n  allowed: pulumi, or no value`,
+        );
+    const setsDisplay = args.some((arg) => /^--(diff|color|suppress-progress)/.test(arg));
+    return chosen === "" && TERM !== "dumb" && isInTerminal() && isPlain && isInteractive && !setsDisplay;
+}
+
+export type GuardOptions = UpOptions &
+    Pick<DeployRequest, "backUp" | "consents"> & {
+        /** For an `up` in a terminal. @default - Pulumi's own */
+        readonly createDisplay?: (location: StackLocation) => Promise<UpDisplay>;
+    };
 
 async function runOnStack(
     args: readonly string[],
@@ -81,7 +97,10 @@ async function runOnStack(
         const up = parseUp(args, given);
         // Unattended runs only get the warning: a rollback is a deployment from an older commit too.
         const staleCheckout = up.isApproved || !up.isInteractive ? "warn" : "ask";
-        return deploy({ ...request, staleCheckout }, (isLockLost) => runUp(up, { ...options, stack, run, isLockLost }));
+        const display = wantsOwnDisplay(up) ? await options.createDisplay?.(location) : undefined;
+        return deploy({ ...request, staleCheckout }, (isLockLost) =>
+            runUp(up, { ...options, stack, run, display, isLockLost }),
+        );
     }
     // A site that is half destroyed must not become the one that a restore brings back.
     const backUp = command === "destroy" ? () => Promise.resolve() : options.backUp;

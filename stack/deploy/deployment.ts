@@ -33,6 +33,7 @@ export const parseScope = (given: EngineArguments): RunScope => ({
 export function parseUp(args: readonly string[], given: EngineArguments): UpCommand {
     const skipsPreview = hasFlag(given, "--skip-preview", "f");
     const skipsQuestions = /^(true|1)$/i.test(process.env["PULUMI_SKIP_CONFIRMATIONS"] ?? "");
+    const hasOptionVariables = Object.keys(process.env).some((name) => name.startsWith("PULUMI_OPTION_"));
     return {
         ...parseScope(given),
         args,
@@ -41,7 +42,9 @@ export function parseUp(args: readonly string[], given: EngineArguments): UpComm
         skipsPreview,
         printsJson: hasFlag(given, "--json", "j"),
         hasEventLog: given.options.some((option) => option.startsWith("--event-log")),
-        isPlain: given.options.every((option) => APPROVALS.includes(option) || SHARED_OPTION.test(option)),
+        isPlain:
+            !hasOptionVariables &&
+            given.options.every((option) => APPROVALS.includes(option) || SHARED_OPTION.test(option)),
     };
 }
 

@@ -7,12 +7,13 @@ import type { ForegroundResult, StackRun } from "../engine/run";
 import { warn } from "../lock/hold";
 import type { PulumiStack } from "../pulumiStack";
 import type { Changes } from "./bulk";
-import { describeChanges, EVENT_FILE_OPTION, openEventFile, readUpdates } from "./changeSummary";
+import { describeChanges, EVENT_FILE_OPTION, noteUpdate, openEventFile, readUpdates } from "./changeSummary";
 import type { Outcome } from "./deploy";
 import type { UpCommand } from "./deployment";
+import { runInView, type UpDisplay } from "./display";
 import { clearCreations, listLeftovers, recover } from "./interrupted";
-import { prepareLargeUp } from "./largeUp";
 import { composeMessage } from "./lastDeployment";
+import { prepareUp } from "./prepareUp";
 
 export interface UpOptions {
     readonly context?: RunContext;
@@ -24,6 +25,7 @@ export interface UpOptions {
 
 interface UpRun extends UpOptions, Pick<StackRun, "run"> {
     readonly stack: PulumiStack;
+    readonly display?: UpDisplay | undefined;
     readonly isLockLost: () => boolean;
 }
 
@@ -33,6 +35,7 @@ export async function runUp(
     { stack, run, isLockLost, ...options }: UpRun,
 ): Promise<Outcome & ForegroundResult> {
     const { args, isRefreshed, isTargeted } = command;
+    const { display } = options;
     const isPiped = !process.stdout.isTTY && !command.printsJson;
     const {
         before,
@@ -49,31 +52,38 @@ export async function runUp(
     const context = { ...options.context, ...recovered };
     // Of a repeated option the last one counts, so the user's own stay.
     const own = isPiped ? args.toSpliced(1, 0, "--suppress-outputs") : args;
-    const prepared =
-        before &&
-        (await prepareLargeUp(
-            { ...command, args: own },
-            { ...options, stack, run, isLockLost, state: before, env: runContextEnv(context) },
-        ));
-    if (prepared?.kind === "ended") return { ...prepared.result, hasSucceeded: false };
-    const bulk = prepared?.bulk;
+    const prepared = await prepareUp(
+        { ...command, args: own },
+        { ...options, stack, run, isLockLost, state: before, env: runContextEnv(context) },
+    );
+    if (prepared.kind === "ended") return { ...prepared.result, hasSucceeded: false };
+    const { bulk } = prepared;
     const env = runContextEnv({ ...context, bulk });
     if (bulk !== undefined) env["PULUMI_SKIP_CHECKPOINTS"] = "true";
-    const added = [`--message=${await composeMessage(stack.folder)}`, ...(prepared?.added ?? [])];
+    const added = [`--message=${await composeMessage(stack.folder)}`, ...prepared.added];
     const file = isPiped && (isRefreshed || bulk !== undefined) && !command.hasEventLog ? openEventFile() : undefined;
     if (file !== undefined) {
         added.push(EVENT_FILE_OPTION);
         env["PULUMI_DEBUG_COMMANDS"] = "true";
     }
-    const result = await stack.passStaleLock(
-        () => run(own.toSpliced(1, 0, ...added), { env, file, keepsErrors: true }),
-        options.isLockStale,
-    );
+    const all = own.toSpliced(1, 0, ...added);
+    const shown = new Set<string>();
+    const start = (): Promise<ForegroundResult> =>
+        display === undefined
+            ? run(all, { env, file, keepsErrors: true })
+            : runInView({ run, args: ["up", "--yes", ...all.slice(1)], env }, display.openView("update"), (event) =>
+                  noteUpdate(event, shown),
+              );
+    const result = await stack.passStaleLock(start, options.isLockStale);
     const updated = file === undefined ? undefined : await readUpdates(file);
 
     const state = isLockLost() ? undefined : await stack.exportState().catch(() => undefined);
     if (isPiped && before && state) process.stdout.write(describeChanges(before.resources, state.resources, updated));
     const outcome = { ...result, hasSucceeded: result.code === 0 };
+    await display?.showEnd(
+        state && describeChanges(before?.resources ?? [], state.resources, shown),
+        outcome.hasSucceeded,
+    );
     if (!outcome.hasSucceeded || state === undefined || isTargeted) return { ...outcome, state };
     try {
         return (await clearCreations(stack, state)) ? outcome : { ...outcome, state };

@@ -17,6 +17,9 @@ const MESSAGES = {
 
 export const says = (text: string, message: keyof typeof MESSAGES): boolean => MESSAGES[message].test(text);
 
+/** The engine reports the one reason of an unfinished change as a list. */
+export const unwrapError = (message: string): string => message.replace(/^1 error occurred:\s+\* /, "");
+
 export interface StateLock {
     readonly user: string;
     readonly host: string;

@@ -1,4 +1,5 @@
 /** How a command of Pulumi has ended. */
+import { formatCommand } from "../../common/commandText";
 import { UserError } from "../../common/errors";
 import type { ProcessOptions, ProcessResult } from "../../common/process";
 import type { EngineEvent } from "../preview/events";
@@ -32,6 +33,10 @@ export function commandError(
     { code, stdout, stderr }: ProcessResult,
     options: Pick<ProcessOptions, "showOutput">,
 ): UserError {
+    if (isUnknownStack({ code, stdout, stderr }))
+        return new UserError(
+            `this stack has not been deployed yet\n  fix: ${formatCommand("up")}; if its state is lost, see docs/runbooks/rescue.md`,
+        );
     const printed = args.includes("--show-secrets") ? "" : stdout.toString();
     const output = options.showOutput === true ? "see the messages above" : `${printed}\n${stderr}`.trim();
     return new UserError(`${titleOf(args)}: exit status ${code}: ${output}`);

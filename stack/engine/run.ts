@@ -54,6 +54,8 @@ export interface ForegroundOptions {
     readonly env?: NodeJS.ProcessEnv;
     /** Returns the engine's error messages, besides showing them. @default false */
     readonly keepsErrors?: boolean;
+    /** Shows nothing, and returns the error messages. @default false */
+    readonly isSilent?: boolean;
     /** An open file, which the engine gets as /dev/fd/3. */
     readonly file?: number;
 }
@@ -147,10 +149,10 @@ export function measureState(stack: CommandStack): number {
 function runInForeground(
     engine: PreparedEngine,
     args: readonly string[],
-    { env, keepsErrors, file }: ForegroundOptions = {},
+    { env, keepsErrors, isSilent = false, file }: ForegroundOptions = {},
 ): Promise<ForegroundResult> {
     const child = spawn(engine.pulumi, args, {
-        stdio: ["inherit", "inherit", keepsErrors ? "pipe" : "inherit", file],
+        stdio: ["inherit", isSilent ? "ignore" : "inherit", isSilent || keepsErrors ? "pipe" : "inherit", file],
         env: { ...engine.env, ...env },
     });
     const stopForwarding = forwardSignals(child);
@@ -158,7 +160,7 @@ function runInForeground(
     let stderr = "";
     child.stderr?.setEncoding("utf8").on("data", (text: string) => {
         stderr = (stderr + text).slice(-20_000);
-        process.stderr.write(text);
+        if (!isSilent) process.stderr.write(text);
     });
     return new Promise((resolve, reject) => {
         child.on("error", reject).on("close", (code, signal) => {

@@ -97,6 +97,3 @@ export function removeFormatting(message: string): string {
 /** @returns undefined for a diagnostic that is not a fact */
 export const factOf = ({ severity, message }: Diagnostic): LoggedFact | undefined =>
     severity === "debug" ? decodeFact(removeFormatting(message)) : undefined;
-
-/** A URN is `urn:pulumi:STACK::PROJECT::TYPE::NAME`. */
-export const parseStackName = (urn: string): string => urn.split("::")[0]?.split(":").at(-1) ?? "";

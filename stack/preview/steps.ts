@@ -4,12 +4,11 @@ import { asObject } from "../../common/json";
 import type { LoggedFact } from "../../provider/facts";
 import { findPending } from "../../provider/pending";
 import { splitRecorded } from "../../provider/unfinishedReason";
-import { nameOf } from "../../provider/urn";
+import { nameOf, stackOf } from "../../provider/urn";
 import {
     type Diagnostic,
     type EngineEvent,
     factOf,
-    parseStackName,
     type PolicyViolation,
     removeFormatting,
     type ResourceState,
@@ -222,7 +221,7 @@ export function readPreview(events: readonly EngineEvent[]): Preview {
     );
     const config = events.find(({ preludeEvent }) => preludeEvent !== undefined)?.preludeEvent?.config;
     return {
-        stack: parseStackName(events.flatMap((event) => metadataOf(event)?.urn ?? [])[0] ?? ""),
+        stack: stackOf(events.flatMap((event) => metadataOf(event)?.urn ?? [])[0] ?? ""),
         site: parseSite(config),
         steps: Array.from(steps.values(), (step) => addMessages(step, false)),
         refreshed: isRefreshed ? Array.from(refreshed.values(), (resource) => addMessages(resource, true)) : undefined,

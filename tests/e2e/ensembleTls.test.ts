@@ -196,7 +196,7 @@ test("from plain text to nothing but TLS in three runs: a quorum serves at every
     const lives = await invocations();
     declareSite("required");
     expect(await refusedPreview()).toMatch(
-        /zookeeper\.tls\.mode: cannot change from none to required at once.*fix: +one `pulumi up` for each step: accepted, then offered, then required/s,
+        /zookeeper\.tls\.mode: cannot change from none to required at once.*fix: +one `pulumi-mesos up -s lab` for each step: accepted, then offered, then required/s,
     );
     declareSite("offered");
     expect(await refusedPreview()).toMatch(/zookeeper\.tls\.mode: cannot change from none to offered at once/);
@@ -326,7 +326,7 @@ test("back to plain text in three runs, the first of them killed in between: the
     const rest = { days: 15, generation: 2 };
     declareSite("accepted", rest);
     expect(await refusedPreview()).toMatch(
-        /from required to accepted at once.*\n.*fix: +one `pulumi up` for each step: offered, then accepted/s,
+        /from required to accepted at once.*\n.*fix: +one `pulumi-mesos up -s lab` for each step: offered, then accepted/s,
     );
     declareSite("offered", rest);
     declared = "offered";

@@ -155,7 +155,7 @@ test("a running site offers TLS: masters and agents speak both, nothing that run
     const lives = await invocations();
     declareSite("required");
     expect(await refusedPreview()).toMatch(
-        /from none to required at once.*fix: +one `pulumi up` for each step: offered, then required/s,
+        /from none to required at once.*fix: +one `pulumi-mesos up -s lab` for each step: offered, then required/s,
     );
     expect(await invocations()).toEqual(lives);
 
@@ -230,7 +230,7 @@ test("another authority in three runs: whoever speaks to whom trusts him all the
 test("back to plain text in two runs, the first of them killed in between: the next one goes on", async () => {
     declareSite(undefined, { days: 20, generation: 2 });
     expect(await refusedPreview()).toMatch(
-        /from required to none at once.*fix: +one `pulumi up` for each step: offered, then none/s,
+        /from required to none at once.*fix: +one `pulumi-mesos up -s lab` for each step: offered, then none/s,
     );
     declareSite("offered", { days: 20, generation: 2 });
     const [ids, tasks] = [await agentIds(), await runningTasks()];

@@ -66,7 +66,11 @@ async function cutDuring<T>({ pattern, delayMs }: Moment, begin: () => T): Promi
 async function cutUp(moment: Moment): Promise<void> {
     const number = raise(STEP_NUMBER, 1);
     await onVictim(`dpkg --purge ${TOOLS.join(" ")}; sync`);
-    await cutDuring(moment, () => start(`${UP} --refresh`).ended);
+    await cutDuring(moment, async () => {
+        const { code, text } = await start(`${UP} --refresh`).ended;
+        // If the moment never comes, this says why.
+        if (code === 0) tell(text.slice(text.indexOf("Diagnostics:")));
+    });
     await run(`${UP} --refresh`);
     await onVictim(`seq 100000 | cmp - /data/files/step-${number}; dpkg -s ${TOOLS.join(" ")}`);
     // The lab's hosts leave out the documentation.

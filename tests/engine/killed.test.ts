@@ -147,7 +147,7 @@ test("declared otherwise after it was killed: what is there is named with its im
     const refused = stack.up();
     expect([refused.ok, refused.text]).toEqual([
         false,
-        expect.stringContaining(`pulumi import mesos:index:MarathonApp chain/a${twelve} ${last}`),
+        expect.stringContaining(`pulumi-mesos import -s test mesos:index:MarathonApp chain/a${twelve} ${last}`),
     ]);
     expect((await live()).find(({ id }) => id === last)?.cmd).toBe(`serve ${twelve}`);
     write(twelve);

@@ -236,7 +236,9 @@ describe("a site with generations of secrets", () => {
         try {
             await register(site(), { "pulumi-mesos:principal-agent": "given", "pulumi-mesos:executor-key": "given" });
             const text = warned.mock.calls.flat().join("\n");
-            expect(text).toMatch(/principal-agent: set in the stack's configuration, .*\n {2}fix: pulumi config rm/);
+            expect(text).toMatch(
+                /principal-agent: set in the stack's configuration, .*\n {2}fix: pulumi-mesos config rm/,
+            );
             // Of no generation.
             expect(text).not.toContain("executor-key");
         } finally {

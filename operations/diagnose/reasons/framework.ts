@@ -1,5 +1,6 @@
 /** Explains why a framework gets no work done: Marathon, Metronome, the site's own frameworks, and others that use Mesos. */
 import type { FrameworkState, MesosState } from "../../../clients/mesos/state";
+import { formatCommand } from "../../../common/commandText";
 import type { JsonObject } from "../../../common/json";
 import { formatMoment } from "../../observe/amounts";
 import { type Answer, makeAnswer, type Reason } from "../answer";
@@ -53,7 +54,7 @@ function explainRegistration(
             text: `${name} is ${frameworkName === undefined ? "" : "not "}registered with Mesos.`,
             fix:
                 services.length === 0
-                    ? "start the framework, with its principal and secret from `pulumi stack output frameworks --show-secrets`"
+                    ? `start the framework, with its principal and secret from \`${formatCommand("stack output")} frameworks --show-secrets\``
                     : "its log shows why: usually the address of the masters, or the secret",
         },
     ];

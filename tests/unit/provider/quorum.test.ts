@@ -199,7 +199,7 @@ describe("ZooKeeper", () => {
         const strategy = new QuorumStrategy(new ZooKeeperEnsemble(zookeeper({ m1: "follower", m2: "leader" })));
         const stay = await strategy.prepareRemoval([prepared(member("m1")), prepared(member("m2"))], false);
         expect(stay.get("m1")?.message).toMatch(
-            /0 would be left serving \(m3\)[^]*bring m3 back with pulumi up; to end the whole site, set `confirm: test:quorum:m1,test:quorum:m2`/,
+            /0 would be left serving \(m3\)[^]*bring m3 back with pulumi-mesos up.*; to end the whole site, set `confirm: test:quorum:m1,test:quorum:m2`/,
         );
     });
 });

@@ -117,11 +117,11 @@ test("refuses to skip steps, and lists them", () => {
             message: "cannot change from none to required at once: during the change, some servers would refuse others",
             value: '"required"',
             allowed: "none or accepted",
-            fix: "one `pulumi up` for each step: accepted, then offered, then required",
+            fix: "one `pulumi-mesos up` for each step: accepted, then offered, then required",
         },
     ]);
     expect(checkTlsStep(zookeeperLadder, "required", undefined)[0]).toMatchObject({
         path: "zookeeper.tls",
-        fix: "one `pulumi up` for each step: offered, then accepted, then none",
+        fix: "one `pulumi-mesos up` for each step: offered, then accepted, then none",
     });
 });

@@ -202,11 +202,11 @@ test("a running site changes one step at a time, and the error lists the steps",
             code: "TLS_STEP",
             path: "masters.tls.mode",
             allowed: "none or offered",
-            fix: "one `pulumi up` for each step: offered, then required",
+            fix: "one `pulumi-mesos up` for each step: offered, then required",
         },
     ]);
     expect(step("required")).toMatchObject([
-        { path: "masters.tls", fix: "one `pulumi up` for each step: offered, then none" },
+        { path: "masters.tls", fix: "one `pulumi-mesos up` for each step: offered, then none" },
     ]);
 });
 

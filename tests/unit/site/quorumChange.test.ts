@@ -130,21 +130,21 @@ describe("masters", () => {
             2,
             "abcde",
             3,
-            "one `pulumi up` for each step: masters.quorum: 3 with the present masters; then 5 masters",
+            "one `pulumi-mesos up` for each step: masters.quorum: 3 with the present masters; then 5 masters",
         ],
         [
             "abcde",
             3,
             "abc",
             2,
-            "one `pulumi up` for each step: 3 masters with masters.quorum: 3; then masters.quorum: 2",
+            "one `pulumi-mesos up` for each step: 3 masters with masters.quorum: 3; then masters.quorum: 2",
         ],
         [
             "abc",
             2,
             "abcdefg",
             4,
-            "one `pulumi up` for each step: masters.quorum: 3 with the present masters; then 5 masters; masters.quorum: 4 with the present masters; then 7 masters",
+            "one `pulumi-mesos up` for each step: masters.quorum: 3 with the present masters; then 5 masters; masters.quorum: 4 with the present masters; then 7 masters",
         ],
     ])("the steps from %s (quorum %i) to %s (%i)", (before, oldQuorum, after, quorum, fix) => {
         expect(checkMasterChange(masters(before, oldQuorum), masters(after, quorum))[0]?.fix).toBe(fix);

@@ -99,7 +99,7 @@ test("every missing file and value is an error of its own, with the field's path
     ]);
     expect("issues" in result && result.issues[2]).toMatchObject({
         message: 'the stack has no secret "tokn"',
-        fix: "pulumi config set --secret tokn",
+        fix: "pulumi-mesos config set --secret tokn",
     });
 });
 

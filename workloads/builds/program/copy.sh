@@ -69,7 +69,8 @@ tidy() {
         touch "$copy/collected"
         # Git counts the grace from the time of an object's pack, not from when it became unreachable.
         find "$copy/objects/pack" -name '*.pack' -exec touch {} +
-        "$@" --git-dir="$copy" -c pack.threads=1 -c pack.windowMemory=16m gc -q --prune="$GRACE"
+        # Bitmaps would need more memory than the store has for a large source.
+        "$@" --git-dir="$copy" -c pack.threads=1 -c pack.windowMemory=16m -c repack.writeBitmaps=false gc -q --prune="$GRACE"
     fi
 }
 

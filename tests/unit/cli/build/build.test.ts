@@ -231,7 +231,7 @@ test("nothing starts without the store or the job", async () => {
     await dead.stop();
     metronome.removeJob(build.jobId);
     await expect(runBuild({ ...options, build })).rejects.toThrow(
-        "job builds.daily.el9 does not exist: pulumi up creates it",
+        "job builds.daily.el9 does not exist: pulumi-mesos up creates it",
     );
 });
 

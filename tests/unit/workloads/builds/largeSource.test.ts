@@ -10,11 +10,11 @@ import { countRuns } from "../../../support/searches";
 import { until } from "../../../support/until";
 import { findFreePort } from "./farm";
 
-/** Each commit has four objects. Its trees are deltas, which fill git's cache. */
+/** Each commit has twelve objects. Its trees are deltas, which fill git's cache. */
 function formatHistory(commits: number): string {
     const formatCommit = (_: unknown, n: number): string =>
         `commit refs/heads/main\ncommitter t <t@localhost> ${n + 1} +0000\ndata 0\n` +
-        `M 644 inline ${"d".repeat(60)}${n % 97}/${n % 11}\ndata <<.\n${n}\n.\n`;
+        `M 644 inline ${"d".repeat(60)}${n % 97}/a/b/c/d/e/f/g/h/${n % 11}\ndata <<.\n${n}\n.\n`;
     return Array.from({ length: commits }, formatCommit).join("");
 }
 
@@ -26,7 +26,7 @@ function formatHistory(commits: number): string {
         execFileSync("git", ["init", "-q", "--bare", "-b", "main", source]);
         execFileSync("git", ["fast-import", "--quiet"], {
             cwd: source,
-            input: formatHistory(countRuns(12_000, 120_000)),
+            input: formatHistory(countRuns(4000, 40_000)),
         });
         const outfile = join(dir, "store.js");
         const entryPoints = [join(__dirname, "../../../../workloads/builds/program/main.ts")];

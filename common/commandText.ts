@@ -1,0 +1,13 @@
+/** Commands that messages advise. They can be pasted: Pulumi itself need not be installed, and no stack need be selected. */
+
+let notedStack: string | undefined;
+
+/** The stack that this process works on. Pulumi's SDK tells that of a program. */
+export function noteStack(name: string): void {
+    notedStack = name;
+}
+
+/** @param verb e.g. "config set". Its further arguments can follow the result */
+export function formatCommand(verb: string, stack = notedStack ?? process.env["PULUMI_NODEJS_STACK"]): string {
+    return ["pulumi-mesos", verb, stack && `-s ${stack}`].filter(Boolean).join(" ");
+}

@@ -1,0 +1,96 @@
+/** `pulumi-mesos up` in a terminal of 80 × 40. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { stripVTControlCharacters } from "node:util";
+import { writeLockSsh } from "../fakes/lockHosts";
+import { type Services, startServices } from "./services";
+import { type Site, siteOf, Stack } from "./stack";
+
+const lab = siteOf("lab/Pulumi.lab.yaml");
+let stack: Stack;
+let services: Services;
+let site: Site;
+
+const writeApp = (fields: object): void =>
+    writeFileSync(
+        join(stack.dir, "apps/web.json"),
+        JSON.stringify({ id: "/web", cmd: "serve", cpus: 0.1, mem: 32, ...fields }),
+    );
+
+beforeAll(async () => {
+    stack = new Stack(lab);
+    writeLockSsh(stack.tools);
+    services = await startServices();
+    site = { ...lab, marathon: { existing: { urls: [services.marathon] } }, apps: ["apps"] };
+    mkdirSync(join(stack.dir, "apps"));
+    stack.declare(site);
+});
+afterAll(() => {
+    services.stop();
+    stack.remove();
+});
+
+/** @param dialogue what to wait for, and what to type then. @returns the lines that stay on the screen */
+async function up(
+    options: string,
+    dialogue: [string, string][] = [],
+    variables = {},
+): Promise<{ status: unknown; text: string }> {
+    const line = `stty cols 80 rows 40; exec node ${join(__dirname, "../../cli/pulumi-mesos.mjs")} up -s test ${options}`;
+    const env = { ...stack.env(), TERM: "xterm", ...variables };
+    const child = spawn("script", ["-qec", line, "/dev/null"], { cwd: stack.dir, env, timeout: 300_000 });
+    let [output, answered] = ["", 0];
+    child.stdout.setEncoding("utf8").on("data", (text: string) => {
+        output += text;
+        if (dialogue[0] === undefined || !output.includes(dialogue[0][0], answered)) return;
+        answered = output.length;
+        child.stdin.write(dialogue.shift()?.[1]);
+    });
+    const [status] = (await once(child, "close")) as unknown[];
+    const text = stripVTControlCharacters(output.replace(/\r+\n/g, "\n").replace(/[^\n]*\r/g, ""));
+    return { status, text };
+}
+
+test("the question follows the plan and the warnings, progress fits, and the end says what comes next", async () => {
+    writeApp({ labels: { image: "{{ tag }}" } });
+    const { status, text } = await up("", [["[y/N/details]", "y\n"]]);
+    const [before = "", after = ""] = text.split("[y/N/details]");
+    expect(before.split("\n").slice(-40).join("\n")).toMatch(/Hosts\n.*\/web.*Warnings\n.*APP_.*\d+ to create/s);
+    expect(after).toMatch(/^ \d:\d\d {2}agent-bm4: registered.*agent-bm4: created$/ms);
+    expect(after.split("\n").filter((line) => /^ \d:/.test(line) && line.length > 80)).toEqual([]);
+    expect(after).not.toMatch(/Outputs|masters: created/);
+    expect(after).toMatch(
+        /\nChanges:\n +\d+ created.*\nPages:\n.*Marathon +http.*\nNext: pulumi-mesos status -s test\n$/s,
+    );
+    expect(status).toBe(0);
+});
+
+test("details show the changed lines, and a declined update ends with status 1", async () => {
+    stack.declare({ ...site, zookeeper: { ...(lab["zookeeper"] as Site), tickTimeMs: 1234 } });
+    const { status, text } = await up("", [
+        ["[y/N/details]", "d\n"],
+        ["[y/N/details]", "\n"],
+    ]);
+    expect(text).toMatch(/3 services restart.*details\].*\+ ?tickTime=1234.*confirmation declined/s);
+    expect(status).toBe(1);
+    stack.declare(site);
+});
+
+test("a refusal is shown whole, with a fix that can be pasted", async () => {
+    writeApp({ env: { PASSWORD: "${secret:db}" } });
+    const { status, text } = await up("");
+    expect(text).toContain("pulumi-mesos config set -s test --secret db");
+    expect(text).not.toContain("[y/N");
+    expect(status).not.toBe(0);
+});
+
+test("one Ctrl-C ends the wait for an app, and the next up, with Pulumi's display, repairs it", async () => {
+    writeApp({ labels: { TEST_NEVER_HEALTHY: "" }, healthChecks: [{ protocol: "MESOS_HTTP", portIndex: 0 }] });
+    const { text } = await up("--skip-preview", [["healthy", "\u0003"]]);
+    expect(text).toMatch(/cancelled: Marathon goes on deploying \/web.*1 unfinished: web\nThe update is not complete/s);
+    writeApp({});
+    const next = await up("--skip-preview", [], { PULUMI_MESOS_DISPLAY: "pulumi" });
+    expect(next).toMatchObject({ status: 0, text: expect.stringMatching(/Resources:\n +~ 1 updated/) as unknown });
+});
