@@ -1,7 +1,8 @@
 // Packages of other Debian releases, unpacked into the cache. Nothing is installed on this machine.
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
-import { readSettings } from "../../lab/settings.mjs";
+import { readSettings, scriptEnv } from "../../lab/settings.mjs";
+import { projectDir } from "../../toolchain/places.mjs";
 import { python } from "../../toolchain/python.mjs";
 import { run } from "../../toolchain/steps.mjs";
 import { ensureInstalled } from "./conda.mjs";
@@ -12,15 +13,13 @@ import { ensureInstalled } from "./conda.mjs";
  * @returns {Promise<string>} the folder that stands for /usr
  */
 async function ensureUnpacked(suite, packages) {
-    const { mirror, keyring } = readSettings();
-    const key = keyring || "/usr/share/keyrings/debian-archive-keyring.gpg";
     const bin = await ensureInstalled(`debian-${suite}`, { texts: packages }, async (dir) => {
         const apt = join(dir, "apt");
         mkdirSync(join(apt, "lists", "partial"), { recursive: true });
-        writeFileSync(
-            join(apt, "sources.list"),
-            `deb [signed-by=${key}] ${mirror || "http://deb.debian.org/debian"} ${suite} main\n`,
-        );
+        const { stdout } = await run("bash", ["-c", '. "$0" && mirror_lines', join(projectDir, "lab", "sources.sh")], {
+            env: scriptEnv({ ...readSettings(), suite }),
+        });
+        writeFileSync(join(apt, "sources.list"), stdout);
         const options = [
             `Etc::sourcelist=${apt}/sources.list`,
             "Etc::sourceparts=-",
