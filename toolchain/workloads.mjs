@@ -9,6 +9,7 @@ import { projectDir } from "./places.mjs";
  * @property {string} title for lines of progress
  * @property {string} description as in a control file
  * @property {string} lockFile pins every wheel with its hashes
+ * @property {string} minPython the oldest version on which the lock file installs
  * @property {string[]} packages what its package depends on, besides Python
  * @property {string[]} [commands] are linked into /usr/bin
  * @property {string} [omitted] a pattern of paths that its package leaves out

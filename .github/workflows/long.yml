@@ -20,6 +20,7 @@ jobs:
                     - fast
                     - engine
                     - processes python36 driver backup-versions
+                    - pythons
                     - e2e
                     - long --share 1/4
                     - long --share 2/4

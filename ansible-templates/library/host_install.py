@@ -10,7 +10,7 @@ import shutil
 import tarfile
 import tempfile
 import time
-from typing import Iterator, List
+from typing import Any, Dict, Iterator, List, Optional
 
 from host_apt import apt_proxy, explain_apt_failure
 from host_base import ROOT_FILE, must, read_bytes, remove_files, run, sync_filesystems, sync_folder, write_file
@@ -20,7 +20,8 @@ from host_intact import measure_files
 from host_interrupted import discard_downloads, finish_dpkg_run, is_due_to_interruption
 from host_packages import (artifact_stamp, current_boot, has_node, installation_mark, is_artifact_installed, package_manager,
                            package_names, package_versions, was_installation_cut)
-from host_python import can_create_environment, create_environment
+from host_python import (NEWER_PYTHONS, can_create_environment, create_environment, explain_old_python, find_python,
+                         parse_python_version)
 from host_replace import MESOS_FILE, find_other_mesos, replace_deb, units_kept_startable
 from host_restored import SOURCE_ERRORS, dnf_command, find_restored_artifact, find_restored_package, lost_repository_ignored, programs_folder
 from host_units import find_rivals
@@ -301,15 +302,33 @@ def unpack_tarball(artifact, path):
     return {"prefix": artifact["prefix"], "files": files, "sizes": measure_files(artifact["prefix"], files)}
 
 
+def find_python_package(minimum: str) -> Optional[str]:
+    names = NEWER_PYTHONS if package_manager() == "dnf" else []
+    suitable = [name for name in names if parse_python_version(name) >= parse_python_version(minimum)]
+    return next(filter(is_available, suitable), None)
+
+
+def provide_python(environment: Dict[str, Any]) -> str:
+    """Installs what the host lacks to create the environment, and returns the interpreter."""
+    minimum = environment.get("minPython", "3")
+    package = None if find_python(minimum) else find_python_package(minimum)
+    if package:
+        run_package_manager([package])
+    python = find_python(minimum)
+    if python is None:
+        raise RuntimeError(explain_old_python(environment))
+    if not can_create_environment(python):
+        run_package_manager([os.path.basename(python) + ("-venv" if package_manager() == "apt" else "-pip")])
+    return python
+
+
 def install_environment(artifact, lock_file):
     """A package with the environment's name comes first: a site may have built it from a lock file of its own."""
     package = {"name": os.path.basename(artifact["prefix"])}
     if not package_versions([package]):
         refresh_lists()
         if not is_available(package["name"]):
-            if not can_create_environment():
-                run_package_manager(["python3-venv" if package_manager() == "apt" else "python3-pip"])
-            return create_environment(artifact, lock_file)
+            return create_environment(artifact, lock_file, provide_python(artifact))
         # dpkg would unpack it through the link to an environment that was made here.
         if os.path.islink(artifact["prefix"]):
             os.unlink(artifact["prefix"])

@@ -2,22 +2,49 @@
 
 import glob
 import os
+import re
 import shutil
-from typing import Any, Dict
+from typing import Any, Dict, Optional, Tuple
 
 from host_base import must, run
 from host_intact import measure_files
 
 SYSTEM_PYTHON = "/usr/bin/python3"
+# EL 8 and 9 have these packages in AppStream. They leave `python3` as it is.
+NEWER_PYTHONS = ["python3.12", "python3.11"]
 # The lock file is complete, and nothing is compiled on a host.
 PIP_INSTALL = ["install", "-q", "--disable-pip-version-check", "--no-input", "--no-cache-dir"]
 PIP_LOCKED = ["--only-binary", ":all:", "--no-deps", "--require-hashes"]
 PIP_FIX = "set `python.index` or `python.wheels` in the stack file to a source with these wheels for the host's Python"
 
 
-def can_create_environment() -> bool:
+def parse_python_version(text: str) -> Tuple[int, ...]:
+    return tuple(int(number) for number in re.findall(r"\d+", text)[:2])
+
+
+def read_python_version(python: str) -> str:
+    return str(run(python, "-V")[1].strip()) if os.path.exists(python) else "no " + python
+
+
+def find_python(minimum: str) -> Optional[str]:
+    """The system's own if it is new enough, or else the oldest beside it that is."""
+    for python in [SYSTEM_PYTHON, *sorted(glob.glob(SYSTEM_PYTHON + ".[1-9][0-9]"))]:
+        if parse_python_version(read_python_version(python)) >= parse_python_version(minimum):
+            return python
+    return None
+
+
+def explain_old_python(environment: Dict[str, Any]) -> str:
+    return (
+        f"{environment['prefix']} needs Python {environment['minPython']} or newer, but the host has"
+        f" {read_python_version(SYSTEM_PYTHON)}; install a newer one as /usr/bin/python3.N in the host's `setup`,"
+        " or run this workload on another system (docs/host-programs.md)"
+    )
+
+
+def can_create_environment(python: str) -> bool:
     """Debian has pip for new environments in a package of its own."""
-    return bool(run(SYSTEM_PYTHON, "-c", "import ensurepip")[0] == 0)
+    return bool(run(python, "-c", "import ensurepip")[0] == 0)
 
 
 def replace_link(target: str, link: str) -> None:
@@ -27,7 +54,7 @@ def replace_link(target: str, link: str) -> None:
     os.replace(link + ".new", link)
 
 
-def create_environment(artifact: Dict[str, Any], lock_file: str) -> Dict[str, Any]:
+def create_environment(artifact: Dict[str, Any], lock_file: str, python: str) -> Dict[str, Any]:
     """`prefix` becomes a link to it when it is complete, so a failure leaves the former one in use.
 
     Returns the record for `is_artifact_installed`."""
@@ -35,7 +62,7 @@ def create_environment(artifact: Dict[str, Any], lock_file: str) -> Dict[str, An
     home = f"{prefix}@{artifact['sha256'][:12]}"
     shutil.rmtree(home, ignore_errors=True)
     try:
-        must(SYSTEM_PYTHON, "-m", "venv", home)
+        must(python, "-m", "venv", home)
         must(home + "/bin/pip", *PIP_INSTALL, *PIP_LOCKED, *artifact.get("pipOptions", []), "-r", lock_file)
     except RuntimeError as error:
         shutil.rmtree(home, ignore_errors=True)

@@ -17,9 +17,18 @@ from typing import Any, Dict, List, Optional
 from host_apt import apt_setting, explain_apt_failure, list_removals
 from host_base import must, os_release, read_bytes, run
 from host_holds import package_lock, read_holds
-from host_install import choose_packages, download_key, find_mesos_name, lacks_authorities, refresh_lists
+from host_install import (
+    choose_packages,
+    download_key,
+    find_mesos_name,
+    find_python_package,
+    is_available,
+    lacks_authorities,
+    refresh_lists,
+)
 from host_interrupted import is_due_to_interruption
-from host_packages import list_missing_packages, package_manager, was_installation_cut
+from host_packages import list_missing_packages, package_manager, package_versions, was_installation_cut
+from host_python import explain_old_python, find_python, parse_python_version
 from host_replace import find_other_mesos
 from host_restored import DNF_OPTIONS, dnf_command, lost_repository_ignored
 
@@ -120,11 +129,30 @@ def simulate_dnf(arguments: List[str], replaced: Optional[str]) -> List[str]:
     return []
 
 
-def simulate_in(folder: str, request: Json, packages: List[Json]) -> Json:
+def lacks_python(environment: Json) -> bool:
+    """A package with the environment's name takes its place."""
+    package = {"name": os.path.basename(environment["prefix"])}
+    return find_python(environment["minPython"]) is None and not package_versions([package])
+
+
+def can_get_python(environment: Json, packages: List[Json]) -> bool:
+    minimum = environment["minPython"]
+    planned = [package["name"] for package in packages if re.match(r"python3\.\d+(-venv)?$", package["name"])]
+    if any(parse_python_version(name) >= parse_python_version(minimum) for name in planned):
+        return True
+    return bool(is_available(os.path.basename(environment["prefix"])) or find_python_package(minimum))
+
+
+def simulate_in(folder: str, request: Json, packages: List[Json], environments: List[Json]) -> Json:
     draft, simulate = (draft_apt, simulate_apt) if package_manager() == "apt" else (draft_dnf, simulate_dnf)
     draft(request, folder)
     # apt only warns of a source that does not answer.
     failed_sources = re.findall(r"^Err:\d+ (.*\n.*)", refresh_lists() or "", re.M)
+    for environment in environments:
+        if not can_get_python(environment, packages):
+            return {"kind": "unsupported", "reason": explain_old_python(environment)}
+    if not packages:
+        return {"kind": "possible", "unmatched": []}
     mesos = find_mesos_name(packages)
     try:
         arguments = choose_packages(packages)
@@ -139,7 +167,8 @@ def simulate_in(folder: str, request: Json, packages: List[Json]) -> Json:
 
 def simulate_installation(request: Json) -> Json:
     packages = list_missing_packages(request["packages"])
-    if not packages:
+    environments = list(filter(lacks_python, request.get("environments", [])))
+    if not packages and not environments:
         return {"kind": "possible", "unmatched": []}
     manager = package_manager()
     if manager in request.get("unsupported", {}):
@@ -151,7 +180,7 @@ def simulate_installation(request: Json) -> Json:
     try:
         with package_lock(), tempfile.TemporaryDirectory(prefix="pulumi-mesos-", dir="/var/tmp") as folder:
             os.chmod(folder, 0o711)
-            return simulate_in(folder, request, packages)
+            return simulate_in(folder, request, packages, environments)
     except OSError as error:
         return {"kind": "unknown", "reason": error.strerror or str(error)}
     except RuntimeError as error:

@@ -4,7 +4,7 @@ import type { RecordedResource } from "../../clients/pulumiState";
 import type { Connection } from "../../clients/ssh/connection";
 import { groupBy } from "../../common/groupBy";
 import { formatIssue } from "../../common/issue";
-import { asObject, asString, objectsIn } from "../../common/json";
+import { asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import { isRunFor, readRunContext } from "../../common/runContext";
 import type { CheckPackagesResult } from "../../provider/functions/checkPackages";
 import { describeInstallation, type Installation, mergeInstallations } from "../../provider/host/installation";
@@ -39,10 +39,19 @@ function completeConnection(
     return { ...own, jump: { ...completeConnection(jump.host, jump, known.jump, machines), host: jump.host } };
 }
 
-function lacksPackageFile(services: readonly HostSpec[], deployed: readonly RecordedResource[]): boolean {
-    const installed = deployed
+const listInstalledArtifacts = (deployed: readonly RecordedResource[]): JsonObject[] =>
+    deployed
         .filter(({ initErrors = [] }) => initErrors.length === 0)
-        .flatMap(({ inputs = {} }) => objectsIn(inputs["artifacts"]).map(({ sha256 }) => sha256));
+        .flatMap(({ inputs = {} }) => objectsIn(inputs["artifacts"]));
+
+const listNewEnvironments = ({ artifacts }: HostSpec, deployed: readonly RecordedResource[]): HostSpec["artifacts"] =>
+    artifacts.filter(
+        ({ kind, prefix }) =>
+            kind === "python" && listInstalledArtifacts(deployed).every((old) => old["prefix"] !== prefix),
+    );
+
+function lacksPackageFile(services: readonly HostSpec[], deployed: readonly RecordedResource[]): boolean {
+    const installed = listInstalledArtifacts(deployed).map(({ sha256 }) => sha256);
     return services.some(({ artifacts }) =>
         artifacts.some(({ kind, sha256 }) => kind === "package" && !installed.includes(sha256)),
     );
@@ -68,19 +77,23 @@ export function listInstallations({ plan, setup, recorded }: PlannedRun, failed:
         return completeConnection(host, connection, known as unknown as Connection, machines);
     };
     return [...groupBy(listServices(plan), ({ host }) => host)].flatMap(([host, services]) => {
-        if (services.every((spec) => spec.offline === true || packages.listMissing(spec).length === 0)) return [];
+        const records = deployed.get(host) ?? [];
+        const isComplete = (spec: HostSpec): boolean =>
+            packages.listMissing(spec).length + listNewEnvironments(spec, records).length === 0;
+        if (services.every((spec) => spec.offline === true || isComplete(spec))) return [];
         const installation = services
             .map((spec) =>
                 describeInstallation(
                     { ...spec, siteVersions: packages.findSiteVersions(spec) },
                     packages.listMissing(spec),
+                    listNewEnvironments(spec, records),
                 ),
             )
             .reduce(mergeInstallations);
         const connection = findConnection(installation);
         const needsSecret = Object.values(installation.sources).some((text) => secretsIn(text).length > 0);
         if (connection === undefined || isExampleAddress(connection.address) || needsSecret) return [];
-        const isTentative = prepared.has(host) || lacksPackageFile(services, deployed.get(host) ?? []);
+        const isTentative = prepared.has(host) || lacksPackageFile(services, records);
         return [{ ...installation, connection, isTentative }];
     });
 }

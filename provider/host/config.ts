@@ -122,7 +122,7 @@ export function isControlOnly(path: Path): boolean {
     // Only policies read it.
     if (path[0] === "packages" && path[2] === "provides") return true;
     // The lock file decides what is installed, wherever it comes from.
-    if (path[0] === "artifacts" && path[2] === "pipOptions") return true;
+    if (path[0] === "artifacts" && (path[2] === "pipOptions" || path[2] === "minPython")) return true;
     return CONTROL_ONLY.includes(String(path[0])) || CONTROL_ONLY.includes(path.slice(0, 2).join("."));
 }
 

@@ -1,11 +1,13 @@
 /** Packages for a host, with the sources that they need. */
-import type { ManagedPackage, Preflight } from "../../site/plan/types";
+import type { Artifact, ManagedPackage, Preflight } from "../../site/plan/types";
 import type { HostConfigInputs } from "./config";
 import { type RequestedPackage, requestPackages } from "./packages";
 
 export interface Installation
     extends Pick<HostConfigInputs, "host" | "connection" | "repositoryKey">, Pick<Preflight, "unsupported"> {
     readonly packages: readonly RequestedPackage[];
+    /** Python environments that the host has yet to create. @default - none */
+    readonly environments?: readonly Pick<Artifact, "prefix" | "minPython">[];
     /** Texts of the planned repositories and their keys, by path. */
     readonly sources: Readonly<Record<string, string>>;
     /** A setup script or a package file may still bring what is missing. @default false */
@@ -17,7 +19,11 @@ type Service = Pick<HostConfigInputs, "host" | "connection" | "repositoryKey" | 
 const isSource = (path: string): boolean =>
     /^\/etc\/(apt\/(sources\.list\.d|keyrings)|yum\.repos\.d|pki\/rpm-gpg)\//.test(path);
 
-export function describeInstallation(service: Service, packages: readonly ManagedPackage[]): Installation {
+export function describeInstallation(
+    service: Service,
+    packages: readonly ManagedPackage[],
+    artifacts: readonly Artifact[],
+): Installation {
     const { host, connection, repositoryKey, files, preflight, siteVersions } = service;
     const sources = Object.entries(files).filter(([path]) => isSource(path));
     return {
@@ -26,6 +32,9 @@ export function describeInstallation(service: Service, packages: readonly Manage
         repositoryKey,
         unsupported: preflight.unsupported,
         packages: requestPackages(packages, siteVersions),
+        environments: artifacts.flatMap(({ prefix, minPython }) =>
+            minPython === undefined ? [] : { prefix, minPython },
+        ),
         sources: Object.fromEntries(sources.map(([path, { content }]) => [path, content])),
     };
 }
@@ -38,6 +47,7 @@ export function mergeInstallations(first: Installation, second: Installation): I
         repositoryKey: first.repositoryKey ?? second.repositoryKey,
         unsupported: { ...second.unsupported, ...first.unsupported },
         packages: [...first.packages, ...added],
+        environments: [...(first.environments ?? []), ...(second.environments ?? [])],
         sources: { ...first.sources, ...second.sources },
     };
 }

@@ -2,9 +2,10 @@
 import type { Ssh } from "../../clients/ssh/ssh";
 import { HostError } from "../../common/errors";
 import { hideUrlCredentials } from "../../common/urlCredentials";
+import { findEnterpriseRelease } from "../../site/plan/systems";
 import type { HostConfigInputs } from "./config";
 import { type Installation, describeInstallation } from "./installation";
-import { formatPackage, missingPackages, type Observation } from "./inspect";
+import { formatPackage, missingArtifacts, missingPackages, type Observation } from "./inspect";
 import { runOnHost, toPython } from "./library";
 
 /** The answer of `host_simulate.py`. */
@@ -31,6 +32,14 @@ const KEY_FIX = "give that repository its publisher's current key; for Mesos, in
 const SOURCE_FIX =
     "check the names and versions, and that the host's `distribution` is made for its system (docs/systems.md)";
 
+const EPEL_FIX = "enable EPEL on the host or in its `setup`; on AlmaLinux and Rocky Linux: dnf install -y epel-release";
+
+function suggestFix(system: string, reason: string): string {
+    if (/EXPKEYSIG|NO_PUBKEY|is not signed|OpenPGP|cannot fetch/.test(reason)) return KEY_FIX;
+    const isFromEpel = /\b(age|prometheus|restic|xrootd-client)\b/.test(reason);
+    return isFromEpel && findEnterpriseRelease(system) !== undefined ? EPEL_FIX : SOURCE_FIX;
+}
+
 /** @returns undefined if the installation works as planned */
 export function explainSimulation({ packages }: Installation, simulation: Simulation): Finding | undefined {
     const names = packages.map(formatPackage).join(", ");
@@ -47,7 +56,7 @@ export function explainSimulation({ packages }: Installation, simulation: Simula
             };
         case "fails": {
             const reason = hideUrlCredentials(simulation.reason).replaceAll("\n", "\n    ");
-            const fix = /EXPKEYSIG|NO_PUBKEY|is not signed|OpenPGP|cannot fetch/.test(reason) ? KEY_FIX : SOURCE_FIX;
+            const fix = suggestFix(simulation.system, reason);
             return { level: "fault", text: `cannot install ${names} on ${simulation.system}:\n    ${reason}`, fix };
         }
         case "possible": {
@@ -75,7 +84,11 @@ export class InstallationSimulator {
     /** @throws {HostError} when the host is out of reach or has no Python */
     public async simulate(installation: Installation): Promise<Finding | undefined> {
         const { host, connection, ...request } = installation;
-        const keys = request.packages.map((one) => `${host} ${connection.address} ${formatPackage(one)}`);
+        const names = [
+            ...request.packages.map(formatPackage),
+            ...(request.environments ?? []).map(({ prefix }) => prefix),
+        ];
+        const keys = names.map((name) => `${host} ${connection.address} ${name}`);
         if (keys.every((key) => this.passed.has(key))) return undefined;
         const simulation = (await runOnHost(this.ssh, host, connection, {
             modules: ["host_install", "host_simulate"],
@@ -94,7 +107,9 @@ export class InstallationSimulator {
      * @throws {HostError} when the service's packages cannot be installed
      */
     public async checkService(config: HostConfigInputs, seen: Observation): Promise<string[]> {
-        const finding = await this.simulate(describeInstallation(config, missingPackages(config, seen)));
+        const finding = await this.simulate(
+            describeInstallation(config, missingPackages(config, seen), missingArtifacts(config, seen)),
+        );
         if (finding?.level === "fault") throw new HostError(config.host, "preflight", finding.text, finding.fix);
         return finding?.level === "warning" ? [`${finding.text}; ${finding.fix ?? ""}`] : [];
     }

@@ -84,6 +84,8 @@ export interface Artifact {
     readonly prefix?: string;
     /** Everything in the tarball is in one folder, whose content is unpacked. @default false */
     readonly hasTopFolder?: boolean;
+    /** The oldest Python with which an environment can be made, e.g. "3.11". @default - any */
+    readonly minPython?: string;
     /** Commands of an environment that are linked into /usr/bin. @default - none */
     readonly commands?: readonly string[];
     /** Options of pip that say where an environment's wheels are. @default - as pip is configured on the host */
@@ -108,6 +110,8 @@ export interface Preflight {
     readonly unsupported?: Readonly<Record<string, string>>;
     /** Docker's client, by name or path, which the host must have. @default - Docker is not needed */
     readonly docker?: string;
+    /** Commands and absolute paths that the host should have, each with the field that needs it. @default - none */
+    readonly prerequisites?: Readonly<Record<string, string>>;
     /** Host names that the host should be able to resolve. @default - none */
     readonly names?: readonly string[];
     /** What other hosts connect to, e.g. "5050/tcp" or "31000-32000/tcp". @default - nothing */

@@ -23,3 +23,7 @@ export const releaseArtifact = (
 
 /** Starts the Node.js that was installed because the system's is too old, or else the system's. */
 export const nodeCommand = `/usr/bin/env PATH=${releaseDir("node")}/bin:/usr/sbin:/usr/bin:/sbin:/bin node --no-warnings`;
+
+/** @param system `PRETTY_NAME` of /etc/os-release @returns the major version, if it is RHEL or one of its relatives */
+export const findEnterpriseRelease = (system: string): string | undefined =>
+    /^(?:AlmaLinux|CentOS|Oracle|Red Hat|Rocky)\D+(\d+)/.exec(system)?.[1];

@@ -10,6 +10,8 @@ export interface PythonEnvironment {
     readonly name: string;
     /** Pins every wheel with its hashes. Relative to the package's folder. */
     readonly lockFile: string;
+    /** The oldest version on which the lock file installs, e.g. "3.11". @default - any */
+    readonly minPython?: string;
     /** Linked into /usr/bin. @default - none */
     readonly commands?: readonly string[];
 }
@@ -60,7 +62,7 @@ function listPipOptions({ python }: SiteConfig): string[] | undefined {
 
 export function addEnvironment(
     agent: HostSpec,
-    { name, lockFile, commands }: PythonEnvironment,
+    { name, lockFile, minPython, commands }: PythonEnvironment,
     site: SiteConfig,
 ): HostSpec {
     const path = `/usr/local/lib/pulumi-mesos/${name}.txt`;
@@ -69,6 +71,7 @@ export function addEnvironment(
         source: `file://${path}`,
         sha256: programDigest(lockFile),
         prefix: `/usr/lib/${name}`,
+        minPython,
         commands,
         pipOptions: listPipOptions(site),
     } as const;

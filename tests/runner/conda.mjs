@@ -1,4 +1,4 @@
-// Programs for tests from conda-forge: the oldest Python that hosts may have, CCTools 7, and an SSH server that installs no service.
+// Programs for tests from conda-forge: the Pythons that hosts may have, CCTools 7, and an SSH server that installs no service.
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { which } from "../../toolchain/debian.mjs";
@@ -69,4 +69,22 @@ export async function preparePython36() {
         await run(join(dir, "bin", "python3"), [...pip, "-r", requirements]);
     });
     return { ...process.env, PATH: `${bin}${delimiter}${process.env.PATH}`, LC_ALL: "C", PULUMI_MESOS_PYTHON36: bin };
+}
+
+/** Of Ubuntu 20.04, EL 9, Ubuntu 22.04, Debian 12, Ubuntu 24.04 and EL 10, and Debian 13. */
+export const systemPythons = ["3.8", "3.9", "3.10", "3.11", "3.12", "3.13"];
+
+/**
+ * @param {string} version
+ * @returns {Promise<NodeJS.ProcessEnv>} variables that make it `python3`, with aliBuild from the hosts' lock file
+ */
+export async function preparePython(version) {
+    const packages = [`python=${version}`];
+    const lockFile = join(projectDir, "workloads", "builds", "alibuild.txt");
+    const bin = await ensureInstalled(`python${version}`, { texts: packages, files: [lockFile] }, async (dir) => {
+        await createWithConda(join(dir, "conda"), packages);
+        await run(join(dir, "conda", "bin", "python3"), ["-m", "venv", dir]);
+        await run(join(dir, "bin", "pip"), ["install", "--only-binary", ":all:", "--no-deps", "-r", lockFile]);
+    });
+    return { PATH: `${bin}${delimiter}${process.env.PATH}`, PULUMI_MESOS_SYSTEM_PYTHON: bin };
 }

@@ -9,7 +9,15 @@ import { cacheDir, projectDir } from "../../toolchain/places.mjs";
 import { ensureBundle } from "../../toolchain/project.mjs";
 import { loadEngineRunner } from "../../toolchain/pulumi.mjs";
 import { say } from "../../toolchain/steps.mjs";
-import { cctoolsPackages, ensureCctools7, ensureSshd, explainNoPython36, preparePython36 } from "./conda.mjs";
+import {
+    cctoolsPackages,
+    ensureCctools7,
+    ensureSshd,
+    explainNoPython36,
+    preparePython,
+    preparePython36,
+    systemPythons,
+} from "./conda.mjs";
 import { isUnderCi } from "./limit.js";
 import { prepareBackupVersions } from "./otherDebians.mjs";
 import { commandSuite, jestSuites, nodeSuites, outcome, withVariables } from "./suites.mjs";
@@ -214,6 +222,19 @@ const onPython36 = (part) => ({
     },
 });
 
+/** Each version counts as one suite. @param {string} version */
+const onSystemPython = (version) =>
+    commandSuite(
+        `Python ${version}`,
+        ["ansible-templates/library", "programs", "workloads", "tests/pythons"],
+        async (run) =>
+            withVariables(run, await preparePython(version))("npx", [
+                "jest",
+                "--config",
+                "tests/pythons/jest.config.js",
+            ]),
+    );
+
 /** Some suites start the command, which must not see the user's stacks. */
 async function withBundle(run, work) {
     await ensureBundle();
@@ -318,6 +339,13 @@ export const tiers = {
         skip: needsLab,
         parts: [onHosts("tests/e2e/jest.config.js")],
         around: onFreshLab,
+    },
+    pythons: {
+        what: "the lock files and the hosts' Python on the version of each supported system",
+        asked: true,
+        skip: () => needsLinux() ?? (which("micromamba") ? undefined : "needs micromamba"),
+        parts: systemPythons.map(onSystemPython),
+        around: withPrograms,
     },
     "backup-versions": {
         what: "the hosts' backups with Debian 13's restic and boto3, and Debian 11's restic",

@@ -3,8 +3,8 @@ import { join } from "node:path";
 
 /** The path of the pinned aliBuild, which the first call installs. */
 export function findAliBuild(): string {
-    const python36 = process.env["PULUMI_MESOS_PYTHON36"];
-    if (python36 !== undefined) return join(python36, "aliBuild");
+    const folder = process.env["PULUMI_MESOS_PYTHON36"] ?? process.env["PULUMI_MESOS_SYSTEM_PYTHON"];
+    if (folder !== undefined) return join(folder, "aliBuild");
     const script = `
         import { ensurePinnedVenv } from "./toolchain/venvPackage.mjs";
         import { listEnvironments } from "./toolchain/workloads.mjs";

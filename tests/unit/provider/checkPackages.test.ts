@@ -166,3 +166,22 @@ test("a rollout refuses a host that fails, and asks one that has passed only onc
     expect(runCommand).toHaveBeenCalledTimes(1);
     await expect(check("bad")).rejects.toThrow("bad: preflight: cannot install thing");
 });
+
+test("a host that has all packages is still asked about a new Python environment", async () => {
+    const plan = planOf(changed({}));
+    const artifacts = [{ kind: "python", source: "", sha256: "1", prefix: "/usr/lib/tools", minPython: "3.11" }];
+    Object.assign(plan.pools[0]?.agents[0] ?? {}, { artifacts });
+    const { check } = connect(() => ({ kind: "unsupported", reason: "too old" }));
+    expect(await check(listInstallations({ plan, setup: [], recorded: deploy({}) }, []))).toMatchObject({
+        faults: ["bm4: preflight: the host runs Debian 13: too old"],
+    });
+});
+
+test("EPEL is named when a host of EL lacks one of its packages", async () => {
+    const { check } = connect(() => ({
+        kind: "fails",
+        system: "AlmaLinux 9.4",
+        reason: "Unable to find a match: restic",
+    }));
+    expect(JSON.stringify(await check(list({})))).toContain("fix: enable EPEL");
+});

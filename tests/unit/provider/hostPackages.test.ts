@@ -87,6 +87,31 @@ aptTest.each([
     expect(await simulate(wanted)).toMatchObject(failure(reason));
 });
 
+const environment = { prefix: "/usr/lib/tools", minPython: "3.11" };
+const OLD_PYTHON = 'SYSTEM_PYTHON = STATE + "/el/usr/bin/python3"';
+
+function placePython(name: string, version: string): void {
+    write(`el/usr/bin/${name}`, `#!/bin/sh\necho Python ${version}\n`);
+    chmodSync(join(dir, "el/usr/bin", name), 0o755);
+}
+
+aptTest(
+    "an environment is refused with too old a Python, unless a newer one or its own package is at hand",
+    async () => {
+        const check = (changes = {}) =>
+            simulate({ name: "fork" }, OLD_PYTHON, { packages: [], environments: [{ ...environment, ...changes }] });
+        placePython("python3", "3.9.18");
+        expect(await check()).toMatchObject({
+            kind: "unsupported",
+            reason: expect.stringContaining("needs Python 3.11 or newer, but the host has Python 3.9.18") as string,
+        });
+        expect(await check({ minPython: "3.8" })).toMatchObject({ kind: "possible" });
+        expect(await check({ prefix: "/usr/lib/fork" })).toMatchObject({ kind: "possible" });
+        placePython("python3.11", "3.11.9");
+        expect(await check()).toMatchObject({ kind: "possible" });
+    },
+);
+
 aptTest("a removal is named by the simulation, and refused by the installation", async () => {
     setInstalled(stanza("curl-openssl", "1", INSTALLED), stanza("tool", "1", INSTALLED, "Depends: curl-openssl"));
     expect(await simulate({ name: "fork" })).toMatchObject({ kind: "removes", packages: ["curl-openssl", "tool"] });
@@ -149,31 +174,54 @@ aptTest("a key is fetched through apt's proxy, and directly if that refuses", as
     expect(asked).toEqual([`${url}/key`, `${url}/refused`, "/refused"]);
 });
 
-(process.getuid?.() === 0 ? hostTest("python3", "dnf", "rpmbuild", "createrepo_c") : test.skip)(
-    "dnf simulates with the site's version, and names what a newer one lacks",
-    async () => {
-        for (const [version, needs] of [
-            [1, ""],
-            [2, "Requires: gone"],
-        ] as const) {
-            write(
-                "spec",
-                `Name: fork\nVersion: ${version}\nRelease: 1.el9\nSummary: a\nLicense: a\nBuildArch: noarch\n${needs}\n%description\n%files\n`,
-            );
-            execFileSync("rpmbuild", ["-bb", "-D", `_topdir ${dir}/rpm`, join(dir, "spec")], { stdio: "pipe" });
-        }
-        execFileSync("createrepo_c", [join(dir, "rpm/RPMS")]);
-        const setup = `package_manager = lambda: "dnf"\nDNF_SOURCES = STATE + "/none"\nDNF_OPTIONS += ["--installroot", STATE + "/el", "--releasever=9"]`;
-        const sources = {
-            "/etc/yum.repos.d/mesos.repo": `[mesos]\nname=Mesos\ngpgcheck=0\nbaseurl=file://${dir}/rpm/RPMS\n`,
-        };
-        expect(await simulate({ name: "fork", siteVersion: "1-1.el8" }, setup, { sources })).toMatchObject({
-            kind: "possible",
-            unmatched: [],
-        });
-        expect(await simulate({ name: "fork", version: "2" }, setup, { sources })).toMatchObject(
-            failure(/nothing provides gone/),
+const dnfTest = process.getuid?.() === 0 ? hostTest("python3", "dnf", "rpmbuild", "createrepo_c") : test.skip;
+
+dnfTest("dnf installs a newer Python beside one that is too old", async () => {
+    placePython("python3", "3.9.18");
+    placePython("packed", "3.12.1");
+    const files = `%install\ninstall -D ${dir}/el/usr/bin/packed %{buildroot}/usr/bin/python3.12\n%files\n/usr/bin/python3.12\n`;
+    write(
+        "spec",
+        `Name: python3.12\nVersion: 1\nRelease: 1\nSummary: a\nLicense: a\nAutoReq: no\n%description\n${files}`,
+    );
+    execFileSync("rpmbuild", ["-bb", "-D", `_topdir ${dir}/rpm`, join(dir, "spec")], { stdio: "pipe" });
+    execFileSync("createrepo_c", [join(dir, "rpm/RPMS")]);
+    const options = [
+        "--installroot",
+        `${dir}/el`,
+        "--releasever=9",
+        "--nogpgcheck",
+        `--repofrompath=app,${dir}/rpm/RPMS`,
+        "--repo=app",
+    ];
+    const setup = `${OLD_PYTHON}\npackage_manager = lambda: "dnf"\nfind_rivals = lambda _: []\nDNF_OPTIONS += ${toPython(options)}`;
+    expect(await run(`${setup}\nprint(json.dumps(provide_python(${toPython(environment)})))`)).toBe(
+        `${dir}/el/usr/bin/python3.12`,
+    );
+});
+
+dnfTest("dnf simulates with the site's version, and names what a newer one lacks", async () => {
+    for (const [version, needs] of [
+        [1, ""],
+        [2, "Requires: gone"],
+    ] as const) {
+        write(
+            "spec",
+            `Name: fork\nVersion: ${version}\nRelease: 1.el9\nSummary: a\nLicense: a\nBuildArch: noarch\n${needs}\n%description\n%files\n`,
         );
-        expect(readFileSync(join(dir, "el/var/log/dnf.rpm.log"), "utf8")).not.toContain("Installed");
-    },
-);
+        execFileSync("rpmbuild", ["-bb", "-D", `_topdir ${dir}/rpm`, join(dir, "spec")], { stdio: "pipe" });
+    }
+    execFileSync("createrepo_c", [join(dir, "rpm/RPMS")]);
+    const setup = `package_manager = lambda: "dnf"\nDNF_SOURCES = STATE + "/none"\nDNF_OPTIONS += ["--installroot", STATE + "/el", "--releasever=9"]`;
+    const sources = {
+        "/etc/yum.repos.d/mesos.repo": `[mesos]\nname=Mesos\ngpgcheck=0\nbaseurl=file://${dir}/rpm/RPMS\n`,
+    };
+    expect(await simulate({ name: "fork", siteVersion: "1-1.el8" }, setup, { sources })).toMatchObject({
+        kind: "possible",
+        unmatched: [],
+    });
+    expect(await simulate({ name: "fork", version: "2" }, setup, { sources })).toMatchObject(
+        failure(/nothing provides gone/),
+    );
+    expect(readFileSync(join(dir, "el/var/log/dnf.rpm.log"), "utf8")).not.toContain("Installed");
+});
