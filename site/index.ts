@@ -18,6 +18,7 @@ import type { SitePlan } from "./plan/types";
 import { planWork, type WorkPlan, type WorkSources } from "./plan/work";
 import type { SiteConfig } from "./schema";
 import { validateSite } from "./validate";
+import { checkPrerequisites } from "./workloads/prerequisites";
 
 export { formatIssues, type Issue } from "../common/issue";
 export { fillSecrets, secretMark, secretsIn } from "./plan/secrets";
@@ -101,7 +102,13 @@ export function planSiteWork(
     const sources = { apps: apps.files, jobs: jobs.files, ...values, state };
     const planned = planWork(site, plan, sources, (names) => expandNames(names, "maintenance").map(({ name }) => name));
     if ("issues" in planned) return { issues: mergeRepeated([...issues, ...planned.issues]) };
-    const warnings = [...apps.warnings, ...jobs.warnings, ...scripts.warnings, ...planned.work.warnings];
+    const warnings = [
+        ...apps.warnings,
+        ...jobs.warnings,
+        ...scripts.warnings,
+        ...checkPrerequisites(site, scripts.setup),
+        ...planned.work.warnings,
+    ];
     const placeholders = [...planned.work.placeholders, ...scripts.placeholders];
     return issues.length > 0
         ? { issues }

@@ -25,6 +25,8 @@ export interface ServiceFiles {
 
 /** What previews need to know about a service whose jobs end with it. */
 export interface ServiceWork {
+    /** Whether the jobs end with this unit of the service. */
+    readonly hasJobs: (unit: string) => boolean;
     /** @param status its `/status.json`, possibly from an older version. @returns undefined if that does not say */
     readonly countRunning: (status: JsonObject) => { readonly count: number; readonly isExact: boolean } | undefined;
     /** @returns a clause such as "starts a new run: …"; undefined if finished work still counts after the change */

@@ -11,6 +11,7 @@ const suites = [
     "unit/programs/cleaner",
     "unit/workloads/builds/releases",
     "unit/workloads/builds/retry",
+    "unit/workloads/campaigns/handOver",
     "unit/provider/hostDamage",
     "unit/provider/hostImage",
     "unit/provider/hostLibrary",

@@ -33,6 +33,11 @@ def find_unmounted(paths: List[str]) -> List[str]:
     return [path for path in paths if os.path.realpath(path) not in mounted]
 
 
+def find_absent(targets: List[str]) -> List[str]:
+    """Of commands and absolute paths."""
+    return [one for one in targets if not (os.path.exists(one) if one.startswith("/") else shutil.which(one))]
+
+
 def look_up(*arguments: str) -> List[str]:
     return [line.split()[0] for line in run("getent", *arguments)[1].splitlines()]
 
@@ -136,6 +141,7 @@ def inspect_system(request: Dict[str, Any]) -> Dict[str, Any]:
         "cgroups": read_cgroups() if request.get("cgroups") else None,
         "hasAgent": os.path.exists("/etc/systemd/system/mesos-agent.service"),
         "unmounted": find_unmounted(request.get("mounts", [])),
+        "absent": find_absent(request.get("prerequisites", [])),
         "lacksCurl": bool(request.get("curl")) and shutil.which("curl") is None,
         "ownName": resolve_own_name(name) if name else None,
         "haproxyPolicy": read_haproxy_policy(directory) if directory else None,

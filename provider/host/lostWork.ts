@@ -45,7 +45,7 @@ export async function describeLostWork(
     readStatus: ReadStatus | undefined,
 ): Promise<string[]> {
     const { work } = serviceKinds()[before.service.kind];
-    if (work === undefined || planRestarts(before, after).length === 0) return [];
+    if (work === undefined || !planRestarts(before, after).some(({ unit }) => work.hasJobs(unit))) return [];
     // The old port, by the current way to the host.
     const jobs = await describeLostJobs({ ...after, service: before.service }, "restart", readStatus);
     const freshStart = work.describeFreshStart(before, after);

@@ -10,6 +10,8 @@ export interface SystemRequest {
     /** Paths that must be mount points. */
     readonly mounts: readonly string[];
     readonly curl: boolean;
+    /** Commands and absolute paths. */
+    readonly prerequisites: readonly string[];
     /** The host's `address`, if that is a DNS name. */
     readonly ownName: string | undefined;
     readonly haproxyDirectory: string | undefined;
@@ -28,6 +30,8 @@ export interface SystemState {
     readonly hasAgent?: boolean;
     readonly unmounted: readonly string[];
     readonly lacksCurl: boolean;
+    /** The prerequisites that the host lacks. */
+    readonly absent?: readonly string[];
     readonly ownName: {
         /** The address that most programs take. */
         readonly first: string | null;
@@ -69,6 +73,7 @@ export function buildSystemRequest(config: HostConfigInputs): SystemRequest {
         // The data volume is mounted after the preflight.
         mounts: disks.filter(({ type, path }) => type === "mount" && path !== volume?.mount).map(({ path }) => path),
         curl: service.kind === "mesosAgent",
+        prerequisites: Object.keys(preflight.prerequisites ?? {}),
         ownName: isDnsName(connection.address) ? connection.address : undefined,
         haproxyDirectory: service.kind === "loadBalancer" ? HAPROXY_DIR : undefined,
         firewall: (preflight.ports ?? []).length > 0,

@@ -138,6 +138,12 @@ function checkCurl({ packages }: HostConfigInputs, { system }: Observation): str
     ];
 }
 
+const checkAbsent = ({ preflight: { prerequisites = {} } }: HostConfigInputs, { system }: Observation): string[] =>
+    (system?.absent ?? []).map(
+        (target) =>
+            `the host has no ${target}, which ${prerequisites[target]} needs; provide it in the pool's \`packages\` or \`setup\``,
+    );
+
 /** Only warnings: a host can allow the same in other ways, such as a policy module or direct rules. */
 export const findSystemWarnings = (config: HostConfigInputs, seen: Observation): string[] => [
     ...checkLoopbackName(config, seen),
@@ -145,5 +151,6 @@ export const findSystemWarnings = (config: HostConfigInputs, seen: Observation):
     ...checkFirewalld(config, seen),
     ...checkUfw(config, seen),
     ...checkCurl(config, seen),
+    ...checkAbsent(config, seen),
     ...checkDockerOnV1(config, seen),
 ];

@@ -1,6 +1,7 @@
 /** Makes the plan of a whole site. */
 import type { Issue } from "../../common/issue";
 import type { SiteConfig } from "../schema";
+import { planPrerequisites } from "../workloads/prerequisites";
 import { listSchedulerPlans, workloads } from "../workloads/workload";
 import { planAgents } from "./agents";
 import { planAutoscaler } from "./autoscaler";
@@ -29,6 +30,7 @@ import { planDataBackups } from "./dataBackups";
 
 function planPools(context: PlanContext): PoolPlan[] {
     const { site } = context;
+    const withPrerequisites = planPrerequisites(site);
     return Object.entries(site.pools).map(([name, pool]) => ({
         name,
         agents: planAgents(context, name, pool).map((agent) =>
@@ -36,7 +38,10 @@ function planPools(context: PlanContext): PoolPlan[] {
             requireMounts(
                 workloads
                     .list()
-                    .reduceRight((spec, { extendAgent }) => extendAgent?.(context, name, spec) ?? spec, agent),
+                    .reduceRight(
+                        (spec, { extendAgent }) => extendAgent?.(context, name, spec) ?? spec,
+                        withPrerequisites(agent),
+                    ),
             ),
         ),
         autoscale: pool.autoscale,

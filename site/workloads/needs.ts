@@ -91,8 +91,22 @@ export interface ReleaseUser {
     readonly verdicts?: { readonly host: string; readonly port: number } | undefined;
 }
 
+/** Something on hosts that the site's own packages or setup scripts must provide. */
+export interface Prerequisite {
+    /** Of the field that needs it. */
+    readonly path: string;
+    /** A command, or an absolute path. */
+    readonly target: string;
+    /** Names or ranges. */
+    readonly hosts: readonly string[];
+    /** A package or a setup step that provides it has this text, in any case. */
+    readonly keyword: string;
+    readonly fix: string;
+}
+
 export interface Needs {
     readonly releases: readonly ReleaseUser[];
+    readonly prerequisites: readonly Prerequisite[];
     readonly data: readonly WorkloadData[];
     /** Hosts and ports. */
     readonly placements: readonly Placement[];

@@ -57,7 +57,7 @@ const ANALYSIS = `import coffea.processor, hist, jupyterlab.labapp, numpy, pulum
 from distributed import Client
 with uproot.recreate("a.root") as file:
     file["events"] = {"pt": numpy.arange(5)}
-with Client(processes=False, host="127.0.0.1", dashboard_address="127.0.0.1:0") as client:
+with Client(processes=False, protocol="tcp", host="127.0.0.1", dashboard_address="127.0.0.1:0") as client:
     print(client.submit(lambda: sum(uproot.open("a.root")["events"]["pt"].array())).result())`;
 
 if (isForAnalysis)

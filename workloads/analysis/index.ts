@@ -3,16 +3,33 @@ import type { WorkloadsPlan } from "../../site/plan/types";
 import type { Placement } from "../../site/ports";
 import type { SiteConfig } from "../../site/schema";
 import { placeFramework } from "../../site/workloads/frameworkHosts";
-import type { Needs } from "../../site/workloads/needs";
+import type { Needs, Prerequisite } from "../../site/workloads/needs";
+import { listPoolHosts, requirePath } from "../../site/workloads/prerequisites";
 import type { Parts, Workload } from "../../site/workloads/workload";
-import { listAnalysts, notebookAppId, notebookHostName, withAnalystRights } from "./analysts";
+import {
+    type AnalysisConfig,
+    type Analyst,
+    listAnalysts,
+    notebookAppId,
+    notebookHostName,
+    withAnalystRights,
+} from "./analysts";
 import { checkAnalysis } from "./checks";
 import { chooseTls, inferTls } from "./defaults";
 import { checkAnalystUsers } from "./definitionChecks";
+import { checkMixedPythons } from "./mixedPythons";
 import { analysisSecrets, notebookDefinitions, planAnalysis, withAnalysisFiles } from "./plan";
 import { analysisClasses } from "./rehearsal";
 import { analysisFields } from "./schema";
 import { listMissingDaskWorkers } from "./status";
+
+function listSoftware(site: SiteConfig, config: AnalysisConfig, { path, host, software }: Analyst): Prerequisite[] {
+    if (software.image !== undefined) return [];
+    const field = `${software === config.software ? "workloads.analysis" : path}.software`;
+    return [software.python, software.setup].flatMap((file) =>
+        file?.startsWith("/") === true ? requirePath(field, file, [host, ...listPoolHosts(site, config.pools)]) : [],
+    );
+}
 
 function listNeeds(site: SiteConfig): Partial<Needs> {
     const { analysis: config } = site.workloads;
@@ -46,6 +63,7 @@ function listNeeds(site: SiteConfig): Partial<Needs> {
             app: notebookAppId(name),
             exclude: [],
         })),
+        prerequisites: analysts.flatMap((analyst) => listSoftware(site, config, analyst)),
         secrets: analysisSecrets(site),
         httpsNames: config.tls === true ? analysts.map(({ name }) => notebookHostName(config, name)) : [],
         createdUsers: analysts.map(({ user }) => user),
@@ -68,6 +86,7 @@ export const analysis: Workload = {
     inferDefaults: inferTls,
     listNeeds,
     check: checkAnalysis,
+    checkSoftware: checkMixedPythons,
     referencedSections: { ANALYSIS_POOL: "pools" },
     plan: (context) => ({ analysis: planAnalysis(context) }),
     extendAgent: withAnalysisFiles,

@@ -15,6 +15,7 @@ import {
     findProduction,
     listCampaigns,
 } from "./plan";
+import { checkCvmfsPaths } from "./prerequisites";
 import { type Resources, seedsOf, type Work } from "./program/settings";
 import { workFaults } from "./program/faults";
 import { listStages } from "./program/stages";
@@ -118,4 +119,5 @@ export function checkCampaigns({ site }: CheckInput, report: Report): void {
     for (const campaign of listCampaigns(site)) checkCampaign(campaign, site, report);
     checkSeeds(site, report);
     checkFolders(site, report);
+    checkCvmfsPaths(site, report);
 }

@@ -17,6 +17,7 @@ import {
     listCopies,
     planCampaigns,
 } from "./plan";
+import { listPrerequisites } from "./prerequisites";
 import { campaignFields } from "./schema";
 import { checkStarvation } from "./starvation";
 import { reportCampaign } from "./status";
@@ -61,7 +62,8 @@ function listNeeds(site: SiteConfig): Partial<Needs> {
             ? []
             : { name, path: formatPath(["workloads", kind, name, "release"]), release, verdicts };
     });
-    return { placements, releases, secrets, siteFiles, data: listData(site) };
+    const prerequisites = listCampaigns(site).flatMap((campaign) => listPrerequisites(campaign, site));
+    return { placements, prerequisites, releases, secrets, siteFiles, data: listData(site) };
 }
 
 const listParts = (plan: WorkloadsPlan): Partial<Parts> => ({

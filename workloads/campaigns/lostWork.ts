@@ -4,6 +4,7 @@ import { asObject } from "../../common/json";
 import { contentDigest } from "../../common/programMark";
 import type { ServiceFiles, ServiceWork } from "../../site/serviceKind";
 import { campaignPaths } from "./paths";
+import { handOverUnit } from "./program/handedOver";
 import { identifyRun } from "./program/identity";
 import { wasMisread } from "./program/placeholders";
 import type { Campaign } from "./program/settings";
@@ -53,6 +54,7 @@ function compareRuns(before: Run, after: Run): string | undefined {
 }
 
 export const campaignWorkTraits: ServiceWork = {
+    hasJobs: (unit) => !unit.startsWith(handOverUnit("")),
     countRunning({ tasks, running }) {
         const count = asObject(tasks)["running"];
         // Versions up to 1.2 have no list of running jobs, and count the queued ones too.

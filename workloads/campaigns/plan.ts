@@ -13,6 +13,7 @@ import type { ListParser, SiteFile } from "../../site/workloads/needs";
 import { resolveRelease } from "../builds/plan/chains";
 import { cctoolsPackage, cctoolsProgram } from "../workQueue/cctools";
 import { catalogAddresses, type WorkQueueConfig, workQueuePasswordSecret } from "../workQueue/plan";
+import { planHandOver } from "./handOver";
 import { campaignPaths, campaignUnit, SETTINGS_DIR } from "./paths";
 import { identifyService } from "./program/identity";
 import { parseInputList } from "./program/inputList";
@@ -159,6 +160,7 @@ function planCampaign(
             }),
         ),
     };
+    const handOver = planHandOver(project, config, systemUser);
     const member = makeHostSpec(host, {
         rollout: { tier: `${singular[kind]}/${name}`, healthTimeoutSec: 60 },
         packages: [
@@ -173,10 +175,11 @@ function planCampaign(
         },
         files: {
             ...readAtStart,
+            ...handOver.files,
             [paths.settings]: jsonFile(settings),
             [paths.token]: managedFile(secretMark(tokenSecret), "0600", systemUser),
         },
-        units: { [`${unitName}.service`]: enabledUnit(Object.keys(readAtStart)) },
+        units: { [`${unitName}.service`]: enabledUnit(Object.keys(readAtStart)), ...handOver.units },
         service: { kind: "campaign", port: statusPort, members: resolveMembers([host.name], hosts) },
     });
     return [{ name, kind: singular[kind], member, tokenSecret, url: `http://${host.address}:${statusPort}/` }];

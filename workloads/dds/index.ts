@@ -21,6 +21,15 @@ function listNeeds(site: SiteConfig): Partial<Needs> {
     return {
         placements: [placeFramework(framework, protection, submitters === undefined ? "web" : "everybody")],
         frameworks: [{ ...framework, listMissingTasks: (status) => listMissingAgents(status, site, config) }],
+        prerequisites: [
+            {
+                path: "workloads.dds.tools",
+                target: config.tools.setup ?? "dds-info",
+                hosts: config.members,
+                keyword: config.tools.setup?.startsWith("/cvmfs/") === true ? "cvmfs" : "dds",
+                fix: "install DDS in a `setup` step, and name its DDS_env.sh in `tools.setup`",
+            },
+        ],
         tasks: listSessionTasks(site, config),
         secrets: [{ name: ddsSecret, length: 32 }],
     };

@@ -10,6 +10,7 @@ import type { Parts, Workload } from "../../site/workloads/workload";
 import { withCctoolsWorkers } from "./cctools";
 import { checkWorkQueue } from "./checks";
 import { planWorkQueue, type WorkQueueConfig, workQueueSecrets } from "./plan";
+import { listCctoolsPrerequisites } from "./prerequisites";
 import { takesTurns } from "./program/settings";
 import { workQueueFields } from "./schema";
 import { listMissingWorkers } from "./status";
@@ -56,6 +57,7 @@ function listNeeds(site: SiteConfig): Partial<Needs> {
             host: name,
             user: config.systemUser,
         })),
+        prerequisites: listCctoolsPrerequisites(site, config),
         tasks: listWorkerTasks(site, config),
         secrets: workQueueSecrets(config),
     };

@@ -1,10 +1,11 @@
 /** What a campaign needs on its host before it starts tasks. */
 import { X509Certificate } from "node:crypto";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { statfs } from "node:fs/promises";
 import { abbreviateList } from "../../../common/wording";
 import { readInputs } from "./folder";
-import { type Campaign, isStorageUrl, type Work } from "./settings";
+import { describeAwaitedCopy, readCredential } from "./handedOver";
+import { type Campaign, isStorageUrl, projectOf, type Work } from "./settings";
 
 const MIB = 1024 * 1024;
 /** Leaves room for the record and for logs. */
@@ -21,9 +22,13 @@ export function remainingDays(pem: string, nowMs: number): number {
     return (Math.min(...ends) - nowMs) / DAY_MS;
 }
 
-function checkCredential({ file, days }: NonNullable<Work["requires"]["credential"]>, nowMs: number): string[] {
+function checkCredential(
+    project: string,
+    { file, days }: NonNullable<Work["requires"]["credential"]>,
+    nowMs: number,
+): string[] {
     try {
-        const remaining = remainingDays(readFileSync(file, "utf8"), nowMs);
+        const remaining = remainingDays(readCredential(project, file), nowMs);
         if (remaining >= days) {
             return [];
         }
@@ -56,7 +61,7 @@ export const checkReserve = (dir: string): Promise<string[]> => checkSpace(dir, 
  * @returns messages about missing files, which may still appear, and about other faults
  */
 export async function checkRequirements(
-    { work, dir }: Pick<Campaign, "work" | "dir">,
+    { name, work, dir }: Pick<Campaign, "name" | "work" | "dir">,
     hasBegun: boolean,
     nowMs = Date.now(),
 ): Promise<{ missing: readonly string[]; faults: string[] }> {
@@ -68,7 +73,7 @@ export async function checkRequirements(
     const missing = paths.concat(sources).filter((path) => !isStorageUrl(path) && !existsSync(path));
     const faults = [
         ...(hasBegun ? [] : await checkSpace(dir, freeMiB, freeInodes)),
-        ...(credential === undefined ? [] : checkCredential(credential, nowMs)),
+        ...(credential === undefined ? [] : checkCredential(projectOf({ name, work }), credential, nowMs)),
         ...abbreviateList(inputs?.faults ?? []),
     ];
     return { missing: abbreviateList(missing.map((path) => `${path} does not exist`)), faults };
@@ -95,6 +100,12 @@ export class Requirements {
             readInputs(work) === undefined
         ) {
             this.troubles = [`waiting for the production in ${work.inputsFrom} to pass`];
+            return false;
+        }
+        const { credential } = work.requires;
+        const awaitedCopy = credential && describeAwaitedCopy(projectOf(campaign), credential.file);
+        if (awaitedCopy !== undefined) {
+            this.troubles = [awaitedCopy];
             return false;
         }
         this.startMs ??= Date.now();

@@ -1,5 +1,5 @@
 /** Credentials that travel with tasks. They are no part of a run's identity, and may be renewed while it runs. */
-import { mkdirSync, readFileSync, rmSync } from "node:fs";
+import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { asObject } from "../../../common/json";
 import { formatDuration } from "../../../common/wording";
@@ -7,7 +7,8 @@ import { writeText } from "../../../programs/service/files";
 import { messageOf } from "../../../programs/service/process";
 import { remainingDays } from "./checks";
 import { privateFolder } from "./folder";
-import type { Campaign, TaskCredential } from "./settings";
+import { readCredential } from "./handedOver";
+import { type Campaign, projectOf, type TaskCredential } from "./settings";
 
 /** Tokens often live for only an hour. */
 const DEFAULT_HOURS = { proxy: 1, token: 5 / 60 };
@@ -56,7 +57,7 @@ export class CredentialCopies {
     private copy(campaign: Campaign, credential: TaskCredential, nowMs: number): string | undefined {
         const { file, variable } = credential;
         try {
-            const text = readFileSync(file, "utf8");
+            const text = readCredential(projectOf(campaign), file);
             const remaining = remainingHours(text, nowMs);
             if (remaining <= 0) return `${file} has expired; renew it`;
             mkdirSync(copiesFolder(campaign), { recursive: true, mode: 0o700 });

@@ -90,7 +90,7 @@ test("a credential is valid until its first certificate expires", async () => {
     writeFileSync(file, PEM);
     const work = production({ requires: { credential: { file, days: 7 } } });
     const check = async (days: number) =>
-        (await checkRequirements({ work, dir }, false, end - days * 86_400_000)).faults.join();
+        (await checkRequirements({ name: "a", work, dir }, false, end - days * 86_400_000)).faults.join();
     expect(await check(8)).toBe("");
     expect(await check(2)).toContain("is valid for only 2.0 days; 7 days are required");
     expect(await check(-1)).toContain("has expired");

@@ -76,7 +76,7 @@ export function chooseLatest(
 }
 
 /** The name of an architecture in ALICE's CVMFS repository: `slc9_x86-64` is `el9-x86_64`. */
-export const platformOf = ({ architecture }: ReleaseName): string =>
+export const platformOf = ({ architecture }: Pick<ReleaseName, "architecture">): string =>
     architecture.replace(/^slc/, "el").replace("_", "-").replace("x86-64", "x86_64");
 
 /** Somebody else is using the target. It is tried again without a growing pause. */
