@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=schema/site.schema.json
 # A whole site, modelled on that of the ALICE experiment at CERN: about 500 cores for builds, release validation, Monte Carlo
-# productions, analysis, and the services around them. Its apps, jobs and scripts are in prod/.
+# productions, analysis, and the services around them. Its apps, jobs and scripts are in prod/. A test deploys this file on
+# fewer hosts, and takes tags through it: docs/tested.md says what differs there.
 #
 #   pulumi-mesos demo            previews it, without hosts or credentials
 #   pulumi-mesos plan -s prod    lists its hosts, apps and jobs
@@ -10,6 +11,8 @@ config:
   pulumi-mesos:forge-token: CHANGE-ME
   pulumi-mesos:backup-s3-access-key: CHANGE-ME
   pulumi-mesos:backup-s3-secret-key: CHANGE-ME
+  pulumi-mesos:robot-certificate: CHANGE-ME
+  pulumi-mesos:robot-key: CHANGE-ME
   pulumi-mesos:site:
     cluster: alice
     ssh: {user: root, privateKeyFile: ~/.ssh/alice-mesos, knownHostsFile: ~/.ssh/alice-mesos.hosts}
@@ -19,7 +22,7 @@ config:
       binDir: /opt/mesos/bin
       source: https://downloads.example.org/clusterd-1.11.0-0.9.0-x86_64.tar.gz
       sha256: "0000000000000000000000000000000000000000000000000000000000000000"
-    # ---- Machines: two OpenStack projects in three zones, and bare metal that already exists
+    # ---- Machines: two OpenStack projects in three zones, and bare metal that already exists. All agents run AlmaLinux 9
     domain: {region: cern}
     openstack:
       projects:
@@ -41,8 +44,6 @@ config:
         clients: [203.0.113.64/26] # the grid's gateways, and the login nodes for dds-submit
         webClients: [203.0.113.128/25] # physicists: the load balancers and the pages only
         hostNetworks: [198.51.100.0/24] # virtual machines and bare metal
-        ports: # on all agents of the project, whose group this shares: a stock quota has no further one
-          jenkins-agents: {tcp: [50000], pools: [jenkins, build], from: [hosts]}
     hosts:
       "alimesos[01-03]":
         kind: openstack
@@ -58,14 +59,6 @@ config:
         flavor: m2.large
         image: debian12
         zone: [geneva-a, geneva-b, geneva-c]
-      alijenkins01:
-        kind: openstack
-        project: mesos
-        flavor: m2.large
-        image: alma9
-        zone: geneva-a
-        dataVolume: {sizeGiB: 200, mount: /build}
-        protect: true
       "alibuild[01-12]":
         kind: openstack
         project: mesos
@@ -73,18 +66,18 @@ config:
         image: alma9
         zone: [geneva-a, geneva-b, geneva-c]
         dataVolume: {sizeGiB: 1000, type: io1, mount: /build}
-        protect: [alibuild03, alibuild09] # their volumes hold the packages and the logs
+        protect: [alibuild03] # its volume holds the packages
       "alirelval[01-04]":
         kind: openstack
         project: tests
         flavor: hep2.24
-        image: debian12
+        image: alma9
         zone: [geneva-a, geneva-b, geneva-c]
         dataVolume: {sizeGiB: 500, mount: /build}
       "alimetal[01-03]": {kind: bareMetal, address: "198.51.100.[1-3]", zone: hall-c}
       "alientest[02,06-07]": {kind: bareMetal, address: "198.51.100.[12,16-17]", zone: hall-v, ssh: {user: aliprod}}
       alissandra01: {kind: bareMetal, address: 198.51.100.21, zone: hall-v, ssh: {user: aliprod}}
-      alicvmfs01: {kind: bareMetal, address: 198.51.100.31, zone: hall-c, protect: true} # stratum 0 of CVMFS
+      alicvmfs01: {kind: bareMetal, address: 198.51.100.31, zone: hall-c, protect: true} # stratum 0 of CVMFS, on Debian 12
     # ---- Mesos
     zookeeper:
       members: {alimesos01: 1, alimesos02: 2, alimesos03: 3}
@@ -93,32 +86,36 @@ config:
     masters:
       members: ["alimesos[01-03]"]
       workDir: /data/mesos/master
+      setup: [{name: dds, scriptFile: prod/setup/dds.sh}]
     pools:
       build:
         hosts: ["alibuild[01-12]"]
         attributes: {type: build}
         resources: {cpus: 23, memMiB: 43000, diskMiB: 600000}
-        overrides:
-          alibuild09: {attributes: {disk: logs}, resources: {ports: [9200-9200, 31000-32000]}}
+        packages: # what O2's recipes take from the system; they build their own compiler with these
+          [gcc, gcc-c++, gcc-gfortran, make, patch, bison, flex, autoconf, automake, libtool, texinfo, gettext-devel, perl,
+           which, file, bzip2, xz, unzip, ncurses-devel, mesa-libGLU-devel, libX11-devel, libXext-devel, libXft-devel,
+           libXpm-devel, libXi-devel, libXcursor-devel, libXinerama-devel, libXrandr-devel]
         maxUnavailable: 2
         drainGraceSec: 7200
         dataDir: /build/mesos
-        containerizers: [docker, mesos]
-        setup: [{name: agent, scriptFile: prod/setup/agent.sh}] # installs Docker and CVMFS
+        setup: [{name: agent, scriptFile: prod/setup/agent.sh}] # EPEL, CVMFS, XRootD and CCTools
       relval:
         hosts: ["alirelval[01-04]"]
         attributes: {type: relval}
         resources: {cpus: 23, memMiB: 43000, diskMiB: 300000}
         drainGraceSec: 7200
         dataDir: /build/mesos
-        containerizers: [docker, mesos]
-        setup: [{name: agent, scriptFile: prod/setup/agent.sh}]
+        setup:
+          - {name: agent, scriptFile: prod/setup/agent.sh}
+          - name: proxy
+            scriptFile: prod/setup/proxy.sh
+            environment: {CERTIFICATE: "${secret:robot-certificate}", KEY: "${secret:robot-key}"}
       metal:
         hosts: ["alimetal[01-03]"]
         attributes: {type: metal}
         resources: {cpus: 31, memMiB: 120000, diskMiB: 1500000}
         dataDir: /build/mesos
-        containerizers: [docker, mesos]
         setup: [{name: agent, scriptFile: prod/setup/agent.sh}]
       shared: # with the grid: half of each machine
         hosts: ["alientest[02,06-07]", alissandra01]
@@ -126,31 +123,18 @@ config:
         resources: {cpus: 16, memMiB: 64000, diskMiB: 500000}
         overrides:
           alissandra01: {resources: {cpus: 32, memMiB: 128000}}
-        containerizers: [docker, mesos]
-        setup: [{name: agent, scriptFile: prod/setup/agent.sh}]
-      jenkins: # reserved for Jenkins' own server
-        hosts: [alijenkins01]
-        attributes: {type: jenkins}
-        resources: {cpus: 3, memMiB: 6500, diskMiB: 30000}
-        defaultRole: jenkins
-        dataDir: /build/mesos
-        containerizers: [docker, mesos]
         setup: [{name: agent, scriptFile: prod/setup/agent.sh}]
     # ---- Who may run what, and how much
     taskUsers: separate # every agent gets a user for each framework's tasks, such as task-marathon
     frameworks:
-      marathon: {roles: [services, jenkins], users: [task-marathon, root]} # root for the apps in images
+      marathon: {roles: [services]}
       metronome: {roles: [builds]}
-      jenkins: # its Mesos plug-in, which starts Jenkins' agents, has no login and connects through a relay
-        roles: [ci]
-        relay: {hosts: [alijenkins01], users: [1000]} # the user in Jenkins' image
       workqueue: {roles: [relval, montecarlo]}
       dds: {roles: [dds]}
       analysis: {roles: [analysis]}
     quotas:
       services: {guarantees: {cpus: 24, memMiB: 64000}}
       builds: {limits: {cpus: 240}}
-      ci: {limits: {cpus: 80}}
       dds: {limits: {cpus: 64}}
       analysis: {limits: {cpus: 120}}
     weights: {relval: 3, analysis: 2} # a release that waits for its validation comes first
@@ -173,7 +157,7 @@ config:
     loadBalancer:
       hosts: ["alifrontend[01-02]"]
       tls: {names: ["*.alice.example.org"]}
-    discovery: {hosts: ["alimesos[01-03]"]} # your DNS forwards names such as elasticsearch-logs.marathon.mesos here
+    discovery: {hosts: ["alimesos[01-03]"]} # your DNS forwards names such as pages-web.marathon.mesos here
     # ---- Monitoring and backups
     monitoring:
       hosts: ["alifrontend[01-02]"]
@@ -185,13 +169,12 @@ config:
       programs: true # also Mesos, Marathon and Metronome, whose downloads may disappear
       timer: {to: "s3://alice-backups/mesos"}
       data:
-        jenkins: {app: /jenkins/server, path: /build/jenkins, pool: jenkins, exclude: [workspace]}
         builds: {workload: builds}
         notebooks: {workload: analysis}
         validations: {workload: validations}
         productions: {workload: productions}
     workloads:
-      # ---- Builds: every night, for a tag, and for each pull request; good ones go to CVMFS and into RPMs
+      # ---- Builds: every night, for each tag, and for each pull request; good ones go to CVMFS and into RPMs
       builds:
         store: {host: alibuild03, dir: /build/store}
         mirror:
@@ -215,10 +198,12 @@ config:
             defaults: o2
             schedule: {cron: "0 1 * * *", timezone: Europe/Zurich}
             qa: {command: 'sh "$RECIPES/qa/o2.sh"', timeoutSec: 7200}
-          tagged: # pulumi-mesos build tagged
+          tagged:
+            follow: {source: o2, tags: "v*"}
+            waitFor: [physics] # `latest` and the RPMs wait for this validation
             builders: [slc9]
             size: large
-            recipes: {source: alidist, ref: O2-v1}
+            recipes: {source: alidist, ref: master}
             packages: [O2]
             defaults: o2
             qa: {command: 'sh "$RECIPES/qa/o2.sh"', timeoutSec: 7200}
@@ -242,43 +227,43 @@ config:
             packages: {formats: [rpm], name: alisw}
       # ---- Release validation and Monte Carlo, on workers that exist only while tasks wait
       workQueue:
-        cctools: /cvmfs/sw.example.org/cctools # one version for the catalog, the campaigns and all workers
+        cctools: /opt/cctools # one version for the catalog, the campaigns and all workers
         catalog: {hosts: [alirelval03]}
         members: ["alimesos[01-02]"]
         roles: {montecarlo: "production-.*"}
         filling: {roles: [montecarlo, relval]} # they use every free core, and give way in this order
         lifeSec: 14400
+        environment: {X509_CERT_DIR: /cvmfs/grid.example.org/etc/grid-security/certificates}
         sizes:
           - {name: small, cores: 1, memMiB: 2000, diskMiB: 10000}
           - {name: large, cores: 8, memMiB: 16000, diskMiB: 40000}
-      validations:
-        o2-v1:
+      validations: # o2-relval and o2-mc stand for your own programs in the release
+        physics:
+          release: tagged # each of its runs gets a verdict
           host: alirelval01
-          dir: /build/validations/o2-v1
+          dir: /build/validations/physics
           inputs:
             - root://eos.example.org//alice/raw/run1.root
             - root://eos.example.org//alice/raw/run2.root
             - root://eos.example.org//alice/raw/run3.root
-          upload: root://eos.example.org//alice/release-validation/o2-v1
           credentials: [{file: /etc/grid-security/proxy.pem, hours: 12}]
           resources: {cores: 8, memMiB: 16000, diskMiB: 40000}
           timeLimitSec: 7200
-          requires:
-            onWorkers: {paths: [/cvmfs/sw.example.org/O2/v1]} # waits until the release is published
-            credential: {file: /etc/grid-security/proxy.pem, days: 7}
-            freeMiB: 100000
           stages:
-            - {name: reconstruction, kind: each, command: "/cvmfs/sw.example.org/O2/v1/reco {input} {output}", extension: root}
-            - {name: merge, kind: merge, command: "/cvmfs/sw.example.org/O2/v1/merge {output} {inputs}", extension: root}
-            - {name: qa, kind: each, command: "/cvmfs/sw.example.org/O2/v1/qa {input} {output}", extension: json, verdict: true}
+            - {name: reconstruction, kind: each, command: "o2-relval reconstruct {input} {output}", extension: root}
+            - {name: merge, kind: merge, command: "o2-relval merge {output} {inputs}", extension: root}
+            - {name: compare, kind: each, command: "o2-relval compare {reference} {input} {output}", extension: txt, verdict: true}
       productions:
         minimum-bias:
+          release: tagged # begins with its `latest`, and stays with that run
           host: alirelval02
+          port: 9124 # with ports of its own, it can also share a host with the validation
+          statusPort: 9181
           dir: /build/productions/minimum-bias
           jobs: 10000
           eventsPerJob: 2000
           seed: 1
-          command: "/cvmfs/sw.example.org/O2/v1/sim {seed} {events} {output}"
+          command: "o2-mc {seed} {events} {output}"
           extension: root
           resources: {memMiB: 2000, diskMiB: 4000}
           timeLimitSec: 7200
@@ -288,6 +273,7 @@ config:
       dds:
         members: ["alimesos[02-03]"]
         port: 9095
+        tools: {setup: /opt/dds/DDS_env.sh}
         submissions: {from: [203.0.113.64/26], agents: 16}
       # ---- Analysis: a JupyterLab for each working group, and Dask workers on demand
       analysis:

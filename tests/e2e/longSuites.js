@@ -35,6 +35,7 @@ module.exports = {
     lostSources: "a disaster, after the downloads of all programs have disappeared",
     mesosTls: "TLS is turned on step by step, once",
     mixedSystems: "makes hosts of other systems, each with a tree and packages of its own",
+    modelSite: "deploys Pulumi.prod.yaml on hosts of its own, and takes three tags through it",
     monitoring: "waits for alerts to come and go",
     newSite: "a second site from nothing, with a registry and Docker",
     onCall: "breaks work and hosts, and waits for the status to follow",

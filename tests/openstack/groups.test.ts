@@ -26,7 +26,13 @@ test("the model site's groups, rules and ports fit the stock quotas of two proje
             else host["address"] = String(host["address"]).replace("198.51.100.", "10.77.0.2");
     });
     await model.init();
-    for (const name of ["forge-token", "backup-s3-access-key", "backup-s3-secret-key"])
+    for (const name of [
+        "forge-token",
+        "backup-s3-access-key",
+        "backup-s3-secret-key",
+        "robot-certificate",
+        "robot-key",
+    ])
         await model.run("config", "set", "--secret", name, "unused");
     const types = [
         "openstack:Project",
@@ -42,7 +48,7 @@ test("the model site's groups, rules and ports fit the stock quotas of two proje
     const projects = JSON.parse(await openstack("list", "lab-one", "lab-two")) as Holdings[];
     expect(projects.map(({ securityGroups }) => securityGroups.length)).toEqual([10, 4]);
     // As many as for the file itself, in tests/unit/site/securityRules.test.ts.
-    expect((await model.idsInState()).get("networking/secGroupRule:SecGroupRule")).toHaveLength(60 + 33);
+    expect((await model.idsInState()).get("networking/secGroupRule:SecGroupRule")).toHaveLength(56 + 30);
     await expectNoOrphans(model);
 });
 

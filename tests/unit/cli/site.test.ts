@@ -139,7 +139,7 @@ test("check names the placeholders of the example site, each kind once in a file
         "openstack.networks.campus.cidr",
         "backup.recipients[0]",
     ]);
-    expect(warnings).toContainEqual(expect.objectContaining({ file: "prod/apps/jenkins.yaml", line: 13 }));
+    expect(warnings).toContainEqual(expect.objectContaining({ file: "prod/apps/pages.json", line: 3 }));
     expect(warnings).toContainEqual(expect.objectContaining({ file: "prod/setup/agent.sh", line: 3 }));
 });
 

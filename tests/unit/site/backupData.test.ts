@@ -83,21 +83,23 @@ function planModelSite(changes: Tree) {
 }
 
 test("check lists the data that no backup covers", () => {
-    expect(planModelSite({}).work.unsavedData).toEqual(["/build/logs of /logs/elasticsearch"]);
+    expect(planModelSite({}).work.unsavedData).toEqual([]);
     expect(planModelSite({ "backup data": undefined }).work.unsavedData).toEqual(
-        expect.arrayContaining(["/build/jenkins of /jenkins/server", "/build/store of /builds/store"]),
+        expect.arrayContaining(["/build/store of /builds/store"]),
     );
 });
 
-test("the data of jobs is listed too", () => {
+test("the data of apps and jobs is listed too", () => {
     const { site, plan } = planModelSite({});
     const volumes = [{ containerPath: "/out", hostPath: "/srv/dumps", mode: "RW" }];
     const job = { kind: "job" as const, source: "dump.json", definition: { id: "dump", run: { volumes } } };
     expect(listUnsavedData(site, plan, [job], [])).toContain("/srv/dumps of dump");
+    const app = { kind: "app" as const, source: "db.json", definition: { id: "/db", container: { volumes } } };
+    expect(listUnsavedData(site, plan, [app], [])).toContain("/srv/dumps of /db");
 });
 
 test("in a rehearsal of the model site, nothing acts by itself, and nothing is protected", () => {
-    const apps = ["/logs/kibana", "/builds/store"];
+    const apps = ["/web/pages", "/builds/store"];
     const { plan, work } = planModelSite({ rehearsal: { apps }, "monitoring alertmanagers": ["pager.test:9093"] });
     const { items, jobs } = listAllWork(work);
     expect([items.map(({ id }) => id), items.flatMap(({ after }) => after), jobs]).toEqual([apps, [], []]);
@@ -108,9 +110,10 @@ test("in a rehearsal of the model site, nothing acts by itself, and nothing is p
 });
 
 test("only what a rehearsal starts must fit on its hosts", () => {
-    const rehearse = (app: string) => planModelSite({ rehearsal: { apps: [app] }, "pools build overrides": undefined });
-    expect(rehearse("/logs/kibana").work.items).toHaveLength(1);
-    expect(() => rehearse("/logs/elasticsearch")).toThrow("APP_FIT_CONSTRAINT");
+    const rehearse = (app: string) =>
+        planModelSite({ rehearsal: { apps: [app] }, "workloads builds store cpus": 30 });
+    expect(rehearse("/web/pages").work.items).toHaveLength(1);
+    expect(() => rehearse("/builds/store")).toThrow("APP_FIT");
 });
 
 test("a setup step runs once for each loss, and not because an earlier version left no record", () => {

@@ -42,7 +42,7 @@ test("declares every part of a site, and every workload", () => {
     ])
         expect(site.workloads).toHaveProperty(part, expect.anything());
     expect(plan.workloads.campaigns).toHaveLength(2);
-    expect([work.items.length, work.jobs.length, work.quotas.length]).toEqual([5, 3, 5]);
+    expect([work.items.length, work.jobs.length, work.quotas.length]).toEqual([1, 2, 4]);
 });
 
 test("every pool has the users of the frameworks' tasks, without listing them", () => {

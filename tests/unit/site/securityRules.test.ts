@@ -185,8 +185,8 @@ describe("the model site", () => {
         );
 
     test.each([
-        [{}, [60, 33]],
-        [withAddressGroups, [60, 24]],
+        [{}, [56, 30]],
+        [withAddressGroups, [55, 23]],
     ])("with %j it has %j rules, and new hosts add none", (security, counts) => {
         const { cloud } = planModel(security);
         expect(countRules(cloud)).toEqual(counts);

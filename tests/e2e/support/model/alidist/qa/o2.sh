@@ -1,0 +1,2 @@
+#!/bin/sh
+test "$("$INSTALLED/O2/latest/bin/o2-events" 1 5 | wc -l)" = 5

@@ -1,0 +1,91 @@
+/** The model site's stack in the tests' copy of the checkout, and what its servers report. */
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { stringify } from "yaml";
+import { readText, sendRequest } from "../../../../clients/http/request";
+import type { PublishedRun } from "../../../../clients/releases/types";
+import type { Status } from "../../../../workloads/campaigns/program/api";
+import { PYTHON } from "../analysis";
+import { addressOf } from "../hosts";
+import { copyDir, ROOT } from "../places";
+import { must } from "../processes";
+import type { StackOutputs } from "../stack";
+import { eventually, tell } from "../steps";
+import { applyOverlay, fillPlaceholders, listModelFiles, MODEL_HOSTS, type Surroundings } from "./overlay";
+import { onHost, read, scratch } from "./surroundings";
+
+const BALANCER = addressOf(MODEL_HOSTS.alifrontend);
+
+/** A command that must succeed. @returns its standard output */
+export function mesos(line: string, input?: string): Promise<string> {
+    tell(`pulumi-mesos ${line}`);
+    const env = { ...process.env, PULUMI_BACKEND_URL: `file://${scratch("state")}`, PULUMI_CONFIG_PASSPHRASE: "model" };
+    const args = ["cli/pulumi-mesos.mjs", ...line.split(" "), "-s", "prod"];
+    return must(process.execPath, args, { cwd: copyDir(), env, input, timeoutSec: 3000 });
+}
+
+export async function declareModel(around: Surroundings, secrets: Readonly<Record<string, string>>): Promise<void> {
+    for (const file of listModelFiles())
+        writeFileSync(join(copyDir(), "prod", file), fillPlaceholders(read(ROOT, "prod", file), around));
+    const site = applyOverlay(read(ROOT, "Pulumi.prod.yaml"), around);
+    writeFileSync(join(copyDir(), "Pulumi.prod.yaml"), stringify({ config: { "pulumi-mesos:site": site } }));
+    mkdirSync(scratch("state"));
+    await mesos("stack init");
+    for (const [name, value] of Object.entries(secrets)) await mesos(`config set --secret ${name}`, value);
+}
+
+type Outputs = StackOutputs & { readonly workloads: { readonly campaignTokens: Readonly<Record<string, string>> } };
+let outputs: Outputs | undefined;
+
+export const readOutputs = async (): Promise<Outputs> =>
+    (outputs ??= JSON.parse(await mesos("stack output --show-secrets --json")) as Outputs);
+
+export const urlOf = (host: string, port: number, path = "/"): string => `http://${addressOf(host)}:${port}${path}`;
+
+export async function fetchText(url: string, options: Parameters<typeof sendRequest>[1] = {}): Promise<string> {
+    const response = await sendRequest(new URL(url), { ...options, signal: AbortSignal.timeout(120_000) });
+    const text = await readText(response);
+    if ((response.statusCode ?? 500) >= 300) throw new Error(`${url}: HTTP ${response.statusCode} ${text}`);
+    return text;
+}
+
+export const fetchJson = async <T>(host: string, port: number, path = "/status.json"): Promise<T> =>
+    JSON.parse(await fetchText(urlOf(host, port, path))) as T;
+
+/** Repeats expectations until they hold. */
+export async function until<T>(what: string, check: () => Promise<T> | T): Promise<T> {
+    let failure: unknown;
+    const attempt = async (): Promise<{ value: T } | undefined> => {
+        try {
+            return { value: await check() };
+        } catch (error) {
+            failure = error;
+            return undefined;
+        }
+    };
+    const { value } = await eventually(what, attempt, { timeoutSec: 900, everyMs: 4000 }, () => String(failure));
+    tell(what);
+    return value;
+}
+
+export async function findRun(tag: string): Promise<PublishedRun> {
+    const { releases } = await fetchJson<{ releases: PublishedRun[] }>(MODEL_HOSTS.alibuild, 8731);
+    const [run, ...others] = releases.filter(({ version }) => version.startsWith(`O2 ${tag}-`));
+    if (run === undefined || others.length > 0) throw new Error(`${tag} has not one run: ${JSON.stringify(releases)}`);
+    return run;
+}
+
+export const readProduction = (): Promise<Status> => fetchJson(MODEL_HOSTS.alirelval, 9181);
+
+/** Runs a cell in a new kernel, through the load balancer. */
+export async function runCell(user: string, code: string): Promise<unknown> {
+    const { authorities, workloads } = await readOutputs();
+    const { url = "", token = "" } = workloads.notebooks?.[user] ?? {};
+    const { host } = new URL(url);
+    const headers = { Host: host, Authorization: `token ${token}` };
+    const answer = await fetchText(`https://${BALANCER}/api/kernels`, { method: "POST", headers, ca: authorities });
+    const { id: kernel } = JSON.parse(answer) as { id: string };
+    await onHost(MODEL_HOSTS.alimetal, "cat >run_cell.py", read(__dirname, "../analysis/run_cell.py"));
+    const request = JSON.stringify({ host, token, authorities, balancer: BALANCER, kernel, code });
+    return JSON.parse(await onHost(MODEL_HOSTS.alimetal, `${PYTHON} run_cell.py`, request));
+}
