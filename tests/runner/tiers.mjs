@@ -225,7 +225,6 @@ const onPython36 = (part) => ({
 const onSystemPython = (version) =>
     commandSuite(
         `Python ${version}`,
-        ["ansible-templates/library", "programs", "workloads", "tests/pythons"],
         async (run) =>
             withVariables(run, await preparePython(version))("npx", [
                 "jest",
