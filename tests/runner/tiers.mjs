@@ -20,6 +20,7 @@ import {
 } from "./conda.mjs";
 import { isUnderCi } from "./limit.js";
 import { prepareBackupVersions } from "./otherDebians.mjs";
+import { ensurePromtool } from "./promtool.mjs";
 import { commandSuite, jestSuites, nodeSuites, outcome, withVariables } from "./suites.mjs";
 
 /**
@@ -167,6 +168,7 @@ async function withPrograms(run, work) {
     await tryToPrepare("the tests of the load balancer", () =>
         ensurePackages([{ file: "/usr/sbin/haproxy", package: "haproxy" }]),
     );
+    await tryToPrepare("the tests of alerts", ensurePromtool);
     await tryToPrepare("some tests of file formats", () =>
         ensurePackages([...javaPackages, { command: "systemd-analyze", package: "systemd" }]),
     );

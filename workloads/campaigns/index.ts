@@ -6,6 +6,7 @@ import { dropped } from "../../site/rehearsal/fieldClass";
 import type { SiteConfig } from "../../site/schema";
 import type { Needs, WorkloadData } from "../../site/workloads/needs";
 import type { Parts, Workload } from "../../site/workloads/workload";
+import { listCampaignAlerts } from "./alerts";
 import { checkCampaigns } from "./checks";
 import { checkMixedVersions } from "./mixedVersions";
 import { campaignUnit, NOT_SAVED } from "./paths";
@@ -47,6 +48,7 @@ function listNeeds(site: SiteConfig): Partial<Needs> {
                 value: config.statusPort,
                 audience: "web",
                 title: "campaign page",
+                page: `${kind === "validations" ? "validation" : "production"} ${name}`,
                 protection: "token for logs, results and actions",
             },
         ],
@@ -69,6 +71,7 @@ function listNeeds(site: SiteConfig): Partial<Needs> {
 const listParts = (plan: WorkloadsPlan): Partial<Parts> => ({
     services: plan.campaigns.map(({ member }) => member),
     pages: plan.campaigns.map(({ name, url }) => ({ title: `campaign ${name}`, url })),
+    alerts: plan.campaigns.flatMap(listCampaignAlerts).map((alert) => ({ group: "campaigns", alert })),
 });
 
 export const campaigns: Workload = {

@@ -1,7 +1,8 @@
 import { parseRoles } from "../../../../clients/mesos/state";
-import { listRoleCells, parsePeriod } from "../../../../cli/status/shares";
-import { listRoleShares } from "../../../../operations/observe/shares/roles";
+import { parsePeriod } from "../../../../cli/status/shares";
+import { listRoleShares } from "../../../../operations/observe/shares/roleShares";
 import type { SiteStatus } from "../../../../operations/observe/status/model";
+import { listRoleCells } from "../../../../operations/observe/view/roles";
 import { findWaitingRuns } from "../../../../programs/sharing/waiting";
 
 test("a role is listed if it uses something or waits, with its projects", () => {
