@@ -162,6 +162,9 @@ config:
     monitoring:
       hosts: ["alifrontend[01-02]"]
       alertmanagers: ["alertmanager.example.org:9093"]
+    frontPage: # the releases, the work and the shares, for administrators and physicists
+      hosts: ["alifrontend[01-02]"]
+      from: [203.0.113.0/26, 203.0.113.128/25]
     backup:
       recipients: [age1qqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqq] # from age-keygen
       s3: {endpoint: "https://s3.example.org"}

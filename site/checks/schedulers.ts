@@ -1,4 +1,5 @@
 /** `marathon` and `metronome`: servers, settings, HTTPS and paths in ZooKeeper. */
+import { metronomeNetworks } from "../plan/firewall";
 import { formatPath } from "../fieldPath";
 import { resolveMembers } from "../plan/hosts";
 import { marathonSettings, metronomeSettings } from "../plan/schedulers";
@@ -171,6 +172,23 @@ function checkLaunchTimeouts({ pools, marathon, metronome }: SiteConfig, report:
     }
 }
 
+/** Only a warning: Pulumi may run on a host that the firewall admits for another reason. */
+function checkMetronomeAdmits({ site, hosts }: CheckInput, report: Report): void {
+    const { metronome } = site;
+    if (metronome?.members === undefined || !metronome.access.restricted || metronomeNetworks(site)?.length !== 0)
+        return;
+    if ([...hosts.values()].some(({ connection }) => connection.jump !== undefined)) return;
+    report.addWarning(
+        "METRONOME_CLOSED",
+        "metronome.access.networks",
+        "admits no machine outside the site, so `up` cannot reach Metronome from there",
+        {
+            value: [],
+            fix: "add the network of the machine that runs Pulumi",
+        },
+    );
+}
+
 /** Checks `marathon`, `metronome` and the lifetimes of the site's own certificates. */
 export function checkSchedulers(input: CheckInput, report: Report): void {
     const { site } = input;
@@ -198,4 +216,5 @@ export function checkSchedulers(input: CheckInput, report: Report): void {
     checkZooKeeperPaths(site, report);
     checkDistinct(site, report);
     checkLaunchTimeouts(site, report);
+    checkMetronomeAdmits(input, report);
 }

@@ -80,7 +80,9 @@ beforeAll(async () => {
     };
     await Promise.all([startServers(around), declareModel(around, secrets)]);
     expect(await mesos("check --json")).not.toMatch(/PLACEHOLDER|PREREQUISITE/);
-    expect(await mesos("up --yes --skip-preview --suppress-outputs")).not.toMatch(/the host has no|PRIVATE KEY/);
+    expect(await mesos("up --yes --skip-preview --suppress-outputs")).not.toMatch(
+        /the host has no|no such property|PRIVATE KEY/,
+    );
 });
 
 afterAll(async () => {

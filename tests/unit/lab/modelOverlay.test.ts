@@ -6,7 +6,7 @@ import { isObject, type JsonObject } from "../../../common/json";
 import { findStackPlaceholders } from "../../../site/checks/placeholders";
 import { parseStack } from "../../../site/load";
 import { applyOverlay, fillPlaceholders, listModelFiles, type Surroundings } from "../../e2e/support/model/overlay";
-import { planOf } from "../site/sites";
+import { changed, planOf, warningsOf } from "../site/sites";
 
 const root = join(__dirname, "../../..");
 const model = readFileSync(join(root, "Pulumi.prod.yaml"), "utf8");
@@ -24,6 +24,7 @@ const ALLOWED = [
     // Hosts and their numbers.
     /^(hosts|ssh|openstack)\b|\.(host|hosts|members)(\.\w+)?$/,
     /^pools\.(kernel|shared\.overrides|\w+\.systemdSupport|\w+\.resources\.cpus)$/,
+    /^metronome\.access\.networks$/,
     // Sources of programs.
     /^distribution\b|^pools\.build\.packages$/,
     /^(marathon|metronome)\.(image|tarball|package|program|javaOptions|heapMiB)\b/,
@@ -43,8 +44,8 @@ function listChanges(before: unknown, after: unknown, path: readonly string[] = 
     return isFilled || isDeepStrictEqual(before, after) ? [] : [path.join(".")];
 }
 
-const listForbidden = (changed: unknown): string[] =>
-    listChanges(parseStack(model).config, changed).filter((path) => !ALLOWED.some((pattern) => pattern.test(path)));
+const listForbidden = (overlaid: unknown): string[] =>
+    listChanges(parseStack(model).config, overlaid).filter((path) => !ALLOWED.some((pattern) => pattern.test(path)));
 
 test("the overlay changes only what is allowed, and gives a valid site", () => {
     expect(listForbidden(site)).toEqual([]);
@@ -62,7 +63,13 @@ test.each([
 test("no placeholder is left, and only their lines change in prod/", () => {
     const texts = listModelFiles().map((file) => readFileSync(join(root, "prod", file), "utf8"));
     const filled = texts.flatMap((text) => fillPlaceholders(text, around).split("\n"));
-    const changed = texts.flatMap((text) => text.split("\n")).filter((line, index) => line !== filled[index]);
-    expect(changed.filter((line) => !hasPlaceholder(line))).toEqual([]);
+    const edited = texts.flatMap((text) => text.split("\n")).filter((line, index) => line !== filled[index]);
+    expect(edited.filter((line) => !hasPlaceholder(line))).toEqual([]);
     expect([site, ...filled].filter(hasPlaceholder)).toEqual([]);
+});
+
+test("a model that loses its administrators with the cloud is warned that Metronome is out of reach", () => {
+    const closed = changed({ "metronome access networks": [] }, structuredClone(site));
+    const isWarned = [site, closed].map((one) => warningsOf(one).some(({ code }) => code === "METRONOME_CLOSED"));
+    expect(isWarned).toEqual([false, true]);
 });

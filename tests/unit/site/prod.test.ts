@@ -30,7 +30,15 @@ test("has three masters in three zones, and about 500 cores", () => {
 });
 
 test("declares every part of a site, and every workload", () => {
-    for (const part of ["marathon", "metronome", "loadBalancer", "discovery", "monitoring", "backup.timer"])
+    for (const part of [
+        "marathon",
+        "metronome",
+        "loadBalancer",
+        "discovery",
+        "monitoring",
+        "frontPage",
+        "backup.timer",
+    ])
         expect(site).toHaveProperty(part, expect.anything());
     for (const part of [
         "builds.releases.daily",

@@ -48,7 +48,8 @@ export const fillPlaceholders = (text: string, around: Surroundings): string =>
         .replaceAll(/(eos|alertmanager)\.example\.org/g, addressOf(OUTSIDE))
         .replaceAll("squid.example.org", addressOf(MODEL_HOSTS.alicvmfs))
         .replaceAll("example.org", DOMAIN)
-        .replaceAll(/203\.0\.113\.\d+\/\d+/g, GATEWAY.replace(/1$/, "0/24"));
+        .replaceAll("203.0.113.64/26", `${addressOf(MODEL_HOSTS.alimesos)}/32`)
+        .replaceAll("203.0.113.", GATEWAY.replace(/1$/, ""));
 
 function replaceHosts(site: Site, hasOwnKernel: boolean): void {
     const names = [...Object.values(MODEL_HOSTS), ...(hasOwnKernel ? [OWN_KERNEL] : [])];
@@ -57,6 +58,9 @@ function replaceHosts(site: Site, hasOwnKernel: boolean): void {
     );
     site.zookeeper.members = { [MODEL_HOSTS.alimesos]: 1 };
     site["ssh"] = baseSite()["ssh"];
+    const { security } = site["openstack"] as { security: { admins: string[] } };
+    // The cloud's administrators may reach Metronome.
+    Object.assign(site["metronome"] as object, { access: { networks: security.admins } });
     delete site["openstack"];
     const { build, relval, metal, shared } = site.pools;
     if (!build || !relval || !metal || !shared) throw new Error("the overlay does not know the model's pools");
