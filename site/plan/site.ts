@@ -1,6 +1,7 @@
 /** Makes the plan of a whole site. */
 import type { Issue } from "../../common/issue";
 import type { SiteConfig } from "../schema";
+import { planPrerequisites } from "../workloads/prerequisites";
 import { listSchedulerPlans, workloads } from "../workloads/workload";
 import { planAgents } from "./agents";
 import { planAutoscaler } from "./autoscaler";
@@ -31,6 +32,7 @@ import { planDataBackups } from "./dataBackups";
 
 function planPools(context: PlanContext): PoolPlan[] {
     const { site } = context;
+    const withPrerequisites = planPrerequisites(site);
     return Object.entries(site.pools).map(([name, pool]) => ({
         name,
         agents: planAgents(context, name, pool).map((agent) =>
@@ -38,7 +40,10 @@ function planPools(context: PlanContext): PoolPlan[] {
             requireMounts(
                 workloads
                     .list()
-                    .reduceRight((spec, { extendAgent }) => extendAgent?.(context, name, spec) ?? spec, agent),
+                    .reduceRight(
+                        (spec, { extendAgent }) => extendAgent?.(context, name, spec) ?? spec,
+                        withPrerequisites(agent),
+                    ),
             ),
         ),
         autoscale: pool.autoscale,

@@ -30,7 +30,15 @@ test("has three masters in three zones, and about 500 cores", () => {
 });
 
 test("declares every part of a site, and every workload", () => {
-    for (const part of ["marathon", "metronome", "loadBalancer", "discovery", "monitoring", "backup.timer"])
+    for (const part of [
+        "marathon",
+        "metronome",
+        "loadBalancer",
+        "discovery",
+        "monitoring",
+        "frontPage",
+        "backup.timer",
+    ])
         expect(site).toHaveProperty(part, expect.anything());
     for (const part of [
         "builds.releases.daily",
@@ -42,7 +50,7 @@ test("declares every part of a site, and every workload", () => {
     ])
         expect(site.workloads).toHaveProperty(part, expect.anything());
     expect(plan.workloads.campaigns).toHaveLength(2);
-    expect([work.items.length, work.jobs.length, work.quotas.length]).toEqual([5, 3, 5]);
+    expect([work.items.length, work.jobs.length, work.quotas.length]).toEqual([1, 2, 4]);
 });
 
 test("every pool has the users of the frameworks' tasks, without listing them", () => {
