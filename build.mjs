@@ -100,6 +100,7 @@ export const bundles = {
     "bin/verbs/ci.js": { entry: "cli/ci/command.ts", ...verb },
     "bin/verbs/comment.js": { entry: "cli/report/comment.ts", ...verb },
     "bin/verbs/demo.js": { entry: "cli/demo/cli.ts", ...verb },
+    "bin/verbs/discard.js": { entry: "cli/rescue/discard.ts", ...verb },
     "bin/verbs/engine.js": { entry: "cli/passThrough.ts", ...verb },
     "bin/verbs/exec.js": { entry: "cli/exec/command.ts", ...verb },
     "bin/verbs/export.js": { entry: "cli/export/cli.ts", ...verb },

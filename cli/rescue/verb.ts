@@ -146,6 +146,24 @@ const stateVerb = () =>
         },
     });
 
+const discardVerb = () =>
+    stackVerb("discard", {
+        summary: "remove the tasks and volumes that a lost framework has left",
+        changesSite: changesStack({}),
+        errorStatus: 1,
+        exitStatuses: {
+            0: "they are gone",
+            1: "it lacks its consent, or has failed",
+            2: "wrong usage, or there is no such orphan",
+        },
+    })
+        .argument("<FRAMEWORK>", "the id of an orphan, as status lists it")
+        .addOption(clusterOption())
+        .action(async (id, options) => {
+            const { runDiscard } = await import("./discard");
+            await runDiscard(id, options);
+        });
+
 export const adoptVerb = () =>
     declareVerb("adopt", {
         title: "adopt",
@@ -161,7 +179,10 @@ export const backupVerb = () =>
         .addCommand(inspectVerb());
 
 export const restoreVerb = () =>
-    restoreSiteVerb().summary("restore what is lost; also: restore state").addCommand(stateVerb());
+    restoreSiteVerb()
+        .summary("restore what is lost; also: restore state, restore discard")
+        .addCommand(stateVerb())
+        .addCommand(discardVerb());
 
 /** `npm run rescue`, which has all of them side by side. */
 export function rescueVerb() {

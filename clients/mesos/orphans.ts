@@ -25,21 +25,43 @@ async function list(api: OperatorApi, what: "agents" | "frameworks" | "tasks"): 
     return objectsIn(asObject(answer[`get_${what}`])[what]);
 }
 
-/** For Mesos, a volume belongs to a role. Marathon labels its volumes with its id, and uses no others. */
-export async function listMarathonVolumes(api: OperatorApi): Promise<FrameworkVolume[]> {
-    return (await list(api, "agents")).flatMap((agent) =>
-        objectsIn(agent["total_resources"]).flatMap((resource) => {
-            const { labels } = asObject(objectsIn(resource["reservations"]).at(-1)?.["labels"]);
-            const frameworkId = valueOf(objectsIn(labels).find(({ key }) => key === reservationLabels.framework));
-            const volumes = volumesIn([resource], asString(asObject(agent["agent_info"])["hostname"]));
-            return frameworkId === "" ? [] : volumes.map((volume) => ({ ...volume, frameworkId }));
-        }),
-    );
+/** For Mesos, a reservation belongs to a role. Marathon labels its own with its id, and uses no others. @returns "" for those */
+function frameworkOf(resource: JsonObject): string {
+    const { labels } = asObject(objectsIn(resource["reservations"]).at(-1)?.["labels"]);
+    return valueOf(objectsIn(labels).find(({ key }) => key === reservationLabels.framework));
 }
 
-/** @throws {UserError} when the masters do not answer */
-export async function listOrphans(api: OperatorApi): Promise<OrphanedFramework[]> {
-    const [listed, volumes] = await Promise.all([list(api, "frameworks"), listMarathonVolumes(api)]);
+const resourcesOf = (agent: JsonObject): JsonObject[] => objectsIn(agent["total_resources"]).filter(frameworkOf);
+
+const volumesOf = (agent: JsonObject): FrameworkVolume[] =>
+    resourcesOf(agent).flatMap((resource) =>
+        volumesIn([resource], asString(asObject(agent["agent_info"])["hostname"])).map((volume) => ({
+            ...volume,
+            frameworkId: frameworkOf(resource),
+        })),
+    );
+
+export const listMarathonVolumes = async (api: OperatorApi): Promise<FrameworkVolume[]> =>
+    (await list(api, "agents")).flatMap(volumesOf);
+
+/** Those of one Marathon, including its volumes. */
+export async function listReservations(
+    api: OperatorApi,
+    frameworkId: string,
+): Promise<{ agentId: string; resources: JsonObject[] }[]> {
+    return (await list(api, "agents")).flatMap((agent) => {
+        const resources = resourcesOf(agent).filter((resource) => frameworkOf(resource) === frameworkId);
+        return resources.length === 0 ? [] : { agentId: valueOf(asObject(agent["agent_info"])["id"]), resources };
+    });
+}
+
+/**
+ * @param countsReservations also lists those that have left nothing but reservations
+ * @throws {UserError} when the masters do not answer
+ */
+export async function listOrphans(api: OperatorApi, countsReservations = false): Promise<OrphanedFramework[]> {
+    const [listed, agents] = await Promise.all([list(api, "frameworks"), list(api, "agents")]);
+    const volumes = agents.flatMap(volumesOf);
     const frameworks = listed.map(({ framework_info: info, connected }) => ({
         id: valueOf(asObject(info)["id"]),
         name: asString(asObject(info)["name"]),
@@ -50,6 +72,7 @@ export async function listOrphans(api: OperatorApi): Promise<OrphanedFramework[]
     const tasks = connected.length === frameworks.length ? [] : await list(api, "tasks");
     const ownerOf = (task: JsonObject): string => valueOf(task["framework_id"]);
     const ids = new Set([...tasks.map(ownerOf), ...volumes.map(({ frameworkId }) => frameworkId)]);
+    if (countsReservations) for (const resource of agents.flatMap(resourcesOf)) ids.add(frameworkOf(resource));
     for (const { id } of connected) ids.delete(id);
     return [...ids].sort().map((id) => {
         const name = frameworks.find((framework) => framework.id === id)?.name;

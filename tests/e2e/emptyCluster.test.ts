@@ -1,18 +1,15 @@
 /** Servers lose their data, and `up` reaches them before `restore` does. The tests build on each other. */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { SiteStatus } from "../../operations/observe/status/model";
-import { leadingMaster } from "./support/endpoints";
-import { addressOf, AGENTS, on, QUORUM } from "./support/hosts";
+import { AGENTS, on, QUORUM } from "./support/hosts";
 import { ROOT } from "./support/places";
-import { must } from "./support/processes";
 import { database, keyFile, listSleepers, readVolumes, setUpBackups, sleeper } from "./support/rebuild";
 import { refused, succeeds } from "./support/rescue";
 import { healthy, onTheLabThroughout } from "./support/site";
-import { failingUp, NOW, outputs, pulumi } from "./support/stack";
+import { failingUp, NOW, pulumi } from "./support/stack";
 import { eventually, tell } from "./support/steps";
-import { startVerb } from "./support/verbs";
+import { mustVerb, startVerb, tryVerb } from "./support/verbs";
 import { declareServices, FIRST, marathonPassword, removeDefinitions, runningTasks, write } from "./support/work";
 
 const TIMEOUT_MS = 1_200_000;
@@ -122,28 +119,14 @@ test(
 );
 
 test(
-    "the runbook removes the volume that the empty cluster has left",
+    "`restore discard` removes the volume that the empty cluster has left",
     async () => {
         const orphans = (await readStatus()).work?.filter(({ kind }) => kind === "orphan") ?? [];
         expect(orphans.map(({ text }) => text)).toEqual([expect.stringContaining("for 1 volume (/e2e/db)")]);
-        const [address, { operator }] = [addressOf((await leadingMaster()) ?? FIRST), await outputs()];
-        const home = mkdtempSync(join(tmpdir(), "pulumi-mesos-orphans-"));
-        try {
-            writeFileSync(
-                join(home, ".netrc"),
-                `machine ${address} login ${operator.principal} password ${operator.secret}\n`,
-            );
-            const variables = [
-                `HOME=${home}`,
-                "no_proxy=*",
-                `MASTER=http://${address}:5050`,
-                `ID=${orphans[0]?.name ?? ""}`,
-            ];
-            const output = await must("env", [...variables, "sh", "-c", readCommands("empty-cluster.md")]);
-            expect(output.trim()).toBe("No framework found with specified ID");
-        } finally {
-            rmSync(home, { recursive: true });
-        }
+        const id = orphans[0]?.name ?? "";
+        expect((await tryVerb("restore", "discard", id)).text).toContain(`lab:forget:${id}`);
+        process.env["PULUMI_MESOS_CONFIRM"] = `lab:forget:${id}`;
+        await mustVerb("restore", "discard", id).finally(() => delete process.env["PULUMI_MESOS_CONFIRM"]);
         expect((await readStatus()).problems).toEqual([]);
         expect(await readVolumes()).toEqual(["db: v1 precious"]);
     },

@@ -38,11 +38,12 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
     "restore state": "-i ../age.key",
     adopt: "",
 };
-/** These only come second: other names of the verbs above, `watch`, which never ends, and a step that needs a forge. */
+/** These only come second: other names of the verbs above, `watch`, which never ends, and those that need a forge or a master. */
 const OTHER_ARGUMENTS: Readonly<Record<string, string>> = {
     update: NOW,
     watch: "",
     "ci deploy": "",
+    "restore discard": "framework",
     "rescue backup": "",
     "rescue restore": "-i ../age.key",
     "rescue state": "-i ../age.key",

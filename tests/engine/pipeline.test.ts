@@ -1,4 +1,4 @@
-/** What the workflow files run: a real preview, and its page at servers that keep comments as GitHub and GitLab do. */
+/** What the workflow files of version 1.2 run: a real preview, and its page at servers that keep comments as GitHub and GitLab do. */
 import { spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -13,9 +13,10 @@ interface Steps {
     readonly steps: readonly { readonly name?: string; readonly run?: string }[];
 }
 
-const read = (file: string): unknown => parse(readFileSync(join(root, file), "utf8"));
-const github = read(".github/workflows/preview.yml") as { readonly jobs: { readonly preview: Steps } };
-const gitlab = read(".gitlab-ci.yml") as {
+const read = (file: string): unknown =>
+    parse(readFileSync(join(root, "tests/released/c5ccdbd/pipelines", file), "utf8"));
+const github = read("github.yml") as { readonly jobs: { readonly preview: Steps } };
+const gitlab = read("gitlab.yml") as {
     readonly preview: { readonly script: readonly string[]; readonly variables: Readonly<Record<string, string>> };
 };
 

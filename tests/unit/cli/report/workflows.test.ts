@@ -3,7 +3,7 @@
  * actionlint checks the syntax of GitHub's file in the tier toolchain; its permissions are checked here.
  */
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
@@ -35,21 +35,14 @@ function listJobs(text: string, variables: Readonly<Record<string, string>>): { 
     return { jobs: jobs.map(({ name }) => name), output: stdout + stderr };
 }
 
-const request = {
-    CI_PIPELINE_SOURCE: "merge_request_event",
-    CI_PROJECT_ID: "7",
-    CI_MERGE_REQUEST_SOURCE_PROJECT_ID: "7",
-    PULUMI_MESOS_STACKS: "prod test",
-};
+const request = { CI_PIPELINE_SOURCE: "merge_request_event" };
 
-test.each<[string, Readonly<Record<string, string>>, string[]]>([
-    ["a merge request", {}, ["preview"]],
-    ["a merge request from a fork, which must not get the passphrase", { CI_MERGE_REQUEST_SOURCE_PROJECT_ID: "8" }, []],
-    ["a project without stacks", { PULUMI_MESOS_STACKS: "" }, []],
-    ["a push", { CI_PIPELINE_SOURCE: "push" }, ["check"]],
-    ["a schedule", { CI_PIPELINE_SOURCE: "schedule" }, []],
-])("GitLab, %s", (_, changes, jobs) => {
-    const { jobs: found, output } = listJobs(gitlabFile, { ...request, ...changes });
+test.each<[string, string[]]>([
+    ["push", ["check"]],
+    ["merge_request_event", []],
+    ["schedule", []],
+])("GitLab, %s", (source, jobs) => {
+    const { jobs: found, output } = listJobs(gitlabFile, { CI_PIPELINE_SOURCE: source });
     expect(output).toContain("json schema validated");
     expect(found).toEqual(jobs);
 });
@@ -59,19 +52,10 @@ test("an unknown keyword is an error", () => {
     expect(output).toContain("'interuptible' property is not expected to be here");
 });
 
-interface Workflow {
-    readonly on: object;
-    readonly permissions: Readonly<Record<string, string>>;
-    readonly jobs: Readonly<Record<string, { readonly if?: string; readonly permissions?: object }>>;
-}
-
-test("GitHub: only comments may be written, and only for branches of the same repository", () => {
-    const workflow = parse(readFileSync(join(root, ".github", "workflows", "preview.yml"), "utf8")) as Workflow;
-    // `pull_request_target` would give the secrets to code from forks.
-    expect(Object.keys(workflow.on)).toEqual(["pull_request"]);
-    expect(workflow.permissions).toEqual({ contents: "read", "pull-requests": "write" });
-    for (const job of Object.values(workflow.jobs)) {
-        expect(job.permissions).toBeUndefined();
-        expect(job.if).toContain("github.event.pull_request.head.repo.full_name == github.repository");
+test("GitHub: no workflow has secrets or the right to write, because they run the code of any branch", () => {
+    const folder = join(root, ".github", "workflows");
+    for (const text of readdirSync(folder).map((name) => readFileSync(join(folder, name), "utf8"))) {
+        expect(parse(text)).toHaveProperty("permissions", { contents: "read" });
+        expect(text).not.toMatch(/secrets\.|: write/);
     }
 });
