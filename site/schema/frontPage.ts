@@ -14,11 +14,9 @@ export const frontPageSchema = z
         port: tcpPort("of the page", 4051),
         names: z
             .array(
-                z
-                    .string()
-                    .regex(/^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/, {
-                        error: "must be a host name in lower case, such as site.example.org",
-                    }),
+                z.string().regex(/^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/, {
+                    error: "must be a host name in lower case, such as site.example.org",
+                }),
             )
             .optional()
             .describe(

@@ -225,14 +225,8 @@ const onPython36 = (part) => ({
 
 /** Each version counts as one suite. @param {string} version */
 const onSystemPython = (version) =>
-    commandSuite(
-        `Python ${version}`,
-        async (run) =>
-            withVariables(run, await preparePython(version))("npx", [
-                "jest",
-                "--config",
-                "tests/pythons/jest.config.js",
-            ]),
+    commandSuite(`Python ${version}`, async (run) =>
+        withVariables(run, await preparePython(version))("npx", ["jest", "--config", "tests/pythons/jest.config.js"]),
     );
 
 /** Some suites start the command, which must not see the user's stacks. */

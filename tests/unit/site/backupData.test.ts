@@ -110,8 +110,7 @@ test("in a rehearsal of the model site, nothing acts by itself, and nothing is p
 });
 
 test("only what a rehearsal starts must fit on its hosts", () => {
-    const rehearse = (app: string) =>
-        planModelSite({ rehearsal: { apps: [app] }, "workloads builds store cpus": 30 });
+    const rehearse = (app: string) => planModelSite({ rehearsal: { apps: [app] }, "workloads builds store cpus": 30 });
     expect(rehearse("/web/pages").work.items).toHaveLength(1);
     expect(() => rehearse("/builds/store")).toThrow("APP_FIT");
 });

@@ -1,9 +1,9 @@
 /**
- * Requests about published runs. Decisions need the release manager's token.
+ * Requests about published runs. Decisions need the release manager's token, and take the parameters `by` and `reason`.
  *
  *     GET  /releases/BUILD.json
- *     POST /releases/RUN/accept?by=NAME&reason=TEXT
- *     POST /releases/RUN/withdraw?by=NAME&reason=TEXT
+ *     POST /releases/RUN/accept
+ *     POST /releases/RUN/withdraw
  */
 import { DECISIONS } from "../../../../clients/releases/types";
 import type { Answer, HttpRequest } from "../../../../programs/service/httpServer";
