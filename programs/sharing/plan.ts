@@ -102,6 +102,7 @@ class Planner implements Plan {
             const roles = new Set(lower.slice(0, index + 1));
             const policy: Policy = {
                 costOf: this.costOfEviction,
+                spansAgents: true,
                 mayGo: (occupant, chosen) => roles.has(occupant.role) && mayGo(occupant, chosen),
             };
             const claim = this.claim(work, policy);

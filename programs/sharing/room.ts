@@ -33,13 +33,15 @@ export interface Policy {
     /** @param chosen those that are already leaving for the same task */
     readonly mayGo: (occupant: Occupant, chosen: readonly Occupant[]) => boolean;
     readonly costOf: (occupant: Occupant) => number;
+    /** Occupants of other agents may go too, if a budget needs more than those of any one agent can free. @default false */
+    readonly spansAgents?: boolean;
 }
 
 /** Room for one task. */
 export interface Claim {
     readonly work: Waiting;
     readonly host: string;
-    /** Those in the way. */
+    /** Those in the way, there or in a budget. */
     readonly occupants: readonly Occupant[];
 }
 
@@ -60,6 +62,12 @@ interface Candidate {
     readonly canInherit: (occupant: Occupant) => boolean;
     /** The occupants whose room it could use, sorted by each policy's cost. */
     readonly orders: Map<Policy["costOf"], readonly Occupant[]>;
+}
+
+interface Choice {
+    readonly candidate: Candidate;
+    readonly occupants: readonly Occupant[];
+    readonly cost: number;
 }
 
 interface Gap {
@@ -119,8 +127,27 @@ function toCandidate(place: Place, { demand }: Waiting): Candidate[] {
 const chargeOf = (budget: Budget, { demand, keepsParentQuota }: Waiting, { unreserved }: Candidate): Resources =>
     budget.chargeFor(keepsParentQuota === true ? quotaRoleOf(demand.role) : demand.role, unreserved);
 
+const listBudgetGaps = (budgets: readonly Budget[], work: Waiting, candidate: Candidate): Gap[] =>
+    budgets.map((budget) => ({
+        missing: shortfall(chargeOf(budget, work, candidate), budget.left),
+        isFilledBy: budget.isRefundedBy,
+    }));
+
+function sortByPrice(occupants: Occupant[], { demand }: Waiting, { costOf }: Policy): Occupant[] {
+    const price = (occupant: Occupant): number => costOf(occupant) / Math.min(occupant.size.cpus, demand.cpus || 1);
+    return occupants.sort((a, b) => price(a) - price(b));
+}
+
+/** Those whose room would count towards a budget: Mesos leaves out reservations and inactive agents. */
+function listRefunding({ agent: { trouble, free }, occupants }: Place): Occupant[] {
+    if (trouble !== undefined) return [];
+    const reserved = free.reserved ?? [];
+    return occupants.filter(({ role }) => !reserved.some((part) => listUsableRoles([role]).includes(part.role)));
+}
+
 export class Room {
     private readonly places: ReadonlyMap<string, Place>;
+    private readonly placesById: ReadonlyMap<string, Place>;
     private readonly leaving = new Set<Occupant>();
     private readonly searches = new Map<Waiting, { readonly candidates: Candidate[]; readonly placed: Capacity[] }>();
 
@@ -138,6 +165,7 @@ export class Room {
                 { agent, occupants: byAgent.get(agent.id) ?? [], balance: NOTHING },
             ]),
         );
+        this.placesById = new Map([...this.places.values()].map((place) => [place.agent.id, place]));
     }
 
     private searchFor(work: Waiting): { readonly candidates: Candidate[]; readonly placed: Capacity[] } {
@@ -152,19 +180,18 @@ export class Room {
         return { candidates, placed };
     }
 
-    private chooseOccupants(work: Waiting, candidate: Candidate, policy: Policy): Occupant[] | undefined {
+    private chooseOccupants(
+        work: Waiting,
+        candidate: Candidate,
+        policy: Policy,
+        budgets: readonly Budget[],
+    ): Occupant[] | undefined {
         const { place, free, canInherit, orders } = candidate;
         const gaps: Gap[] = [
             { missing: shortfall(work.demand, add(free, place.balance)), isFilledBy: () => true },
-            ...this.budgets.map((budget) => ({
-                missing: shortfall(chargeOf(budget, work, candidate), budget.left),
-                isFilledBy: budget.isRefundedBy,
-            })),
+            ...listBudgetGaps(budgets, work, candidate),
         ];
-        const price = (occupant: Occupant): number =>
-            policy.costOf(occupant) / Math.min(occupant.size.cpus, work.demand.cpus || 1);
-        const order =
-            orders.get(policy.costOf) ?? place.occupants.filter(canInherit).sort((a, b) => price(a) - price(b));
+        const order = orders.get(policy.costOf) ?? sortByPrice(place.occupants.filter(canInherit), work, policy);
         orders.set(policy.costOf, order);
         return chooseInOrder(
             order,
@@ -178,30 +205,62 @@ export class Room {
      * @param surchargeOn added to the cost of a host; Infinity rules it out
      */
     public claim(work: Waiting, policy: Policy, surchargeOn: (host: string) => number): Claim | undefined {
+        let choice = this.chooseAgent(work, policy, surchargeOn, this.budgets);
+        if (choice === undefined && policy.spansAgents === true && this.budgets.length > 0) {
+            const local = this.chooseAgent(work, policy, surchargeOn, []);
+            choice = local && this.coverBudgets(work, policy, local);
+        }
+        if (choice === undefined) return undefined;
+        const { candidate, occupants } = choice;
+        this.searchFor(work).placed.push(candidate.place.agent.total);
+        this.take(work, candidate, occupants);
+        return { work, host: candidate.place.agent.hostname, occupants };
+    }
+
+    /** The room that Mesos holds back for a guarantee may be on the very agent that the task needs. It must then be freed elsewhere. */
+    private coverBudgets(work: Waiting, policy: Policy, local: Choice): Choice | undefined {
+        const { candidate, occupants } = local;
+        const others = [...this.places.values()]
+            .flatMap(listRefunding)
+            .filter((occupant) => !this.leaving.has(occupant) && !occupants.includes(occupant));
+        const further = chooseInOrder(
+            sortByPrice(others, work, policy),
+            listOpenGaps(listBudgetGaps(this.budgets, work, candidate), occupants),
+            (occupant, chosen) => policy.mayGo(occupant, [...occupants, ...chosen]),
+        );
+        return further && { ...local, occupants: [...occupants, ...further] };
+    }
+
+    private chooseAgent(
+        work: Waiting,
+        policy: Policy,
+        surchargeOn: (host: string) => number,
+        budgets: readonly Budget[],
+    ): Choice | undefined {
         const { constraints, instances, hostPorts } = work.demand;
         const { candidates, placed } = this.searchFor(work);
-        let best: { candidate: Candidate; occupants: Occupant[]; cost: number } | undefined;
+        let best: Choice | undefined;
         for (const candidate of candidates) {
             const { total, hostname } = candidate.place.agent;
             const surcharge = surchargeOn(hostname);
             if (surcharge >= (best?.cost ?? Infinity) || (hostPorts.length > 0 && placed.includes(total))) continue;
             if (!constraints.every((constraint) => allowsAnother(constraint, total, placed, instances))) continue;
-            const occupants = this.chooseOccupants(work, candidate, policy);
+            const occupants = this.chooseOccupants(work, candidate, policy, budgets);
             if (occupants === undefined) continue;
             const cost = occupants.reduce((costs, occupant) => costs + policy.costOf(occupant), surcharge);
             if (best === undefined || cost < best.cost) best = { candidate, occupants, cost };
         }
-        if (best === undefined) return undefined;
-        const { candidate, occupants } = best;
-        placed.push(candidate.place.agent.total);
-        this.take(work, candidate, occupants);
-        return { work, host: candidate.place.agent.hostname, occupants };
+        return best;
     }
 
     private take(work: Waiting, candidate: Candidate, leaving: readonly Occupant[]): void {
         const { place } = candidate;
-        for (const occupant of leaving) this.leaving.add(occupant);
-        place.balance = subtract(add(place.balance, sumSizes(leaving)), work.demand);
+        for (const occupant of leaving) {
+            this.leaving.add(occupant);
+            const own = this.placesById.get(occupant.agentId) ?? place;
+            own.balance = add(own.balance, occupant.size);
+        }
+        place.balance = subtract(place.balance, work.demand);
         for (const budget of this.budgets) {
             const [charge, refund] = [chargeOf(budget, work, candidate), sumSizes(leaving, budget.isRefundedBy)];
             budget.left = subtract(add(budget.left, refund), charge);

@@ -205,6 +205,19 @@ test("room that Mesos holds back for a guarantee does not count, and evicted wor
     expect(site.admits("0")).toBe(false);
 });
 
+test("if that room is on the only agent that suits the work, the cheapest workers elsewhere leave too", () => {
+    const site = new Site([full(9, 2), full(7), full(5)]);
+    site.roles.push(role("services", { guarantees: { cpus: 6 } }));
+    expect(hostsOf(site.evict(work(7, { hosts: ["0"] })))).toBe("0222222");
+    expect(site.agents.filter(({ id }) => site.admits(id))).toEqual([]);
+});
+
+test("no worker leaves if a guarantee would hold the work back even on an empty site", () => {
+    const site = new Site([[], full(5, 6)]);
+    site.roles.push(role("services", { guarantees: { cpus: 10 } }));
+    expect(site.review(work(7))).toEqual([]);
+});
+
 test("a new project evicts for a tenth of the site, and waits for the rest", () => {
     const site = new Site(full(0, 10).map(() => full(50)));
     expect(site.evict(work(4, { project: "v", count: 100 }, { role: "relval" }))).toHaveLength(8);
