@@ -48,7 +48,7 @@ test("the model site's groups, rules and ports fit the stock quotas of two proje
     const projects = JSON.parse(await openstack("list", "lab-one", "lab-two")) as Holdings[];
     expect(projects.map(({ securityGroups }) => securityGroups.length)).toEqual([10, 4]);
     // As many as for the file itself, in tests/unit/site/securityRules.test.ts.
-    expect((await model.idsInState()).get("networking/secGroupRule:SecGroupRule")).toHaveLength(56 + 30);
+    expect((await model.idsInState()).get("networking/secGroupRule:SecGroupRule")).toHaveLength(60 + 34);
     await expectNoOrphans(model);
 });
 
