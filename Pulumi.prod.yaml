@@ -92,10 +92,8 @@ config:
         hosts: ["alibuild[01-12]"]
         attributes: {type: build}
         resources: {cpus: 23, memMiB: 43000, diskMiB: 600000}
-        packages: # what O2's recipes take from the system; they build their own compiler with these
-          [gcc, gcc-c++, gcc-gfortran, make, patch, bison, flex, autoconf, automake, libtool, texinfo, gettext-devel, perl,
-           which, file, bzip2, xz, unzip, ncurses-devel, mesa-libGLU-devel, libX11-devel, libXext-devel, libXft-devel,
-           libXpm-devel, libXi-devel, libXcursor-devel, libXinerama-devel, libXrandr-devel]
+        # What O2's recipes take from the system. They build their own compiler with these.
+        packages: [gcc, gcc-c++, gcc-gfortran, make, patch, bison, flex, autoconf, automake, libtool, texinfo, gettext-devel, perl, which, file, bzip2, xz, unzip, ncurses-devel, mesa-libGLU-devel, libX11-devel, libXext-devel, libXft-devel, libXpm-devel, libXi-devel, libXcursor-devel, libXinerama-devel, libXrandr-devel]
         maxUnavailable: 2
         drainGraceSec: 7200
         dataDir: /build/mesos

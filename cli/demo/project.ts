@@ -51,7 +51,8 @@ function simplifyHosts(text: string): string {
         const { address = assignAddresses(name), zone, protect, ssh } = asObject(host);
         hosts[name] = omitUndefined({ kind: "bareMetal", address, zone, protect, ssh });
     }
-    for (const pool of Object.values(asObject(site["pools"]))) delete asObject(pool)["setup"];
+    for (const section of [site["masters"], ...Object.values(asObject(site["pools"]))])
+        delete asObject(section)["setup"];
     delete site["openstack"];
     return stringify(stack, { defaultStringType: "QUOTE_DOUBLE", defaultKeyType: "PLAIN", lineWidth: 0 });
 }

@@ -89,8 +89,13 @@ export async function answerQuestion(
                 [`${target.kind} ${target.name}`],
                 await readFrameworkShares(servers.access.plan),
             );
-        const notes = namesakes.map(
-            ({ item }) => `There is also ${item.kind} ${item.name}: ask \`why ${fullNameOf(item)}\`.`,
+        // A job can succeed while its work fails, as a build does whose release is rejected.
+        const failing = matchTargets(query, others).filter(
+            (other) => other.item.state === "failing" && !namesakes.includes(other),
+        );
+        const notes = [...namesakes, ...failing].map(
+            ({ item }) =>
+                `There is also ${item.kind} ${item.name}${item.state === "failing" ? ", which is failing" : ""}: ask \`why ${fullNameOf(item)}\`.`,
         );
         return { ...answer, notes: [...answer.notes, ...notes] };
     }

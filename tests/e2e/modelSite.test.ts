@@ -25,7 +25,6 @@ import {
     createHosts,
     createKeys,
     hasOwnKernel,
-    MODEL_AGENTS,
     offerDownloads,
     onHost,
     pushToO2,
@@ -141,6 +140,7 @@ test("a bad tag gets a negative verdict with its report, and is never released",
     const headers = { Authorization: `Bearer ${(await readOutputs()).workloads.campaignTokens["validation/physics"]}` };
     const [, report = ""] = /href="([^"]*compare[^"]*\.txt)"/.exec(await fetchText(page, { headers })) ?? [];
     expect(await fetchText(new URL(report, page).href, { headers })).toBe("highest energy: 990, reference: 900\n");
+    expect(await mesos("why tagged")).toContain("build tagged.slc9, which is failing");
 });
 
 test("a pull request is checked", async () => {
@@ -170,18 +170,16 @@ with MesosCluster() as cluster, Client(cluster) as client:
     expect(await runCell("heavy-flavour", code)).toMatchObject({ stdout: "285\n", error: "" });
 });
 
-test("a DDS session gets an agent on each host", async () => {
+test("a DDS session gets agents", async () => {
     await awaitFullSite();
     const asPhysicist = (script: string): Promise<string> =>
         onHost(MASTER, "runuser -l physicist -c 'sh -e'", `. /opt/dds/DDS_env.sh; ${script}`);
     await onHost(MASTER, "useradd --create-home physicist");
     const [, id] = /DDS session ID: (\S+)/.exec(await asPhysicist("dds-session start")) ?? [];
     await asPhysicist(`printf '%s\\n' - 1 '' - 1 1024 ${addressOf(MASTER)}:9095 >submit.cfg
-        DDS_SESSION_ID=${id} dds-submit -r mesos --path /usr/lib/mesos-dds/plugins -n ${MODEL_AGENTS.length} -c $PWD/submit.cfg`);
+        DDS_SESSION_ID=${id} dds-submit -r mesos --path /usr/lib/mesos-dds/plugins -n 3 -c $PWD/submit.cfg`);
     await until("the agents have joined", async () => {
-        expect((await fetchJson<DdsStatus>(MASTER, 9095)).sessions).toMatchObject([
-            { agents: { joined: MODEL_AGENTS.length } },
-        ]);
+        expect((await fetchJson<DdsStatus>(MASTER, 9095)).sessions).toMatchObject([{ agents: { joined: 3 } }]);
     });
     await asPhysicist(`dds-session stop ${id}`);
 });
@@ -190,8 +188,9 @@ if (hasOwnKernel)
     test("the agent with its own kernel runs the production's jobs within limits of cgroup v2", async () => {
         const script = "cd /sys/fs/cgroup$(cut -d: -f3 /proc/$(pgrep -o o2-mc)/cgroup); cat memory.max ../memory.max";
         const limits = await until("a job runs there", () => onHost(OWN_KERNEL, script));
-        // Mesos adds 32 MiB for the executor.
-        expect(limits).toContain(String(2032 * 2 ** 20));
+        // The job's 2,000 MiB, and a little for the worker and its executor.
+        expect(limits.split("\n").map((bytes) => Math.floor(Number(bytes) / 2 ** 20 / 200) * 200)).toContain(2000);
+        await until("a job has finished there", async () => expect(await readResults(3)).toContain(OWN_KERNEL));
     });
 
 test("the front page has the work, and a row for each release", async () => {

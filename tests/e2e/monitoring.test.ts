@@ -19,6 +19,7 @@ import {
 const [M1, M2, M3] = QUORUM;
 const [A1, A2] = AGENTS;
 const PORT = 9090;
+const RELEASE_FILE = "/srv/e2e-slow-may-end";
 const BACKUPS = "/srv/mesos-backups";
 /** Its private key is nobody's: what is sealed here is not opened again. */
 const RECIPIENT = "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p";
@@ -191,6 +192,28 @@ test("an app that is healthy, but answers with server errors, raises an alert", 
     const url = `http://${addressOf(M1)}:${balanced.loadBalancer.httpPort}/[1-50]`;
     await on(M1, `curl -s --rate 5/s -X POST -H 'Host: web.example.org' '${url}'`);
     await fires("AppAnswersErrors");
+});
+
+test("a scheduled job that fails raises an alert, and so does one that cannot start", async () => {
+    const schedules = [{ id: "often", cron: "* * * * *", concurrencyPolicy: "FORBID" }];
+    const run = { cpus: 0.1, mem: 32, disk: 0, user: "nobody" };
+    write("jobs", "fails", { id: "e2e-fails", run: { ...run, cmd: "false" }, schedules });
+    // Its first run is in the way of the next ones, until the test lets it end.
+    const cmd = `for _ in $(seq 900); do test -e ${RELEASE_FILE} || sleep 1; done`;
+    write("jobs", "slow", { id: "e2e-slow", run: { ...run, cmd }, schedules });
+    await Promise.all(AGENTS.map((host) => on(host, `rm -f ${RELEASE_FILE}`)));
+    await up();
+    try {
+        await eventually("JobSkipped fires", async () => (await firing()).find((name) => name === "JobSkipped"), {
+            timeoutSec: 420,
+            everyMs: 2000,
+        });
+        await fires("JobFailed");
+    } finally {
+        await Promise.all(AGENTS.map((host) => on(host, `touch ${RELEASE_FILE}`)));
+        // A job is not deleted while it runs.
+        for (const name of ["fails", "slow"]) write("jobs", name, { id: `e2e-${name}`, run: { ...run, cmd: "true" } });
+    }
 });
 
 test("thresholds are the site's: Prometheus alone begins anew, and every rule that there is has fired", async () => {

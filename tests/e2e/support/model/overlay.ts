@@ -66,13 +66,19 @@ function replaceHosts(site: Site, hasOwnKernel: boolean): void {
     if (!build || !relval || !metal || !shared) throw new Error("the overlay does not know the model's pools");
     build["packages"] = BUILD_PACKAGES;
     // Each CPU beyond the services' guarantee becomes a running job. This leaves room for the largest build.
-    relval.resources["cpus"] = hasOwnKernel ? 9 : 13;
+    relval.resources["cpus"] = 13;
     metal.resources["cpus"] = 10;
     shared.hosts = [];
     delete shared["overrides"];
     for (const pool of [build, relval, metal]) pool["systemdSupport"] = false;
+    // Without the reservation, Mesos might keep this very agent free for the guarantee.
     if (hasOwnKernel)
-        site.pools["kernel"] = { ...shared, hosts: [OWN_KERNEL], resources: { ...shared.resources, cpus: 4 } };
+        site.pools["kernel"] = {
+            ...shared,
+            hosts: [OWN_KERNEL],
+            defaultRole: "montecarlo",
+            resources: { ...shared.resources, cpus: 1 },
+        };
 }
 
 function replaceSources(site: Site, forgeUrl: string): void {

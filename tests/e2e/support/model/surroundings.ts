@@ -20,12 +20,6 @@ import {
 } from "./overlay";
 
 export const hasOwnKernel = mesosDistribution().flavour === "clusterd";
-export const MODEL_AGENTS = [
-    MODEL_HOSTS.alibuild,
-    MODEL_HOSTS.alirelval,
-    MODEL_HOSTS.alimetal,
-    ...(hasOwnKernel ? [OWN_KERNEL] : []),
-];
 
 const CONTAINERS = [...Object.values(MODEL_HOSTS), OUTSIDE];
 const PACKAGES = [
