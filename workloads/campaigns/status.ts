@@ -41,7 +41,11 @@ function findFix(status: JsonObject, { kind, name, member }: CampaignPlan): stri
     const run = `pulumi-mesos run ${kind}/${name}`;
     if (state === "failed" && isMakeflow(status))
         return "remove the cause; `pulumi-mesos up` then upgrades the campaign and retries";
-    if (asObject(status["summary"])["verdict"] === "differs" || state === "passed") return undefined;
+    const differs = asObject(status["summary"])["verdict"] === "differs";
+    const published = asString(asObject(status["release"])["run"]);
+    if (differs && published !== "")
+        return `if the difference is intended, run \`pulumi-mesos build ${published.split(".")[0]} --accept ${published}\`; otherwise, use --withdraw`;
+    if (differs || state === "passed") return undefined;
     if (state === "failed" || asNumber(tasks["failed"]) > 0) return `remove the cause, then retry with \`${run}\``;
     if (state === "paused" || state === "cancelled") return `\`${run}\` resumes it`;
     if (listTroubles(status).length === 0) return undefined;
