@@ -25,7 +25,7 @@ test("the edited copy is a valid site without a cloud, and is restored", async (
     );
     expect(result).toMatchObject({ site: { zookeeper: { heapMiB: 4096 } } });
     expect(diff).toMatchSnapshot();
-    expect(before).not.toMatch(/openstack|setup/);
+    expect(before).not.toMatch(/openstack|scriptFile/);
     expect(readFileSync(file, "utf8")).toBe(before);
 });
 

@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { readText, sendRequest } from "../../../../clients/http/request";
+import { type HttpRequest, readText, sendRequest } from "../../../../clients/http/request";
 import type { PublishedRun } from "../../../../clients/releases/types";
 import type { Status } from "../../../../workloads/campaigns/program/api";
 import { PYTHON } from "../analysis";
@@ -42,8 +42,8 @@ export const readOutputs = async (): Promise<Outputs> =>
 
 export const urlOf = (host: string, port: number, path = "/"): string => `http://${addressOf(host)}:${port}${path}`;
 
-export async function fetchText(url: string, options: Parameters<typeof sendRequest>[1] = {}): Promise<string> {
-    const response = await sendRequest(new URL(url), { ...options, signal: AbortSignal.timeout(120_000) });
+export async function fetchText(url: string, options: Partial<HttpRequest> = {}): Promise<string> {
+    const response = await sendRequest(new URL(url), { headers: {}, ...options, signal: AbortSignal.timeout(120_000) });
     const text = await readText(response);
     if ((response.statusCode ?? 500) >= 300) throw new Error(`${url}: HTTP ${response.statusCode} ${text}`);
     return text;

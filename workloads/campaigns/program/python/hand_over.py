@@ -19,7 +19,7 @@ MAX_PARTS = 255
 
 
 def read_credential(path: str) -> bytes:
-    """Whoever owns a folder or a link on the way could point it at any secret, so it must be root or the file's owner."""
+    """The owner of a folder or link could point it at any secret, so that must be root or the file's owner."""
     owners = set()
     parts = ["/", *path.split("/")]
     with contextlib.ExitStack() as opened:
