@@ -33,7 +33,8 @@ const PACKAGES = [
 const DOWNLOADS = join(LAB, "repository", "model");
 const FAKES = join(ROOT, "tests", "fakes", "cvmfs");
 
-export const scratch = (...names: string[]): string => join(copyDir(), "model", ...names);
+/** Hidden, or its Python files would count as sources that need a new bundle. */
+export const scratch = (...names: string[]): string => join(copyDir(), ".model", ...names);
 export const read = (...path: string[]): string => readFileSync(join(...path), "utf8");
 
 /** A script that stops at its first failure, on a host that may be slow. @returns its standard output */
