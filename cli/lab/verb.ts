@@ -20,6 +20,7 @@ export const EXAMPLES = [
     "validation",
     "pythia",
     "builds",
+    "release",
     "analysis",
     "dds",
     "monitoring",

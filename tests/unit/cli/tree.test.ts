@@ -11,7 +11,7 @@ async function complete(line: string): Promise<string[]> {
 test("without arguments, the verbs are listed in groups", async () => {
     const { status, stdout } = await pulumiMesos();
     expect(status).toBe(0);
-    expect(stdout).toMatch(/^Write and check a site:\n {2}init +create the files of a new site$/m);
+    expect(stdout).toMatch(/^Write and review a site:\n {2}init +create the files of a new site$/m);
     expect(stdout).not.toMatch(/^ {2}(rescue|site|whoami) /m);
 });
 

@@ -376,7 +376,7 @@ test("an import needs only the plugin's configuration", async () => {
     await create(app, web);
     const connections = new Connections(quick);
     const bare = marathonDefinitionType("app", connections);
-    await expect(bare.read("/shop/web", {}, {}, context)).rejects.toThrow(/pulumi config set mesos:marathon/);
+    await expect(bare.read("/shop/web", {}, {}, context)).rejects.toThrow(/pulumi-mesos config set mesos:marathon/);
     connections.configure({ marathon: server.urls.join() });
     const read = await bare.read("/shop/web", {}, {}, context);
     const declared = await checked(app, inputs(web));

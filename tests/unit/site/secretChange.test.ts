@@ -94,7 +94,7 @@ test.each<[string, Tree, string, RegExp]>([
         "a secret that is given",
         { "zookeeper-digest": 2 },
         "SECRET_GIVEN",
-        /pulumi config set --secret zookeeper-digest/,
+        /pulumi-mesos config set --secret zookeeper-digest/,
     ],
 ])("refuses %s", (_, generations, code, fix) => {
     const existing = code === "SECRET_GIVEN" ? { zookeeper: { existing: { servers: ["10.0.0.9:2181"] } } } : {};
