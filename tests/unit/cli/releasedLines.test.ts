@@ -104,7 +104,12 @@ test.each<[string, ...unknown[]]>([
         "daily",
         { env: ["A=1", "B=-2"], wait: false, ref: "v2", defaults: "o2" },
     ],
-    ["build --package a --package b --tag O2=v1 daily", "runBuildVerb", "daily", { package: ["a", "b"], tag: ["O2=v1"] }],
+    [
+        "build --package a --package b --tag O2=v1 daily",
+        "runBuildVerb",
+        "daily",
+        { package: ["a", "b"], tag: ["O2=v1"] },
+    ],
     ["npm run backup -- -s prod --from /b --check", "runRescue", "backup", { ...prod, from: "/b", check: true }],
     ["backup --from list", "runRescue", "backup", { from: "list" }],
     ["backup list -s prod --check", "runRescue", "list", prod],

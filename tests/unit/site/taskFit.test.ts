@@ -157,5 +157,6 @@ test.each<[object, object, string]>([
     [workQueue({}), { defaultRole: "other" }, "TASK_FIT_ROLE workloads.workQueue"],
     [dds({ container: { image: "a:1" } }), {}, "TASK_FIT workloads.dds.sessions.s: no pool can run Docker images"],
 ])("the tasks of %j get one warning", (workloads, pool, expected) => {
-    expect(said({}, { ...site(pool), workloads })).toEqual([expect.stringContaining(`warned: ${expected}`)]);
+    const warnings = said({}, { ...site(pool), workloads }).filter((line) => !line.includes("needs dds-info"));
+    expect(warnings).toEqual([expect.stringContaining(`warned: ${expected}`)]);
 });

@@ -6,7 +6,8 @@ import { parseStack } from "../../../site/load";
 
 const root = join(__dirname, "../../..");
 
-function workOf(file: string): WorkPlan {
+/** @param unprovided the sections that expect a file on the hosts, which these sites do not install */
+function workOf(file: string, ...unprovided: string[]): WorkPlan {
     const { config } = parseStack(readFileSync(join(root, file), "utf8"), "/home/admin");
     const result = planSite(config);
     if ("issues" in result) throw new Error(JSON.stringify(result.issues, undefined, 1));
@@ -15,12 +16,14 @@ function workOf(file: string): WorkPlan {
         hasSecret: (name) => name === "github-token",
     });
     if ("issues" in work) throw new Error(JSON.stringify(work.issues, undefined, 1));
-    expect([...result.plan.warnings, ...work.work.warnings]).toEqual([]);
+    expect([...result.plan.warnings, ...work.work.warnings]).toMatchObject(
+        unprovided.map((path) => ({ code: "PREREQUISITE", path })),
+    );
     return work.work;
 }
 
 test("DDS sessions", () => {
-    expect(workOf("tests/sites/Pulumi.dds.yaml").items).toEqual([]);
+    expect(workOf("tests/sites/Pulumi.dds.yaml", "workloads.dds.tools").items).toEqual([]);
 });
 
 test("the builds", () => {
@@ -36,7 +39,9 @@ test("the builds", () => {
 });
 
 test("the workloads", () => {
-    expect(workOf("tests/sites/Pulumi.workloads.yaml").quotas).toMatchObject([{ role: "workqueue" }]);
+    expect(workOf("tests/sites/Pulumi.workloads.yaml", "workloads.validations.pass1").quotas).toMatchObject([
+        { role: "workqueue" },
+    ]);
 });
 
 describe("the services", () => {

@@ -107,13 +107,16 @@ test("the weekly workflow runs the tiers with searches in full, and nothing twic
 });
 
 test("a run is incomplete without a tier or a suite, unless the changes do not affect it", async () => {
-    const part = (name) => ({ list: async () => [name], start: async () => outcome({ leftOut: [name] }) });
+    const part = (name) => ({
+        list: async (changed) => changed.filter((file) => file === name),
+        start: async () => outcome({ leftOut: [name] }),
+    });
     const tiers = {
         late: { parts: [part("a")] },
         hosts: { parts: [part("b")], skip: () => "needs root" },
         unaffected: { parts: [part("c")], skip: () => "needs root" },
     };
-    assert.deepEqual(describeGaps(await runTiers(tiers, { affected: new Set("ab") })), [
+    assert.deepEqual(describeGaps(await runTiers(tiers, { changed: ["a", "b"] })), [
         "INCOMPLETE: 1 suite of late left out; --resume continues",
         "INCOMPLETE: hosts has not run: needs root; to do without it, add --except hosts",
     ]);
@@ -128,15 +131,15 @@ for (const works of [true, false]) {
             return works ? work() : outcome({ failed: ["the lab"] });
         };
         await runTiers({
-            side: { parts: [commandSuite("side", [], async () => events.push("side"))], beside: "main" },
-            main: { parts: [commandSuite("main", [], () => endLater("main"))], around },
+            side: { parts: [commandSuite("side", async () => events.push("side"))], beside: "main" },
+            main: { parts: [commandSuite("main", () => endLater("main"))], around },
         });
         assert.deepEqual(events, works ? ["set-up", "side", "main"] : ["set-up", "side"]);
     });
 }
 
 test("a tier's set-up sets and unsets variables of its suites", async () => {
-    const parts = [commandSuite("variables", [], (run) => run("sh", ["-c", '[ "$OWN$PULUMI_MESOS_CACHE" = yes ]']))];
+    const parts = [commandSuite("variables", (run) => run("sh", ["-c", '[ "$OWN$PULUMI_MESOS_CACHE" = yes ]']))];
     const around = (_, work) => work({ OWN: "yes", PULUMI_MESOS_CACHE: undefined });
     const [{ state }] = await runTiers({ one: { parts, around } });
     assert.equal(state, "passed");
