@@ -19,7 +19,9 @@ export class Authority {
     public constructor(name: string, own?: Signed) {
         if (own === undefined) {
             const subject = ["-days", "90", "-subj", `/CN=${name}`];
-            this.openssl("req", "-x509", ...curve, "-keyout", "ca.key", "-out", "ca.pem", ...subject);
+            // Python 3.13 refuses an authority without it.
+            const usage = ["-addext", "keyUsage=critical,keyCertSign,cRLSign"];
+            this.openssl("req", "-x509", ...curve, "-keyout", "ca.key", "-out", "ca.pem", ...subject, ...usage);
         } else {
             writeFileSync(join(this.dir, "ca.key"), own.key, { mode: 0o600 });
             writeFileSync(join(this.dir, "ca.pem"), own.certificate);

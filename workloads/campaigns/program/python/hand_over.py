@@ -16,6 +16,8 @@ POLL_SEC = 2
 MAX_BYTES = 1 << 20
 # Of a path, with those of its links.
 MAX_PARTS = 255
+# A Python that was built with an old C library lacks the name.
+O_PATH = getattr(os, "O_PATH", 0o10000000)
 
 
 def read_credential(path: str) -> bytes:
@@ -25,7 +27,7 @@ def read_credential(path: str) -> bytes:
     with contextlib.ExitStack() as opened:
         current = None
         for _ in range(MAX_PARTS):
-            entry = os.open(parts.pop(0) or ".", os.O_PATH | os.O_NOFOLLOW, dir_fd=current)
+            entry = os.open(parts.pop(0) or ".", O_PATH | os.O_NOFOLLOW, dir_fd=current)
             opened.callback(os.close, entry)
             status = os.fstat(entry)
             owners.add(status.st_uid)
