@@ -50,7 +50,7 @@ const balancerUpdate = (host: string): string =>
     `update balancer-${host} directories["/etc/systemd/system/haproxy.service.d"] files["/etc/pulumi-mesos/balance.json"].content files["/etc/systemd/system/haproxy.service.d/drain.conf"] files["/usr/local/lib/pulumi-mesos/balance.js"].content`;
 const frontendUpdates = [
     balancerUpdate("bm1"),
-    'update monitor-bm3 files["/etc/prometheus/pulumi-mesos.rules.yml"].content files["/usr/local/lib/pulumi-mesos/exporter.js"].content',
+    'update monitor-bm3 files["/etc/prometheus/pulumi-mesos.rules.yml"].content files["/etc/pulumi-mesos/exporter.json"].content files["/etc/systemd/system/pulumi-mesos-exporter.service"].content files["/usr/local/lib/pulumi-mesos/exporter.js"].content',
     'update names-bm2 directories["/var/lib/pulumi-mesos-names"] files["/etc/pulumi-mesos/names.json"].content files["/usr/local/lib/pulumi-mesos/names.js"].content',
 ];
 
@@ -67,15 +67,18 @@ const backupUpdates = [...MASTERS.map((host) => `backup-${host}`), "data-backup-
 const isStartDropIn = (path: string): boolean =>
     /^files\[".*(\.service\.d\/(mounts|leftovers)\.conf|\/mesos_leftovers\.py)"\]$/.test(path);
 
+/** Pages link to each other. */
+const LINKS = 'files["/etc/pulumi-mesos/pages.json"]';
+
 function summarize(all: readonly string[]): readonly string[] {
-    const paths = all.filter((path) => path !== RECONNECT && !isStartDropIn(path));
+    const paths = all.filter((path) => path !== RECONNECT && path !== LINKS && !isStartDropIn(path));
     if (all.includes(RECONNECT) && /^packages\[\d]$/.test(paths.join())) return ["(next start)"];
     if (paths.length > 0 && paths.every(isBackupFile)) return ["(backup)"];
     if (paths.some(isCampaignFile) && paths.every((path) => isCampaignFile(path) || isCopy(path))) return ["(manager)"];
     return paths.length > 0 && paths.every(isCopy) ? ["(copy)"] : paths;
 }
 
-/** `changes` are all that an update to today's version makes, besides new versions of our own programs and these drop-ins. */
+/** `changes` are all that an update to today's version makes, besides new versions of our own programs, these drop-ins and the links. */
 const releases = [
     {
         commit: "09ab702",
@@ -123,6 +126,7 @@ const isProgramUpdate = (paths: readonly string[]): boolean =>
     paths.length > 0 &&
     paths.every(
         (path) =>
+            path === LINKS ||
             isStartDropIn(path) ||
             /^files\["\/usr\/(local\/lib\/pulumi-mesos|lib\/mesos-\w+)\/.+\.(js|py)"\]\.content$/.test(path),
     );
