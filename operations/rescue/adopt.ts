@@ -9,6 +9,7 @@ import { ownConfigKey } from "../../site/deployed/record";
 import { adoptedCertificatesKey, formerAuthoritiesKey } from "../../site/plan/certificates";
 import { executorKeySecret } from "../../site/plan/principals";
 import { listServices } from "../../site/plan/services";
+import { findSecretTraits } from "../../site/workloads/traits";
 import { holdMachines } from "../../stack/lock/hold";
 import type { StackState } from "../../stack/pulumiStack";
 import { adoptMachines } from "./cloud/adoptMachines";
@@ -115,10 +116,11 @@ async function findSecrets({ site, stack, progress }: RescueContext, preferredHo
         const value = await stack.readConfigSecret(name);
         if (value !== undefined) secrets.set(name, value);
     }
-    const unknown = missing.filter((name) => !secrets.has(name));
+    const isNew = (name: string): boolean => errors.length === 0 && findSecretTraits(name)?.mayBeAbsent === true;
+    const unknown = missing.filter((name) => !secrets.has(name) && !isNew(name));
     if (unknown.length + conflicts.length > 0)
         throw new UserError(explainMissingSecrets(site.stack, unknown, conflicts, errors));
-    return { names, found, values, secrets, outdatedHosts };
+    return { names: names.filter((name) => secrets.has(name)), found, values, secrets, outdatedHosts };
 }
 
 async function adoptSecrets(context: RescueContext, preferredHosts: readonly string[]): Promise<void> {

@@ -10,6 +10,8 @@ export interface SecretTraits {
     readonly isHeldByTasks?: true;
     /** Hosts keep it in a file with one entry in each line. @default false */
     readonly isOneLine?: true;
+    /** Older sites lack it, and no service needs another's copy, so `adopt` can leave it to the next `up`. @default false */
+    readonly mayBeAbsent?: true;
     /** Why a value from the stack's configuration cannot be used, as in "has fewer than 24 characters". @default - all can */
     readonly findFault?: (value: string) => string | undefined;
 }

@@ -18,6 +18,7 @@ export const buildsTraits: WorkloadTraits = {
         { name: /^(builds|checks)-password$/, isOneLine: true },
         {
             name: /^builds-release-token$/,
+            mayBeAbsent: true,
             isOneLine: true,
             renewal:
                 "the store refuses the old token at once; give the release managers the new one from the stack's outputs",

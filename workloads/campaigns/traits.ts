@@ -21,6 +21,7 @@ export const campaignTraits: WorkloadTraits = {
     secrets: [
         {
             name: /^campaign-(?:production|validation)-.+-token$/,
+            mayBeAbsent: true,
             isOneLine: true,
             renewal:
                 "the campaign refuses the old token at once, and its jobs keep running; give its owner the new one from the stack's outputs",
