@@ -42,7 +42,7 @@ beforeAll(() => {
     for (const folder of ["programs", "workloads"]) symlinkSync(join(repository, folder), join(root, folder));
     for (const folder of ["host", "programs"]) mkdirSync(join(root, "bin", folder));
     const programs = ["analysis", "builds", "campaign", "dds", "workqueue"].map((name) => `programs/mesos-${name}`);
-    for (const name of ["host/discovery", "host/exporter", "host/relay", ...programs])
+    for (const name of ["host/discovery", "host/exporter", "host/frontPage", ...programs])
         writeFileSync(join(root, "bin", `${name}.js`), "");
     writeFileSync(join(root, "Pulumi.faulty.yaml"), faulty);
 });
@@ -107,7 +107,7 @@ test("plan, in words and as JSON", () => {
 
 test("plan lists apps and jobs after the hosts, with those of workloads", () => {
     const { stdout } = site("plan", "-s", "prod");
-    expect(stdout).toMatch(/^virtual machines: 22\napps: 8\n/m);
+    expect(stdout).toMatch(/^virtual machines: 21\napps: 4\n/m);
     expect(stdout).toMatch(/^ {2}\/web\/pages +2 instances +cpus:0.1 mem:128 disk:0$/m);
     expect(stdout).toMatch(/^ {2}builds.daily.slc9 +0 1 \* \* \* Europe\/Zurich +cpus:20 /m);
     expect(stdout).toMatch(/^ {2}builds.tagged.slc9 +on demand /m);
@@ -122,7 +122,7 @@ test("plan lists apps and jobs after the hosts, with those of workloads", () => 
         diskMiB: 0,
         gpus: 0,
     });
-    expect(jobs.at(-1)?.schedule).toEqual({ cron: "30 3 * * *", timezone: "Europe/Zurich", enabled: true });
+    expect(jobs.at(-1)?.schedule).toEqual({ cron: "0 8 * * 1-5", timezone: "Europe/Zurich", enabled: true });
 });
 
 test("check names the placeholders of the example site, each kind once in a file, and nothing else", () => {
