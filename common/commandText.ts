@@ -2,7 +2,7 @@
 
 let notedStack: string | undefined;
 
-/** The stack that this process works on. Pulumi's SDK tells that of a program. */
+/** The stack that this process works on. In a program, Pulumi's SDK provides it. */
 export function noteStack(name: string): void {
     notedStack = name;
 }

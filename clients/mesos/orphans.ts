@@ -25,7 +25,7 @@ async function list(api: OperatorApi, what: "agents" | "frameworks" | "tasks"): 
     return objectsIn(asObject(answer[`get_${what}`])[what]);
 }
 
-/** For Mesos, a reservation belongs to a role. Marathon labels its own with its id, and uses no others. @returns "" for those */
+/** For Mesos, a reservation belongs to a role. Marathon labels its own with its id, and uses no others. @returns "" without that label */
 function frameworkOf(resource: JsonObject): string {
     const { labels } = asObject(objectsIn(resource["reservations"]).at(-1)?.["labels"]);
     return valueOf(objectsIn(labels).find(({ key }) => key === reservationLabels.framework));

@@ -9,7 +9,7 @@ const READ_INTERVAL_MS = 200;
 
 /** Shows one run of the engine. */
 export interface RunView {
-    /** Called several times a second, also without news. */
+    /** Called several times a second, even without new events. */
     update(events: readonly EngineEvent[]): void;
     close(): void;
 }

@@ -262,7 +262,7 @@ export class CampaignRun {
             if (manager.progress === undefined) continue;
             if (Date.now() - session.startMs > RECOVERY_MS) this.crashes = undefined;
             if (!(await this.applyChanges(session))) {
-                // Also a run that was given up has a verdict, which links to this page.
+                // Even a run that was given up has a verdict, which links to this page.
                 if (this.follower !== undefined) this.writePage(session);
                 return;
             }
