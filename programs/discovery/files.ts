@@ -1,7 +1,9 @@
-/** The files that the discovery programs write. */
+/**
+ * The files that the discovery programs write. Nothing here waits for the disk: tasks end meanwhile, and queries go unanswered. After a
+ * power cut, HAProxy's configuration is written again from the saved apps.
+ */
 import { existsSync, lchownSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { flushSync } from "../service/files";
 
 /**
  * Writes `PATH.new`, which only the owner of its folder may read: labels hold hashes of passwords. The first configuration is written
@@ -13,8 +15,6 @@ export function writeDraft(path: string, text: string): string {
     writeFileSync(draft, text, { mode: 0o600, flag: "wx" });
     const { uid, gid } = statSync(dirname(path));
     if (process.getuid?.() === 0) lchownSync(draft, uid, gid);
-    // After a power cut, an empty file would take the place of the last good one.
-    flushSync(draft);
     return draft;
 }
 

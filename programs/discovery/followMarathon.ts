@@ -2,8 +2,10 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { EventStream } from "../../clients/http/eventStream";
 import { type Endpoint, HttpGroup } from "../../clients/http/group";
+import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { firstLine } from "../../common/errors";
 import { parseServices, type Service } from "./services";
+import { watchLeader } from "./watchLeader";
 
 export interface FollowOptions {
     readonly endpoint: Endpoint;
@@ -23,21 +25,17 @@ export interface FollowOptions {
 /** Longest time between two readings while there is no event stream. */
 const WITHOUT_EVENTS_MS = 1000;
 const RETRY_MS = 1000;
+const TIMEOUTS = { answerMs: 10_000, failoverMs: 0, retryMs: 200 };
 
 const APPS = "/v2/apps?embed=apps.tasks&embed=apps.readiness&embed=apps.deployments";
 
-/** While Marathon does not answer, the last services stay in use. @returns a function that stops it */
-export function followMarathon({
-    endpoint,
-    everyMs,
-    gatherMs,
-    agents,
-    known = [],
-    onServices,
-    log,
-}: FollowOptions): () => void {
-    const http = new HttpGroup("Marathon", endpoint, { answerMs: 10_000, failoverMs: 0, retryMs: 200 });
-    const stop = new AbortController();
+/** Calls `read` at once, after each event and regularly. It returns whether it has succeeded. */
+async function readOnEvents(
+    http: HttpGroup,
+    { everyMs, gatherMs }: FollowOptions,
+    signal: AbortSignal,
+    read: () => Promise<boolean>,
+): Promise<void> {
     const events = new EventStream(http);
     let hasChanged = false;
     let wake = (): void => undefined;
@@ -45,7 +43,8 @@ export function followMarathon({
         hasChanged = true;
         wake();
     });
-    const pause = (ms: number): Promise<void> => sleep(ms, undefined, { signal: stop.signal }).catch(() => undefined);
+    signal.addEventListener("abort", unlisten);
+    const pause = (ms: number): Promise<void> => sleep(ms, undefined, { signal }).catch(() => undefined);
     const waitForChange = async (): Promise<void> => {
         const event = new Promise<void>((resolve) => (wake = resolve));
         if (!hasChanged)
@@ -53,32 +52,51 @@ export function followMarathon({
         if (hasChanged) await pause(gatherMs);
         hasChanged = false;
     };
-    let services = known;
-    const readApps = async (): Promise<void> => {
-        const { status, body } = await http.requestJson("GET", APPS);
-        if (status !== 200) throw new Error(`HTTP ${status} for GET ${APPS}`);
-        services = parseServices(body, services, agents);
-        await onServices(services);
-    };
-    const run = async (): Promise<void> => {
-        let failure: string | undefined;
-        while (!stop.signal.aborted) {
-            try {
-                await readApps();
-                if (failure !== undefined) log("Marathon is available again");
-                failure = undefined;
-                await waitForChange();
-            } catch (error) {
-                const reason = firstLine(error);
-                if (reason !== failure) log(`the last known apps stay in use: ${reason}`);
-                failure = reason;
-                await pause(RETRY_MS);
-            }
+    while (!signal.aborted) await ((await read()) ? waitForChange() : pause(RETRY_MS));
+}
+
+/** While Marathon does not answer, the last services stay in use. @returns a function that stops it */
+export function followMarathon(options: FollowOptions): () => void {
+    const { endpoint, agents, onServices, log } = options;
+    const stop = new AbortController();
+    const inTurn = new ConcurrencyLimit(1);
+    let services = options.known ?? [];
+    let failure: string | undefined;
+    let connection: AbortController | undefined;
+
+    const readApps = async (http: HttpGroup, signal: AbortSignal): Promise<boolean> => {
+        try {
+            const { status, body } = await http.requestJson("GET", APPS);
+            // A late answer of the last leader must not replace one of its successor.
+            signal.throwIfAborted();
+            if (status !== 200) throw new Error(`HTTP ${status} for GET ${APPS}`);
+            services = parseServices(body, services, agents);
+            await inTurn.run(async () => onServices(services));
+            if (failure !== undefined) log("Marathon is available again");
+            failure = undefined;
+            return true;
+        } catch (error) {
+            if (signal.aborted) return false;
+            const reason = firstLine(error);
+            if (reason !== failure) log(`the last known apps stay in use: ${reason}`);
+            failure = reason;
+            return false;
         }
     };
-    void run();
+    const connect = (urls: readonly string[]): void => {
+        if (stop.signal.aborted) return;
+        connection?.abort();
+        connection = new AbortController();
+        const { signal } = connection;
+        const http = new HttpGroup("Marathon", { ...endpoint, urls }, TIMEOUTS);
+        void readOnEvents(http, options, signal, () => readApps(http, signal));
+    };
+
+    connect(endpoint.urls);
+    if (endpoint.urls.length > 1)
+        void watchLeader(endpoint, stop.signal, (url) => connect([...new Set([url, ...endpoint.urls])]));
     return () => {
         stop.abort();
-        unlisten();
+        connection?.abort();
     };
 }

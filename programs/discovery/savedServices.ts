@@ -1,7 +1,9 @@
 /** The last known apps, which serve after a restart until Marathon answers. The file's time says when they were last confirmed. */
-import { readFileSync, statSync, utimesSync } from "node:fs";
+import { statSync, utimesSync } from "node:fs";
+import { rename } from "node:fs/promises";
 import type { DiscoveryReport } from "../../clients/discoveryReport";
-import { readIfExists, replaceFile } from "./files";
+import { flush, readJson } from "../service/files";
+import { readIfExists, replaceFile, writeDraft } from "./files";
 import type { Service } from "./services";
 
 /** Marathon's failovers take less. */
@@ -10,23 +12,21 @@ const MAX_MISSED_POLLS = 3;
 
 export class SavedServices {
     private confirmedAt: number | undefined;
+    /** The last version that has reached the disk. A power cut can leave a newer one empty. */
+    private readonly flushedFile: string;
+    private flushedText: string | undefined;
+    private isFlushing = false;
 
     public constructor(private readonly file: string) {
+        this.flushedFile = `${file}.flushed`;
         this.confirmedAt = statSync(file, { throwIfNoEntry: false })?.mtimeMs;
     }
 
-    /** @returns undefined at the first start, or if a crash has damaged the file */
+    /** @returns undefined at the first start */
     public read(): Service[] | undefined {
-        try {
-            const services = JSON.parse(readFileSync(this.file, "utf8")) as Service[];
-            // JSON has null instead of undefined.
-            return services.map((service) => ({
-                ...service,
-                checks: service.checks.map((check) => check ?? undefined),
-            }));
-        } catch {
-            return undefined;
-        }
+        const services = (readJson(this.file) ?? readJson(this.flushedFile)) as Service[] | undefined;
+        // JSON has null instead of undefined.
+        return services?.map((service) => ({ ...service, checks: service.checks.map((check) => check ?? undefined) }));
     }
 
     /** For apps that have just been read from Marathon, and are in use. */
@@ -35,6 +35,21 @@ export class SavedServices {
         this.confirmedAt = now.getTime();
         if (readIfExists(this.file) === text) utimesSync(this.file, now, now);
         else replaceFile(this.file, text);
+        if (text !== this.flushedText && !this.isFlushing) void this.flushInBackground(text);
+    }
+
+    private async flushInBackground(text: string): Promise<void> {
+        this.isFlushing = true;
+        try {
+            const draft = writeDraft(this.flushedFile, text);
+            await flush(draft);
+            await rename(draft, this.flushedFile);
+            this.flushedText = text;
+        } catch {
+            // The next reading tries again.
+        } finally {
+            this.isFlushing = false;
+        }
     }
 
     /** @param pollMs longest time between two readings */

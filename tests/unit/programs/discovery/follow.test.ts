@@ -1,9 +1,11 @@
 /** Follows a Marathon that sends events, becomes silent, and fails. */
 import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
 import { followMarathon } from "../../../../programs/discovery/followMarathon";
 import { EventStream } from "../../../../clients/http/eventStream";
 import { HttpGroup } from "../../../../clients/http/group";
+import { startServer, stopServer } from "../../../fakes/httpFake";
 import { until } from "../../../support/until";
 
 test("apps are read after an event, and regularly without one; the last ones stay while Marathon fails", async () => {
@@ -112,3 +114,47 @@ test("a silent event stream is replaced by a new one", async () => {
     stop();
     await server.stop();
 });
+
+test.each(["idle", "reading"])(
+    "a new leader is followed although the old one closes no connection (%s)",
+    async (moment) => {
+        let leader = 0;
+        const streams = new Set<ServerResponse>();
+        const unanswered: ServerResponse[] = [];
+        const servers = [0, 1].map((index) =>
+            createServer(({ url = "" }, response) => {
+                if (index !== leader) {
+                    if (url.startsWith("/v2/apps")) unanswered.push(response);
+                } else if (url.startsWith("/v2/events")) {
+                    response.flushHeaders();
+                    streams.add(response.on("close", () => streams.delete(response)));
+                } else response.end(JSON.stringify({ leader: `m${index}`, apps: [{ id: `/of-${index}` }] }));
+            }),
+        );
+        const seen: string[] = [];
+        const stop = followMarathon({
+            endpoint: { urls: await Promise.all(servers.map((server) => startServer(server))) },
+            everyMs: 600_000,
+            gatherMs: 0,
+            onServices: (services) => void seen.push(services.map(({ app }) => app).join()),
+            log: () => undefined,
+        });
+        // The stream never times out, so only the question for the leader can end it.
+        const heartbeat = setInterval(() => streams.forEach((stream) => stream.write("\n")), 1000);
+        try {
+            await until(() => seen.length > 1 && streams.size === 1);
+            leader = 1;
+            if (moment === "reading") streams.forEach((stream) => stream.write("event: status_update_event\n\n"));
+            await until(() => seen.includes("/of-1"));
+            expect(unanswered.filter(({ closed }) => closed)).toEqual([]);
+            for (const response of unanswered) response.end(JSON.stringify({ apps: [{ id: "/late" }] }));
+            await sleep(200);
+            expect(seen).not.toContain("/late");
+        } finally {
+            clearInterval(heartbeat);
+            stop();
+            await Promise.all(servers.map((server) => stopServer(server)));
+        }
+    },
+    60_000,
+);

@@ -1,5 +1,5 @@
 /** What a name server says before Marathon has answered, after a restart, and about tasks that cannot serve. */
-import { mkdtempSync, rmSync, utimesSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync, truncateSync, utimesSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { readDiscoveryReport } from "../../../../clients/discoveryReport";
@@ -8,6 +8,7 @@ import { LostHosts } from "../../../../programs/discovery/lostHosts";
 import { startNameServer } from "../../../../programs/discovery/nameServer";
 import { NameTable } from "../../../../programs/discovery/nameTable";
 import { parseServices, type Service } from "../../../../programs/discovery/services";
+import { until } from "../../../support/until";
 
 const folder = mkdtempSync(join(tmpdir(), "names-"));
 const names = { domain: "mesos", framework: "marathon", ttlSec: 5 };
@@ -44,6 +45,14 @@ test("a name is denied only with current data, and the last table survives a res
     } finally {
         await server.close();
     }
+});
+
+test("the table survives a power cut that has left its newest version empty", async () => {
+    const savedFile = join(folder, "cut.json");
+    new NameTable({ ...settings, savedFile }).setServices(web);
+    await until(() => existsSync(`${savedFile}.flushed`));
+    truncateSync(savedFile);
+    expect(idsOf(new NameTable({ ...settings, savedFile }).services ?? [])).toBe("1,2,3");
 });
 
 test("tasks are left out when their host falls silent, unless it never answered or none would be left", async () => {
