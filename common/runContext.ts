@@ -38,6 +38,8 @@ export interface RunContext {
     readonly consents?: readonly string[];
     /** URNs of the resources that a killed run was changing. */
     readonly interrupted?: readonly string[];
+    /** Gets a line with the addresses of each Metronome whose leader must restart after the run. */
+    readonly restartFile?: string;
     readonly bulk?: BulkRun;
 }
 

@@ -25,6 +25,11 @@ export class MetronomeClient {
         this.http = new HttpGroup("Metronome", endpoint, patience, isLeaderless);
     }
 
+    /** Hosts and ports of its servers. */
+    public get address(): string {
+        return this.http.address;
+    }
+
     /** Repeats a change that can be repeated when a new leader may have taken over. */
     private async send(method: string, path: string, body?: unknown): Promise<HttpResponse> {
         const answer = await this.http.requestJson(method, path, body);

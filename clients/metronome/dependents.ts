@@ -37,7 +37,8 @@ export function describeMissedRuns(cause: string, dependents: DependentJobs | un
     const { started, replaced } = dependents;
     const names = replaced.join(", ");
     return [
-        `after ${cause}, ${names} will miss a run. Metronome mistakes one job for another: it will start ${started} once in place of ${names}, when the jobs that ${replaced.length === 1 ? "it depends" : "they depend"} on finish. Later runs may use an outdated definition`,
-        "  fix: restart Metronome's leader after the change; active runs continue",
+        `after ${cause}, ${names} will miss a run unless Metronome's leader restarts: it would start ${started} instead`,
+        "  pulumi-mesos restarts the site's own Metronome at the end of the deployment; active runs continue",
+        "  with plain Pulumi or `metronome.existing`, restart it yourself",
     ].join("\n");
 }

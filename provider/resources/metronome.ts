@@ -1,4 +1,6 @@
 /** Metronome's jobs and schedules. They are separate resources, because a job may have no schedule, and schedules change more often. */
+import { appendFileSync, mkdirSync } from "node:fs";
+import { dirname } from "node:path";
 import { changedFields } from "../../clients/definitions/compare";
 import type { Endpoint } from "../../clients/http/group";
 import type { MetronomeClient } from "../../clients/metronome/client";
@@ -20,7 +22,7 @@ import { formatCommand } from "../../common/commandText";
 import { UserError } from "../../common/errors";
 import { formatIssues } from "../../common/issue";
 import { type JsonObject, asObject, objectsIn, formatValue, UNKNOWN } from "../../common/json";
-import { wasInterrupted } from "../../common/runContext";
+import { readRunContext, wasInterrupted } from "../../common/runContext";
 import type { Properties } from "../wire";
 import { parseServer, SERVER_PROPERTIES } from "./marathonServer";
 import type { MetronomePreview } from "./metronomePreview";
@@ -102,9 +104,14 @@ function describeRuns(job: JsonObject | undefined): string {
 }
 
 /** @param dependents after an update */
-function warnOfWrongStarts(dependents: DependentJobs | undefined, context: Context): void {
+function requestRestart(client: MetronomeClient, dependents: DependentJobs | undefined, context: Context): void {
     const warning = describeMissedRuns("this change", dependents);
-    if (warning !== undefined) context.log("warning", warning, { kind: "missedRun" });
+    if (warning === undefined) return;
+    context.log("warning", warning, { kind: "missedRun" });
+    const { restartFile } = readRunContext();
+    if (restartFile === undefined) return;
+    mkdirSync(dirname(restartFile), { recursive: true, mode: 0o700 });
+    appendFileSync(restartFile, `${client.address}\n`);
 }
 
 function logTakeOver(subject: string, context: Context): void {
@@ -154,7 +161,7 @@ export function metronomeJobType(dependencies: MetronomeDependencies): ResourceT
                 await refuseCycles(client, job);
                 await client.createJob(job);
             } else if (wasInterrupted(context.urn)) {
-                await client.updateJob(job);
+                requestRestart(client, await client.updateJob(job), context);
             } else {
                 const fields = changedFields(normalizeJob(present), job);
                 if (fields.length > 0) throw new UserError(describeOtherDefinition(`job ${id}`, fields));
@@ -175,7 +182,7 @@ export function metronomeJobType(dependencies: MetronomeDependencies): ResourceT
             } else {
                 const client = openClient(dependencies, properties);
                 await refuseCycles(client, job);
-                warnOfWrongStarts(await client.updateJob(job), context);
+                requestRestart(client, await client.updateJob(job), context);
             }
             return { id, outputs: { jobId: id } };
         },
@@ -190,7 +197,7 @@ export function metronomeJobType(dependencies: MetronomeDependencies): ResourceT
             const client = openClient(dependencies, properties);
             const deadline = Date.now() + dependencies.runTimeoutMs;
             let reported = "";
-            while (!(await client.deleteJob(id, (dependents) => warnOfWrongStarts(dependents, context)))) {
+            while (!(await client.deleteJob(id, (dependents) => requestRestart(client, dependents, context)))) {
                 const runs = describeRuns(await client.getJob(id));
                 if (runs !== reported) context.log("info", `job ${id}: waits for its runs to end: ${runs}`);
                 reported = runs;
@@ -273,14 +280,14 @@ export function metronomeScheduleType(dependencies: MetronomeDependencies): Reso
             if (schedules === undefined) throw new UserError(`job ${jobId} does not exist: it cannot be scheduled`);
             const [present] = schedules;
             if (present === undefined) {
-                warnOfWrongStarts(await client.createSchedule(jobId, schedule), context);
+                requestRestart(client, await client.createSchedule(jobId, schedule), context);
             } else if (!isSameSchedule(present, schedule)) {
                 const presentId = formatValue(present["id"]);
                 throw new UserError(
                     `job ${jobId} has the schedule ${presentId} already, and a job has only one; nothing was changed\n  fix: import it first: ${formatCommand("import")} mesos:index:MetronomeSchedule ${context.name} ${jobId}/${presentId}, or delete it`,
                 );
             } else if (!runsAsDeclared(formatValue(present["cron"]), formatValue(schedule["cron"]))) {
-                warnOfWrongStarts(await client.updateSchedule(jobId, schedule), context);
+                requestRestart(client, await client.updateSchedule(jobId, schedule), context);
             }
             return state;
         },
@@ -295,7 +302,7 @@ export function metronomeScheduleType(dependencies: MetronomeDependencies): Reso
                     throw new UserError(
                         `the schedule ${id} no longer exists\n  fix: ${formatCommand("refresh")}, then up creates it again`,
                     );
-                warnOfWrongStarts(await client.updateSchedule(parseScheduleId(id).jobId, schedule), context);
+                requestRestart(client, await client.updateSchedule(parseScheduleId(id).jobId, schedule), context);
             }
             return { id, outputs: { scheduleId: formatValue(schedule["id"]) } };
         },
@@ -312,7 +319,7 @@ export function metronomeScheduleType(dependencies: MetronomeDependencies): Reso
             const { jobId, scheduleId } = parseScheduleId(id);
             const client = openClient(dependencies, properties);
             if ((await findSchedule(client, id)) !== undefined)
-                warnOfWrongStarts(await client.deleteSchedule(jobId, scheduleId), context);
+                requestRestart(client, await client.deleteSchedule(jobId, scheduleId), context);
         },
     };
 }

@@ -21,6 +21,7 @@ import { findLockHosts } from "../lock/hosts";
 import { askLine, isInTerminal } from "../passphrase";
 import { PulumiStack, type StackState } from "../pulumiStack";
 import { compareCheckout } from "./lastDeployment";
+import { findRestartFile, restartMetronomes } from "./restartMetronome";
 
 /** A deployment that has ended. */
 export interface Deployed {
@@ -126,7 +127,11 @@ export async function deploy<T extends Outcome>(
     }
     checkVariable();
     await checkCheckout(location, stack, request.staleCheckout);
-    updateRunContext({ consents: request.consents ?? parseConsents(readDeclaration(location, "confirm")) });
+    const restartFile = findRestartFile(location);
+    updateRunContext({
+        restartFile,
+        consents: request.consents ?? parseConsents(readDeclaration(location, "confirm")),
+    });
     const lock = { isLost: false };
     const noteLoss = (): void => void (lock.isLost = true);
     process.on(ABORT_SIGNAL, noteLoss);
@@ -136,6 +141,9 @@ export async function deploy<T extends Outcome>(
         return outcome;
     } finally {
         process.off(ABORT_SIGNAL, noteLoss);
-        if (!lock.isLost) await backUpState(request, stack, outcome ?? { hasSucceeded: false });
+        if (!lock.isLost) {
+            await backUpState(request, stack, outcome ?? { hasSucceeded: false });
+            await restartMetronomes(restartFile, async () => (await stack.exportState())?.resources ?? []);
+        }
     }
 }

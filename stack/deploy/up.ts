@@ -79,16 +79,24 @@ export async function runUp(
 
     const state = isLockLost() ? undefined : await stack.exportState().catch(() => undefined);
     if (isPiped && before && state) process.stdout.write(describeChanges(before.resources, state.resources, updated));
-    const outcome = { ...result, hasSucceeded: result.code === 0 };
+    const ended = { ...result, hasSucceeded: result.code === 0, state };
+    const outcome = isTargeted ? ended : await clearLeftovers(stack, ended);
     await display?.showEnd(
         state && describeChanges(before?.resources ?? [], state.resources, shown),
-        outcome.hasSucceeded,
+        outcome.code === 0,
     );
-    if (!outcome.hasSucceeded || state === undefined || isTargeted) return { ...outcome, state };
+    return outcome;
+}
+
+async function clearLeftovers(
+    stack: PulumiStack,
+    outcome: Outcome & ForegroundResult,
+): Promise<Outcome & ForegroundResult> {
+    if (!outcome.hasSucceeded || outcome.state === undefined) return outcome;
     try {
-        return (await clearCreations(stack, state)) ? outcome : { ...outcome, state };
+        return (await clearCreations(stack, outcome.state)) ? { ...outcome, state: undefined } : outcome;
     } catch (error) {
         process.stderr.write(`error: ${firstLine(error)}\n`);
-        return { ...outcome, code: 1 };
+        return { ...outcome, state: undefined, code: 1 };
     }
 }

@@ -1,4 +1,5 @@
 /** Marathon and Metronome by `pulumi up`, with the site's work on them: the lab's stand-ins, on real hosts and a real Mesos. */
+import { realPackage } from "../../lab/schedulers";
 import { agentIds, openSession, operatorCall } from "./support/endpoints";
 import { addressOf, AGENTS, on, QUORUM } from "./support/hosts";
 import { healthy, onTheLabThroughout } from "./support/site";
@@ -12,6 +13,8 @@ import {
     declareServices,
     FIRST,
     marathonPassword,
+    METRONOME_HOST,
+    removeDefinition,
     removeDefinitions,
     runningTasks,
     SERVERS,
@@ -160,6 +163,34 @@ async function reservedOn(host: string): Promise<Record<string, number>> {
             .map(({ name, scalar, disk }) => [disk?.persistence?.id ?? name, scalar?.value ?? 0]),
     );
 }
+
+test("after a change of their source, two dependent jobs both run", async () => {
+    const run = { cmd: "true", cpus: 0.1, mem: 32, disk: 0, user: "nobody" };
+    const dependents = ["e2e-left", "e2e-right"];
+    // Without its option, the stand-in is the last version, the only one with dependencies.
+    if (realPackage("metronome") === undefined) {
+        declareServices({}, (site) =>
+            Object.assign(site, {
+                metronome: { ...(site as unknown as { metronome: object }).metronome, javaOptions: [] },
+            }),
+        );
+        await up();
+    }
+    for (const id of dependents) write("jobs", id, { id, run, dependencies: [{ id: "e2e-source" }] });
+    write("jobs", "source", { id: "e2e-source", run });
+    await up();
+    write("jobs", "source", { id: "e2e-source", run, description: "changed" });
+    expect(await up()).toContain(`restarting Metronome's leader on ${METRONOME_HOST}`);
+    await askMetronome("/v1/jobs/e2e-source/runs", "POST");
+    for (const id of dependents)
+        await eventually(`${id} has run once`, async () => {
+            const { body } = await askMetronome(`/v1/jobs/${id}?embed=history`);
+            return (body as { history?: { successCount: number } }).history?.successCount === 1 || undefined;
+        });
+    expect(await up("--refresh", "--expect-no-changes")).not.toContain("restarting");
+    for (const name of [...dependents, "source"]) removeDefinition("jobs", name);
+    await up();
+});
 
 test("resources and a volume are reserved on a pool, outlive its agent, and are mended, taken over and given back", async () => {
     const host = AGENTS[2];

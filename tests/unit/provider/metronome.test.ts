@@ -277,7 +277,7 @@ describe("a job that depends on another", () => {
         await create(job, jobInputs({ id: "mail", run, dependencies: [{ id: "report" }] }));
         await update(job, "backup", jobInputs({ ...backup, description: "new" }));
         expect(messages.join()).toContain(
-            "it will start report once in place of mail, when the jobs that it depends on",
+            "mail will miss a run unless Metronome's leader restarts: it would start report instead",
         );
         expect(finish("fetch")).toEqual(["report"]);
     });
