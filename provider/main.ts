@@ -13,6 +13,7 @@ import { checkRemovals } from "./functions/checkRemovals";
 import { checkVolumes } from "./functions/checkVolumes";
 import { clearLeftovers } from "./functions/clearLeftovers";
 import { listRefreshed } from "./functions/listRefreshed";
+import { readRoom } from "./functions/readRoom";
 import { readServiceStatus } from "./host/lostWork";
 import { InstallationSimulator } from "./host/simulation";
 import { createPluginLock, lockChanges } from "./lock/lockedTypes";
@@ -81,6 +82,7 @@ async function startPlugin(): Promise<void> {
             checkVolumes: checkVolumes(liveVolumeSources),
             clearLeftovers: clearLeftovers(openSession),
             listRefreshed,
+            readRoom: readRoom(readServiceStatus),
             serverFault: serverFault(openSession),
         },
         onConfigure: (config) => connections.configure(readPluginConfig(config)),

@@ -7,7 +7,7 @@ import { requirePlugin } from "../../provider/sdk/pluginEntry";
 import { checkRenames } from "../../site/change/hostRename";
 import { findAbsentHosts, keepMembers, listAssigned } from "../../site/plan/elastic";
 import { routeToScheduler } from "../../site/plan/routes";
-import { readMembers } from "../autoscale/members";
+import { addMembersForApps, readMembers } from "../autoscale/members";
 import type { SiteCloud } from "../openstack";
 import { warnAboutLostWork } from "../shared/lostWork";
 import { hasEngine } from "../shared/ownState";
@@ -31,9 +31,7 @@ import { type Layout, type Pool, type PreparedSite, Site } from "./site";
 
 type Plans = Pick<PreparedSite, "site" | "plan" | "work" | "setup">;
 
-function completePlans(site: PlannedSite, members: ReadonlySet<string>): Plans {
-    // Apps and jobs are checked against the agents that elastic pools can have.
-    const { work, setup } = readWork(site);
+function completePlans(site: PlannedSite, members: ReadonlySet<string>, { work, setup } = readWork(site)): Plans {
     const absent = findAbsentHosts(site.plan, members);
     const present = setup.length === 0 ? undefined : setup.filter(({ host }) => !absent.has(host));
     return { site, plan: keepMembers(site.plan, members), work, setup: present };
@@ -94,7 +92,8 @@ export function keepMessage(error: unknown): never {
 }
 
 /**
- * @returns a promise if OpenStack assigns addresses: their ports then come first, and the site is planned again if one is new
+ * @returns a promise if OpenStack assigns addresses: their ports then come first, and the site is planned again if one is new. Also if
+ * elastic pools may have to grow for apps
  * @throws {pulumi.RunError} with every error in the declaration, before any resource is registered
  */
 export function createSite<P extends Pool>(
@@ -107,16 +106,35 @@ export function createSite<P extends Pool>(
     const site = readSite({ ...source, state });
     checkIdentity(site.plan, scope);
     const members = readMembers(site.plan);
-    const draft = completePlans(site, members);
-    requireSecrets(draft.plan, draft.work, source.secrets);
+    // Apps and jobs are checked against the agents that elastic pools can have.
+    const declared = readWork(site);
+    requireSecrets(site.plan, declared.work, source.secrets);
     requireOwnKeys(site);
     remindOfBackup(site);
+    const registerWith = (hosts: ReadonlySet<string>): Site<P> | Promise<Site<P>> =>
+        registerSite(completePlans(site, hosts, declared), given, (addresses) =>
+            completePlans(readSite({ ...source, state, addresses }), hosts),
+        );
+    const grown = addMembersForApps(site, declared.work, members, given.owner);
+    return grown === undefined ? registerWith(members) : grown.then(registerWith).catch(keepMessage);
+}
 
+function registerSite<P extends Pool>(
+    draft: Plans,
+    given: Layout<P>,
+    planAgain: (addresses: SiteSource["addresses"]) => Plans,
+): Site<P> | Promise<Site<P>> {
+    const { site } = draft;
     const missing = new MissingAddresses();
     const isWaiting = listAssigned(draft.plan.openstack).length > 0;
     const layout = isWaiting ? tieInputs(given, missing) : given;
-    const run = { site: site.site, plan: draft.plan, setup: draft.setup ?? [], recorded: readRecorded(scope) };
-    const renames = state.isOutdated === true ? [] : checkRenames(run.plan, run.recorded);
+    const run = {
+        site: site.site,
+        plan: draft.plan,
+        setup: draft.setup ?? [],
+        recorded: readRecorded(findScope(given.owner)),
+    };
+    const renames = site.state.isOutdated === true ? [] : checkRenames(run.plan, run.recorded);
     if (renames.length > 0) throw makeError(site.locate(renames));
     if (run.plan.confirm !== undefined)
         void pulumi.log.debug(encodeFact({ kind: "consents", consents: parseConsents(run.plan.confirm) }));
@@ -132,7 +150,7 @@ export function createSite<P extends Pool>(
             const isAsRecorded = [...ports].every(
                 ([host, { address }]) => site.site.place?.addresses[host] === address,
             );
-            const plans = isAsRecorded ? draft : completePlans(readSite({ ...source, state, addresses }), members);
+            const plans = isAsRecorded ? draft : planAgain(addresses);
             missing.note(plans.plan, ports);
             return register(plans);
         })

@@ -8,7 +8,7 @@ import { type AutoscalerStatus, type PoolStatus, summarizePool } from "../observ
 import { decide, describeResize, type PoolTimers } from "./decide";
 import { type RecordedState, type ResizeEngine, RunKilled, StackLocked, UpdateFailed } from "./engine";
 import { type Journal, type PoolChange, recordCores, sumCoreDays } from "./journal";
-import { type ConnectedSite, listSlots } from "./observe";
+import { type ConnectedSite, listFree, listSlots } from "./observe";
 
 export interface AutoscalerParts {
     readonly connect: () => Promise<ConnectedSite>;
@@ -81,6 +81,7 @@ export class Autoscaler {
         const pools: PoolStatus[] = [];
         const full = snapshot.plan.instances.filter((one) => (this.fullUntilMs.get(placeOf(one)) ?? 0) > now());
         const avoided = new Set(full.map(({ host }) => host));
+        const refused = [...avoided];
         let waiting = all;
         for (const { pool, cloud } of snapshot.pools) {
             const { name, autoscale: limits } = pool;
@@ -98,6 +99,8 @@ export class Autoscaler {
                 now(),
             );
             this.timers.set(name, timers);
+            const absent = slots.filter(({ host, state }) => state === "absent" && !avoided.has(host));
+            refused.push(...cloud.listBeyondQuota(absent.map(({ host }) => host)));
             // A failure no longer matters once the pool needs no change.
             if (waiting.length === 0 && Object.keys(timers.idleSince).length === 0) this.failures.delete(name);
             // While a pool fails to grow, the next one may take its work.
@@ -115,6 +118,7 @@ export class Autoscaler {
             pools,
             waiting: all.map(({ name, count }) => ({ name, count })),
             troubles: [...troubles, ...this.failures.values()],
+            room: { free: listFree(mesos), refused },
         };
         return changes;
     }

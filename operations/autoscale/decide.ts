@@ -2,8 +2,8 @@
 import { formatCount, formatNames } from "../../common/wording";
 import type { Waiting } from "../../programs/sharing/waiting";
 import type { Resize } from "../../site/plan/elastic";
+import { type EmptyAgent, packTasks } from "../../site/plan/packing";
 import type { AutoscaleLimits } from "../../site/schema/autoscale";
-import { type EmptyAgent, packTasks } from "./packing";
 
 /** A declared host of an elastic pool. */
 export interface Slot extends EmptyAgent {

@@ -1,4 +1,5 @@
 /** Reads a site's agents and queues. */
+import type { Resources } from "../../clients/marathon/definitions/demand";
 import { HttpMesosClient } from "../../clients/mesos/client";
 import type { AgentState, MesosState } from "../../clients/mesos/state";
 import { volumesIn } from "../../clients/mesos/volumes";
@@ -7,6 +8,7 @@ import { firstLine } from "../../common/errors";
 import { asObject, type JsonObject, objectsIn } from "../../common/json";
 import { findWaitingInstances, findWaitingRuns, type Waiting } from "../../programs/sharing/waiting";
 import type { PoolPlan, SitePlan } from "../../site";
+import type { Room } from "../../site/deployed/roomForApps";
 import { agentCapacities } from "../../site/plan/capacities";
 import { withAuthorities } from "../../site/plan/certificates";
 import { findRecordedHosts } from "../../site/plan/elastic";
@@ -41,6 +43,19 @@ function isInUse({ id, hostname, total, free }: AgentState, { registered }: Meso
     if (volumesIn(resources, hostname).length > 0) return true;
     const reservations = resources.flatMap((resource) => objectsIn(resource["reservations"]));
     return free.cpus < total.cpus || free.memMiB < total.memMiB || reservations.some(({ type }) => type === "DYNAMIC");
+}
+
+/** An agent that takes no tasks has nothing free. */
+export function listFree({ agents }: MesosState): Room["free"] {
+    const free: Record<string, Resources> = {};
+    for (const {
+        hostname,
+        trouble,
+        free: { cpus, memMiB, diskMiB, gpus },
+    } of agents)
+        if (trouble === undefined) free[hostname] = { cpus, memMiB, diskMiB, gpus };
+        else free[hostname] ??= { cpus: 0, memMiB: 0, diskMiB: 0, gpus: 0 };
+    return free;
 }
 
 /** Hosts that are declared as drained are left out unless they exist: they must not be created. */

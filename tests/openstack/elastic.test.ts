@@ -1,10 +1,11 @@
 /** An elastic pool from a backlog to an empty project, with a killed run in between. The state is in an S3 store. */
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { MetronomeClient } from "../../clients/metronome/client";
 import { listTree } from "../../common/listTree";
 import type { AutoscalerStatus } from "../../operations/observe/pools/status";
 import type { Status as CampaignStatus } from "../../workloads/campaigns/program/api";
+import { copyDir } from "../e2e/support/places";
 import { eventually, tell } from "../e2e/support/steps";
 import { type S3, startS3 } from "../support/s3";
 import { AUTOSCALER, cleanAutoscalerHost, prepareAutoscalerHost, publishStackFile } from "./support/autoscalerHost";
@@ -143,6 +144,27 @@ test("when the work is done, the agent is drained and its machine deleted", asyn
     expect(await readLog()).toMatch(/removing vm1[^]*vm1: drained[^]*is marked gone[^]*vm1-instance deleting/);
     expect(await expectNoOrphans(stack)).toMatchObject({ servers: [], ports: [{ device: "" }, { device: "" }] });
     await stack.preview("--expect-no-changes");
+});
+
+test("up adds the machines that its own app needs, and the autoscaler removes them afterwards", async () => {
+    const declareShop = (instances: number): void => {
+        writeFileSync(
+            join(copyDir(), "shop.json"),
+            JSON.stringify({ id: "/shop", cmd: "sleep 3600", cpus: 0.4, mem: 32, instances }),
+        );
+        stack.declare((site) => Object.assign(site, { apps: ["shop.json"] }));
+    };
+    declareShop(1);
+    expect(await stack.up()).toContain("adds vm1 to make room for /shop");
+    await callMarathon("POST", "/v2/apps", { id: "/other", cmd: "sleep 3600", cpus: 0.4, mem: 32 });
+    await waitForAutoscaler("vm1 is full", ({ room }) => (room?.free["vm1"]?.cpus ?? 1) < 0.4);
+    await stack.preview("--expect-no-changes");
+    declareShop(2);
+    expect(await stack.preview()).toContain("adds vm2 to make room for /shop");
+    await callMarathon("DELETE", "/v2/apps/other");
+    stack.declare();
+    await stack.up();
+    await waitForHosts();
 });
 
 test("an app in Marathon's queue brings a removed host back", async () => {

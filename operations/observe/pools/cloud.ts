@@ -70,6 +70,11 @@ export class PoolCloud {
         )[0];
     }
 
+    /** The hosts that no quota is left for, if they are created in this order. */
+    public listBeyondQuota(hosts: readonly string[]): string[] {
+        return hosts.filter((_, index) => this.findShortfall(hosts.slice(0, index + 1)) !== undefined);
+    }
+
     /** E.g. "project one uses 4 of 40 cores, 2 of 20 instances". */
     public describeQuota(): string {
         const lines = this.projects.map(({ name, usage }) => {

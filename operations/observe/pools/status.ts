@@ -3,6 +3,7 @@ import { requestText } from "../../../clients/http/request";
 import { firstLine } from "../../../common/errors";
 import { formatCount, formatNames } from "../../../common/wording";
 import type { HostSpec, SitePlan } from "../../../site";
+import type { Room } from "../../../site/deployed/roomForApps";
 import { type ElasticPool, listElasticPools, listPoolHosts } from "../../../site/plan/elastic";
 import type { AutoscaleLimits } from "../../../site/schema/autoscale";
 import type { PoolCloud } from "./cloud";
@@ -26,6 +27,8 @@ export interface AutoscalerStatus {
     readonly waiting: readonly { readonly name: string; readonly count: number }[];
     /** Problems that need an administrator's attention. */
     readonly troubles: readonly string[];
+    /** For an `up` that starts apps. @default - unknown */
+    readonly room?: Room;
 }
 
 const ANSWER_MS = 10_000;

@@ -234,3 +234,14 @@ test("counts the core-days of the last 24 hours", async () => {
     await site.runAfter(48 * 3600, 6 * 3600);
     expect(site.autoscaler.status.pools).toMatchObject([{ coreDays: 2.5, cores: { now: 4, atMin: 0, atMax: 6 } }]);
 });
+
+test("its status says where an up finds room for apps", async () => {
+    const site = new Simulation();
+    site.machines.set("vm1", busy).set("vm2", { active: false });
+    site.coreLimit = 6;
+    await site.runAfter(0);
+    expect(site.autoscaler.status.room).toMatchObject({
+        free: { vm1: { cpus: 1 }, vm2: { cpus: 0 } },
+        refused: ["vm4"],
+    });
+});

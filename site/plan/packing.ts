@@ -8,10 +8,10 @@ import {
     takeDisks,
     withoutOwnDisks,
 } from "../../clients/marathon/definitions";
+import { resources } from "../../clients/marathon/definitions/placement";
 import { roundAmount } from "../../clients/mesos/amounts";
 import { subtractRanges } from "../../common/ranges";
 import type { Waiting } from "../../programs/sharing/waiting";
-import { resourceKinds } from "../observe/amounts";
 
 /** An agent without tasks, or one that could be created. */
 export interface EmptyAgent {
@@ -24,7 +24,7 @@ function hasRoom(free: Capacity, demand: Demand, placed: readonly Capacity[]): b
         // A role may also use what is reserved for the roles above it.
         (demand.acceptedRoles?.includes(free.role) ??
             (free.role === "*" || `${demand.role}/`.startsWith(`${free.role}/`))) &&
-        resourceKinds.every(({ key }) => withoutOwnDisks(demand, free)[key] <= free[key]) &&
+        resources.every(([key]) => withoutOwnDisks(demand, free)[key] <= free[key]) &&
         (free.disks === undefined || takeDisks(free.disks, demand.disks ?? []) !== undefined) &&
         hasPorts(free, demand.hostPorts) &&
         canStart(free, demand.container) &&

@@ -1,0 +1,116 @@
+/** The hosts that elastic pools gain for the apps of a run. The autoscaler cannot add them: it needs the lock that the run holds while it waits. */
+import {
+    type App,
+    classifyChange,
+    type Demand,
+    demandOfApp,
+    demandOfPod,
+    factsFromFlags,
+    keepAssignedPorts,
+    normalizeApp,
+    normalizePod,
+} from "../../clients/marathon/definitions";
+import { keepScale } from "../../clients/marathon/definitions/autoscaled";
+import type { Resources } from "../../clients/marathon/definitions/demand";
+import { resources } from "../../clients/marathon/definitions/placement";
+import { isEncrypted, type RecordedResource } from "../../clients/pulumiState";
+import { asObject, isObject, type Json } from "../../common/json";
+import type { Waiting } from "../../programs/sharing/waiting";
+import { agentCapacities } from "../plan/capacities";
+import { findAbsentHosts, listElasticPools, listPoolHosts } from "../plan/elastic";
+import { type EmptyAgent, packTasks } from "../plan/packing";
+import type { SitePlan } from "../plan/types";
+import { listAllWork, type WorkPlan } from "../plan/work";
+import type { SiteConfig } from "../schema";
+import { isWork, recordedDefinition, recordedId } from "./state";
+
+/** What the autoscaler knows about the running site. */
+export interface Room {
+    /** By the names of the agents. */
+    readonly free: Readonly<Record<string, Resources>>;
+    /** Hosts that the cloud would refuse, because of a quota or a full zone. */
+    readonly refused: readonly string[];
+}
+
+/** The state does not show secrets, so they count as unchanged. */
+function fillEncrypted(recorded: Json, declared: Json | undefined): Json {
+    if (isEncrypted(recorded)) return declared ?? null;
+    if (Array.isArray(recorded))
+        return recorded.map((item, index) => fillEncrypted(item, Array.isArray(declared) ? declared[index] : null));
+    if (!isObject(recorded)) return recorded;
+    return Object.fromEntries(
+        Object.entries(recorded).map(([key, value]) => [key, fillEncrypted(value, asObject(declared)[key])]),
+    );
+}
+
+/** How many instances need room besides that which the old ones give back. */
+function countForRestart(old: Demand, next: Demand): number {
+    const share = Math.min(1, ...resources.filter(([key]) => next[key] > 0).map(([key]) => old[key] / next[key]));
+    const overlap = next.startsNewFirst === true && next.instances >= old.instances ? 1 : 0;
+    return Math.min(next.instances, Math.max(overlap, next.instances - Math.floor(old.instances * share)));
+}
+
+/** The apps and pods that the run starts instances of. */
+export function listNewInstances(work: WorkPlan, recorded: readonly RecordedResource[]): Waiting[] {
+    const { marathon } = work;
+    if (marathon === undefined) return [];
+    const facts = { ...factsFromFlags(marathon), enforcedGroups: marathon.enforcedGroups };
+    const deployed = new Map(recorded.filter(isWork).map((resource) => [recordedId(resource), resource]));
+    return listAllWork(work).items.flatMap(({ id, kind, definition }): Waiting[] => {
+        const demandOf = kind === "app" ? demandOfApp : demandOfPod;
+        const declared = (kind === "app" ? normalizeApp : normalizePod)(definition, facts);
+        const resource = deployed.get(id);
+        if (resource === undefined) {
+            const demand = demandOf(declared);
+            return [{ name: id, count: demand.instances, demand }];
+        }
+        const old = fillEncrypted(recordedDefinition(resource), declared) as App;
+        const next = keepScale(keepAssignedPorts(declared, old), old);
+        // A default role may come from the running server.
+        const change = classifyChange({ ...old, role: "" }, { ...next, role: "" });
+        const restarts =
+            change.kind === "restart" || change.kind === "replace" || resource.initErrors?.[0] !== undefined;
+        const [before, demand] = [demandOf(old), demandOf(next)];
+        const count = restarts ? countForRestart(before, demand) : demand.instances - before.instances;
+        return restarts || count > 0 ? [{ name: id, count, demand }] : [];
+    });
+}
+
+function listAgents(site: SiteConfig, plan: SitePlan): EmptyAgent[] {
+    const capacities = agentCapacities(site, plan);
+    return plan.pools
+        .flatMap(({ agents }) => agents)
+        .flatMap(({ host, service, offline }, index) => {
+            const capacity = capacities[index];
+            const takesTasks = offline !== true && service.kind === "mesosAgent" && service.drained !== true;
+            return capacity !== undefined && takesTasks ? [{ host, capacity }] : [];
+        });
+}
+
+/**
+ * @param members the hosts that the pools have anyway
+ * @param room without it, all agents count as empty
+ */
+export function chooseHostsForApps(
+    { site, plan }: { readonly site: SiteConfig; readonly plan: SitePlan },
+    members: ReadonlySet<string>,
+    apps: readonly Waiting[],
+    room: Room = { free: {}, refused: [] },
+): string[] {
+    const absent = findAbsentHosts(plan, members);
+    const agents = listAgents(site, plan)
+        .filter(({ host }) => !absent.has(host) || !room.refused.includes(host))
+        .sort((a, b) => Number(absent.has(a.host)) - Number(absent.has(b.host)));
+    const asUsed = agents.map(({ host, capacity }) => ({
+        host,
+        capacity: absent.has(host) ? capacity : { ...capacity, ...room.free[capacity.hostname] },
+    }));
+    // Constraints such as UNIQUE also count the instances that stay.
+    const wholeApps = apps.map((app) => ({ ...app, count: app.demand.instances }));
+    const used = new Set([...packTasks(apps, asUsed).hosts, ...packTasks(wholeApps, agents).hosts]);
+    return listElasticPools(plan).flatMap((pool) => {
+        const hosts = listPoolHosts(pool);
+        const vacancies = pool.autoscale.max - hosts.filter((host) => members.has(host)).length;
+        return hosts.filter((host) => absent.has(host) && used.has(host)).slice(0, vacancies);
+    });
+}
