@@ -60,17 +60,20 @@ export function followMarathon(options: FollowOptions): () => void {
     const { endpoint, agents, onServices, log } = options;
     const stop = new AbortController();
     const inTurn = new ConcurrencyLimit(1);
+    const readings = { begun: 0, used: 0 };
     let services = options.known ?? [];
     let failure: string | undefined;
     let connection: AbortController | undefined;
 
     const readApps = async (http: HttpGroup, signal: AbortSignal): Promise<boolean> => {
+        const reading = ++readings.begun;
         try {
             const { status, body } = await http.requestJson("GET", APPS);
             // A late answer of the last leader must not replace one of its successor.
-            signal.throwIfAborted();
+            if (reading < readings.used || stop.signal.aborted) return false;
             if (status !== 200) throw new Error(`HTTP ${status} for GET ${APPS}`);
             services = parseServices(body, services, agents);
+            readings.used = reading;
             await inTurn.run(async () => onServices(services));
             if (failure !== undefined) log("Marathon is available again");
             failure = undefined;

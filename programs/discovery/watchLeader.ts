@@ -24,21 +24,18 @@ async function askServer(endpoint: Endpoint, url: string): Promise<Answer> {
     return { url, leader };
 }
 
-/** @param onChange gets the URL of a server that reaches the new leader; it is also called for the first leader */
+/** @param onChange gets the URL of a server that reaches the new leader. After a time without one, the same server may lead again */
 export async function watchLeader(
     endpoint: Endpoint,
     signal: AbortSignal,
     onChange: (url: string) => void,
 ): Promise<void> {
-    let leader: string | undefined;
     let answer: Answer | undefined;
     while (!signal.aborted) {
         const urls: readonly string[] = answer === undefined ? endpoint.urls : [answer.url];
+        const previous = answer?.leader;
         answer = await Promise.any(urls.map((url) => askServer(endpoint, url))).catch(() => undefined);
-        if (answer !== undefined && answer.leader !== leader) {
-            leader = answer.leader;
-            onChange(answer.url);
-        }
+        if (answer !== undefined && answer.leader !== previous) onChange(answer.url);
         const pauseMs = answer === undefined ? WITHOUT_LEADER_MS : WITH_LEADER_MS;
         await sleep(pauseMs, undefined, { signal }).catch(() => undefined);
     }

@@ -5,6 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { followMarathon } from "../../../../programs/discovery/followMarathon";
 import { EventStream } from "../../../../clients/http/eventStream";
 import { HttpGroup } from "../../../../clients/http/group";
+import { watchLeader } from "../../../../programs/discovery/watchLeader";
 import { startServer, stopServer } from "../../../fakes/httpFake";
 import { until } from "../../../support/until";
 
@@ -158,3 +159,16 @@ test.each(["idle", "reading"])(
     },
     60_000,
 );
+
+test("a server that leads again after a time without a leader counts as a new one", async () => {
+    let isLeaderless = false;
+    const server = createServer((_request, response) => {
+        response.end(JSON.stringify(isLeaderless ? {} : { leader: "m1" }));
+        isLeaderless = false;
+    });
+    const [stop, onChange] = [new AbortController(), jest.fn(() => (isLeaderless = true))];
+    const watching = watchLeader({ urls: [await startServer(server)] }, stop.signal, onChange);
+    await until(() => onChange.mock.calls.length === 2).finally(() => stop.abort());
+    await Promise.all([watching, stopServer(server)]);
+    expect(onChange).toHaveBeenCalledTimes(2);
+}, 60_000);
