@@ -29,6 +29,10 @@ const isBroken = (unit: UnitState): boolean => unit.active !== "active" || isCra
 
 const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
+/** Keeps the last of equal lines. Otherwise, a second outage would seem to end with the recovery from the first. */
+const dropRepeatedLines = (lines: readonly string[]): string[] =>
+    lines.filter((line, index) => lines.lastIndexOf(line) === index);
+
 function suggestFix(host: string, { trouble = "" }: ServiceStatus, units: readonly UnitState[]): string {
     if (units.some(({ active }) => active === "inactive")) return "`up` starts it again";
     if (units.some(isBroken)) return "the log shows the cause; then `up` starts it again";
@@ -67,7 +71,7 @@ export function explainService({ host, service }: HostSpec, status: ServiceStatu
     return {
         code: "service",
         text: [trouble, ...shown.map(describeUnit)].join(" "),
-        evidence: isDamaged ? errors : [...new Set([...errors, ...report.log])],
+        evidence: isDamaged ? errors : dropRepeatedLines([...errors, ...report.log]),
         fix: isDamaged ? repairFix(host) : suggestFix(host, status, report.units),
     };
 }

@@ -209,3 +209,11 @@ test("a missing mount is named in place of the unit's log", () => {
         { code: "mount", text: "The agent on bm4 is down. Nothing is mounted on /data, where it keeps data." },
     ]);
 });
+
+test("an outage that has returned is quoted after the recovery from the previous one", () => {
+    const log = ["connection lost", "connected again", "connection lost"];
+    const service = facts("mesosAgent", {}, { ...parseUnits(unitText("active")), log });
+    expect(explainHost("bm4", [service], cluster({}), now).reasons).toMatchObject([
+        { evidence: ["connected again", "connection lost"] },
+    ]);
+});
