@@ -38,7 +38,7 @@ import { checkDomains } from "./checks/zones";
 import { checkZooKeeper } from "./checks/zookeeper";
 import { formatPath } from "./fieldPath";
 import { expandHosts, type Host } from "./plan/hosts";
-import { checkRehearsal, rehearseSite } from "./plan/rehearsal";
+import { checkRehearsal, omitDroppedErrors, rehearseSite } from "./plan/rehearsal";
 import { withTaskUsers } from "./plan/taskUsers";
 import type { SiteConfig, SiteDeclaration } from "./schema";
 import { siteSchema } from "./workloads/siteSchema";
@@ -175,11 +175,12 @@ function validateConfig(config: unknown): ValidatedSite {
     if (parsed.success) {
         const site = completeSite(parsed.data, config as SiteDeclaration);
         const { hosts, report } = checkSite(site);
-        if (site.rehearsal !== undefined && report.errors.length === 0) {
+        const issues = omitDroppedErrors(site, report.errors);
+        if (site.rehearsal !== undefined && issues.length === 0) {
             const copy = rehearseSite(site, report.warnings);
             return { ...copy, hosts: expandHosts(copy.site).hosts, issues: [] };
         }
-        return { site, hosts, issues: report.errors, warnings: report.warnings };
+        return { site, hosts, issues, warnings: report.warnings };
     }
     const errors = parsed.error.issues;
     const issues = translateErrors(errors, config);

@@ -31,6 +31,13 @@ export function checkRehearsal({ site }: CheckInput, report: Report): void {
     if (site.rehearsal !== undefined) report.errors.push(...applyClasses(site, siteClasses()).refusals);
 }
 
+/** Fields that a rehearsal drops may still name the original's hosts, or need more room than the spare ones have. */
+export function omitDroppedErrors(site: SiteConfig, errors: readonly Issue[]): readonly Issue[] {
+    if (site.rehearsal === undefined) return errors;
+    const prefixes = applyClasses(site, siteClasses()).droppedPaths.flatMap((path) => [`${path}.`, `${path}[`]);
+    return errors.filter(({ path }) => !prefixes.some((prefix) => `${path}.`.startsWith(prefix)));
+}
+
 /** The code of the warning that names the dropped fields. */
 export const REHEARSAL_DROPPED = "REHEARSAL_DROPPED";
 

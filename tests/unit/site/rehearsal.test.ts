@@ -80,3 +80,17 @@ test.each([
     expect(listRefusals(model({ ...changes, rehearsal }))).toMatchObject([{ path }]);
     expect(listRefusals(model(changes))).toEqual([]);
 });
+
+test.each([
+    ["DDS_ROOM", { "workloads dds sessions": { big: { package: "/srv/DDSWorker.sh", agents: 900, cpus: 1 } } }],
+    ["HOST_UNKNOWN", { "workloads dds members": ["gone"] }],
+    ["HOST_UNKNOWN", { "workloads productions minimum-bias host": "gone" }],
+])("%s in work that is left out does not stop a rehearsal: %j", (code, changes) => {
+    expect(faultsOf(model(changes)).map((fault) => fault.code)).toContain(code);
+    expect(planOf(model({ ...changes, rehearsal })).warnings.map((one) => one.code)).toContain("REHEARSAL_DROPPED");
+});
+
+test("an error in a field that is kept stops a rehearsal", () => {
+    const site = model({ "marathon members": ["gone"], "workloads dds members": ["lost"], rehearsal });
+    expect(faultsOf(site)).toMatchObject([{ code: "HOST_UNKNOWN", path: "marathon.members[0]" }]);
+});
