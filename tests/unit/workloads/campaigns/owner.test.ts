@@ -36,6 +36,13 @@ campaignTest("a pause lets running jobs finish, a cancellation ends them, and bo
     expect(await Promise.all(wrong.map(bed.post))).toEqual([409, 409, 404, 400, 400]);
 });
 
+campaignTest("a retry says so if nothing has failed", async (bed) => {
+    await bed.run(production(1, "true"));
+    const answer = await bed.ask("retry", { method: "POST" });
+    expect(answer.status).toBe(200);
+    expect(await answer.text()).toContain("There are no failed tasks to retry.");
+});
+
 campaignTest("long lists come in pages", async (bed) => {
     await bed.start(production(1500, waitFor("go")));
     bed.addWorker();

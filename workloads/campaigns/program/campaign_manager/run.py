@@ -203,7 +203,8 @@ class Run:
             self._audit = audit.check_results(self._flow, is_requested=True)
             return 200, "All results are being read. Missing and damaged ones will be made again."
         if action == "retry":
-            return 200, f"Failed tasks queued again: {self._retry()}."
+            count = self._retry()
+            return 200, f"Failed tasks queued again: {count}." if count else "There are no failed tasks to retry."
         if self._record.count(*PENDING) == 0:
             return 409, "The campaign has ended."
         if action == "resume":
