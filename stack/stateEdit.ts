@@ -1,5 +1,6 @@
 /** Changes an exported state. Its secrets stay as they are, encrypted or not. */
 import type { RecordedResource } from "../clients/pulumiState";
+import { stackOf } from "../provider/urn";
 
 /** From one output of `pulumi stack export` to another; the same text if nothing changes. */
 export type StateEdit = (text: string) => string;
@@ -9,7 +10,7 @@ type Resources = readonly RecordedResource[];
 export const providerUrn = ({ provider = "" }: RecordedResource): string =>
     provider.slice(0, provider.lastIndexOf("::"));
 
-export const stackNameOf = ([first]: Resources): string | undefined => first?.urn.split(":")[2];
+export const stackNameOf = ([first]: Resources): string | undefined => first && stackOf(first.urn);
 
 export function editResources(text: string, change: (resources: Resources) => Resources): string {
     const state = JSON.parse(text) as { deployment?: { resources?: Resources } };

@@ -133,6 +133,7 @@ async function previewBackup(call: Call): Promise<void> {
     const { context, store } = await openForBackup(call);
     await checkBackup(context, store);
     await previewSaving(context);
+    call.progress.log("nothing was changed: --check");
 }
 
 /** All sites of a stack have lost their state together. */

@@ -176,7 +176,6 @@ export async function checkBackup(context: RescueContext, store: BackupStore): P
     progress.log(`would store ${store.location}/${folder}`);
     for (const expired of findExpired([...(await store.listFolders()), folder], cluster, keep))
         progress.log(`would remove ${expired}: backup.keep is ${keep}`);
-    progress.log("nothing was changed: --check");
 }
 
 /** @returns the name of the new backup */

@@ -3,6 +3,7 @@ import type { HttpGroup } from "../../clients/http/group";
 import { MarathonClient } from "../../clients/marathon/client";
 import type { HttpMesosClient } from "../../clients/mesos/client";
 import { asObject, objectsIn } from "../../common/json";
+import { formatCount } from "../../common/wording";
 import { routeToMembers } from "../../site/plan/routes";
 import type { RegistryFacts } from "./manifest";
 import { addAuthorities, connectToMasters, readAgents, type RegisteredAgents } from "./masters";
@@ -106,7 +107,7 @@ async function verifySite(context: RescueContext): Promise<string[]> {
         const apps = await progress.runStep(
             "apps",
             () => waitForApps(marathon.http),
-            ({ taskCount }) => `${taskCount} tasks`,
+            ({ taskCount }) => formatCount(taskCount, "task"),
         );
         progress.conclude(`tasks of apps: ${apps.taskCount} running`);
         problems.push(...apps.problems);
