@@ -48,7 +48,7 @@ const writeApp = (site: string, name: string, app: object): void =>
 
 /** Before the tests, the release deploys the site, and today's package is installed. @returns the site's folder */
 function useSiteOf(release: string, sections: object, apps: Readonly<Record<string, object>>): string {
-    const site = makeFolder(`upgraded-${release}`);
+    const site = makeFolder(`upgraded-${release}-${Object.keys(apps).join("-")}`);
     beforeAll(async () => {
         await lab("up", String(HOSTS.length));
         run(site, "npm", "install", `git+file://${root}#${release}`);
@@ -72,7 +72,7 @@ function expectSettled(site: string): void {
     expect(mesos(site, "status")).toMatch(/^app +\/web +ok /m);
 }
 
-/** The release has no shared address, so each load balancer gets clients of its own. */
+/** Older releases have no shared address, so each load balancer gets clients of its own. */
 async function expectUnnoticed(servedVersion: string, work: () => Promise<unknown>): Promise<void> {
     const all = BALANCERS.map((host) => new Clients(addressOf(host), NAME_SERVERS.map(addressOf)));
     try {
@@ -91,9 +91,9 @@ async function expectUnnoticed(servedVersion: string, work: () => Promise<unknow
     }
 }
 
-describeOnHosts("clients of a site of d138a8f do not notice", () => {
+describeOnHosts.each(["c5ccdbd", "d138a8f"])("clients of a site of %s do not notice", (release) => {
     const sections = { loadBalancer: { hosts: BALANCERS }, discovery: { hosts: NAME_SERVERS } };
-    const site = useSiteOf("d138a8f", sections, { web: defineApp("web", "1"), steady: defineApp("steady", "1") });
+    const site = useSiteOf(release, sections, { web: defineApp("web", "1"), steady: defineApp("steady", "1") });
 
     test("the upgrade, which restarts no task", async () => {
         const before = await listProcesses();
