@@ -15,10 +15,9 @@ import type { Resources } from "../../clients/marathon/definitions/demand";
 import { resources } from "../../clients/marathon/definitions/placement";
 import { isEncrypted, type RecordedResource } from "../../clients/pulumiState";
 import { asObject, isObject, type Json } from "../../common/json";
-import type { Waiting } from "../../programs/sharing/waiting";
 import { agentCapacities } from "../plan/capacities";
 import { findAbsentHosts, listElasticPools, listPoolHosts } from "../plan/elastic";
-import { type EmptyAgent, packTasks } from "../plan/packing";
+import { type EmptyAgent, packTasks, type Tasks } from "../plan/packing";
 import type { SitePlan } from "../plan/types";
 import { listAllWork, type WorkPlan } from "../plan/work";
 import type { SiteConfig } from "../schema";
@@ -51,12 +50,12 @@ function countForRestart(old: Demand, next: Demand): number {
 }
 
 /** The apps and pods that the run starts instances of. */
-export function listNewInstances(work: WorkPlan, recorded: readonly RecordedResource[]): Waiting[] {
+export function listNewInstances(work: WorkPlan, recorded: readonly RecordedResource[]): Tasks[] {
     const { marathon } = work;
     if (marathon === undefined) return [];
     const facts = { ...factsFromFlags(marathon), enforcedGroups: marathon.enforcedGroups };
     const deployed = new Map(recorded.filter(isWork).map((resource) => [recordedId(resource), resource]));
-    return listAllWork(work).items.flatMap(({ id, kind, definition }): Waiting[] => {
+    return listAllWork(work).items.flatMap(({ id, kind, definition }): Tasks[] => {
         const demandOf = kind === "app" ? demandOfApp : demandOfPod;
         const declared = (kind === "app" ? normalizeApp : normalizePod)(definition, facts);
         const resource = deployed.get(id);
@@ -94,7 +93,7 @@ function listAgents(site: SiteConfig, plan: SitePlan): EmptyAgent[] {
 export function chooseHostsForApps(
     { site, plan }: { readonly site: SiteConfig; readonly plan: SitePlan },
     members: ReadonlySet<string>,
-    apps: readonly Waiting[],
+    apps: readonly Tasks[],
     room: Room = { free: {}, refused: [] },
 ): string[] {
     const absent = findAbsentHosts(plan, members);

@@ -11,7 +11,18 @@ import {
 import { resources } from "../../clients/marathon/definitions/placement";
 import { roundAmount } from "../../clients/mesos/amounts";
 import { subtractRanges } from "../../common/ranges";
-import type { Waiting } from "../../programs/sharing/waiting";
+
+/** Equal tasks that need agents. */
+export interface Tasks {
+    readonly name: string;
+    readonly count: number;
+    /** Of one task. */
+    readonly demand: Demand;
+    /** The hosts that they may use. @default all */
+    readonly hosts?: readonly string[] | undefined;
+    /** @default false */
+    readonly avoidsGpus?: boolean;
+}
 
 /** An agent without tasks, or one that could be created. */
 export interface EmptyAgent {
@@ -49,12 +60,12 @@ const subtractTask = (free: Capacity, { cpus, memMiB, diskMiB, disks = [], gpus,
  * Fills the agents in their order, large tasks first.
  * @returns the hosts that get a task, and the tasks that find no room
  */
-export function packTasks(
-    waiting: readonly Waiting[],
+export function packTasks<T extends Tasks>(
+    waiting: readonly T[],
     agents: readonly EmptyAgent[],
-): { readonly hosts: string[]; readonly left: Waiting[] } {
+): { readonly hosts: string[]; readonly left: T[] } {
     const bins = agents.map((agent) => ({ ...agent, free: agent.capacity }));
-    const left: Waiting[] = [];
+    const left: T[] = [];
     for (const work of [...waiting].sort(
         (a, b) => b.demand.cpus - a.demand.cpus || b.demand.memMiB - a.demand.memMiB,
     )) {
