@@ -1,5 +1,5 @@
 /** An elastic pool from a backlog to an empty project, with a killed run in between. The state is in an S3 store. */
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { MetronomeClient } from "../../clients/metronome/client";
 import { listTree } from "../../common/listTree";
@@ -149,11 +149,12 @@ test("when the work is done, the agent is drained and its machine deleted", asyn
 test("up adds the machines that its own app needs, and the autoscaler removes them afterwards", async () => {
     const declareShop = (instances: number): void => {
         writeFileSync(
-            join(copyDir(), "shop.json"),
+            join(copyDir(), "shop", "app.json"),
             JSON.stringify({ id: "/shop", cmd: "sleep 3600", cpus: 0.4, mem: 32, instances }),
         );
-        stack.declare((site) => Object.assign(site, { apps: ["shop.json"] }));
+        stack.declare((site) => Object.assign(site, { apps: ["shop"] }));
     };
+    mkdirSync(join(copyDir(), "shop"));
     declareShop(1);
     expect(await stack.up()).toContain("adds vm1 to make room for /shop");
     await callMarathon("POST", "/v2/apps", { id: "/other", cmd: "sleep 3600", cpus: 0.4, mem: 32 });
