@@ -163,7 +163,7 @@ describeOnHosts("a production that c5ccdbd has begun", () => {
         await eventually(`${finished} jobs are done`, isHalfDone, { timeoutSec: 180, everyMs: 1000 });
         const [results, processes] = [await readResults(), await listProcesses()];
         expect(mesos(site, "preview")).toMatch(/up to 6 /);
-        mesos(site, ...UP);
+        mesos(site, ...UP, "--refresh");
         await Promise.all(AGENTS.map((host) => on(host, "touch /srv/go")));
         mesos(site, "run", "pilot", "--wait");
         const all = await readResults();
@@ -179,7 +179,7 @@ describeOnHosts.each(OLDER_RELEASES)("a site of %s", (release) => {
 
     test("is upgraded without a restart of a task", async () => {
         const before = await listProcesses();
-        mesos(site, ...UP);
+        mesos(site, ...UP, "--refresh");
         expect(await listProcesses()).toEqual(before);
         expectSettled(site);
     });
