@@ -92,8 +92,8 @@ export function keepMessage(error: unknown): never {
 }
 
 /**
- * @returns a promise if OpenStack assigns addresses: their ports then come first, and the site is planned again if one is new. Also if
- * elastic pools may have to grow for apps
+ * @returns a promise if elastic pools may have to grow for apps, or if OpenStack assigns addresses: their ports then come first, and the
+ * site is planned again if one is new
  * @throws {pulumi.RunError} with every error in the declaration, before any resource is registered
  */
 export function createSite<P extends Pool>(

@@ -1,5 +1,5 @@
 /**
- * The files that the discovery programs write. Nothing here waits for the disk: tasks end meanwhile, and queries go unanswered. After a
+ * The files that the discovery programs write. Nothing here waits for the disk: that would delay updates and queries. After a
  * power cut, HAProxy's configuration is written again from the saved apps.
  */
 import { existsSync, lchownSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";

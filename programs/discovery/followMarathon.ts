@@ -29,7 +29,7 @@ const TIMEOUTS = { answerMs: 10_000, failoverMs: 0, retryMs: 200 };
 
 const APPS = "/v2/apps?embed=apps.tasks&embed=apps.readiness&embed=apps.deployments";
 
-/** Calls `read` at once, after each event and regularly. It returns whether it has succeeded. */
+/** Calls `read` at once, after each event and regularly. @param read returns whether it has succeeded */
 async function readOnEvents(
     http: HttpGroup,
     { everyMs, gatherMs }: FollowOptions,
