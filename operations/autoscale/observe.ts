@@ -48,13 +48,11 @@ function isInUse({ id, hostname, total, free }: AgentState, { registered }: Meso
 /** An agent that takes no tasks has nothing free. */
 export function listFree({ agents }: MesosState): Room["free"] {
     const free: Record<string, Resources> = {};
-    for (const {
-        hostname,
-        trouble,
-        free: { cpus, memMiB, diskMiB, gpus },
-    } of agents)
-        if (trouble === undefined) free[hostname] = { cpus, memMiB, diskMiB, gpus };
-        else free[hostname] ??= { cpus: 0, memMiB: 0, diskMiB: 0, gpus: 0 };
+    for (const agent of agents) {
+        const { cpus, memMiB, diskMiB, gpus } = agent.free;
+        if (agent.trouble === undefined) free[agent.hostname] = { cpus, memMiB, diskMiB, gpus };
+        else free[agent.hostname] ??= { cpus: 0, memMiB: 0, diskMiB: 0, gpus: 0 };
+    }
     return free;
 }
 

@@ -42,14 +42,14 @@ function fillEncrypted(recorded: Json, declared: Json | undefined): Json {
     );
 }
 
-/** How many instances need room besides that which the old ones give back. */
+/** How many new instances do not fit into the room that the old ones leave. */
 function countForRestart(old: Demand, next: Demand): number {
     const share = Math.min(1, ...resources.filter(([key]) => next[key] > 0).map(([key]) => old[key] / next[key]));
     const overlap = next.startsNewFirst === true && next.instances >= old.instances ? 1 : 0;
     return Math.min(next.instances, Math.max(overlap, next.instances - Math.floor(old.instances * share)));
 }
 
-/** The apps and pods that the run starts instances of. */
+/** The instances that the run starts, for each app and pod. */
 export function listNewInstances(work: WorkPlan, recorded: readonly RecordedResource[]): Tasks[] {
     const { marathon } = work;
     if (marathon === undefined) return [];

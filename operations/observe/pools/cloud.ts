@@ -70,7 +70,7 @@ export class PoolCloud {
         )[0];
     }
 
-    /** The hosts that no quota is left for, if they are created in this order. */
+    /** The hosts that would exceed a quota if they were created in this order. */
     public listBeyondQuota(hosts: readonly string[]): string[] {
         return hosts.filter((_, index) => this.findShortfall(hosts.slice(0, index + 1)) !== undefined);
     }
