@@ -36,14 +36,21 @@ function namesOf({ host, connection, service: { members, port } }: Server): [str
     return [`${address}:${port}`, `${host}:${port}`];
 }
 
+const listUrls = (server: Server): string[] =>
+    namesOf(server).map((name) => `${server.service.tls ? "https" : "http"}://${name}`);
+
 /** Waits for a server that names itself: the others go on naming a leader that has just ended. */
 async function waitForLeader(servers: readonly Server[], { client, clock }: RestartParts): Promise<Server> {
     const timeoutSec = Math.max(...servers.map(({ rollout }) => rollout.healthTimeoutSec));
     for (const end = clock.now() + timeoutSec * 1000; clock.now() < end; await clock.sleep(POLL_MS))
         for (const server of servers) {
-            const { tls } = server.service;
-            const url = `${tls ? "https" : "http"}://${namesOf(server)[0]}`;
-            const health = await client.getHealth({ kind: "metronome", url, ca: tls?.ca, route: server.connection });
+            const [url = ""] = listUrls(server);
+            const health = await client.getHealth({
+                kind: "metronome",
+                url,
+                ca: server.service.tls?.ca,
+                route: server.connection,
+            });
             if (namesOf(server).includes(health?.leader ?? "")) return server;
         }
     throw new Error(`it has no leader after ${timeoutSec} s`);
@@ -68,7 +75,9 @@ export async function restartMetronomes(
         const services = listRecordedServices(await readResources());
         const all = services.filter((spec): spec is Server => spec.service.kind === "metronome");
         for (const line of new Set(readFileSync(file, "utf8").trim().split("\n"))) {
-            const servers = all.filter((server) => namesOf(server).some((name) => line.split(", ").includes(name)));
+            // The plugin writes the hosts of URLs: in lower case, and without a default port.
+            const hosts = line.split(", ");
+            const servers = all.filter((server) => listUrls(server).some((url) => hosts.includes(new URL(url).host)));
             if (servers.length > 0) await restartLeader(servers, parts);
         }
         rmSync(file);
