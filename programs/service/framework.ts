@@ -1,5 +1,6 @@
 /** Connects a {@link TaskTracker} with Mesos: makes the calls that it decides on, and passes on what Mesos reports. */
 import { randomBytes } from "node:crypto";
+import { setTimeout as sleep } from "node:timers/promises";
 import {
     CallFailed,
     type Capability,
@@ -14,14 +15,19 @@ import {
     type TaskInfo,
     type TaskStatus,
 } from "../../clients/scheduler";
+import { asObject, objectsIn } from "../../common/json";
+import { lookUp } from "../../common/lookup";
 import type { FrameworkStatus } from "./frameworkStatus";
 import type { MissingTasks, PlacedTask } from "./placing";
+import { readMaster } from "./readMaster";
 import type { FrameworkConfig } from "./settings";
 import type { TaskTracker } from "./taskTracker";
 import { type KnownTask, taskReferences } from "./tasks";
 
 /** How long Mesos may take after a restart of the framework to report the tasks that run. */
 const RECOVERY_MS = 2000;
+/** How long launches wait for agents to register with a new master. The master itself waits ten minutes for a dead one. */
+const AGENTS_RETURN_MS = 30_000;
 /** Finds status updates that were lost. */
 const RECONCILE_INTERVAL_MS = 600_000;
 
@@ -100,16 +106,30 @@ export abstract class TaskFramework<T extends KnownTask, M extends MissingTasks,
     public async start(): Promise<void> {
         await this.prepareStart?.();
         const isRestart = (await this.parts.store.loadId()) !== undefined;
-        if (isRestart) {
-            this.tracker.pauseUntil(Date.now() + RECOVERY_MS);
-        }
+        if (isRestart) this.tracker.pauseUntil(Date.now() + AGENTS_RETURN_MS);
         await this.scheduler.start();
-        if (isRestart) {
-            // Also finds tasks that the tracker does not know.
-            this.tracker.pauseUntil(Date.now() + RECOVERY_MS);
-            await this.scheduler.reconcileTasks().catch(() => undefined);
-        }
+        if (isRestart) void this.findEarlierTasks();
         void this.poll();
+    }
+
+    /**
+     * Asks Mesos for the tasks that an earlier process has started. A master that has just taken over knows only those on the agents that
+     * have registered with it, and does not announce the others later. So the request is repeated until no agent is missing.
+     */
+    private async findEarlierTasks(): Promise<void> {
+        const { scheduler, tracker } = this;
+        tracker.pauseUntil(Date.now() + AGENTS_RETURN_MS);
+        for (let waitMs = 1000; !this.isStopped; waitMs = Math.min(AGENTS_RETURN_MS, 1.5 * waitMs)) {
+            const agents = await lookUp(readMaster(scheduler.master, "/slaves", this.parts));
+            const request = await lookUp(scheduler.reconcileTasks());
+            const isWaiting =
+                agents.kind === "known" && objectsIn(asObject(agents.value)["recovered_slaves"]).length > 0;
+            if (request.kind === "known" && !isWaiting) {
+                tracker.endPauseBy(Date.now() + RECOVERY_MS);
+                if (agents.kind === "known") return;
+            }
+            await sleep(waitMs, undefined, { ref: false });
+        }
     }
 
     /** Disconnects. Tasks run on until the failover time-out. */

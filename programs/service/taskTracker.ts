@@ -50,6 +50,10 @@ export abstract class TaskTracker<T extends KnownTask, M extends MissingTasks> {
         this.pausedUntilMs = Math.max(this.pausedUntilMs, untilMs);
     }
 
+    public endPauseBy(endMs: number): void {
+        this.pausedUntilMs = Math.min(this.pausedUntilMs, endMs);
+    }
+
     public isPaused(nowMs: number): boolean {
         return nowMs < this.pausedUntilMs;
     }

@@ -1,10 +1,10 @@
 /** Surveys the site regularly, and passes the notices of {@link Yielding} on to the workers. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { requestMesos } from "../../clients/mesos/request";
 import type { Scheduler } from "../../clients/scheduler";
 import { groupBy } from "../../common/groupBy";
 import { formatCount } from "../../common/wording";
 import type { FrameworkParts } from "../service/framework";
+import { readMaster } from "../service/readMaster";
 import { connectQueue } from "./queues";
 import type { Occupant } from "./room";
 import type { SharingConfig } from "./settings";
@@ -43,27 +43,20 @@ export class YieldLoop {
         private readonly scheduler: Pick<Scheduler, "master" | "killTask">,
         private readonly tracker: YieldingTracker,
     ) {
-        const readMaster = (path: string): Promise<unknown> => this.readMaster(path);
+        const read = (path: string): Promise<unknown> => this.readMaster(path);
         this.surveyor = new Surveyor({
-            readMaster,
+            readMaster: read,
             readsRoles: tracker.takesTurns,
-            queues: parts.config.queues.map((queue) => connectQueue(queue, readMaster)),
+            queues: parts.config.queues.map((queue) => connectQueue(queue, read)),
             agentKinds: parts.config.agentKinds,
         });
     }
 
     private async readMaster(path: string): Promise<unknown> {
-        const { credential, tls } = this.parts;
-        const [address = "", port] = (this.scheduler.master ?? "").split(/:(?=\d+$)/);
         const startMs = Date.now();
-        const { status, body } = await requestMesos(
-            { address, port: Number(port) },
-            { path, credential, mayTakeLong: true },
-            { tls },
-        );
+        const answer = await readMaster(this.scheduler.master, path, this.parts);
         this.pauseMs = Math.max(this.pauseMs, Math.min(MAX_INTERVAL_MS, PAUSE_FACTOR * (Date.now() - startMs)));
-        if (status !== 200) throw new Error(`HTTP ${status}`);
-        return JSON.parse(body);
+        return answer;
     }
 
     private async review(): Promise<void> {

@@ -19,6 +19,8 @@ export interface Refusal {
 type Waiter = () => void;
 
 export class FakeMaster {
+    /** The answer to `/slaves`. */
+    public agentLists: object | undefined;
     /** Everything but SUBSCRIBE, in order. */
     public readonly calls: HeardCall[] = [];
     public readonly subscriptions: HeardCall[] = [];
@@ -65,6 +67,7 @@ export class FakeMaster {
     }
 
     private async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+        if (request.url === "/slaves" && this.agentLists) return void response.end(JSON.stringify(this.agentLists));
         if (request.method === "GET") return void response.writeHead(404).end();
         const chunks: Buffer[] = [];
         for await (const chunk of request) {

@@ -162,6 +162,23 @@ test("keeps running workers after a restart, and launches only missing ones", as
     await until(() => launchedTasks().length === 1);
 });
 
+test("waits for the workers on agents that have yet to register with a new master", async () => {
+    setWaitingTasks(2);
+    master.agentLists = { slaves: [], recovered_slaves: [{ id: "agent-1" }] };
+    await startFramework(new MemoryIdStore("framework-1"));
+    await until(() => callsOf("RECONCILE").length === 4);
+    sendOffers(offer("2", 8));
+    await until(() => callsOf("DECLINE").length > 0);
+    master.agentLists = { slaves: [], recovered_slaves: [] };
+    await until(() => callsOf("RECONCILE").length === 5);
+    expect(callsOf("RECONCILE").at(-1)).toMatchObject({ reconcile: { tasks: [] } });
+    sendUpdate("small.aaa.alirelval_same", "TASK_RUNNING");
+    await until(() => callsOf("REVIVE").length > 0);
+    sendOffers(offer("3", 8));
+    await until(() => launchedTasks().length > 0);
+    expect(launchedTasks()).toHaveLength(1);
+});
+
 test("repeats a launch that the master refuses", async () => {
     const workQueue = await startFramework();
     setWaitingTasks(1);
