@@ -1,6 +1,7 @@
 /** A production fills the lab, and gives way to jobs, apps, builds, another production and a drain. */
 import type { CoreHoursReport } from "../../operations/observe/shares/coreHours";
 import { addBuilds, isOver, placeUpstream, removeBuilds, runOf, start, stopAll } from "./support/builds";
+import { leadingMaster } from "./support/endpoints";
 import { AGENTS, on, QUORUM } from "./support/hosts";
 import { onTheLabThroughout } from "./support/site";
 import { declare, type Site, startUp, up } from "./support/stack";
@@ -105,6 +106,28 @@ test("it also starts when the framework's leader dies meanwhile", async () => {
         expect((await leader())?.host).not.toBe(host);
     });
     expect(evicted).toBe(3);
+});
+
+test("after a joint failover with the master, the framework finds the workers of an agent that returns late", async () => {
+    await working(FULL);
+    const signalAgent = (signal: string) => on(AGENTS[2], `systemctl kill --kill-whom=main -s ${signal} mesos-agent`);
+    const waitForWorkers = (wanted: number) =>
+        eventually(`the framework knows ${wanted} workers`, async () => {
+            const workers = (await leader())?.report.workers ?? [];
+            return workers.reduce((sum, { count }) => sum + count, 0) === wanted || undefined;
+        });
+    const [master, framework] = [await leadingMaster(), await eventually("the framework has a leader", leader)];
+    const late = (await listRunning(AGENTS[2])).filter(({ id }) => id.endsWith("production-e2e")).length;
+    expect(late).toBeGreaterThan(0);
+    await signalAgent("STOP");
+    try {
+        await on(master, "systemctl restart mesos-master");
+        await on(framework.host, "systemctl restart mesos-workqueue");
+        await waitForWorkers(FULL - late);
+    } finally {
+        await signalAgent("CONT");
+    }
+    await waitForWorkers(FULL);
 });
 
 test("a drain lets a running job and a build finish", async () => {
