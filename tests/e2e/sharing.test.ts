@@ -116,7 +116,10 @@ test("after a joint failover with the master, the framework finds the workers of
             const workers = (await leader())?.report.workers ?? [];
             return workers.reduce((sum, { count }) => sum + count, 0) === wanted || undefined;
         });
-    const [master, framework] = [await leadingMaster(), await eventually("the framework has a leader", leader)];
+    const [master, framework] = [
+        await eventually("a master leads", leadingMaster),
+        await eventually("the framework has a leader", leader),
+    ];
     const late = (await listRunning(AGENTS[2])).filter(({ id }) => id.endsWith("production-e2e")).length;
     expect(late).toBeGreaterThan(0);
     await signalAgent("STOP");
