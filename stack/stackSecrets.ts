@@ -15,7 +15,9 @@ async function tryStackOutput(state: State, name: string, what: string): Promise
         if (value === undefined) throw new Error(`the stack has no output "${name}"`);
         return value;
     } catch (error) {
-        process.stderr.write(`continuing without ${what}: ${(error as Error).message.split("\n").at(-1)}\n`);
+        // The engine ends its output with the cause. Our own messages end with a fix.
+        const lines = (error as Error).message.split("\n").filter((line) => !line.startsWith("  fix: "));
+        process.stderr.write(`continuing without ${what}: ${lines.at(-1)}\n`);
         return undefined;
     }
 }

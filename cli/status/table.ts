@@ -50,6 +50,16 @@ function shownServices({ services }: HostStatus): readonly ServiceStatus[] {
     return shown.length === 0 ? services : shown;
 }
 
+/** An obstacle on the way to a host hides all of its services, and is named once. */
+function formatServices(services: readonly ServiceStatus[]): string {
+    return services
+        .map((service, index) => {
+            const isRepeated = service.state === "unknown" && services[index + 1]?.trouble === service.trouble;
+            return formatService(isRepeated ? { ...service, trouble: undefined } : service);
+        })
+        .join(", ");
+}
+
 function formatLoad({ services }: HostStatus): string {
     const load = services.find((service) => service.load !== undefined)?.load;
     if (load === undefined) return "";
@@ -62,7 +72,7 @@ const hostCells = (zone: Zone, host: HostStatus): string[] => [
     host.name,
     host.address,
     formatLoad(host),
-    shownServices(host).map(formatService).join(", "),
+    formatServices(shownServices(host)),
 ];
 
 /** Problems name the work that fails, so where not all fits, work that is under way is shown. */

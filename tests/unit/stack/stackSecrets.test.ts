@@ -53,6 +53,10 @@ test.each([
         'console.log("s3cret"); console.error("error: incorrect passphrase"); process.exitCode = 1;',
         "pulumi stack export: exit status 1: error: incorrect passphrase",
     ],
+    [
+        `console.error("error: no stack named 'lab' found"); process.exitCode = 6;`,
+        "this stack has not been deployed yet",
+    ],
 ])("without the credential, a query continues and says why (%#)", async (script, reason) => {
     const write = jest.spyOn(process.stderr, "write").mockReturnValue(true);
     expect((await readStackSecrets({}, plan, openStack(script))).operator).toBeUndefined();

@@ -33,7 +33,7 @@ async function readEnsemble(...addresses: string[]) {
     } as unknown as SitePlan;
     const status = await readStatus({ stack: "prod", plan, urls: [], readMachines: () => Promise.resolve(machines) });
     const states = status.zones.flatMap(({ hosts }) => hosts.map(({ services }) => services[0]?.state));
-    return { states, problems: status.problems, table: formatTable(status, { colours: false }) };
+    return { status, states, problems: status.problems, table: formatTable(status, { colours: false }) };
 }
 
 test("a fault on the way says nothing about the quorum", async () => {
@@ -43,7 +43,14 @@ test("a fault on the way says nothing about the quorum", async () => {
     expect(table).not.toMatch(/0 of 3|DOWN/);
 });
 
-test("neither does a site that is silent as a whole", async () => {
+test("a host's row names the obstacle once", async () => {
+    const { status } = await readEnsemble("blocked");
+    for (const host of status.zones.flatMap(({ hosts }) => hosts))
+        Object.assign(host, { services: [...host.services, { ...host.services[0], what: "master" }] });
+    expect(formatTable(status)).toContain("ZooKeeper unknown, master unknown: this machine has no route there\n");
+});
+
+test("a site that is silent as a whole says nothing about the quorum", async () => {
     const { states, problems } = await readEnsemble("silent", "silent", "silent");
     expect(states).toEqual(["unknown", "unknown", "unknown"]);
     expect(problems).toEqual([expect.stringContaining("nothing at this site answers")]);
