@@ -26,6 +26,10 @@ export interface CommandResult {
 const KEPT_OUTPUT = 65_536;
 /** Between SIGTERM and SIGKILL. */
 const GRACE_MS = 5000;
+/** How a program ends on SIGTERM, and how a shell reports that. */
+const TERMINATED: readonly CommandResult["code"][] = ["SIGTERM", 143];
+/** Mesos and systemd signal all processes at once, so a program may end before this process has seen its own signal. */
+const OWN_SIGNAL_WAIT_MS = 1000;
 
 /** The program gets its own process group, so that its children end with it. */
 export function runCommand(
@@ -72,7 +76,11 @@ export function runCommand(
             const closing = setTimeout(() => child.stdout.destroy(), GRACE_MS);
             child.once("close", () => {
                 clearTimeout(closing);
-                finishWith(stopReason ?? code ?? name ?? "unknown");
+                const status = code ?? name ?? "unknown";
+                const finish = (): void => finishWith(stopReason ?? status);
+                if (signal !== undefined && stopReason === undefined && TERMINATED.includes(status))
+                    setTimeout(finish, OWN_SIGNAL_WAIT_MS);
+                else finish();
             });
         });
     });

@@ -81,3 +81,13 @@ test("a cancelled command ends with all its children", async () => {
     expect((await runCommand("sleep", ["60"], { timeoutSec: 0.2 })).code).toBe("timeout");
     expect((await runCommand("no-such-program", [])).code).toBe(127);
 });
+
+test.each([
+    ["kill $$", "SIGTERM"],
+    ["exit 143", 143],
+])("a command that ends with `%s` just before its task is stopped counts as cancelled", async (end, status) => {
+    const stop = new AbortController();
+    const options = { signal: stop.signal, onStdout: () => void setTimeout(() => stop.abort(), 200) };
+    expect((await runCommand("sh", ["-c", end], options)).code).toBe(status);
+    expect((await runCommand("sh", ["-c", `echo; ${end}`], options)).code).toBe("cancelled");
+});
