@@ -25,7 +25,10 @@ jest.mock("../../../components/shared/ownState", () => ({
     exportOwnState: () => mockState,
 }));
 
-const { withLocalStorage } = runtimeState as unknown as { withLocalStorage: <T>(run: () => T) => T };
+const { getStore, withLocalStorage } = runtimeState as unknown as {
+    getStore: () => { callbacks: object };
+    withLocalStorage: <T>(run: () => T) => T;
+};
 const { waitForRPCs } = sdk.runtime as unknown as { waitForRPCs: () => Promise<void> };
 const copy = <T>(value: T): T => JSON.parse(JSON.stringify(value)) as T;
 /** Turns of the event loop without a timer, after which a run counts as stuck. */
@@ -102,10 +105,11 @@ async function runProgram(site: object, engine: Engine, plugins: Plugins, isPrev
     const monitor = sdk.runtime.getMonitor() as unknown as {
         newUrn(parent: string, type: string, name: string): string;
     };
+    // The model calls no hooks. The SDK's server for them would keep its sockets, and with them each run's memory.
+    const ignore = () => Promise.resolve();
+    getStore().callbacks = { awaitStackRegistrations: ignore, registerErrorHook: ignore, registerResourceHook: ignore };
     const accept = (_request: unknown, done: (error: null, response: object) => void) => done(null, {});
     Object.assign(monitor, {
-        registerErrorHook: accept,
-        registerResourceHook: accept,
         registerResourceOutputs: accept,
         async registerResource(request: RegisterResourceRequest, done: (error: null, response: object) => void) {
             const urn = monitor.newUrn(request.getParent(), request.getType(), request.getName());
@@ -141,6 +145,8 @@ export class Simulation {
     }
 
     public async up(site: object, options: RunOptions = {}, requests = new Requests()): Promise<Outcome> {
+        // A spy keeps the promises that it has returned, and through them the whole run.
+        jest.spyOn(realClock, "sleep").mockClear();
         const { isPreview = false } = options;
         const plugins = startPlugins(this.world, requests);
         const { state, superseded } = isPreview ? this.fork() : this;
