@@ -106,7 +106,7 @@ export abstract class TaskFramework<T extends KnownTask, M extends MissingTasks,
     public async start(): Promise<void> {
         await this.prepareStart?.();
         const isRestart = (await this.parts.store.loadId()) !== undefined;
-        if (isRestart) this.tracker.pauseUntil(Date.now() + AGENTS_RETURN_MS);
+        if (isRestart) this.tracker.recoverUntil(Date.now() + AGENTS_RETURN_MS);
         await this.scheduler.start();
         if (isRestart) void this.findEarlierTasks();
         void this.poll();
@@ -118,14 +118,16 @@ export abstract class TaskFramework<T extends KnownTask, M extends MissingTasks,
      */
     private async findEarlierTasks(): Promise<void> {
         const { scheduler, tracker } = this;
-        tracker.pauseUntil(Date.now() + AGENTS_RETURN_MS);
+        let endMs = Date.now() + AGENTS_RETURN_MS;
+        tracker.recoverUntil(endMs);
         for (let waitMs = 1000; !this.isStopped; waitMs = Math.min(AGENTS_RETURN_MS, 1.5 * waitMs)) {
             const agents = await lookUp(readMaster(scheduler.master, "/slaves", this.parts));
             const request = await lookUp(scheduler.reconcileTasks());
             const isWaiting =
                 agents.kind === "known" && objectsIn(asObject(agents.value)["recovered_slaves"]).length > 0;
             if (request.kind === "known" && !isWaiting) {
-                tracker.endPauseBy(Date.now() + RECOVERY_MS);
+                endMs = Math.min(endMs, Date.now() + RECOVERY_MS);
+                tracker.recoverUntil(endMs);
                 if (agents.kind === "known") return;
             }
             await sleep(waitMs, undefined, { ref: false });

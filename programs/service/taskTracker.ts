@@ -24,6 +24,7 @@ export abstract class TaskTracker<T extends KnownTask, M extends MissingTasks> {
     /** Since when tasks of each kind have been missing. */
     private missingSinceMs: ReadonlyMap<string, number> = new Map();
     private pausedUntilMs = 0;
+    private recoveryEndMs = 0;
 
     public constructor(
         protected readonly config: TrackerConfig,
@@ -45,17 +46,22 @@ export abstract class TaskTracker<T extends KnownTask, M extends MissingTasks> {
     /** Called after any change of {@link tasks}. */
     protected onTasksChanged?(nowMs: number): void;
 
-    /** Launches nothing until then: Mesos may still report tasks that an earlier process has started. */
+    /** Launches nothing until then. */
     public pauseUntil(untilMs: number): void {
         this.pausedUntilMs = Math.max(this.pausedUntilMs, untilMs);
     }
 
-    public endPauseBy(endMs: number): void {
-        this.pausedUntilMs = Math.min(this.pausedUntilMs, endMs);
+    /** Launches nothing while Mesos may still report tasks that an earlier process has started. Replaces the time set before. */
+    public recoverUntil(endMs: number): void {
+        this.recoveryEndMs = endMs;
+    }
+
+    private get resumeMs(): number {
+        return Math.max(this.pausedUntilMs, this.recoveryEndMs);
     }
 
     public isPaused(nowMs: number): boolean {
-        return nowMs < this.pausedUntilMs;
+        return nowMs < this.resumeMs;
     }
 
     /** Whether offers are suppressed for all roles. */
@@ -113,7 +119,7 @@ export abstract class TaskTracker<T extends KnownTask, M extends MissingTasks> {
             return this.placeTasks(offers, nowMs);
         }
         this.interests.forEach((interest) => interest.forgetMissing());
-        const refuseSec = Math.max(1, Math.ceil((this.pausedUntilMs - nowMs) / 1000));
+        const refuseSec = Math.max(1, Math.ceil((this.resumeMs - nowMs) / 1000));
         return { launches: [], declines: [{ offerIds: offers.map(({ id }) => id.value), refuseSec }] };
     }
 

@@ -43,7 +43,7 @@ export class YieldLoop {
         private readonly scheduler: Pick<Scheduler, "master" | "killTask">,
         private readonly tracker: YieldingTracker,
     ) {
-        const read = (path: string): Promise<unknown> => this.readMaster(path);
+        const read = (path: string): Promise<unknown> => this.readAndPace(path);
         this.surveyor = new Surveyor({
             readMaster: read,
             readsRoles: tracker.takesTurns,
@@ -52,7 +52,7 @@ export class YieldLoop {
         });
     }
 
-    private async readMaster(path: string): Promise<unknown> {
+    private async readAndPace(path: string): Promise<unknown> {
         const startMs = Date.now();
         const answer = await readMaster(this.scheduler.master, path, this.parts);
         this.pauseMs = Math.max(this.pauseMs, Math.min(MAX_INTERVAL_MS, PAUSE_FACTOR * (Date.now() - startMs)));

@@ -270,7 +270,7 @@ test("a new package replaces all agents", () => {
 test("a restarted framework recognizes agents by their ids, and kills none while Mesos may still report more", () => {
     const restarted = createTracker();
     restarted.setSession("s", createSpec(), "a1", "x");
-    restarted.pauseUntil(now + 2000);
+    restarted.recoverUntil(now + 2000);
     restarted.updateCommander("s", { kind: "answers" }, now);
     const status = (id: string) => ({
         task_id: { value: id },

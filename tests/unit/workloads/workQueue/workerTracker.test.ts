@@ -220,6 +220,8 @@ describe("offers", () => {
         const tracker = createTracker();
         tracker.setBacklogs([backlog("a", 2)], 0);
         tracker.pauseUntil(2000);
+        // The end of a recovery does not shorten a pause.
+        tracker.recoverUntil(100);
         expect(offerCalls(tracker, 500)).toEqual([]);
         expect(tracker.answerOffers([offer("h", 8)], 500)).toMatchObject({
             launches: [],
