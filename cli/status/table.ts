@@ -50,12 +50,16 @@ function shownServices({ services }: HostStatus): readonly ServiceStatus[] {
     return shown.length === 0 ? services : shown;
 }
 
-/** An obstacle on the way to a host hides all of its services, and is named once. */
+/** An obstacle on the way to a host hides all of its services, and is named once. Services that look alike are counted. */
 function formatServices(services: readonly ServiceStatus[]): string {
-    return services
-        .map((service, index) => {
-            const isRepeated = service.state === "unknown" && services[index + 1]?.trouble === service.trouble;
-            return formatService(isRepeated ? { ...service, trouble: undefined } : service);
+    const texts = services.map((service, index) => {
+        const isRepeated = service.state === "unknown" && services[index + 1]?.trouble === service.trouble;
+        return formatService(isRepeated ? { ...service, trouble: undefined } : service);
+    });
+    return [...new Set(texts)]
+        .map((text) => {
+            const count = texts.filter((other) => other === text).length;
+            return count > 1 ? `${count} × ${text}` : text;
         })
         .join(", ");
 }

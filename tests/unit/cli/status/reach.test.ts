@@ -50,6 +50,13 @@ test("a host's row names the obstacle once", async () => {
     expect(formatTable(status)).toContain("ZooKeeper unknown, master unknown: this machine has no route there\n");
 });
 
+test("a host's row counts the services that look alike", async () => {
+    const { status } = await readEnsemble("blocked");
+    const services = ["serving", "down", "serving"].map((state) => ({ what: "campaign", state }));
+    for (const host of status.zones.flatMap(({ hosts }) => hosts)) Object.assign(host, { services });
+    expect(formatTable(status)).toContain("  2 × campaign serving, campaign DOWN\n");
+});
+
 test("a site that is silent as a whole says nothing about the quorum", async () => {
     const { states, problems } = await readEnsemble("silent", "silent", "silent");
     expect(states).toEqual(["unknown", "unknown", "unknown"]);
