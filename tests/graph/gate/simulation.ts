@@ -39,6 +39,8 @@ export function useSimulatedTime(): void {
     beforeAll(() => {
         jest.useFakeTimers({ doNotFake: ["nextTick", "setImmediate", "queueMicrotask", "hrtime", "performance"] });
         jest.spyOn(realClock, "sleep").mockImplementation(pause);
+        // The SDK sets this in each run, and Jest would keep every value.
+        Object.defineProperty(globalThis, "stackResource", { set: () => undefined, configurable: true });
         // Without an engine, the SDK prints the program's messages.
         for (const method of ["log", "warn"] as const) jest.spyOn(console, method).mockImplementation();
     });
