@@ -140,7 +140,7 @@ async function checkChange(next: Tree, effect: Effect): Promise<void> {
         await pause(1000);
         const held = await clients.mesos(deployed).listTasks(id);
         for (const { name } of tasks)
-            expect(held).toContainEqual({ id: name, framework: "e2e", state: "TASK_RUNNING" });
+            expect(held).toContainEqual({ id: name, framework: "e2e", state: "TASK_RUNNING", isService: true });
         expect(await Promise.all(tasks.map(findProcess))).toEqual(processes);
         // A task that the agent cannot end has not been recovered.
         for (const { name } of tasks) await framework.kill(name);
