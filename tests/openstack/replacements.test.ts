@@ -133,7 +133,7 @@ test("machines stay while their flavor is withdrawn, and when it is created agai
 test("machines that --replace names take turns, also while Neutron hides its quotas", async () => {
     proxy.quotaFault = "403";
     const output = await stack.up(...REPLACE_BOTH);
-    expect(output).toMatch(/some quotas were not checked: .*403/);
+    expect(output).toMatch(/some quotas or rules were not checked: .*403/);
     await expectTurns(output);
 });
 
@@ -141,6 +141,6 @@ test("a request to Neutron times out during a change of flavor, and machines sti
     proxy.quotaFault = "time-out";
     declareSite("m1.tiny");
     const output = await stack.up();
-    expect(output).toMatch(/some quotas were not checked: .*no answer/);
+    expect(output).toMatch(/some quotas or rules were not checked: .*no answer/);
     await expectTurns(output);
 });
