@@ -104,22 +104,30 @@ function listAgentFlags(site: SiteConfig, pool: PoolConfig): string[] {
     return Object.keys(flags).filter((name) => !overridable.includes(name));
 }
 
-/** Agents read this flag only if they provide appc images (`Fetcher::create` in provisioner/appc/fetcher.cpp of Mesos). */
-function checkAppcPrefix(name: string, { flags, imageProviders }: PoolConfig, report: Report): void {
-    const flag = "appc_simple_discovery_uri_prefix";
-    const value = flags[flag];
-    if (value === undefined || !imageProviders.includes("appc") || /^(http|\/|file:\/\/|\$\{)/.test(String(value)))
-        return;
-    report.addError(
-        "FLAG_VALUE",
-        formatPath(["pools", name, "flags", flag]),
-        "agents would not start with this value",
-        {
-            value,
-            allowed: "a text that begins with http://, https:// or /",
-            fix: "name the server or the folder that has the images",
-        },
-    );
+/** Agents read each of these flags only if they provide such images (`Fetcher::create` and `Puller::create` in Mesos' provisioner). */
+const imageSources = {
+    appc: { flag: "appc_simple_discovery_uri_prefix", pattern: /^(http|\/)/ },
+    docker: { flag: "docker_registry", pattern: /^(\/|hdfs:\/\/|https?:\/\/[^/:]|\w+:\/\/[^/:]+:\d)/i },
+};
+
+function checkImageSources(name: string, { flags, imageProviders, containerizers }: PoolConfig, report: Report): void {
+    if (!containerizers.includes("mesos")) return;
+    for (const provider of imageProviders) {
+        const { flag, pattern } = imageSources[provider];
+        const value = flags[flag];
+        const isIndirect = /^(file:\/\/|\$\{)/.test(String(value));
+        if (value === undefined || isIndirect || pattern.test(String(value))) continue;
+        report.addError(
+            "FLAG_VALUE",
+            formatPath(["pools", name, "flags", flag]),
+            "agents would not start with this value",
+            {
+                value,
+                allowed: "a text that begins with http://, https:// or /",
+                fix: "give the server's whole URL, or the folder that has the images",
+            },
+        );
+    }
 }
 
 /** Checks `masters.flags` and every pool's `flags`. */
@@ -149,7 +157,7 @@ export function checkFlags({ site, hosts }: CheckInput, report: Report): void {
             poolFields,
             distribution,
         );
-        checkAppcPrefix(name, pool, report);
+        checkImageSources(name, pool, report);
         checkIsolators(formatPath(["pools", name]), pool, distribution, report);
     }
 }

@@ -100,6 +100,21 @@ test.each<[object, string, Readonly<Record<string, unknown>>?]>([
     expect(JSON.stringify(warningsOf(site))).not.toContain("aGlkZGVu");
 });
 
+test.each([
+    ["registry.example.org:5000", ["FLAG_VALUE"]],
+    ["https://", ["FLAG_VALUE"]],
+    ["docker://registry.example.org", ["FLAG_VALUE"]],
+    ["https://registry.example.org", []],
+    ["/srv/images", []],
+    ["hdfs://store/images", []],
+    ["file:///etc/registry", []],
+])("the default registry %s is checked only where Mesos pulls images", (registry, codes) => {
+    const flags = { docker_registry: registry };
+    expect(faultsOf(withPool({ flags, imageProviders: ["docker"] })).map(({ code }) => code)).toEqual(codes);
+    expect(faultsOf(withPool({ flags }))).toEqual([]);
+    expect(faultsOf(withPool({ flags, imageProviders: ["docker"], containerizers: ["docker"] }))).toEqual([]);
+});
+
 test("the Docker containerizer ignores the isolators, so they stay as they are", () => {
     const agent = agentOf({ containerizers: ["docker"], imageProviders: ["docker"], isolation: ["namespaces/pid"] });
     expect(readFlags(agent.files, agentPaths.env)["isolation"]).toBe("namespaces/pid");
