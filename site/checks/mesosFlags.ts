@@ -60,6 +60,18 @@ export function checkMesosFlags(
             checkUnknownFlag(program, flagPath, name, distribution, report);
             continue;
         }
+        const present = presentName(name);
+        if (present !== name && Object.hasOwn(values, present))
+            report.addError(
+                "FLAG_NAME",
+                flagPath,
+                `is an old name of ${present}, and the ${program} would not start with both`,
+                {
+                    value: given,
+                    allowed: "one of the two names",
+                    fix: `remove it, and keep ${present}`,
+                },
+            );
         const value = String(given);
         // Line breaks and quotation marks are refused for all flags.
         const fault = /['\n\r]/.test(value) ? undefined : findFault(name, type, value, values);

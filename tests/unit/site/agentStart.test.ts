@@ -57,6 +57,17 @@ test.each<[object, string, string | undefined, Readonly<Record<string, unknown>>
     [{}, "MESOS_LIMIT", "900", { "masters agentPingTimeoutSec": 901 }],
     [{}, "FORMAT", undefined, { "masters zkPath": "/a/../b" }],
     [{}, "FLAG_VALUE", "false", { "masters flags": { registry_strict: true } }],
+    [
+        { flags: { allowed_capabilities: "{}", effective_capabilities: "{}" } },
+        "FLAG_NAME",
+        "remove it, and keep effective_capabilities",
+    ],
+    [
+        {},
+        "FLAG_NAME",
+        "remove it, and keep role_sorter",
+        { "masters flags": { role_sorter: "drf", user_sorter: "drf" } },
+    ],
     [{ flags: { logging_level: "info" } }, "FLAG_VALUE", "INFO"],
     [{ flags: { executor_reregistration_timeout: "1mins" } }, "FLAG_VALUE", "15secs"],
     [{ flags: { container_logger: "org_apache_mesos_LogrotateContainerLogger" } }, "FLAG_VALUE", undefined],
