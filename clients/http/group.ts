@@ -64,6 +64,8 @@ const MAX_PARALLEL_REQUESTS = 32;
 const MAX_REDIRECTS = 3;
 /** After a group has been given up, further requests do not wait for a leader for this long. */
 const GIVEN_UP_MS = 5000;
+/** Attempts for each server if all hosts have been down from the start: they will elect no leader. */
+const DOWN_ATTEMPTS = 3;
 
 const CHECK_SERVER = "check that it runs and that this machine can reach it";
 
@@ -94,6 +96,7 @@ export class HttpGroup {
     private readonly streams = new Set<IncomingMessage>();
     /** Last time that a request waited in vain for a leader, milliseconds since 1970. */
     private givenUpAt = 0;
+    private hasAnswered = false;
     private readonly limit = new ConcurrencyLimit(MAX_PARALLEL_REQUESTS);
 
     public constructor(
@@ -156,6 +159,7 @@ export class HttpGroup {
         let pauseMs = retryMs;
         const isRepeatable = method !== "POST" || findEffect !== undefined;
         let mayHaveEffect = false;
+        let areHostsDown = true;
         const tried = new Set<number>();
         for (let attempt = 1; ; attempt++) {
             const result = await this.attempt(method, path, body, isRepeatable, tried);
@@ -164,7 +168,9 @@ export class HttpGroup {
             mayHaveEffect ||= result.mayHaveArrived;
             for (const stream of this.streams) stream.destroy();
             const isRoundOver = tried.size === serverCount;
-            const isLate = attempt >= serverCount && (isGivenUp || Date.now() + pauseMs > startedAt + failoverMs);
+            areHostsDown &&= !this.hasAnswered && result.reason === "EHOSTUNREACH";
+            const isHopeless = isGivenUp || (areHostsDown && attempt >= DOWN_ATTEMPTS * serverCount);
+            const isLate = attempt >= serverCount && (isHopeless || Date.now() + pauseMs > startedAt + failoverMs);
             if (isLate) this.givenUpAt = Date.now();
             if (isLate || attempt >= result.maxAttempts) {
                 const fault = result.isUnreached
@@ -262,6 +268,7 @@ export class HttpGroup {
         const credential = username === undefined ? undefined : { principal: username, secret: password };
         const headers = { ...request.headers, ...authorizationHeader(credential) };
         const response = await sendRequest(url, { ...request, headers, ca, route });
+        this.hasAnswered = true;
         const { location } = response.headers;
         const isRedirect = [301, 302, 307, 308].includes(response.statusCode ?? 0) && location !== undefined;
         if (!isRedirect || redirects === MAX_REDIRECTS) return response;
