@@ -1,4 +1,5 @@
 /** The state of a site for a terminal: a line for each host and each piece of work, then the facts of the whole site, then its problems. */
+import { groupBy } from "../../common/groupBy";
 import { alignColumns, formatCount, toGiB } from "../../common/wording";
 import { formatTime } from "../../operations/observe/amounts";
 import type {
@@ -56,11 +57,8 @@ function formatServices(services: readonly ServiceStatus[]): string {
         const isRepeated = service.state === "unknown" && services[index + 1]?.trouble === service.trouble;
         return formatService(isRepeated ? { ...service, trouble: undefined } : service);
     });
-    return [...new Set(texts)]
-        .map((text) => {
-            const count = texts.filter((other) => other === text).length;
-            return count > 1 ? `${count} × ${text}` : text;
-        })
+    return [...groupBy(texts, (text) => text)]
+        .map(([text, { length }]) => (length > 1 ? `${length} × ${text}` : text))
         .join(", ");
 }
 
