@@ -98,12 +98,16 @@ export function checkStarvation(work: DeclaredWork, report: DefinitionReport): v
     });
     for (const { kind, path, name, demand: worker } of campaigns) {
         if (kind !== "productions" || queue.filling?.roles.includes(worker.role) === true) continue;
+        const isLarger = ({ demand }: Rival): boolean => KEYS.some((key) => demand[key] > worker[key]);
         const otherCampaigns = takesTurns(queue)
             ? []
-            : campaigns.filter((other) => other.name !== name && other.follows !== name);
+            : campaigns.filter(
+                  (other) =>
+                      other.name !== name && other.follows !== name && (isLarger(other) || worker.instances === 1),
+              );
         const starved = [...listRivals(work), ...otherCampaigns]
             // Small tasks get the room of the next worker whose life ends.
-            .filter(({ demand }) => queue.lifeSec === undefined || KEYS.some((key) => demand[key] > worker[key]))
+            .filter((rival) => queue.lifeSec === undefined || isLarger(rival))
             .filter((rival) => countBlockers(site, queue, worker, rival) <= worker.instances);
         if (starved.length > 0)
             report.warn(

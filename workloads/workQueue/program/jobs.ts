@@ -5,6 +5,8 @@ import { isSameHost } from "./blockedHosts";
 import { parseSize } from "./records";
 import { type Size, sizeFor, tasksPerWorker } from "./sizes";
 
+const CAMPAIGN_COMMAND = "exec sh _task.sh";
+
 export interface RunningJob {
     /** As its worker reports it, in lower case. */
     readonly host: string;
@@ -16,6 +18,7 @@ export interface RunningJob {
     readonly beganMs: number;
     /** Differs for each start. */
     readonly attempt: number;
+    readonly isOfCampaign?: boolean;
 }
 
 /** Follows one manager's jobs. A job that was running, and then waits or has started again, has lost its work. */
@@ -55,6 +58,7 @@ export class JobLedger {
                 cores: this.countCpus(task),
                 beganMs: nowMs - Math.max(0, asNumber(task["current_time"]) - attempt) / 1000,
                 attempt,
+                isOfCampaign: task["command"] === CAMPAIGN_COMMAND,
             });
         }
         this.running = [...this.byId.values()];

@@ -196,6 +196,6 @@ export function roleOfProject({ role, roles }: Pick<Config, "role" | "roles">): 
     return (project) => patterns.find(({ pattern }) => pattern.test(project))?.name ?? role;
 }
 
-/** Whether workers leave so that other projects get their share. Otherwise they stay while there are tasks. */
+/** Whether all projects give up workers so that others get their share. Otherwise only productions do (handover.ts). */
 export const takesTurns = ({ lifeSec, filling }: Pick<Config, "lifeSec" | "filling">): boolean =>
     lifeSec !== undefined || filling !== undefined;

@@ -9,7 +9,9 @@ import type { Survey } from "../../../programs/sharing/survey";
 import type { Waiting } from "../../../programs/sharing/waiting";
 import { type Notice, Yielding } from "../../../programs/sharing/yielding";
 import type { YieldingTracker } from "../../../programs/sharing/yieldLoop";
+import { missingWorkers, workerKey } from "./demand";
 import { DemandTracker } from "./demandTracker";
+import { Handover, isProduction } from "./handover";
 import { describeOccupants } from "./occupants";
 import { type MissingWorkers, placeWorkers, resourcesOfSize } from "./placing";
 import { type Config, rolesOf, takesTurns } from "./settings";
@@ -21,6 +23,7 @@ const nameOf = ({ project, size }: MissingWorkers): string => `project ${project
 export class WorkerTracker extends DemandTracker implements YieldingTracker {
     public readonly yielding: Yielding;
     public readonly takesTurns: boolean;
+    private readonly handover = new Handover();
     private readonly allowedHosts: ReadonlySet<string> | undefined;
 
     public constructor(protected override readonly config: Config) {
@@ -97,6 +100,16 @@ export class WorkerTracker extends DemandTracker implements YieldingTracker {
         return describeOccupants(reachableTasks(this.tasks), facts, nowMs);
     }
 
+    private handOver(occupants: readonly Occupant[], canServe: (project: string) => boolean, nowMs: number): Notice[] {
+        const shortages = missingWorkers(this.demand, reachableTasks(this.tasks), this.config.sizes, {})
+            .filter(({ project }) => canServe(project))
+            .map((one) => ({ ...one, key: workerKey(one.project, one.size.name), role: this.roleOf(one.project) }));
+        const productions = [...this.backlogsByProject].flatMap(([project, own]) =>
+            own.every(isProduction) ? project : [],
+        );
+        return this.handover.review(shortages, occupants, new Set(productions), nowMs);
+    }
+
     /** The caller must pass the notices on. */
     public review(survey: Survey | undefined, occupants: readonly Occupant[], nowMs: number): Notice[] {
         for (const { id, hostname, address } of survey?.agents ?? []) {
@@ -105,10 +118,11 @@ export class WorkerTracker extends DemandTracker implements YieldingTracker {
         }
         // Anyone can announce a project in the catalog, and workers that cannot serve theirs would waste the room.
         const faults = this.describeFaults();
-        const wanted = this.listWaiting(nowMs).filter(
-            ({ project = "" }) => this.backlogOf(project)?.hasAnswered === true && !faults.has(project),
-        );
+        const canServe = (project = ""): boolean =>
+            this.backlogOf(project)?.hasAnswered === true && !faults.has(project);
+        const wanted = this.listWaiting(nowMs).filter(({ project }) => canServe(project));
         const notices = this.yielding.review(survey, occupants, wanted, nowMs);
+        if (!this.takesTurns) notices.push(...this.handOver(occupants, canServe, nowMs));
         if (this.yielding.hasOpened) rolesOf(this.config).forEach((role) => this.reconsiderOffers(role));
         return notices.filter(({ occupant }) => this.tasks.has(occupant.id));
     }

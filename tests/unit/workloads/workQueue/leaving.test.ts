@@ -76,6 +76,9 @@ for (const installation of installations) {
             await bed.until(({ state }) => state === "running");
             const old = startWorker(bed, "old", { lifeSec: 15 });
             await old.hasFile(".leave");
+            const ledger = new JobLedger();
+            await listJobs(bed, ledger);
+            expect(ledger.running?.map(({ isOfCampaign }) => isOfCampaign)).toEqual([true, true]);
             bed.write("go1");
             await bed.until(({ tasks }) => tasks.done === 1);
             await sleep(3000);
