@@ -132,6 +132,7 @@ test("what is done to an app behind our back is shown and mended; a bad update i
         1000,
     );
     const { code, text } = await update.ended.finally(() => clearInterval(watch));
+    write("apps", "server", server(GOOD));
     expect(code).not.toBe(0);
     expect(text).toMatch(/rolled back/i);
     expect(text).toMatch(/0 of 2 new instances healthy, 2 old instances still run/);
@@ -207,7 +208,6 @@ test("resources and a volume are reserved on a pool, outlive its agent, and are 
             ),
         );
     const all = { cpus: 0.3, disk: 120, data: 80 };
-    write("apps", "server", server(GOOD));
     declareReserved({ data: { sizeMiB: 80 } });
     await up();
     expect(await reservedOn(host)).toEqual(all);

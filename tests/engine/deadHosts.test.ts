@@ -86,7 +86,7 @@ describe("an agent that is down", () => {
         stack.setDead("bm5", false);
         stack.done();
         expect(stack.up()).toEqual(succeeded);
-        expect(stack.done()).toEqual(["drain S-bm5", "converge pool/build bm5"]);
+        expect(stack.done()).toEqual(["deactivate S-bm5", "drain S-bm5", "converge pool/build bm5"]);
     });
 
     test("is not touched if the change was taken back meanwhile", () => {

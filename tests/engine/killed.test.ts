@@ -1,4 +1,4 @@
-/** A run that is killed on a stack of apps and jobs alone, whose state is written once, at the end: what it has made is found again. */
+/** What a killed run has made is found again, even if it has recorded nothing: earlier versions wrote a stack without hosts only at the end. */
 import { spawn } from "node:child_process";
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -59,10 +59,13 @@ const isEngine = (pid: number): boolean => {
 };
 
 /** An `up` whose engine is killed as soon as this is so. */
-async function killedUp(isTime: () => Promise<boolean>): Promise<void> {
+async function killedUp(
+    isTime: () => Promise<boolean>,
+    env: object = { PULUMI_SKIP_CHECKPOINTS: "true" },
+): Promise<void> {
     const args = ["-C", stack.dir, "up", "-s", "test", "--yes", "--skip-preview", "--non-interactive"];
     const child = spawn(process.execPath, [join(root, "toolchain", "pulumi.mjs"), ...args], {
-        env: stack.env(),
+        env: { ...stack.env(), ...env },
         stdio: "ignore",
     });
     const ended = new Promise<number | null>((resolve) => child.once("exit", resolve));
@@ -152,5 +155,15 @@ test("declared otherwise after it was killed: what is there is named with its im
     expect((await live()).find(({ id }) => id === last)?.cmd).toBe(`serve ${twelve}`);
     write(twelve);
     expect(stack.up().ok).toBe(true);
+    expect(stack.up("--refresh", "--expect-no-changes").ok).toBe(true);
+});
+
+test("by default, a killed run has recorded what it had made, and the next up makes the rest", async () => {
+    const first = (await live()).length;
+    for (let index = first; index < first + LENGTH; index++) write(index);
+    await killedUp(async () => (await live()).length >= first + 4, {});
+    expect(stack.pulumi("stack", "export", "-s", "test").text).toContain(`MarathonApp::chain/a${first}`);
+    expect(stack.up().ok).toBe(true);
+    expect(await live()).toHaveLength(first + LENGTH);
     expect(stack.up("--refresh", "--expect-no-changes").ok).toBe(true);
 });
