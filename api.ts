@@ -6,6 +6,9 @@
  * const site = new MesosSite(); // the site in the stack's configuration
  */
 import "./workloads/components";
+import { correctErrorStacks } from "./components/errorStacks";
+
+correctErrorStacks();
 
 export * from "./provider/sdk";
 export type * from "./site/plan/types";

@@ -2,6 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { stripVTControlCharacters } from "node:util";
 import { parse, stringify } from "yaml";
 import { Stack } from "./stack";
 
@@ -201,6 +202,13 @@ describe("without a state or a passphrase", () => {
         });
         expect(stderr).not.toContain("vm-db");
     });
+});
+
+test("an error in an apply is printed without the paths that make Node.js loop", () => {
+    use(`exports.value = pulumi.output(1).apply(() => missing());`);
+    const text = stripVTControlCharacters(stack.preview().text);
+    expect(text).toMatch(/missing is not defined[^]*@pulumi\/pulumi\/output\.ts/);
+    expect(text).not.toContain("@pulumi/output.ts");
 });
 
 test("a program gets the version of a plugin that it asks for", () => {
