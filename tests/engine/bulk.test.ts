@@ -113,6 +113,14 @@ hostTest("script")("a declined update changes nothing", async () => {
     expect(readState()).toBe(before);
 });
 
+hostTest("script")("a warning names the change that makes the run slow", async () => {
+    stack.declare(siteWith(0.14, 101));
+    const { text } = await upInTerminal(() => "n");
+    const manual = readFileSync(join(__dirname, "../../docs/large-sites.md"), "utf8");
+    const [warning = "no warning"] = /warning: the whole state.*\r\n.*/.exec(text) ?? [];
+    expect(manual).toContain(warning.replace("\r", ""));
+});
+
 hostTest("script")("a host that is declared after the preview is not created without a record", async () => {
     stack.declare(siteWith(0.14));
     const { text } = await upInTerminal(() => {
