@@ -5,6 +5,7 @@ import { matchBatches } from "../batches";
 import { findTarget, isNamedBy, matchTargets, type Target, unknownTarget } from "../findTarget";
 import { listFrameworks, listHosts, readWorkNames } from "../listTargets";
 import type { SiteTask, SiteTasks, TaskReader } from "./siteTasks";
+import { lacksLastRun } from "./taskPlaces";
 
 export type SubjectKind = Target["kind"] | "task";
 
@@ -111,7 +112,9 @@ export async function selectFromAllTasks(
     };
     const first = findSubject(known);
     const isKnown =
-        first !== undefined && (first.kind === "host" || known.tasks.some((task) => belongsTo(task, first)));
+        first !== undefined &&
+        (first.kind === "host" || known.tasks.some((task) => belongsTo(task, first))) &&
+        !(await lacksLastRun(reader.servers, first, known.tasks));
     const found = isKnown ? known : await reader.addForgotten(known);
     const subject = first ?? findSubject(found);
     if (subject !== undefined)

@@ -75,6 +75,17 @@ async function askScheduler(servers: SiteServers, { kind, name }: TaskGroup): Pr
     return body && (kind === "app" ? listAppPlaces(asObject(body["app"])) : listPodPlaces(body));
 }
 
+/** A new leading master learns of only some ended tasks, so it may know an earlier run of a job and not the last one. */
+export async function lacksLastRun(
+    servers: SiteServers,
+    group: TaskGroup,
+    known: readonly { readonly id: string }[],
+): Promise<boolean> {
+    if (group.kind !== "job" || servers.failures.has("Metronome")) return false;
+    const places = await askScheduler(servers, group).catch(() => undefined);
+    return places?.some(({ taskId, isRequired }) => isRequired && !known.some(({ id }) => id === taskId)) ?? false;
+}
+
 /** `/tasks` also finds ended tasks, but does not say why they ended (`json` of TaskStatus in src/common/http.cpp of Mesos). */
 async function addAgent({ masters }: SiteServers, place: TaskPlace): Promise<TaskPlace> {
     if (place.agentId !== "") return place;

@@ -2,9 +2,10 @@
 import type { JsonObject } from "../../../../common/json";
 import type { TaskList } from "../../../../operations/observe/tasks/taskList";
 import type { SitePlan } from "../../../../site";
+import { AnsweringServer } from "../../../fakes/answers";
 import { app } from "../../operations/diagnose/answers";
 import { pulumiMesos } from "../runCommandLine";
-import { DELETED_WEB, FakeSite, NIGHTLY, OLD_WEB, WEB, withoutSecrets } from "./fakeSite";
+import { DELETED_WEB, FakeSite, mesosTask, NIGHTLY, OLD_WEB, WEB, withoutSecrets } from "./fakeSite";
 
 const mockSecrets = withoutSecrets;
 jest.mock("../../../../stack/stackSecrets", () => ({
@@ -67,6 +68,17 @@ describe("tasks", () => {
 });
 
 describe("logs", () => {
+    test("of a job's last run, although a new leading master knows only an earlier one", async () => {
+        const job = { id: "db.nightly", history: { failedFinishedRuns: [{ tasks: [NIGHTLY] }] } };
+        const metronome = new AnsweringServer({ "/v1/jobs": [job], "/v1/jobs/db.nightly": job });
+        const own = new FakeSite();
+        await own.start({ metronome: { existing: { urls: [await metronome.start()] } } });
+        own.reset(mesosTask(NIGHTLY.replace("1125", "1124"), "id-metronome", "TASK_FINISHED", 90_000));
+        const result = await pulumiMesos("logs", "-s", "test", "-C", own.folder, "nightly");
+        await Promise.all([own.stop(), metronome.stop()]);
+        expect(result).toMatchObject({ status: 0, stdout: "job 1\njob 2\n" });
+    });
+
     test.each<[string[], string]>([
         [["web"], "new 1\nnew 2\n"],
         [["web", "-n", "1"], "new 2\n"],

@@ -16,7 +16,7 @@ export const OLD_WEB = WEB.replace(/2$/, "1");
 export const DELETED_WEB = "web.instance-0badc0de-e87a-11f1-8a14-92eacf6ffdfd._app.1";
 export const NIGHTLY = "db_nightly_20261125032350wc8t9.a284ab11-e87f-11f1-b4dd-c6597d3d0cce";
 
-function mesosTask(id: string, frameworkId: string, state: string, ageSec: number, message = ""): object {
+export function mesosTask(id: string, frameworkId: string, state: string, ageSec: number, message = ""): object {
     const timestamp = Date.now() / 1000 - ageSec;
     const scalar = (name: string, value: number): object => ({ name, type: "SCALAR", scalar: { value } });
     return {
@@ -117,7 +117,7 @@ export class FakeSite {
     public readonly marathon = new AnsweringServer({});
     private agentPort = 0;
 
-    public async start(): Promise<void> {
+    public async start(sections: object = {}): Promise<void> {
         const [agent = "", master = "", marathon] = await Promise.all(
             [this.agent, this.master, this.marathon].map((server) => server.start()),
         );
@@ -136,12 +136,14 @@ export class FakeSite {
                 },
             },
             marathon: { existing: { urls: [marathon] }, role: "services" },
+            ...sections,
         };
         writeFileSync(join(this.folder, "Pulumi.yaml"), "name: mine\nruntime: nodejs\n");
         writeFileSync(join(this.folder, "Pulumi.test.yaml"), stringify({ config: { "pulumi-mesos:site": site } }));
     }
 
-    public reset(): void {
+    /** @param ended further tasks that the master remembers */
+    public reset(...ended: object[]): void {
         const mesos = mesosAnswers({
             slaves: [slave("w1")],
             roles: [role("services", { cpus: 8 }, { cpus: 8 }), role("web", { cpus: 4 }, { cpus: 1 })],
@@ -152,7 +154,7 @@ export class FakeSite {
             GET_VERSION: { get_version: { version_info: { version: "1.11.0" } } },
             GET_STATE: {
                 get_state: {
-                    get_tasks: { tasks: [running], completed_tasks: [failed, deleted] },
+                    get_tasks: { tasks: [running], completed_tasks: [failed, deleted, ...ended] },
                     get_frameworks: frameworks,
                     get_agents: { agents },
                 },
