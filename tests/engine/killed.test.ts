@@ -140,7 +140,7 @@ test("killed while it changes them: the next up changes only what is left", asyn
     for (const { id, version } of before) expect([id, after.get(id) === version]).toEqual([id, done.includes(id)]);
 });
 
-test("declared otherwise after it was killed: what is there is named with its import, nothing is overwritten", async () => {
+test("declared otherwise after it was killed: the difference is named, and nothing is overwritten", async () => {
     const twelve = LENGTH;
     write(twelve);
     write(twelve + 1);
@@ -150,7 +150,7 @@ test("declared otherwise after it was killed: what is there is named with its im
     const refused = stack.up();
     expect([refused.ok, refused.text]).toEqual([
         false,
-        expect.stringContaining(`pulumi-mesos import -s test mesos:index:MarathonApp chain/a${twelve} ${last}`),
+        expect.stringContaining(`${last} exists already, with another cmd; it was not changed`),
     ]);
     expect((await live()).find(({ id }) => id === last)?.cmd).toBe(`serve ${twelve}`);
     write(twelve);
