@@ -99,6 +99,7 @@ export function checkStarvation(work: DeclaredWork, report: DefinitionReport): v
     for (const { kind, path, name, demand: worker } of campaigns) {
         if (kind !== "productions" || queue.filling?.roles.includes(worker.role) === true) continue;
         const isLarger = ({ demand }: Rival): boolean => KEYS.some((key) => demand[key] > worker[key]);
+        // A production always passes workers on, but only one for one, and never its last.
         const otherCampaigns = takesTurns(queue)
             ? []
             : campaigns.filter(

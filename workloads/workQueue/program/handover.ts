@@ -1,6 +1,6 @@
 /**
  * Passes a production's workers on to other projects, on a site without `filling` or `lifeSec`. Its queue never runs empty, so it would
- * otherwise keep them for weeks. Such a framework may not see the roles and cannot plan room, so it only exchanges one worker for another.
+ * otherwise keep them for weeks. There, the masters hide the roles, so the framework cannot plan room: it only swaps workers one for one.
  */
 import { fitsInto } from "../../../programs/sharing/amounts";
 import type { Occupant } from "../../../programs/sharing/room";
