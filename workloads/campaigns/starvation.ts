@@ -100,12 +100,11 @@ export function checkStarvation(work: DeclaredWork, report: DefinitionReport): v
         if (kind !== "productions" || queue.filling?.roles.includes(worker.role) === true) continue;
         const isLarger = ({ demand }: Rival): boolean => KEYS.some((key) => demand[key] > worker[key]);
         // A production always passes workers on, but only one for one, and never its last.
+        const getsNoTurn = (rival: Rival): boolean =>
+            isLarger(rival) || countBlockers(site, queue, worker, rival) === 1;
         const otherCampaigns = takesTurns(queue)
             ? []
-            : campaigns.filter(
-                  (other) =>
-                      other.name !== name && other.follows !== name && (isLarger(other) || worker.instances === 1),
-              );
+            : campaigns.filter((other) => other.name !== name && other.follows !== name && getsNoTurn(other));
         const starved = [...listRivals(work), ...otherCampaigns]
             // Small tasks get the room of the next worker whose life ends.
             .filter((rival) => queue.lifeSec === undefined || isLarger(rival))

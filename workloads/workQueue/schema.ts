@@ -60,7 +60,7 @@ const workQueueSchema = z
             .min(1)
             .optional()
             .describe(
-                "Time after which a worker takes no new task, finishes its running ones and exits, in seconds. Mesos can then offer its resources to other frameworks. With this or `filling`, projects also take turns. Default: workers stay while there are tasks.",
+                "Time after which a worker takes no new task, finishes its running ones and exits, in seconds. Mesos can then offer its resources to other frameworks. With this or `filling`, projects also take turns. Default: workers stay while there are tasks, unless a production hands them over to another campaign.",
             ),
         worker: nonEmptyText("Worker program for Work Queue, in the container if there is one.").default(
             "work_queue_worker",

@@ -60,13 +60,7 @@ test.each<[Tree, RegExp]>([
     expect(faultsOf(model(changes)).map((issue) => JSON.stringify(issue))).toEqual([expect.stringMatching(pattern)]);
 });
 
-test.each<[string, Tree, boolean]>([
-    ["that gives way", {}, false],
-    ["with a limit of 300 CPUs", { ...withoutFilling, "quotas montecarlo": { limits: { cpus: 300 } } }, true],
-    ["with two workers for each builder", { ...withoutFilling, [`${queue} ceiling`]: { workers: 24 } }, true],
-    ["with one worker fewer", { ...withoutFilling, [`${queue} ceiling`]: { workers: 23 } }, false],
-    ["on other pools", { ...withoutFilling, [`${queue} pools`]: ["relval"] }, false],
-])("check knows whether a production %s can starve the nightly build", (_, changes, starves) => {
+function describeStarvation(changes: Tree): string {
     const { site, plan } = planModel({ ...changes, backup: undefined });
     const result = planWork(
         site,
@@ -75,6 +69,32 @@ test.each<[string, Tree, boolean]>([
         (names) => names,
     );
     if ("issues" in result) throw new Error(JSON.stringify(result.issues));
-    const warnings = result.work.warnings.filter(({ code }) => code === "WORK_STARVES");
-    expect(warnings.some(({ message }) => message.includes("builds.daily"))).toBe(starves);
+    return result.work.warnings.find(({ code }) => code === "WORK_STARVES")?.message ?? "";
+}
+
+test.each<[string, Tree, boolean]>([
+    ["that gives way", {}, false],
+    ["with a limit of 300 CPUs", { ...withoutFilling, "quotas montecarlo": { limits: { cpus: 300 } } }, true],
+    ["with two workers for each builder", { ...withoutFilling, [`${queue} ceiling`]: { workers: 24 } }, true],
+    ["with one worker fewer", { ...withoutFilling, [`${queue} ceiling`]: { workers: 23 } }, false],
+    ["on other pools", { ...withoutFilling, [`${queue} pools`]: ["relval"] }, false],
+])("check knows whether a production %s can starve the nightly build", (_, changes, starves) => {
+    expect(describeStarvation(changes).includes("builds.daily")).toBe(starves);
+});
+
+test.each([
+    { cpus: 8, cores: 8, starves: true },
+    { cpus: 16, cores: 8, starves: false },
+    { cpus: 16, cores: 1, starves: true },
+])("a validation of 8 cores on $cpus CPUs, behind jobs of $cores: starves is $starves", ({ cpus, cores, starves }) => {
+    const warning = describeStarvation({
+        ...withoutFilling,
+        [`${queue} lifeSec`]: undefined,
+        [`${queue} pools`]: ["metal"],
+        "pools metal hosts": ["alimetal01"],
+        "workloads analysis": undefined,
+        "pools metal resources cpus": cpus,
+        "workloads productions minimum-bias resources cores": cores,
+    });
+    expect(warning.includes("validation-physics")).toBe(starves);
 });
