@@ -45,8 +45,12 @@ def settled_state(name, state):
     needed = SETTLE_SEC if state["restarts"] < 3 else LONG_SETTLE_SEC
     deadline = time.monotonic() + needed + 10
     starts = set()
-    while state["waits"] or (state["active"] and state["restarts"] and time.monotonic() - state["started"] < needed):
-        starts.add(state["started"])
+    while state["waits"] or (state["active"] and state["restarts"]):
+        # While ExecStartPre runs, the new attempt has no start time yet.
+        if state["state"] != "activating (start-pre)":
+            if not state["waits"] and time.monotonic() - state["started"] >= needed:
+                break
+            starts.add(state["started"])
         # The start that was seen first has failed, and so has the next one.
         if len(starts) + state["waits"] > 2 or (state["waits"] and time.monotonic() > deadline):
             return dict(state, active=False, crashLoop=True, state="in a crash loop (%d restarts)" % state["restarts"])

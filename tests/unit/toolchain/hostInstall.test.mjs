@@ -82,13 +82,15 @@ test("a key loses its armor, and an error page is no key", () => {
 
 for (const [lifeSec, restarts, isLoop] of [[0, 0, true], [2, 1, true], [12, 5, true], [1000, 0, false], [1000, 5, false]])
     test(`a unit that lives ${lifeSec} s after ${restarts} restarts is ${isLoop ? "in a crash loop" : "running"}`, () => {
-        // It has just ended, and systemd starts it five seconds after each end.
+        // It has just ended, and systemd starts it five seconds after each end. ExecStartPre takes the last of them.
         const setup = `now = [0]
 units.time.monotonic = lambda: now[0]
 units.time.sleep = lambda sec: now.__setitem__(0, now[0] + sec)
 def show(*argv):
     turn, age = divmod(now[0] + ${lifeSec}, ${lifeSec} + 5)
     states = ("active", "running") if age < ${lifeSec} else ("activating", "auto-restart")
+    if age >= ${lifeSec} + 4:
+        states, age, turn = ("activating", "start-pre"), now[0], turn + 1
     return 0, "Id=u\\nActiveState=%s\\nSubState=%s\\nNRestarts=%d\\nExecMainStartTimestampMonotonic=%d" % (*states, ${restarts} + turn, (now[0] - age) * 1e6), ""
 units.run = show`;
         const { active, crashLoop = false } = evaluate('units.settled_state("u", units.unit_states(["u"])["u"])', setup);
