@@ -62,6 +62,27 @@ for (const installation of installations) {
     );
 }
 
+campaignTest("after a restart, a retry still waits for a host on which jobs have succeeded", async (bed) => {
+    const before = `[ $(hostname) = good ] || exit 127; [ {job} = 1 ] || ${waitFor("go")}`;
+    const countStartsOnBad = (job: number) => bed.starts().filter((line) => line === `${job} bad`).length;
+    await bed.start(production(2, before, { retries: 10 }));
+    bed.addWorker("good");
+    await bed.until(({ tasks }) => tasks.done === 1);
+    await bed.killWorker("good");
+    bed.addWorker("bad");
+    await bed.until(() => countStartsOnBad(2) >= 3);
+    await bed.killWorker("bad");
+    const earlierStarts = countStartsOnBad(2);
+
+    // The new job shows when the bad host is back.
+    await bed.start(production(3, before, { retries: 10 }), { replaceWorkerSec: 60 });
+    bed.addWorker("bad");
+    await bed.until(() => countStartsOnBad(3) > 0);
+    bed.write("go");
+    bed.addWorker("good");
+    expect([(await bed.ended()).state, countStartsOnBad(2)]).toEqual(["passed", earlierStarts]);
+});
+
 campaignTest("a hung job holds no other up, is named, and shows its output", async (bed) => {
     await bed.start(
         production(12, "if [ {job} = 2 ] && mkdir $BED/hung; then echo event 17; sleep 600; fi", { chunk: 3 }),

@@ -4,7 +4,7 @@ import logging
 import statistics
 import time
 from collections import defaultdict, deque
-from typing import Deque, Dict, FrozenSet, List, Optional
+from typing import Deque, Dict, FrozenSet, List, Optional, Set
 
 from .attempt import Attempt
 from .engine import Engine, Outcome, Place
@@ -34,9 +34,13 @@ class Dispatcher:
         self.last_activity = time.time()
         # Of the latest successes, by stage.
         self.durations: Dict[str, Deque[float]] = defaultdict(lambda: deque(maxlen=SAMPLES))
-        query = "SELECT sec FROM tasks WHERE state = 'done' AND key >= ? AND key < ? ORDER BY key DESC LIMIT ?"
+        # Where tasks succeeded before this manager started. Retries wait for these hosts as they did then.
+        self._earlier_hosts: Set[str] = set()
+        query = "SELECT sec, host FROM tasks WHERE state = 'done' AND key >= ? AND key < ? ORDER BY key DESC LIMIT ?"
         for name, keys in flow.plan.stage_spans():
-            self.durations[name].extend(sec for (sec,) in flow.record.sql(query, keys.start, keys.stop, SAMPLES) if sec)
+            successes = list(flow.record.sql(query, keys.start, keys.stop, SAMPLES))
+            self.durations[name].extend(sec for sec, _ in successes if sec)
+            self._earlier_hosts.update(host for _, host in successes if host)
 
     @property
     def _replace_worker_sec(self) -> float:
@@ -94,7 +98,7 @@ class Dispatcher:
             self._submit(key, RETRY_PRIORITY if is_queue_empty else None)
 
     def _list_avoided_hosts(self) -> Dict[int, FrozenSet[str]]:
-        usable = self._engine.addresses.keys() - self.health.list_resting() - self.health.blamed
+        usable = self._earlier_hosts.union(self._engine.addresses) - self.health.list_resting() - self.health.blamed
         busy = {place.host for place in self.running.values()}
         # A busy host soon has room, unless its task hangs.
         typical_sec = max((statistics.median(samples) for samples in self.durations.values() if samples), default=3600)
