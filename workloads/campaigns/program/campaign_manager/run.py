@@ -29,6 +29,7 @@ class Run:
         for folder in (files.INCOMING, "results", "logs"):
             os.makedirs(folder, exist_ok=True)
         self._record = Record()
+        self._record.sql("UPDATE tasks SET state = 'retry' WHERE state = 'handed' AND cause IS NOT NULL")
         self._record.sql("UPDATE tasks SET state = 'queued' WHERE state = 'handed'")
         self._flow = Flow(self._record, Plan(settings))
         self._flow.add_planned_tasks()
