@@ -312,7 +312,7 @@ export const findLostSteps = ({ setupSteps = {} }: HostConfigInputs, seen: Obser
 export const listDueRestarts = ({ replacedCode = {} }: Observation): string[] =>
     Object.entries(replacedCode).map(
         ([unit, file]) =>
-            `${unit} needs a restart, because ${file} was upgraded; run pulumi-mesos reboot --all --if-needed`,
+            `${unit} needs a restart, because ${file} was replaced or removed; run pulumi-mesos reboot --all --if-needed`,
     );
 
 /** Whether something must be installed for which the service restarts. */
