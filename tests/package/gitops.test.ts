@@ -120,16 +120,16 @@ describe.each([
         expect(readTick()).toBe(1000);
     });
 
-    test("the nightly run reports drift, an old backup and certificates, until they are dealt with", async () => {
+    test("the nightly run reports drift and an old backup until they are dealt with, and renews certificates", async () => {
         site.replace(HOST, /tickTime=\d+/, "tickTime=4321");
         site.setBackupAge(500);
-        site.write("../hosts/days", "70");
         const log = await expectRun({ kind: "schedule" }, ["audit"], "fails");
-        for (const text of ["- there is drift", "- backup of zookeeper: 500", "- certificates wait for a deployment"])
-            expect(log).toContain(text);
+        for (const text of ["- there is drift", "- backup of zookeeper: 500"]) expect(log).toContain(text);
         expect(readTick()).toBe(4321);
         site.setBackupAge(1);
         await expectRun(acceptPlanIn(log), ["deploy"], "passes");
-        expect(await expectRun({ kind: "schedule" }, ["audit"], "passes")).toContain("No findings");
+        site.write("../hosts/days", "70");
+        const nextLog = await expectRun({ kind: "schedule" }, ["audit"], "passes");
+        for (const text of ["Renewed the certificates of zookeeper-m2", "No findings"]) expect(nextLog).toContain(text);
     });
 });
