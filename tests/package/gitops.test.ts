@@ -130,6 +130,7 @@ describe.each([
         await expectRun(acceptPlanIn(log), ["deploy"], "passes");
         site.write("../hosts/days", "70");
         const nextLog = await expectRun({ kind: "schedule" }, ["audit"], "passes");
-        for (const text of ["Renewed the certificates of zookeeper-m2", "No findings"]) expect(nextLog).toContain(text);
+        expect(nextLog).toMatch(/Renewed the certificates of (prod:)?zookeeper-m2.*No findings/s);
+        expect(nextLog).not.toContain("uncommitted");
     });
 });

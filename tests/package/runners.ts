@@ -243,6 +243,8 @@ export async function runGitlabPipeline(request: MergeRequest, trigger: Trigger)
     };
     const variables = isRequest ? settings : { ...settings, ...protectedSettings };
     writeFileSync(join(workspace, ".gitlab-ci-local-variables.yml"), stringify(variables));
+    // A real runner leaves no files of its own in the checkout.
+    writeFileSync(join(workspace, ".git", "info", "exclude"), "/.gitlab-ci-local*\n/.cache\n");
     const job = await runProgram(
         workspace,
         env,
