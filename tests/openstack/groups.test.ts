@@ -17,6 +17,8 @@ test("the model site's groups, rules and ports fit the stock quotas of two proje
         const zones = Object.keys(site.openstack["failureDomains"] ?? {});
         const failureDomains = Object.fromEntries(zones.map((name, index) => [name, { zone: `az${index + 1}` }]));
         Object.assign(site.openstack, { security, failureDomains });
+        for (const image of Object.values(site.openstack["images"] ?? {}))
+            Object.assign(image as object, { id: undefined, name: "debian-12.1" });
         // No machine is created, but every run checks that they would fit. Nova's stock quota is ten.
         const { "alibuild[01-12]": builders, ...others } = site.hosts;
         site.hosts = { ...others, "alibuild[03,09]": { ...builders } };
@@ -44,7 +46,7 @@ test("the model site's groups, rules and ports fit the stock quotas of two proje
         "Port",
     ];
     const { code, text } = await model.startUp(...types.flatMap((type) => ["--target", `**:${type}::**`])).ended;
-    expect({ code, text }).toMatchObject({ code: 0 });
+    if (code !== 0) throw new Error(text);
     const projects = JSON.parse(await openstack("list", "lab-one", "lab-two")) as Holdings[];
     expect(projects.map(({ securityGroups }) => securityGroups.length)).toEqual([10, 4]);
     // As many as for the file itself, in tests/unit/site/securityRules.test.ts.
