@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { projectDir } from "../../toolchain/places.mjs";
-import { judge, measure, openRelease, ratio, RELEASE, scratch, takeTurns } from "./lib.mjs";
+import { judgeAgainstRelease, measure, openRelease, ratio, RELEASE, scratch, takeTurns } from "./lib.mjs";
 import { largeSite } from "./scale.mjs";
 
 const SIZES = [
@@ -40,6 +40,7 @@ export function writeSite(dir, { hosts, apps }) {
 
 export async function check() {
     const runs = [];
+    const goals = [];
     const release = await openRelease();
     for (const size of SIZES) {
         const cwd = scratch("check");
@@ -48,6 +49,7 @@ export async function check() {
             measure("node", [join(root, "bin", "pulumi-mesos.js"), "check", "-s", file], { cwd });
         const { now, before } = await takeTurns(RUNS, { now: side(projectDir), before: side(release.projectDir) });
         runs.push({ ...size, cpu: now.cpu, wall: now.wall, peakMiB: now.peakMiB, cpuBefore: before.cpu });
+        goals.push(judgeAgainstRelease(`${size.hosts} hosts`, now, before, "cpu"));
     }
     const value = ratio(runs[1].cpu, runs[0].cpu);
     return {
@@ -60,9 +62,7 @@ export async function check() {
             },
         ],
         goals: [
-            ...runs.map(({ hosts, cpu, cpuBefore }) =>
-                judge(`${hosts} hosts: CPU time against ${RELEASE}`, cpu, cpuBefore, 1),
-            ),
+            ...goals,
             {
                 what: "ten times the hosts and apps: CPU time",
                 value: `${value} ×`,

@@ -4,7 +4,7 @@ import { copyFileSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "
 import { join } from "node:path";
 import { seed, settings } from "./lab.mjs";
 import {
-    judge,
+    judgeAgainstRelease,
     measure,
     type Measured,
     note,
@@ -17,7 +17,6 @@ import {
 } from "./lib.mjs";
 
 const ROUNDS = 3;
-const GOAL = 0.5;
 const QUERIES = ["status", "tasks", "logs web", "why web"];
 
 /** As `pulumi-mesos lab` makes it, with hosts and a state of its own. */
@@ -83,9 +82,7 @@ async function compareLabs(ours: Lab, theirs: Lab): Promise<PartResult> {
         });
     }
     return {
-        goals: results.map(({ title, now, before }) =>
-            judge(`${title}: wall time against ${RELEASE}`, now.wall, before.wall, GOAL),
-        ),
+        goals: results.map(({ title, now, before }) => judgeAgainstRelease(title, now, before, "wall")),
         tables: [
             {
                 title: `The lab's six hosts (in turns, best of ${ROUNDS})`,

@@ -9,7 +9,20 @@ import { localizeText, readSettings } from "../../lab/settings.mjs";
 import { readStatus } from "../../lab/status.mjs";
 import { projectDir } from "../../toolchain/places.mjs";
 import { ensureAnsible } from "../../toolchain/python.mjs";
-import { best, engine, judge, measure, note, openRelease, project, ratio, RELEASE, round, scratch } from "./lib.mjs";
+import {
+    best,
+    engine,
+    judgeAgainstRelease,
+    measure,
+    note,
+    openRelease,
+    pickBest,
+    project,
+    ratio,
+    RELEASE,
+    round,
+    scratch,
+} from "./lib.mjs";
 import { ansibleSite, makeSecrets, sshScripts } from "./plain.mjs";
 
 export const settings = readSettings({
@@ -254,7 +267,7 @@ export async function lab() {
         await removeLab();
     }
     keep("empty", "nothing to do", await emptyProgram());
-    const bestOf = (list) => list.reduce((a, b) => (b.wall < a.wall ? b : a));
+    const bestOf = (list) => pickBest(list, "wall");
     const rows = Object.entries(runs).flatMap(([what, by]) =>
         Object.keys(names)
             .filter((name) => by[name])
@@ -284,7 +297,7 @@ export async function lab() {
         return { what: `${title} against plain SSH`, value: `${value} ×`, goal: `≤ ${goal} ×`, met: value <= goal };
     });
     for (const [what, by] of Object.entries(runs))
-        goals.push(judge(`${what}: wall time against ${RELEASE}`, bestOf(by.ours).wall, bestOf(by.before).wall, 1));
+        goals.push(judgeAgainstRelease(what, bestOf(by.ours), bestOf(by.before), "wall"));
     return {
         data: { runs, idle },
         tables: [

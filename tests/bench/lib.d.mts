@@ -10,6 +10,11 @@ export interface Measured {
     readonly kinds: Readonly<Record<string, { readonly peakMiB: number } | undefined>>;
 }
 
+export interface BestRun extends Measured {
+    /** The ratio of the second-best run to this one. */
+    readonly noise: number;
+}
+
 export interface MeasureOptions {
     readonly cwd?: string;
     readonly env?: NodeJS.ProcessEnv;
@@ -22,6 +27,13 @@ export interface Project {
     pretendUp(stack: string): Promise<Measured>;
 }
 
+/** A built checkout, and its own version of these functions. */
+export interface Commit {
+    readonly projectDir: string;
+    readonly project: typeof project;
+    readonly bundle: typeof bundle;
+}
+
 /** What a part returns to run.mjs. */
 export interface PartResult {
     readonly goals: readonly { what: string; value: string; goal: string; met?: boolean }[];
@@ -31,7 +43,7 @@ export interface PartResult {
 
 export const projectDir: string;
 export const RELEASE: string;
-export function openRelease(): Promise<{ readonly projectDir: string }>;
+export function openRelease(): Promise<Commit>;
 export function scratch(name: string): string;
 export function bundle(entry: string, outfile: string): string;
 export function measure(file: string, args: readonly string[], options?: MeasureOptions): Promise<Measured>;
@@ -39,12 +51,18 @@ export function takeTurns<Name extends string>(
     rounds: number,
     sides: Record<Name, () => Promise<Measured>>,
     by?: "cpu" | "wall",
-): Promise<Record<Name, Measured>>;
+): Promise<Record<Name, BestRun>>;
 export function project(
     name: string,
     stackFiles: Record<string, string>,
     options?: { isOffline?: boolean },
 ): Promise<Project>;
 export function judge(what: string, measured: number, baseline: number, goal: number): PartResult["goals"][number];
+export function judgeAgainstRelease(
+    subject: string,
+    now: BestRun,
+    before: BestRun,
+    by: "cpu" | "wall",
+): PartResult["goals"][number];
 export function round(value: number, digits?: number): number;
 export function note(text: string): void;

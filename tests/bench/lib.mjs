@@ -113,23 +113,29 @@ export async function best(n, run) {
     return { ...sorted[0], cpuMedian: sorted[sorted.length >> 1].cpu, cpuWorst: sorted.at(-1).cpu, n };
 }
 
+/** The run with the least of `by`. Its `noise` is the ratio of the second best to it, or 1 if there is no other run. */
+export function pickBest(runs, by) {
+    const [first, second = first] = runs.toSorted((a, b) => a[by] - b[by]);
+    return { ...first, noise: second[by] / first[by] };
+}
+
 /**
  * Runs the sides of a comparison in turns, so that other load on the machine affects all alike.
  * @param sides {name: a function that measures one run}
- * @returns {name: the run with the least of `by`}
+ * @returns {name: its best run}
  */
 export async function takeTurns(rounds, sides, by = "cpu") {
-    const result = {};
+    const runs = {};
     for (let i = 1; i <= rounds; i++) {
         for (const [name, run] of Object.entries(sides)) {
             const measured = { ...(await run()), output: undefined };
             note(
                 `round ${i} of ${rounds}, ${name}: ${measured.cpu} CPU s, ${measured.wall} s, ${measured.peakMiB} MiB`,
             );
-            if (measured[by] < (result[name]?.[by] ?? Infinity)) result[name] = measured;
+            (runs[name] ??= []).push(measured);
         }
     }
-    return result;
+    return Object.fromEntries(Object.entries(runs).map(([name, all]) => [name, pickBest(all, by)]));
 }
 
 /** @returns `outfile` */
@@ -268,6 +274,14 @@ export const ratio = (a, b) => Math.ceil((a / b) * 100) / 100;
 export function judge(what, measured, baseline, goal) {
     const value = ratio(measured, baseline);
     return { what, value: `${value} ×`, goal: `≤ ${goal} ×`, met: value <= goal };
+}
+
+const FIGURES = { cpu: "CPU time", wall: "wall time" };
+
+/** The goal to be no slower than the release, beyond the noise of the less steady side. Both runs come from `pickBest`. */
+export function judgeAgainstRelease(subject, now, before, by) {
+    const noise = Math.floor(Math.max(now.noise, before.noise) * 100) / 100;
+    return judge(`${subject}: ${FIGURES[by]} against ${RELEASE}`, now[by], before[by], noise);
 }
 
 export const note = (text) => say(`bench: ${text}`);

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import {
     bundle,
-    judge,
+    judgeAgainstRelease,
     measure,
     type Measured,
     openRelease,
@@ -39,7 +39,7 @@ export async function measurePart(): Promise<PartResult> {
         Math.floor(AGENTS / cpu),
     ];
     return {
-        goals: [judge(`Work Queue's CPU for each offer, against commit ${RELEASE}`, now.cpu, before.cpu, 1)],
+        goals: [judgeAgainstRelease("an offer to Work Queue", now, before, "cpu")],
         tables: [
             {
                 title: `${AGENTS} offers, and as many workers launched (in turns, best of ${ROUNDS})`,

@@ -2,10 +2,18 @@
 import { readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { projectDir } from "../../toolchain/places.mjs";
-import { judge, openRelease, previewUnchanged, project, RELEASE, round, scratch, takeTurns } from "./lib.mjs";
+import {
+    judgeAgainstRelease,
+    openRelease,
+    previewUnchanged,
+    project,
+    RELEASE,
+    round,
+    scratch,
+    takeTurns,
+} from "./lib.mjs";
 
 const RUNS = Number(process.env.BENCH_ROUNDS ?? 3);
-const GOAL = 0.5;
 
 /** Where a program's own time goes, from V8's profile: seconds by the package whose code ran. */
 function byPackage(file) {
@@ -104,14 +112,7 @@ export async function preview() {
                 rows: profile.slice(0, 14).map(([name, s]) => [name, round((100 * s) / total(profile), 0)]),
             },
         ],
-        goals: [
-            judge(
-                `no-op preview of Pulumi.prod.yaml: wall time against ${RELEASE}`,
-                result.prod.wall,
-                result.release.wall,
-                GOAL,
-            ),
-        ],
+        goals: [judgeAgainstRelease("no-op preview of Pulumi.prod.yaml", result.prod, result.release, "wall")],
         notes: ["Each commit previews its own file, with the real engine and plugins, and without a network."],
     };
 }

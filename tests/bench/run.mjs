@@ -90,6 +90,7 @@ export function report(results) {
         "# Results of `npm run bench`",
         "",
         "Written by tests/bench/run.mjs. CPU seconds are user + system of the whole process tree. A part that was not asked for keeps its last result.",
+        "Against a release, the goal is to be no slower beyond the noise: the ratio of one side's two best runs, on the side where it is larger.",
         "",
     ];
     for (const [name, { facts: f, tables, goals, notes = [] }] of Object.entries(results)) {

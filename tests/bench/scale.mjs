@@ -1,5 +1,15 @@
 // Previews of large sites against the last release.
-import { judge, note, openRelease, previewUnchanged, project, RELEASE, round, takeTurns } from "./lib.mjs";
+import {
+    judge,
+    judgeAgainstRelease,
+    note,
+    openRelease,
+    previewUnchanged,
+    project,
+    RELEASE,
+    round,
+    takeTurns,
+} from "./lib.mjs";
 
 const SIZES = (process.env.BENCH_SIZES ?? "1000,10000").split(",").map(Number);
 const ROUNDS = Number(process.env.BENCH_ROUNDS ?? 2);
@@ -78,7 +88,9 @@ export async function scale() {
             },
         ],
         goals: [
-            judge(`${subject}: CPU against ${RELEASE}`, noop.cpu, before.cpu, 1),
+            ...SIZES.map((n) =>
+                judgeAgainstRelease(`no-op preview of ${n} agents`, runs[n].noop, runs[n].before, "cpu"),
+            ),
             judge(`${subject}: peak memory against ${RELEASE}`, noop.peakMiB, before.peakMiB, 1),
             judge(
                 `${subject}: CPU for each host, against ${first} agents`,

@@ -2,7 +2,21 @@
 import assert from "node:assert/strict";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { bundle, judge, type Measured, note, type PartResult, type Project, project, takeTurns } from "../lib.mjs";
+import {
+    bundle,
+    type Commit,
+    judge,
+    judgeAgainstRelease,
+    type Measured,
+    note,
+    openRelease,
+    type PartResult,
+    type Project,
+    project,
+    projectDir,
+    RELEASE,
+    takeTurns,
+} from "../lib.mjs";
 import { largeSite } from "../scale.mjs";
 import { Laptop } from "./network";
 
@@ -16,24 +30,25 @@ class FakeSite {
         private readonly laptop: Laptop,
         private readonly site: Project,
         private readonly agents: number,
+        private readonly root: string,
     ) {}
 
-    public static async deploy(laptop: Laptop, agents: number): Promise<FakeSite> {
+    public static async deploy(laptop: Laptop, commit: Commit, agents: number): Promise<FakeSite> {
         const pool = `      all:\n        maxUnavailable: ${Math.ceil(agents / 10)}\n        gcDiskHeadroom: 0.1\n`;
-        const site = await project(`changes${agents}`, { large: largeSite(agents).replace("      all:\n", pool) });
-        bundle("tests/fakes/plugin.ts", join(site.dir, "bin", "plugin", "provider.js"));
+        const site = await commit.project(`changes${agents}`, {
+            large: largeSite(agents).replace("      all:\n", pool),
+        });
+        commit.bundle("tests/fakes/plugin.ts", join(site.dir, "bin", "plugin", "provider.js"));
         mkdirSync(join(site.dir, "hosts"));
-        const fake = new FakeSite(laptop, site, agents);
+        const fake = new FakeSite(laptop, site, agents, commit.projectDir);
         const { cpu } = await fake.up(["--skip-preview"], { PULUMI_SKIP_CHECKPOINTS: "true" });
         note(`deployed ${agents} fake hosts in ${cpu} CPU s`);
         return fake;
     }
 
     private up(args: readonly string[] = [], env?: NodeJS.ProcessEnv): Promise<Measured> {
-        return this.laptop.runVerb(this.site, ["up", "--yes", ...args], {
-            ...env,
-            FAKE_HOSTS: join(this.site.dir, "hosts"),
-        });
+        const variables = { ...env, FAKE_HOSTS: join(this.site.dir, "hosts") };
+        return this.laptop.runVerb(this.site, ["up", "--yes", ...args], variables, this.root);
     }
 
     public async changeFlag(): Promise<Measured> {
@@ -46,23 +61,37 @@ class FakeSite {
     }
 }
 
-const toRow = (agents: number, { cpu, wall, peakMiB }: Measured): number[] => [agents, cpu, wall, peakMiB];
+const toRow = (agents: number | string, { cpu, wall, peakMiB }: Measured): (number | string)[] => [
+    agents,
+    cpu,
+    wall,
+    peakMiB,
+];
 
 export const measurePart = (): Promise<PartResult> =>
     Laptop.use(async (laptop) => {
-        const sites = { small: await FakeSite.deploy(laptop, SMALL), large: await FakeSite.deploy(laptop, LARGE) };
-        const { small, large } = await takeTurns(ROUNDS, {
+        const now = { projectDir, project, bundle };
+        const sites = {
+            small: await FakeSite.deploy(laptop, now, SMALL),
+            before: await FakeSite.deploy(laptop, await openRelease(), SMALL),
+            large: await FakeSite.deploy(laptop, now, LARGE),
+        };
+        const { small, before, large } = await takeTurns(ROUNDS, {
             small: () => sites.small.changeFlag(),
+            before: () => sites.before.changeFlag(),
             large: () => sites.large.changeFlag(),
         });
         const title = `a pool's flag with a plain \`up\`: CPU for each host, ${LARGE} against ${SMALL}`;
         return {
-            goals: [judge(title, large.cpu / LARGE, small.cpu / SMALL, 1.2)],
+            goals: [
+                judge(title, large.cpu / LARGE, small.cpu / SMALL, 1.2),
+                judgeAgainstRelease(`a pool's flag on ${SMALL} hosts`, small, before, "cpu"),
+            ],
             tables: [
                 {
                     title: `\`pulumi-mesos up --yes\` on fake hosts, with its preview (in turns, best of ${ROUNDS})`,
                     head: ["agents", "CPU s", "wall s", "peak MiB"],
-                    rows: [toRow(SMALL, small), toRow(LARGE, large)],
+                    rows: [toRow(SMALL, small), toRow(`${SMALL}, with ${RELEASE}`, before), toRow(LARGE, large)],
                 },
             ],
             notes: [

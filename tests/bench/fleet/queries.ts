@@ -7,7 +7,7 @@ import type { SiteStatus } from "../../../operations/observe/status/model";
 import type { TaskList } from "../../../operations/observe/tasks/taskList";
 import {
     bundle,
-    judge,
+    judgeAgainstRelease,
     type Measured,
     note,
     openRelease,
@@ -26,7 +26,6 @@ import type { LoggedRequest } from "./servers";
 
 const AGENTS = Number(process.env["BENCH_FLEET"] ?? 10_000);
 const ROUNDS = Number(process.env["BENCH_ROUNDS"] ?? 3);
-const GOALS: Readonly<Record<string, number | undefined>> = { "tasks r00n007": 0.33, "why /app7": 0.33 };
 
 type Bastion = Record<"proxyJump" | "privateKeyFile" | "knownHostsFile", string>;
 
@@ -125,9 +124,7 @@ export async function measurePart(): Promise<PartResult> {
                 const requests = readLog();
                 const sumMB = (key: "plainBytes" | "sentBytes"): number =>
                     round(requests.reduce((sum, one) => sum + one[key], 0) / 1e6);
-                goals.push(
-                    judge(`${title}: wall time against ${RELEASE}`, ours.wall, before.wall, GOALS[command] ?? 1),
-                );
+                goals.push(judgeAgainstRelease(title, ours, before, "wall"));
                 rows.push([
                     title,
                     requests.length,
