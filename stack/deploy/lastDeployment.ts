@@ -122,7 +122,8 @@ export async function compareCheckout(last: Update, { folder, file }: Checkout):
     const commit = /^[0-9a-f]{7,64}$/.test(head) ? head : undefined;
     const origin = ORIGIN.exec(last.message)?.[1];
     const source = commit === undefined ? "files outside Git" : `commit ${commit.slice(0, 8)} of ${author}`;
-    const summary = `last deployed at ${last.startTime}${origin === undefined ? "" : ` by ${origin}`}: ${source}${dirty === "true" ? ", with uncommitted changes" : ""}`;
+    const event = last.result === "failed" ? "last deployment failed" : "last deployed";
+    const summary = `${event} at ${last.startTime}${origin === undefined ? "" : ` by ${origin}`}: ${source}${dirty === "true" ? ", with uncommitted changes" : ""}`;
     const warn = (reason: string, fix: string, work?: readonly string[]): Comparison => {
         const settings = formatList("in the site's settings, this run would:", compareSettings(last, file));
         return {

@@ -54,6 +54,11 @@ test("a checkout that contains the commit is only told who has deployed it", asy
     });
 });
 
+test("a run that failed is not called deployed", async () => {
+    const { text } = await compareCheckout(deployed(first, { result: "failed" }), checkout);
+    expect(text).toMatch(/^last deployment failed at 2030/);
+});
+
 test("an older checkout is told the commits, files and settings that it would undo", async () => {
     git("checkout", "-q", first);
     const { isStale, text } = await compareCheckout(deployed(second), checkout);
