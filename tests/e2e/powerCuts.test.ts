@@ -14,6 +14,7 @@ import {
     cutPower,
     declareSite,
     HEAD,
+    HOLD,
     JOBS,
     onVictim,
     raise,
@@ -134,8 +135,10 @@ async function cutPublication(moment: Moment): Promise<void> {
 
 async function cutProduction(moment: Moment): Promise<void> {
     const jobs = raise(JOBS, 30);
+    // Otherwise all jobs could finish before `up` does.
+    await Promise.all([on(HEAD, `touch ${HOLD}`), onVictim(`touch ${HOLD}`)]);
     await run(UP);
-    await cutDuring(moment, () => undefined);
+    await cutDuring(moment, () => [HEAD, VICTIM].map((host) => startOn(host, `rm ${HOLD}`)));
     await awaitOnVictim(`test $(wc -l </data/mc/current/_outputs) = ${jobs}`);
     await onVictim("cd /data/mc/current; sha256sum -c results.sha256");
     const seeds = await onVictim("head -qn1 /data/mc/current/results/*");

@@ -20,6 +20,8 @@ export const UP = "up --yes --skip-preview --suppress-outputs";
 export const WAIT = { timeoutSec: 600, everyMs: 5000 };
 export const STEP_NUMBER = ["hosts", VICTIM, "setup", 0, "environment", "NUMBER"];
 export const JOBS = ["workloads", "productions", "mc", "jobs"];
+/** The production's jobs wait while their host has this file. */
+export const HOLD = "/run/hold-jobs";
 
 const stackFile = (): string => join(copyDir(), "Pulumi.power.yaml");
 
@@ -89,7 +91,7 @@ const workloads = {
             jobs: 2,
             eventsPerJob: 20_000,
             seed: 1,
-            command: "sleep 1; seq {seed} {events} >{output}",
+            command: `while [ -e ${HOLD} ]; do sleep 1; done; sleep 1; seq {seed} {events} >{output}`,
             resources: { memMiB: 60, diskMiB: 60 },
         },
     },
