@@ -18,6 +18,12 @@ if [ "$network" = own ]; then
 fi
 # libvirt's LXC driver fails with cgroup v1 if an empty v2 hierarchy is also mounted.
 if [ -d /sys/fs/cgroup/memory ] && mountpoint -q /sys/fs/cgroup/unified; then umount /sys/fs/cgroup/unified; fi
+# The first container would create the parent of all containers' cgroups, and one that starts at the same moment can fail.
+cpuset=/sys/fs/cgroup/cpuset
+if [ -f "$cpuset/cpuset.mems" ]; then
+  mkdir -p "$cpuset/machine"
+  for file in cpuset.cpus cpuset.mems; do cat "$cpuset/$file" >"$cpuset/machine/$file"; done
+fi
 # libvirt has fixed paths, and each host runs its own libvirt.
 mkdir -p /run/libvirt /var/lib/libvirt /var/log/libvirt "$state"/libvirt/{etc,run,lib,log}
 mount --bind "$state/libvirt/etc" /etc/libvirt
