@@ -1,5 +1,6 @@
 // Apps on a Marathon: a hundred deployed for the first time, read, and one changed, beside a script that sends the same requests
-// at once and waits for the same; a thousand against a hundred. A lab of its own, as for the part `lab`.
+// at once and waits for the same; a thousand against a hundred; a hundred against the last release. A lab of its own, as for
+// the part `lab`.
 import { execFileSync } from "node:child_process";
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -8,7 +9,21 @@ import { parse, stringify } from "yaml";
 import { addressOf } from "../../lab/settings.mjs";
 import { ssh } from "../../lab/hosts.mjs";
 import { onFreshSite, settings, stackText, UP } from "./lab.mjs";
-import { best, engine, measure, note, project, ratio, round, scratch } from "./lib.mjs";
+import {
+    best,
+    engine,
+    judgeAgainstRelease,
+    measure,
+    note,
+    openRelease,
+    pickBest,
+    project,
+    projectDir,
+    ratio,
+    RELEASE,
+    round,
+    scratch,
+} from "./lib.mjs";
 
 const here = dirname(fileURLToPath(import.meta.url));
 const PORT = 8180;
@@ -17,6 +32,7 @@ const READS = Number(process.env.BENCH_READS ?? 5);
 /** Fewer only to see that it works: what is measured of few says nothing of many. */
 const APPS = Number(process.env.BENCH_APPS ?? 100);
 const MANY = 10 * APPS;
+const WRITE_ONCE = { PULUMI_SKIP_CHECKPOINTS: "true" };
 const host = (number) => `${settings.prefix}${number}`;
 
 /** The lab's site with Marathon's stand-in. */
@@ -66,8 +82,8 @@ const many = (count, more) =>
         ...more,
     }));
 
-async function ourStack(password) {
-    const p = await project("apps", { apps: appsText() });
+async function ourStack(password, commit = { project, projectDir }) {
+    const p = await commit.project("apps", { apps: appsText() });
     const { pulumi } = await engine();
     for (const [name, value] of Object.entries({
         "marathon-password": password,
@@ -82,8 +98,7 @@ async function ourStack(password) {
             input: value,
         });
     const folder = join(p.dir, "apps");
-    const go = async (args, changes) => {
-        const result = await p.run(args, { timeoutSec: 1200 });
+    const verify = (result, changes) => {
         if (!changes.test(result.output)) throw new Error(`not what was to be done:\n${result.output.slice(-3000)}`);
         return result;
     };
@@ -94,7 +109,12 @@ async function ourStack(password) {
             apps.forEach((app, index) => writeFileSync(join(folder, `a${index}.json`), JSON.stringify(app)));
         },
         // As toolchain/pulumi.mjs starts it.
-        up: (changes) => go(["up", "-s", "apps", ...UP.slice(3)], changes),
+        up: async (changes, more) =>
+            verify(await p.run(["up", "-s", "apps", ...UP.slice(3)], { timeoutSec: 1200, more }), changes),
+        async runVerb(line, changes, more) {
+            const args = [join(commit.projectDir, "bin", "pulumi-mesos.js"), ...line.split(" "), "-s", "apps"];
+            return verify(await measure(process.execPath, args, { cwd: p.dir, env: { ...p.env, ...more } }), changes);
+        },
         read: async () => {
             const result = await p.preview("apps", ["--refresh", "--expect-no-changes"]);
             return result;
@@ -155,15 +175,49 @@ async function measureAll(password) {
         keep(`ours: ${count} apps of no instance deployed`, await ours.up(new RegExp(`${count} created`)));
         keep(`ours: ${count} apps of no instance read`, await best(3, ours.read));
         ours.declare([]);
-        await ours.up(new RegExp(`${count} deleted`));
+        await ours.up(new RegExp(`${count} deleted`), WRITE_ONCE);
     }
     return runs;
 }
 
+/** Each commit's own command, on a new stack in each round. @returns {title, now, before} for each kind of run */
+async function compareWithRelease(password) {
+    const commits = { now: undefined, before: await openRelease() };
+    const floor = floorOf(password);
+    const idle = many(APPS, { instances: 0 });
+    const runs = {};
+    for (let i = 0; i < ROUNDS; i++)
+        for (const [side, commit] of Object.entries(commits)) {
+            const keep = (title, { wall, cpu }) => {
+                ((runs[title] ??= {})[side] ??= []).push({ wall, cpu });
+                note(`apps: ${title}, ${side}: wall ${wall} s, CPU ${cpu} s`);
+            };
+            const deploy = async (title, more) => {
+                const stack = await ourStack(password, commit);
+                stack.declare(idle);
+                keep(title, await stack.runVerb("up --yes", / created/, more));
+                return stack;
+            };
+            await deploy("a first `up` with `PULUMI_SKIP_CHECKPOINTS=true`", WRITE_ONCE);
+            await floor("delete", idle);
+            const stack = await deploy("a first `up`");
+            stack.declare(idle.with(0, { ...idle[0], cmd: "exec sleep 3601" }));
+            keep("`up` of one changed app", await stack.runVerb("up --yes", /\b1 updated/));
+            keep("`preview --refresh`", await stack.runVerb("preview --refresh --expect-no-changes", /unchanged/));
+            await floor("delete", idle);
+        }
+    return Object.entries(runs).map(([title, { now, before }]) => ({
+        title,
+        now: pickBest(now, "wall"),
+        before: pickBest(before, "wall"),
+    }));
+}
+
 export async function apps() {
-    const runs = await onFreshSite(siteText(), async () => {
+    const { runs, compared } = await onFreshSite(siteText(), async () => {
         const secrets = await ssh(host(1), "cat /etc/marathon/marathon-secrets.env", { settings });
-        return measureAll(/^MARATHON_HTTP_CREDENTIALS=marathon:(\w+)$/m.exec(secrets.stdout)[1]);
+        const password = /^MARATHON_HTTP_CREDENTIALS=marathon:(\w+)$/m.exec(secrets.stdout)[1];
+        return { compared: await compareWithRelease(password), runs: await measureAll(password) };
     });
     const wall = (what) => Math.min(...runs[what].map((run) => run.wall));
     const goal = (what, value, unit, most) => ({
@@ -206,6 +260,9 @@ export async function apps() {
                 1,
             ),
             goal(`an app of ${MANY} read against one of ${APPS}: wall above the empty preview's`, more("read"), "×", 1),
+            ...compared.map(({ title, now, before }) =>
+                judgeAgainstRelease(`${APPS} apps, ${title}`, now, before, "wall"),
+            ),
         ],
         tables: [
             {
@@ -217,6 +274,11 @@ export async function apps() {
                     wall(what),
                     Math.min(...all.map(({ cpu }) => cpu)),
                 ]),
+            },
+            {
+                title: `\`pulumi-mesos\` on ${APPS} apps without instances; \`up\` includes its preview (in turns, best of ${ROUNDS})`,
+                head: ["what", "wall s", "CPU s", `${RELEASE}: wall s`, `${RELEASE}: CPU s`],
+                rows: compared.map(({ title, now, before }) => [title, now.wall, now.cpu, before.wall, before.cpu]),
             },
         ],
         notes: [

@@ -9,7 +9,7 @@ const SIZES = [
     { hosts: 300, apps: 100 },
     { hosts: 3000, apps: 1000 },
 ];
-const RUNS = 3;
+const RUNS = Number(process.env.BENCH_ROUNDS ?? 3);
 const GOAL = 10;
 
 const app = (index) => ({
