@@ -4,14 +4,13 @@ import { execFileSync, spawn } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { build } from "esbuild";
 import { parse, stringify } from "yaml";
 import { ssh } from "../../lab/hosts.mjs";
 import { addressOf } from "../../lab/settings.mjs";
 import { projectDir } from "../../toolchain/places.mjs";
 import { Failure } from "../../toolchain/steps.mjs";
 import { onFreshSite, settings, stackText } from "./lab.mjs";
-import { engine, measure, note, ratio, round, scratch } from "./lib.mjs";
+import { bundle, engine, measure, note, ratio, round, scratch } from "./lib.mjs";
 import { recovery } from "./recovery.mjs";
 
 const TASKS = Number(process.env.BENCH_TASKS ?? 1000);
@@ -149,10 +148,7 @@ async function makeflow(project, tasks, { port, byHand = 0 }) {
 }
 
 async function simulated() {
-    const dir = scratch("simulated");
-    const outfile = join(dir, "simulated.js");
-    const entry = { entryPoints: [join(projectDir, "tests", "bench", "simulated.ts")], outfile };
-    await build({ ...entry, bundle: true, platform: "node", target: "node20", format: "cjs", logLevel: "error" });
+    const outfile = bundle("tests/bench/simulated.ts", join(scratch("simulated"), "simulated.js"));
     const { output } = await measure(process.execPath, [outfile, String(AGENTS)]);
     return JSON.parse(output.trim().split("\n").at(-1));
 }
