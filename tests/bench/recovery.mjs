@@ -87,7 +87,10 @@ export async function recovery({ on, until, makeflow, askMaster, start, manager,
 
     async function agent(index) {
         const { report } = await complete("all workers run");
-        const host = agents[index % agents.length];
+        // The workers may all fit on some of the agents.
+        const busy = (await askMaster("/slaves")).slaves.filter(({ used_resources: used }) => used.cpus > 0);
+        const hosts = agents.filter((name) => busy.some(({ hostname }) => hostname === name));
+        const host = hosts[index % hosts.length];
         const tasksThere = async () => {
             const { slaves } = await askMaster("/slaves");
             const there = slaves.find(({ hostname }) => hostname === host);
