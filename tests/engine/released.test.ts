@@ -120,6 +120,13 @@ const releases = [
         backups: "lab-work/backups",
         changes: [...campaignUpdates("bm6"), ...backupUpdates].sort(),
     },
+    {
+        commit: "6d63fc8",
+        project: "pulumi-mesos",
+        zookeeperNodes: 46,
+        backups: "lab-work/backups",
+        changes: [],
+    },
 ];
 
 const isProgramUpdate = (paths: readonly string[]): boolean =>
@@ -155,7 +162,7 @@ describe.each(releases)("the lab of $commit", ({ commit, project, zookeeperNodes
         expect({ ok, text }).toMatchObject({ ok: true });
         expect(text.includes("warning USER_NOBODY")).toBe(["09ab702", "52f782f"].includes(commit));
         expect(text.includes("warning DEFAULT_KEPT at pools.build.taskOutput")).toBe(
-            !["d138a8f", "c5ccdbd"].includes(commit),
+            ["09ab702", "52f782f", "a66aec9"].includes(commit),
         );
         expect(text).not.toMatch(/bm[45]: (restarts mesos-agent|drains)/);
         expect(text).not.toMatch(/restarts zookeeper|restarts [^"]*(mounts|leftovers)\./);

@@ -91,7 +91,7 @@ async function expectUnnoticed(servedVersion: string, work: () => Promise<unknow
     }
 }
 
-describeOnHosts.each(["c5ccdbd", "d138a8f"])("clients of a site of %s do not notice", (release) => {
+describeOnHosts.each(["6d63fc8", "c5ccdbd", "d138a8f"])("clients of a site of %s do not notice", (release) => {
     const sections = { loadBalancer: { hosts: BALANCERS }, discovery: { hosts: NAME_SERVERS } };
     const site = useSiteOf(release, sections, { web: defineApp("web", "1"), steady: defineApp("steady", "1") });
 

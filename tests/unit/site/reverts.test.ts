@@ -137,7 +137,7 @@ test.each(["analysis", "builds", "dds", "hybrid", "workloads"])("the fields of a
     search(readSite(`sites/Pulumi.${name}.yaml`)),
 );
 
-describe.each(["09ab702", "52f782f", "a66aec9", "d138a8f", "c5ccdbd"])("the lab of %s", (commit) => {
+describe.each(["09ab702", "52f782f", "a66aec9", "d138a8f", "c5ccdbd", "6d63fc8"])("the lab of %s", (commit) => {
     const site = readSite(`released/${commit}/lab/Pulumi.lab.yaml`);
     const released = parseExport(readFileSync(join(TESTS, "released", commit, "lab/stack-export.json"), "utf8"));
 

@@ -64,17 +64,20 @@ withMounts(
     },
 );
 
-withRestic("a store of version 1.2 opens whole, and its host continues the series", async () => {
-    const released = join(__dirname, "../../../released/c5ccdbd/lab");
-    shell(`tar xzf ${released}/timer-store.tgz`);
-    deploy({ keep: 1 }, shell(`age -d -i ${released}/age.key store/restic/lab/notes/bm4/password-*/password.age`));
-    shell(`rm -r ${REPOSITORY}; mv store/restic/lab/notes/bm4 ${REPOSITORY}`);
-    const [old] = await listSnapshots("measure");
-    expect(old).toMatchObject({ isApart: false, tags: { bytes: "3893" } });
-    await restore(old, true);
-    expect(shell("cat data/numbers")).toBe(shell("seq 1000"));
-    shell(`echo '{"name": "db", "time": 1798806900, "error": ""}' >records/db.json`);
-    expect(await readTrouble()).toBeUndefined();
-    await run("save");
-    expect(await listSnapshots()).toMatchObject([{ isApart: false, source: "bm4" }]);
-});
+withRestic.each(["c5ccdbd", "6d63fc8"])(
+    "a store of %s opens whole, and its host continues the series",
+    async (commit) => {
+        const released = join(__dirname, "../../../released", commit, "lab");
+        shell(`tar xzf ${released}/timer-store.tgz`);
+        deploy({ keep: 1 }, shell(`age -d -i ${released}/age.key store/restic/lab/notes/bm4/password-*/password.age`));
+        shell(`rm -r ${REPOSITORY}; mv store/restic/lab/notes/bm4 ${REPOSITORY}`);
+        const [old] = await listSnapshots("measure");
+        expect(old).toMatchObject({ isApart: false, tags: { bytes: "3893" } });
+        await restore(old, true);
+        expect(shell("cat data/numbers")).toBe(shell("seq 1000"));
+        shell(`echo '{"name": "db", "time": 1798806900, "error": ""}' >records/db.json`);
+        expect(await readTrouble()).toBeUndefined();
+        await run("save");
+        expect(await listSnapshots()).toMatchObject([{ isApart: false, source: "bm4" }]);
+    },
+);

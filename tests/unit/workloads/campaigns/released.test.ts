@@ -1,10 +1,13 @@
-/** Runs that version 1.2 wrote with Debian's makeflow. Each folder of the archive has a campaign's settings and its `dir`. */
+/** Runs that released versions wrote. */
 import { execFileSync } from "node:child_process";
-import { appendFileSync, readFileSync, realpathSync, rmSync, truncateSync } from "node:fs";
+import { appendFileSync, readFileSync, realpathSync, renameSync, rmSync, statSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import { type CampaignBed, campaignTest } from "../../../support/campaignBed";
 
-/** Their commands wait or fail without the file `go`. */
+/**
+ * A run that version 1.2 wrote with Debian's makeflow. Each folder of the archive has a campaign's settings and its `dir`.
+ * Their commands wait or fail without the file `go`.
+ */
 function unpack(bed: CampaignBed, name: string): object {
     const archive = join(__dirname, "../../../released/c5ccdbd/campaigns.tgz");
     execFileSync("tar", ["-xzf", archive, "-C", bed.dir, "--strip-components=2", `./${name}`]);
@@ -46,4 +49,21 @@ campaignTest("a production that never got its seeds starts anew, beside its wron
     const old = realpathSync(bed.current("results/job-000002.out"));
     await bed.run(work);
     expect([bed.read("results/job-000002.out"), readFileSync(old, "utf8")]).toEqual(["sim.C(102)\n", "sim.C($seed)\n"]);
+});
+
+campaignTest("a paused production of version 1.3 stays paused, and then continues with its next job", async (bed) => {
+    execFileSync("tar", ["-xzf", join(__dirname, "../../../released/6d63fc8/lab/campaign.tgz"), "-C", bed.dir]);
+    renameSync(bed.path("var/lib/mesos-campaign/production-pilot"), bed.path("out"));
+    const settings = readFileSync(bed.path("etc/mesos-campaign/production-pilot.json"), "utf8");
+    const { work } = JSON.parse(settings) as { work: { files: string[] } };
+    const finished = bed.listResults();
+    const readTimes = (): number[] => finished.map((name) => statSync(bed.current("results", name)).mtimeMs);
+    const times = readTimes();
+    expect(finished).toHaveLength(8);
+    await bed.start({ ...work, files: work.files.map((file) => bed.path(file)) }, { name: "pilot" });
+    await bed.until(({ state }) => state === "paused");
+    bed.addWorker();
+    await bed.post("resume");
+    await bed.until(() => bed.listResults().includes("job-000009.out"));
+    expect(readTimes()).toEqual(times);
 });
