@@ -69,7 +69,8 @@ export function renderStack(
     const hosts = [...masterHosts, ...workers].map((host) => {
         const own = systems?.get(host.address);
         const distribution = own === undefined || own === system ? "" : `, distribution: ${formatDistribution(own)}`;
-        return `      ${host.name}: {kind: bareMetal, address: ${quote(host.address)}${distribution}}\n`;
+        // The names are our own invention, so browsers and Marathon could not resolve them if Mesos advertised them.
+        return `      ${host.name}: {kind: bareMetal, address: ${quote(host.address)}, hostname: address${distribution}}\n`;
     });
     const masterCount = masters.length + virtual.masterCount;
     const pools = virtual.pool + renderPool(masterHosts, workers, agents);

@@ -24,6 +24,20 @@ test.each([
     expect(result).toMatchObject({ plan: { cluster: "new" } });
 });
 
+test("Mesos advertises the addresses that were given, not the invented names", () => {
+    const advertises = (program: string, name: string) => ({
+        files: {
+            [`/etc/mesos/${program}.env`]: { content: expect.stringMatching(`MESOS_HOSTNAME="?${name}`) as string },
+        },
+    });
+    expect(planNew({ masters: ["head.example.org"], agents: ["192.0.2.7"] }).result).toMatchObject({
+        plan: {
+            masters: { members: [advertises("master", "head.example.org")] },
+            pools: [{ agents: [advertises("agent", "192.0.2.7")] }],
+        },
+    });
+});
+
 test("a new stack file has no warnings", () => {
     expect(planNew({}).result).toMatchObject({ plan: { warnings: [] } });
 });
