@@ -31,9 +31,9 @@ const IMAGE = "pulumi-mesos-test:2";
  * Makes the image from the host's own shell, so that the test needs no registry. Docker 29 omits an empty `Env` and `Entrypoint`:
  * clusterd requires the first, and before 1.11.0-0.9.0 also the second. Hosts keep the image, so a change needs a new tag.
  */
-function imageScript({ files }: HostConfigInputs): string {
+function imageScript({ files, preflight }: HostConfigInputs): string {
     const { program, socket } = dockerAccess(readFlags(files, agentPaths.env));
-    const docker = `${quoteForShell(program)} -H ${quoteForShell(`unix://${socket}`)}`;
+    const docker = `${quoteForShell(preflight.docker ?? program)} -H ${quoteForShell(`unix://${socket}`)}`;
     return `${docker} inspect ${IMAGE} >/dev/null 2>&1 && exit
 set -e
 archive=$(mktemp)

@@ -63,8 +63,9 @@ const refused: Readonly<Record<string, string>> = {
     weights: "set `weights`: Mesos ignores the flag once weights have been set by its API",
 };
 
-/** The plan sets these flags of agents only if the pool does not. */
+/** The plan sets these flags of agents only if the pool does not, or builds on the pool's value. */
 const overridable = [
+    "docker",
     "executor_reregistration_timeout",
     "image_gc_config",
     "network_cni_config_dir",

@@ -1,8 +1,12 @@
 /** What the containerizers of a pool need on its hosts, and how a rollout tests them. */
+import { TASK_USER_PARAMETER } from "../../clients/mesos/dockerUser";
+import { quoteForShell } from "../../common/formats/shell";
+import { renderTemplate } from "../render/templates";
 import type { Distribution, PoolConfig, SiteConfig } from "../schema";
+import { managedFile } from "./files";
 import type { TestTasks } from "./hostSpec";
 import { agentPaths } from "./paths";
-import type { ManagedPackage } from "./types";
+import type { ManagedFile, ManagedPackage } from "./types";
 
 /** Whether the Mesos containerizer pulls Docker images. */
 export const pullsImages = ({ containerizers, imageProviders }: PoolConfig): boolean =>
@@ -13,7 +17,22 @@ export const usesDocker = ({ containerizers }: PoolConfig): boolean => container
 /** Docker's client and socket, from an agent's flags. */
 export function dockerAccess(flags: PoolConfig["flags"]): { readonly program: string; readonly socket: string } {
     const { docker = "docker", docker_socket: socket = "/var/run/docker.sock" } = flags;
-    return { program: String(docker), socket: String(socket) };
+    // Flags that were copied from a running agent name the wrapper, which must not call itself.
+    return { program: docker === agentPaths.dockerClient ? "docker" : String(docker), socket: String(socket) };
+}
+
+/** With `docker_mesos_image`, executors run in that image, which lacks the wrapper. */
+export const wrapsDocker = (pool: PoolConfig): boolean =>
+    usesDocker(pool) && pool.flags["docker_mesos_image"] === undefined;
+
+/** Whether every agent that may get a Docker task understands {@link TASK_USER_PARAMETER}. */
+export const canSetDockerUser = ({ masters, pools }: SiteConfig): boolean =>
+    masters.existing === undefined && Object.values(pools).filter(usesDocker).every(wrapsDocker);
+
+export function dockerWrapper(pool: PoolConfig): Record<string, ManagedFile> {
+    if (!wrapsDocker(pool)) return {};
+    const values = { program: quoteForShell(dockerAccess(pool.flags).program), taskUser: TASK_USER_PARAMETER.value };
+    return { [agentPaths.dockerClient]: managedFile(renderTemplate("docker-client", values), "0755") };
 }
 
 /**

@@ -4,7 +4,16 @@ import { expandRanges } from "../hostRanges";
 import type { Distribution, PoolConfig, ResourcesConfig, SiteConfig } from "../schema";
 import { isDnsName } from "./addresses";
 import { cleanerUnit, imageGcFlags } from "./agentCleaner";
-import { cniDirectories, dockerAccess, listPackages, planTestTasks, pullsImages, usesDocker } from "./agentContainers";
+import {
+    cniDirectories,
+    dockerAccess,
+    dockerWrapper,
+    listPackages,
+    planTestTasks,
+    pullsImages,
+    usesDocker,
+    wrapsDocker,
+} from "./agentContainers";
 import { reconnectDropIn, rootCgroupDropIn } from "./agentDropIns";
 import { formatResources } from "./agentResources";
 import type { PlanContext } from "./context";
@@ -58,6 +67,7 @@ export function agentFlags(
         ...plainFlags(pool.flags),
         ...cniDirectories(pool, install.flavour),
         ...imageGcFlags(pool),
+        ...(wrapsDocker(pool) && { docker: paths.dockerClient }),
         ...(Object.keys(pool.registries).length > 0 && { docker_config: `file://${paths.registries}` }),
         ip: host.address,
         port: pool.port,
@@ -224,6 +234,7 @@ function planShared(context: PlanContext, name: string, pool: PoolConfig, distri
         forNextStart: {
             ...rootCgroupDropIn(pool, distribution),
             ...reconnectDropIn,
+            ...dockerWrapper(pool),
             ...leftoversDropIn(paths.unit, "agent", workDir),
             ...(paths.cleanerUnit in withAddress && {
                 [paths.cleaner]: programFile("programs/cleaner/mesos_cleaner.py"),

@@ -50,6 +50,7 @@ export const agentPaths = {
     socketUnit: "/etc/systemd/system/mesos-agent.socket",
     cleanerUnit: "/etc/systemd/system/pulumi-mesos-cleaner.service",
     cleaner: "/usr/local/lib/pulumi-mesos/mesos_cleaner.py",
+    dockerClient: "/usr/local/lib/pulumi-mesos/docker",
     cniConfig: "/etc/mesos/cni",
     cniPlugins: "/usr/local/lib/pulumi-mesos/cni",
 } as const;

@@ -7,6 +7,7 @@ import backupTimer from "../../ansible-templates/templates/backup.timer.j2";
 import dataBackupService from "../../ansible-templates/templates/data-backup.service.j2";
 import dataBackupTimer from "../../ansible-templates/templates/data-backup.timer.j2";
 import cleanerUnit from "../../ansible-templates/templates/cleaner.service.j2";
+import dockerClient from "../../ansible-templates/templates/docker-client.j2";
 import firewallRules from "../../ansible-templates/templates/firewall.nft.j2";
 import firewallUnit from "../../ansible-templates/templates/firewall.service.j2";
 import environmentFile from "../../ansible-templates/templates/flags.env.j2";
@@ -52,6 +53,7 @@ const templates = {
     "data-backup.service": dataBackupService,
     "data-backup.timer": dataBackupTimer,
     "cleaner.service": cleanerUnit,
+    "docker-client": dockerClient,
     "firewall.nft": firewallRules,
     "firewall.service": firewallUnit,
     "flags.env": environmentFile,
