@@ -4,6 +4,7 @@
  */
 module.exports = [
     "engine/s3",
+    "unit/clients/setup/interrupted",
     "unit/lab/executor",
     "unit/workloads/builds/build",
     "unit/workloads/builds/chain",

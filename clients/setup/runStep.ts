@@ -3,7 +3,7 @@ import { adviseForgetting, confirms } from "../../common/consent";
 import { HostError, HostUnreachableError } from "../../common/errors";
 import { maskSecrets, passwordsIn } from "../../common/masking";
 import type { Ssh } from "../ssh/ssh";
-import { composeHostScript, readFailure } from "./hostScript";
+import { composeHostScript, readFailure, WRITE_RECORD } from "./hostScript";
 import { type Step, STEP_RECORDS } from "./step";
 import { quoteForShell } from "../../common/formats/shell";
 import { askTwice } from "../../common/lookup";
@@ -19,13 +19,16 @@ const secretsOf = ({ secrets, environment }: Step): string[] =>
 const testLogin = (ssh: Ssh, { host, connection }: Step, title: string): Promise<string> =>
     ssh.runCommand(host, connection, "true", { step: title, stdin: "", timeoutSec: MARGIN_SEC });
 
-async function runOnHost(ssh: Ssh, step: Step, script: string, title: string): Promise<void> {
+const quoteRecord = ({ step }: Step): string => quoteForShell(`${STEP_RECORDS}/${step}`);
+
+async function runOnHost(ssh: Ssh, step: Step, script: string, title: string, receipt: string): Promise<void> {
     const { host, connection, environment, timeoutSec } = step;
-    const stdin = composeHostScript(script, environment, timeoutSec);
-    const answer = await ssh.runCommand(host, connection, "sh", {
+    const stdin = composeHostScript(script, environment, timeoutSec, receipt);
+    const answer = await ssh.runCommand(host, connection, `sh -s ${quoteRecord(step)}`, {
         step: title,
         stdin,
-        timeoutSec: timeoutSec + MARGIN_SEC,
+        // It may wait for the lock as long as it may run.
+        timeoutSec: 2 * timeoutSec + MARGIN_SEC,
     });
     const failure = readFailure(answer, timeoutSec);
     if (failure !== undefined) throw new HostError(host, title, maskSecrets(failure, secretsOf(step)));
@@ -44,14 +47,19 @@ export async function runStep(ssh: Ssh, step: Step): Promise<string | undefined>
         if (error instanceof HostUnreachableError) return error.reason;
         throw error;
     }
-    await runOnHost(ssh, step, step.script, title);
+    await runOnHost(ssh, step, step.script, title, step.digest);
     return undefined;
 }
 
-/** Notes on the host that the step has run, so that a refresh notices when the host is reinstalled. */
-export async function recordStep(ssh: Ssh, { host, connection, step }: Step): Promise<void> {
-    const command = `sh -c 'install -D -m 644 /dev/null "$0" && sync -f "$0"' ${quoteForShell(`${STEP_RECORDS}/${step}`)}`;
-    const options = { step: `record of setup step ${step}`, stdin: "", timeoutSec: MARGIN_SEC };
+/**
+ * Rewrites the record by which a refresh notices that the host was reinstalled.
+ *
+ * @param receipt "" once the engine gets the result, so that `--replace` runs the script again
+ */
+export async function recordStep(ssh: Ssh, step: Step, receipt: string): Promise<void> {
+    const { host, connection } = step;
+    const command = `sh -c ${quoteForShell(WRITE_RECORD)} sh ${quoteRecord(step)}`;
+    const options = { step: `record of setup step ${step.step}`, stdin: receipt, timeoutSec: MARGIN_SEC };
     await askTwice(() => ssh.runCommand(host, connection, command, options));
 }
 
@@ -75,6 +83,6 @@ export async function undoStep(ssh: Ssh, step: Step, confirm: string | undefined
         const fix = adviseForgetting(cluster, host);
         throw new HostError(host, title, error.reason, error.fix === undefined ? fix : `${error.fix}; ${fix}`);
     }
-    await runOnHost(ssh, step, undo, title);
+    await runOnHost(ssh, step, undo, title, `undo ${step.digest}`);
     return undefined;
 }

@@ -25,7 +25,7 @@ export interface StepSettings {
     readonly attempt?: string;
 }
 
-/** Has an empty file for each step that has run on the host. `inspect` in host_state.py lists them. */
+/** Has a file for each step that has run on the host. `inspect` in host_state.py lists them. */
 export const STEP_RECORDS = "/var/lib/pulumi-mesos/setup";
 
 /** Follows the digest on standard output if the host has a record of the step. Earlier versions left none. */
@@ -42,6 +42,8 @@ export const findPendingReason = (stderr: unknown): string | undefined =>
 
 export interface Step extends StepSettings {
     readonly script: string;
+    /** See {@link digestStep}. */
+    readonly digest: string;
     readonly connection: Connection;
     /** Nova's id, if the host is a virtual machine. */
     readonly machine?: string;
@@ -148,6 +150,7 @@ export function parseStep(script: string, variables: Readonly<Record<string, str
         secrets: variables[stepVariables.secrets]?.split(",") ?? [],
         isOffline: variables[stepVariables.offline] === undefined ? undefined : true,
         script,
+        digest: digestStep(script, variables),
         connection: parseConnection(read("connection")),
         machine: variables[stepVariables.machine],
         environment: Object.fromEntries(

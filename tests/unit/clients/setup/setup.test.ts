@@ -1,5 +1,8 @@
 /** Steps as a host's shell runs them: the shell of this machine stands for the host. */
 import { spawnSync } from "node:child_process";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { composeHostScript, readFailure } from "../../../../clients/setup/hostScript";
 import { runStep, undoStep } from "../../../../clients/setup/runStep";
 import {
@@ -10,6 +13,7 @@ import {
     parseConnection,
     parseStep,
     type Step,
+    STEP_RECORDS,
     stepVariables,
 } from "../../../../clients/setup/step";
 import type { Ssh } from "../../../../clients/ssh/ssh";
@@ -19,11 +23,14 @@ import { hostTest } from "../../../support/hostTest";
 const connection = { address: "10.0.0.4", privateKeyFile: "/home/ann/.ssh/site", user: "root" };
 const step: Step = {
     ...{ host: "bm4", step: "cvmfs", cluster: "test", version: 1, timeoutSec: 20, secrets: [], environment: {} },
-    ...{ script: "true", connection },
+    ...{ script: "true", digest: "d", connection },
 };
 
 function runLocally(command: string, stdin: string): string {
-    const { status, stdout, stderr } = spawnSync(command, { input: stdin, encoding: "utf8" });
+    const folder = mkdtempSync(join(tmpdir(), "setup-"));
+    const here = command.replace(STEP_RECORDS, join(folder, "setup"));
+    const { status, stdout, stderr } = spawnSync("sh", ["-c", here], { input: stdin, encoding: "utf8" });
+    rmSync(folder, { recursive: true });
     if (status !== 0) throw new Error(stderr);
     return stdout;
 }
@@ -34,7 +41,10 @@ const ssh: Ssh = {
 };
 
 const failureOf = (script: string, environment: Record<string, string> = {}, timeoutSec = 20) =>
-    readFailure(runLocally("sh", composeHostScript(script, environment, timeoutSec)), timeoutSec);
+    readFailure(
+        runLocally(`sh -s ${STEP_RECORDS}/a`, composeHostScript(script, environment, timeoutSec, "d")),
+        timeoutSec,
+    );
 
 hostTest("timeout").each([
     ["without a last line break", "true"],
@@ -50,6 +60,13 @@ hostTest("timeout")("sh stops at the first command that fails, and the last line
     const lines = Array.from({ length: 40 }, (_, index) => `line ${index + 1}`);
     const failure = failureOf(`seq -f 'line %g' 39\necho 'line 40' >&2\n(exit 3)\necho never\n`);
     expect(failure).toBe(["exit status 3", ...lines.slice(10)].join("\n"));
+});
+
+hostTest("timeout")("a script that arrives in part does not start", () => {
+    const whole = composeHostScript("true\n# lost\n", {}, 20, "d");
+    expect(() => runLocally(`sh -s ${STEP_RECORDS}/a`, whole.slice(0, whole.indexOf("# lost")))).toThrow(
+        /syntax error/i,
+    );
 });
 
 hostTest("timeout")("a script that takes too long is ended", () => {
@@ -105,6 +122,7 @@ describe("what the program gets", () => {
         expect(parsed).toMatchObject({
             ...step,
             connection: {},
+            digest: digestStep("true", variables()),
             undo: "undo it",
             secrets: ["TOKEN"],
             environment: { TOKEN: "t" },
