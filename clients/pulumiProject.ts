@@ -6,6 +6,7 @@ import { basename, dirname, extname, join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { asObject, isObject, type JsonObject } from "../common/json";
 import { parseYamlSettings, readSourceFile } from "../common/source/sourceFile";
+import { PROJECT_FILES } from "./localPath";
 
 export interface PulumiProject {
     readonly name: string;
@@ -20,9 +21,6 @@ export interface PulumiProject {
     /** The program, relative to `folder`. @default - as the language finds it */
     readonly main?: string;
 }
-
-/** As Pulumi itself looks for them (`sdk/go/common/workspace/paths.go`). */
-const PROJECT_FILES = ["Pulumi.yaml", "Pulumi.yml", "Pulumi.json"];
 
 /** @throws {UserError} when the file is too large, or is not valid YAML */
 export const readProjectSettings = (file: string): JsonObject => parseYamlSettings(file, readSourceFile(file));

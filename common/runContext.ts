@@ -41,6 +41,8 @@ export interface RunContext {
     /** Gets a line with the addresses of each Metronome whose leader must restart after the run. */
     readonly restartFile?: string;
     readonly bulk?: BulkRun;
+    /** The folder of the user's Pulumi.yaml. */
+    readonly projectFolder?: string;
 }
 
 const VARIABLE = "PULUMI_MESOS_RUN";

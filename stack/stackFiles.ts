@@ -11,6 +11,7 @@ import {
 import { noteStack } from "../common/commandText";
 import { UsageError } from "../common/errors";
 import { PROJECT_DIR } from "../common/project";
+import { updateRunContext } from "../common/runContext";
 
 export interface StackFiles {
     /** As Pulumi accepts it: `NAME`, `ORGANIZATION/NAME` or `ORGANIZATION/PROJECT/NAME`. */
@@ -52,5 +53,6 @@ export function locateStack(
     if (needsFile && !existsSync(file))
         throw new UsageError(`there is no stack file ${basename(file)} in ${project.stackFolder}; ${choice}`);
     noteStack(name);
+    updateRunContext({ projectFolder: project.folder });
     return { stack: name, folder: project.folder, file };
 }

@@ -1,4 +1,5 @@
 /** The services in Pulumi's state, as the role of an exported playbook takes them. */
+import { resolveLocalPath } from "../../clients/localPath";
 import { parseExport, type RecordedResource } from "../../clients/pulumiState";
 import { asObject } from "../../common/json";
 import { readContent } from "../../common/programMark";
@@ -92,12 +93,17 @@ export function describeService({ config, files }: DeployedService): ExportedSer
     const permissions = Object.entries(config.files).map(
         ([path, { mode, owner, group }]) => [path, { mode, owner, group }] as const,
     );
-    const nodejs = ["x86_64", "aarch64"].map((name) => [name, config.nodejs ?? officialNode(name)] as const);
+    // Ansible runs in another folder.
+    const locate = <File extends { readonly source: string }>(file: File): File =>
+        file.source.includes("://") ? file : { ...file, source: resolveLocalPath(file.source) };
+    const nodejs = ["x86_64", "aarch64"].map(
+        (name) => [name, config.nodejs ? locate(config.nodejs) : officialNode(name)] as const,
+    );
     return {
         ...buildHostRequest(config),
         files: Object.fromEntries(permissions),
         exported: files.filter(({ content }) => content !== undefined).map(({ path }) => path),
-        artifacts: config.artifacts,
+        artifacts: config.artifacts.map(locate),
         repositoryKey: config.repositoryKey,
         nodejs: Object.fromEntries(nodejs),
         health: planProbe(config),

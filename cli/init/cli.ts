@@ -1,10 +1,11 @@
 /** `pulumi-mesos init`: creates the files of a new site, and helps with its first connection. */
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { dirname, join, relative, resolve } from "node:path";
 import { createInterface } from "node:readline/promises";
 import { readOffer } from "../../clients/openstack/offer";
 import { findPulumiProject, type PulumiProject, stackFileOf } from "../../clients/pulumiProject";
-import { resolveHome } from "../../clients/ssh/connection";
+import { isRelativePath, resolveLocalPath } from "../../clients/localPath";
+import { updateRunContext } from "../../common/runContext";
 import { UsageError } from "../../common/errors";
 import { quoteForShell } from "../../common/formats/shell";
 import { PROJECT_DIR } from "../../common/project";
@@ -57,7 +58,10 @@ async function meetHosts(answers: SiteAnswers, options: InitOptions): Promise<Pi
 }
 
 /** Asks for what the options do not give. */
-async function askForSite(name: string, options: InitOptions): Promise<SiteAnswers> {
+async function askForSite(name: string, options: InitOptions, folder: string): Promise<SiteAnswers> {
+    // A typed path starts at the current folder, but one in the stack file at the project's.
+    const fromProject = (path: string): string =>
+        isRelativePath(path) && existsSync(path) ? relative(folder, path) : path;
     const { masters, agents, user, privateKeyFile } = exampleAnswers;
     const mastersText =
         options.masters ?? (await ask("Addresses of 1, 3 or 5 hosts for ZooKeeper and the masters", masters.join(",")));
@@ -69,8 +73,8 @@ async function askForSite(name: string, options: InitOptions): Promise<SiteAnswe
             options.agents ?? (await ask("Addresses of the agents' hosts", agents.join(","))),
         ),
         user: options.user ?? (await ask("User for SSH, root or one with passwordless sudo", user)),
-        privateKeyFile: options.key ?? (await ask("Its private key", privateKeyFile)),
-        knownHostsFile: options.hostKeys,
+        privateKeyFile: fromProject(options.key ?? (await ask("Its private key", privateKeyFile))),
+        knownHostsFile: options.hostKeys && fromProject(options.hostKeys),
     };
     const hasVirtualMasters = options.cloud !== undefined && answers.masters.length === 0;
     if (!hasVirtualMasters && ![1, 3, 5].includes(answers.masters.length))
@@ -105,7 +109,7 @@ function writeSharedFiles(folder: string): readonly string[] {
 }
 
 function explainMissingKey(file: string, hasRegisteredHosts: boolean): string {
-    if (existsSync(resolveHome(file))) return "";
+    if (existsSync(resolveLocalPath(file))) return "";
     if (!hasRegisteredHosts) return `\n${file} does not exist. Create it:\n  ssh-keygen -t ed25519 -f ${file}\n`;
     return `\n${file} does not exist. Create it and allow it on each registered host:\n  ssh-keygen -t ed25519 -f ${file}\n  ssh-copy-id -i ${file}.pub USER@ADDRESS\n`;
 }
@@ -168,7 +172,7 @@ async function readCloudSite(
         process.stderr.write(
             `warning: openstack.security.admins is an example; replace ${text} with your own network\n`,
         );
-    const keyFile = resolveHome(`${answers.privateKeyFile}.pub`);
+    const keyFile = resolveLocalPath(`${answers.privateKeyFile}.pub`);
     const publicKey = existsSync(keyFile) ? parsePublicKeys(readSourceFile(keyFile))?.[0] : undefined;
     return renderStack(answers, renderVirtualParts(answers, { ...choice, project, admins, publicKey }));
 }
@@ -212,9 +216,10 @@ export async function initSite(name: string | undefined, options: InitOptions): 
     const project = findPulumiProject(start);
     if (name !== undefined) checkName(name, project);
     const folder = project?.folder ?? start;
+    updateRunContext({ projectFolder: folder });
     // In a cloud, a site has only those registered hosts that the options name.
     const given = options.cloud === undefined ? options : { masters: "", agents: "", ...options };
-    const answers = name === undefined ? undefined : await askForSite(name, given);
+    const answers = name === undefined ? undefined : await askForSite(name, given, folder);
     const stack = answers === undefined ? "" : await proposeStack(answers, options, folder);
     const written = [...writeSharedFiles(folder)];
     if (answers !== undefined) {

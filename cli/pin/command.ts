@@ -1,6 +1,6 @@
 /** `pulumi-mesos pin`. */
 import { createReadStream, readFileSync, writeFileSync } from "node:fs";
-import { resolve } from "node:path";
+import { resolveLocalPath } from "../../clients/localPath";
 import { rootCertificates } from "node:tls";
 import { hashDownload, hashImage, hashStream } from "../../clients/downloads";
 import { firstLine, UsageError, UserError } from "../../common/errors";
@@ -34,7 +34,7 @@ async function hashSource(unpinned: UnpinnedSource, location: StackLocation, ca:
         return hashImage(source, { ca, login: loginSecret && (await readLogin(location, loginSecret)) });
     }
     if (source.includes("://")) return hashDownload(source, { ca });
-    return hashStream(createReadStream(resolve(location.folder, source)));
+    return hashStream(createReadStream(resolveLocalPath(source, location.folder)));
 }
 
 /** @returns the exit status */

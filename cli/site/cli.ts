@@ -2,7 +2,8 @@
 import { existsSync, mkdirSync, readFileSync, realpathSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { findPulumiProject } from "../../clients/pulumiProject";
-import { resolveHome } from "../../clients/ssh/connection";
+import { isSshFile, resolveLocalPath } from "../../clients/localPath";
+import { updateRunContext } from "../../common/runContext";
 import { PROJECT_DIR } from "../../common/project";
 import { formatIssues, type HostSetupPlan, planSiteWork, type Issue, type SitePlan } from "../../site";
 import { mergePlaceholders } from "../../site/checks/placeholders";
@@ -39,9 +40,9 @@ function printText(text: string): void {
     process.stdout.write(hidePlaceholders(text.endsWith("\n") ? text : `${text}\n`));
 }
 
-/** The plan keeps a `~` for the sake of the state, but scripts expect whole paths. */
+/** The plan keeps paths as written for the sake of the state, but scripts expect whole paths. */
 const expandKeyFile = (key: string, value: unknown): unknown =>
-    ["privateKeyFile", "knownHostsFile"].includes(key) && typeof value === "string" ? resolveHome(value) : value;
+    isSshFile(key) && typeof value === "string" ? resolveLocalPath(value) : value;
 const printJson = (value: unknown): void => printText(JSON.stringify(value, expandKeyFile, 2));
 
 function printIssues(file: string, issues: readonly Issue[], isJson: boolean): void {
@@ -65,6 +66,7 @@ function findRootFolder(file: string): string {
 
 function readStackFile(file: string): Declaration {
     const root = findRootFolder(file);
+    updateRunContext({ projectFolder: root });
     return { file, root, ...planStackFile(file, undefined, root) };
 }
 

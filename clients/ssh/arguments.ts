@@ -5,7 +5,8 @@ import { join } from "node:path";
 import { quoteForShell } from "../../common/formats/shell";
 import { escapeSshTokens, quoteForSsh } from "../../common/formats/sshConfig";
 import { UNKNOWN } from "../../common/json";
-import { type Connection, resolveHome, type Route, sshAddressOf } from "./connection";
+import { resolveLocalPath } from "../localPath";
+import { type Connection, type Route, sshAddressOf } from "./connection";
 import { privateFolder } from "./privateFolder";
 
 /** Without a limit, a connection to a dead host takes over a minute. */
@@ -67,14 +68,14 @@ export function sshOptions(connection: Connection, bastion = declaredBastion(con
 
 /** A path as the value of an option. If no file has this very name, tokens such as `%d` keep their meaning. */
 export function formatFile(file: string): string {
-    const path = resolveHome(file);
+    const path = resolveLocalPath(file);
     const hasTokens = /^([^%]|%[%CdhikLlnpru])*$/.test(path) && !existsSync(path);
     return quoteForSsh(hasTokens ? path : escapeSshTokens(path));
 }
 
 /** With `-i`, ssh looks for the file both before and after it replaces tokens, so no spelling of `%` works there. */
 function identityOptions(file: string): string[] {
-    const path = resolveHome(file);
+    const path = resolveLocalPath(file);
     return path.includes("%") ? ["-o", `IdentityFile=${formatFile(path)}`] : ["-i", path];
 }
 

@@ -1,4 +1,3 @@
-import { homedir } from "node:os";
 import { omitUndefined } from "../../common/json";
 
 /** How to reach a host by SSH. Defaults are those of `ssh` itself. */
@@ -11,9 +10,9 @@ export interface Connection {
     readonly port?: number;
     /** Must be root or have passwordless sudo. @default "root" */
     readonly user?: string;
-    /** Absolute path on the machine that runs Pulumi, or one that begins with `~/`. @default - the agent and keys that `ssh` finds */
+    /** On the machine that runs Pulumi: absolute, or from `~/` or the project's folder. @default - the agent and keys that `ssh` finds */
     readonly privateKeyFile?: string;
-    /** Absolute path on the machine that runs Pulumi, or one that begins with `~/`. Host keys are always checked. @default - ssh's own files */
+    /** On the machine that runs Pulumi: absolute, or from `~/` or the project's folder. Host keys are always checked. @default - ssh's own files */
     readonly knownHostsFile?: string;
     /** `[user@]host[:port]` of a bastion. @default - none */
     readonly proxyJump?: string;
@@ -30,9 +29,6 @@ export interface Route extends Pick<Connection, "proxyJump" | "jump" | "privateK
     /** The bastion is only for ports that cannot be reached without it. @default false */
     readonly tryDirect?: boolean;
 }
-
-/** ssh itself would take the home directory from the user database, not from HOME. */
-export const resolveHome = (path: string): string => path.replace(/^~(?=\/)/, () => homedir());
 
 export const sshAddressOf = ({ address, sshAddress }: Connection): string => sshAddress ?? address;
 

@@ -1,4 +1,5 @@
 /** Explains why OpenSSH's client could not connect. */
+import { showLocalPath } from "../localPath";
 import { loginUser } from "./arguments";
 import { BastionError, findLastMessage, type ForwardResult, NO_MESSAGE, PROXY_COMMAND_END } from "./bastion";
 import { type Connection, sshAddressOf, type SshFailure } from "./connection";
@@ -70,7 +71,8 @@ export function explainFailure(connection: Connection, stderr: string): SshFailu
 }
 
 function explainUnknownHost(connection: Connection): SshFailure {
-    const { port = 22, knownHostsFile = "~/.ssh/known_hosts" } = connection;
+    const { port = 22 } = connection;
+    const knownHostsFile = showLocalPath(connection.knownHostsFile ?? "~/.ssh/known_hosts");
     const address = sshAddressOf(connection);
     const scan = `ssh-keyscan -t ed25519${port === 22 ? "" : ` -p ${port}`} ${address}`;
     return {
@@ -81,7 +83,8 @@ function explainUnknownHost(connection: Connection): SshFailure {
 }
 
 function explainHostKey(connection: Connection): SshFailure {
-    const { hostKeys = [], knownHostsFile = "~/.ssh/known_hosts" } = connection;
+    const { hostKeys = [] } = connection;
+    const knownHostsFile = showLocalPath(connection.knownHostsFile ?? "~/.ssh/known_hosts");
     const address = sshAddressOf(connection);
     const reason = `the host key of ${address} is not the one in`;
     if (hostKeys.length === 0)

@@ -1,10 +1,11 @@
 /** Explains why OpenSSH's client could not use the private key. It then tries without one, and reports that the host refuses it. */
 import { readFileSync } from "node:fs";
-import { resolveHome, type SshFailure } from "./connection";
+import { resolveLocalPath, showLocalPath } from "../localPath";
+import type { SshFailure } from "./connection";
 
 function readKey(file: string): string {
     try {
-        return readFileSync(resolveHome(file), "latin1");
+        return readFileSync(resolveLocalPath(file), "latin1");
     } catch {
         return "";
     }
@@ -55,6 +56,6 @@ export function explainKeyFailure(privateKeyFile: string | undefined, stderr: st
     if (privateKeyFile === undefined || !isEncrypted(readKey(privateKeyFile))) return undefined;
     return {
         reason: `the login failed, and the key file ${privateKeyFile} needs a passphrase`,
-        fix: `ssh-add ${privateKeyFile}; if the agent has the key already, add the public key to authorized_keys on the host`,
+        fix: `ssh-add ${showLocalPath(privateKeyFile)}; if the agent has the key already, add the public key to authorized_keys on the host`,
     };
 }

@@ -5,6 +5,7 @@ import { createReadStream, existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { HostError, HostUnreachableError } from "../../common/errors";
 import { endGroup } from "../../common/process";
+import { resolveLocalPath } from "../localPath";
 import { asOptions, CONNECT_TIMEOUT_SEC, formatFile, loginUser, sshArguments } from "./arguments";
 import { BastionError } from "./bastion";
 import type { Connection } from "./connection";
@@ -123,7 +124,7 @@ function runSsh(host: string, args: readonly string[], options: RunOptions): Pro
         child.stdout.setEncoding("utf8").on("data", (text: string) => (stdout += text));
         child.stderr.setEncoding("utf8").on("data", (text: string) => (stderr += text));
         child.stdin.write(stdin);
-        const file = upload === undefined ? undefined : createReadStream(upload);
+        const file = upload === undefined ? undefined : createReadStream(resolveLocalPath(upload));
         if (file === undefined) child.stdin.end();
         else file.pipe(child.stdin);
         file?.on("error", ({ message }) => {

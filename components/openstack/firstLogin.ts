@@ -1,6 +1,7 @@
 /** What cloud-init does on a new machine. A key pair in Nova belongs to one user, so declared keys go through cloud-init. */
 import { createHash } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
+import { resolveLocalPath } from "../../clients/localPath";
 import type { RecordedResource } from "../../clients/pulumiState";
 import { asObject, asString } from "../../common/json";
 import { readSourceFile } from "../../common/source/sourceFile";
@@ -14,7 +15,9 @@ import type { InstancePlan, OpenStackPlan } from "../../site/plan/types";
 export function readPublicKeys({ keyPairs }: OpenStackPlan): ReadonlyMap<string, readonly string[]> {
     const all = new Map<string, readonly string[]>();
     for (const { name, publicKey, publicKeyFile = "" } of keyPairs) {
-        const keys = parsePublicKeys(publicKey ?? readSourceFile(publicKeyFile));
+        const keys = parsePublicKeys(
+            publicKey ?? readSourceFile(resolveLocalPath(publicKeyFile, pulumi.getRootDirectory())),
+        );
         if (keys === undefined)
             throw new pulumi.RunError(
                 `openstack.keyPairs.${name}.publicKeyFile: ${publicKeyFile} is not a public key; nothing was changed\n  allowed: ${PUBLIC_KEY_FORM}\n  fix: name the file that ends in .pub`,

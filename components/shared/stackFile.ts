@@ -1,6 +1,9 @@
 /** The site that a program declares, checked and planned before the engine registers anything. */
+import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import * as pulumi from "@pulumi/pulumi";
+import { findProjectFolder, isRelativePath, isSshFile, resolveLocalPath } from "../../clients/localPath";
+import { isObject } from "../../common/json";
 import { formatCommand } from "../../common/commandText";
 import { type Issue, makeIssue } from "../../common/issue";
 import {
@@ -66,6 +69,24 @@ function readDeclaration(): unknown {
     return JSON.parse(text);
 }
 
+/** Under plain `pulumi`, plugins cannot find a project whose program lies outside it, as a linked package does. They get whole paths. */
+function anchorFiles(config: unknown, root: string): unknown {
+    if (findProjectFolder() === root) return config;
+    const anchor = (value: unknown, isFile = false): unknown => {
+        if (isObject(value))
+            return Object.fromEntries(
+                Object.entries(value).map(([name, inner]) => [
+                    name,
+                    anchor(inner, isSshFile(name) || (name === "source" && "sha256" in value)),
+                ]),
+            );
+        if (typeof value !== "string" || !isFile || !isRelativePath(value)) return value;
+        const path = resolveLocalPath(value, root);
+        return existsSync(path) ? path : value;
+    };
+    return anchor(config);
+}
+
 /** @throws {pulumi.RunError} with every error in the declaration */
 export function readSite({ declaration, secrets, state, addresses, locate: locateInProgram }: SiteSource): PlannedSite {
     const root = pulumi.getRootDirectory();
@@ -75,7 +96,7 @@ export function readSite({ declaration, secrets, state, addresses, locate: locat
     const locate = (issues: readonly Issue[]): readonly Issue[] =>
         locateInProgram?.(merged.locate(issues)) ?? source?.stack.locate(issues, source.file) ?? merged.locate(issues);
     if (merged.issues.length > 0) throw makeError(locate(merged.issues));
-    const result = planSite(expandHome(merged.config, homedir()), state.resources, root, addresses);
+    const result = planSite(expandHome(anchorFiles(merged.config, root), homedir()), state.resources, root, addresses);
     if ("issues" in result) throw makeError(locate(result.issues));
     const secretIssues = checkGivenSecrets(result.plan.secrets, secrets.text);
     if (secretIssues.length > 0) throw makeError(secretIssues);

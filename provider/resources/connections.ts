@@ -1,5 +1,6 @@
 /** One connection per server for all resources: they share its bundled reads, its event stream and its limits. */
 import { readFileSync } from "node:fs";
+import { resolveLocalPath } from "../../clients/localPath";
 import type { Endpoint, HttpTimeouts } from "../../clients/http/group";
 import type { LockPatience } from "../../clients/marathon/changes";
 import { MarathonClient } from "../../clients/marathon/client";
@@ -54,7 +55,7 @@ export function getOrCreate<T>(values: Map<string, T>, key: string, create: () =
 /** @throws {UserError} when the file cannot be read */
 function readCertificates(file: string): string {
     try {
-        return readFileSync(file, "utf8");
+        return readFileSync(resolveLocalPath(file), "utf8");
     } catch (error) {
         throw new UserError(`certificates of authorities cannot be read: ${(error as Error).message}`);
     }

@@ -64,7 +64,7 @@ const findVariable = (layers: readonly Variables[], names: readonly string[]): V
 function describeHost(
     host: Member,
     layers: readonly Variables[],
-    { variables = {} }: InventoryFile,
+    { variables = {}, playbookDir }: InventoryFile,
     sources: HostSources,
 ): ListedHost {
     const origins = new Map<unknown, Origin>();
@@ -102,6 +102,10 @@ function describeHost(
         ...readFields({ ...named, address: [named.address ?? ADDRESS_VARIABLES, sshVariables].flat() }),
     };
     const ssh = readFields({ ...SSH_VARIABLES, address: sshVariables }, "ssh.");
+    // Ansible looks for the key from the folder in which it runs.
+    const key = ssh["privateKeyFile"];
+    if (typeof key === "string" && playbookDir !== undefined && /^[^/~%$]/.test(key))
+        ssh["privateKeyFile"] = join(playbookDir, key);
     return {
         entry: Object.keys(ssh).length === 0 ? entry : { ...entry, ssh },
         findPlace: ([field, inner]) => origins.get(field === "ssh" ? `ssh.${inner}` : field) ?? host.origin,

@@ -31,9 +31,8 @@ function readDefaults(folder: string, sources: HostSources): Variables {
             .trim()
             .replace(/^(["'])(.*)\1$/, "$2");
         if (section !== "defaults" || name === undefined || value === "") continue;
-        const isRelative = setting === "private_key_file" && !/^[/~]/.test(value);
         const origin = { file, position: { line: index + 1 } };
-        variables.set(name, { value: isRelative ? join(folder, value) : value, origin });
+        variables.set(name, { value, origin });
     }
     return variables;
 }

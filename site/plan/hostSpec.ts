@@ -78,7 +78,7 @@ export interface ImageFolder {
 
 /** A package file, a tarball, a folder of an image, or the lock file of a Python environment. */
 export interface Artifact {
-    /** `http(s)://…` for the host to fetch, or an absolute path on the machine that runs Pulumi. For an image, `https://REGISTRY/v2/REPOSITORY:TAG`. */
+    /** `http(s)://…` for the host to fetch, or a path on the machine that runs Pulumi, absolute or relative to the project's folder. For an image, `https://REGISTRY/v2/REPOSITORY:TAG`. */
     readonly source: string;
     /** Hex digest. A file with another digest is not installed. */
     readonly sha256: string;

@@ -21,7 +21,7 @@ const installFields = {
 
 const fileFields = {
     source: nonEmptyText(
-        "Location of the file: a URL (`http(s)://…`) that the hosts can reach, or an absolute path on the machine that runs Pulumi.",
+        "Location of the file: a URL (`http(s)://…`) that the hosts can reach, or a path on the machine that runs Pulumi, absolute or relative to the project's folder.",
     ),
     sha256: z
         .string()

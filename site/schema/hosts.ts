@@ -10,10 +10,10 @@ const sshSchema = z
         user: nonEmptyText("Login on the hosts: `root`, or a user with passwordless sudo. Default: `root`.").optional(),
         port: z.int().min(1).max(65535).optional().describe("Port of the SSH server. Default: 22."),
         privateKeyFile: nonEmptyText(
-            "Private key, on the machine that runs Pulumi; `~` is its home directory. Default: the keys that `ssh` finds.",
+            "Private key, on the machine that runs Pulumi: an absolute path, or one that starts at `~/` or the project's folder. Default: the keys that `ssh` finds.",
         ).optional(),
         knownHostsFile: nonEmptyText(
-            "Known host keys, on the machine that runs Pulumi. Host keys are always checked. Default: the files that `ssh` uses.",
+            "Known host keys, on the machine that runs Pulumi: an absolute path, or one that starts at `~/` or the project's folder. Host keys are always checked. Default: the files that `ssh` uses.",
         ).optional(),
         proxyJump: nonEmptyText(
             "Bastion that is not a host of this site, `[user@]host[:port]`. Default: none.",

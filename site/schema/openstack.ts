@@ -79,7 +79,7 @@ const keyPairSchema = z
             "Public keys, one on each line. Machines get them from cloud-init, so any member of the project can deploy. Default: none.",
         ).optional(),
         publicKeyFile: nonEmptyText(
-            "File with the public keys, on the machine that runs Pulumi. Default: none; every user who deploys needs a key pair of this name in Nova.",
+            "File with the public keys, on the machine that runs Pulumi: an absolute path, or one that starts at `~/` or the project's folder. Default: none; every user who deploys needs a key pair of this name in Nova.",
         ).optional(),
     })
     .describe("A key pair for the first login.");

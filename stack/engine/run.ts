@@ -5,6 +5,7 @@ import { dirname, join } from "node:path";
 import type { PulumiProject } from "../../clients/pulumiProject";
 import { UserError } from "../../common/errors";
 import { importModule, importSteps } from "../../common/importModule";
+import { updateRunContext } from "../../common/runContext";
 import { DEPLOYING_COMMANDS, readArguments, WRITING_COMMANDS } from "./arguments";
 import { checkBackend, type CommandStack, findStateFile, type QueryEngine, writeRecord } from "./backends";
 import { memoryEnv, previewEnv } from "./checkpoints";
@@ -178,6 +179,7 @@ function runInForeground(
  * @returns its exit status
  */
 export async function runPulumi(args: readonly string[], { runOnStack }: RunOptions = {}): Promise<number> {
+    updateRunContext({ projectFolder: (await readProject(args, undefined))?.folder });
     const engine = await preparePulumi({ args, needed: [] });
     const { env, stack } = await chooseBackend(args, engine);
     const isDeployment = stack !== undefined && DEPLOYING_COMMANDS.includes(readArguments(args).command);

@@ -1,7 +1,7 @@
 /** `backup.programs`: stores the programs that the hosts run, unless an earlier backup has done so. */
 import { randomInt } from "node:crypto";
 import { readFile } from "node:fs/promises";
-import { resolve } from "node:path";
+import { resolveLocalPath } from "../../../clients/localPath";
 import type { BackupStore } from "../../../clients/backups/backupStore";
 import { firstLine } from "../../../common/errors";
 import { groupBy } from "../../../common/groupBy";
@@ -32,7 +32,7 @@ const keyOf = (release: Release): string =>
 async function copyProgram({ site }: RescueContext, source: ProgramOnHost): Promise<Buffer> {
     const { artifact } = source.planned;
     if (artifact?.kind === "package" && !artifact.source.includes("://")) {
-        const file = await readFile(resolve(site.folder, artifact.source)).catch(() => undefined);
+        const file = await readFile(resolveLocalPath(artifact.source, site.folder)).catch(() => undefined);
         if (file !== undefined && sha256(file) === artifact.sha256) return file;
     }
     return callHost(source, "send", source.planned);
