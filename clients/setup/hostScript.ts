@@ -14,6 +14,14 @@ const BUSY = "busy";
 /** Replaces the record `$1` with standard input. A receipt is a digest of secrets too, so only root may read it. */
 export const WRITE_RECORD = 'install -D -m 600 /dev/null "$1" && cat >"$1" && sync -f "$1"';
 
+/** Another script's receipt is no longer true once this one begins. */
+const checkReceipt = (receipt: string): string[] => [
+    'if [ -s "$1" ]; then',
+    `[ "$(cat "$1")" != ${quoteForShell(receipt)} ] || { printf 0; exit; }`,
+    ': >"$1" && sync "$1" || exit',
+    "fi",
+];
+
 /** The interpreter of a script, as Linux reads the first line: everything after the program is one argument. */
 function interpreterOf(script: string): string[] {
     const [, program, argument = ""] = /^#![ \t]*(\S+)[ \t]*(.*)/.exec(script) ?? [];
@@ -27,13 +35,14 @@ function interpreterOf(script: string): string[] {
  *
  * A script outlives its connection, so the scripts of a host take turns under a lock.
  *
- * @param receipt is written into the step's record when the script succeeds. If it is there already, the script does not run
+ * @param receipt is written into the step's record when the script succeeds. If it is there already, the script does not run.
+ *   Without one, the script always runs, and leaves no record
  */
 export function composeHostScript(
     script: string,
     environment: Readonly<Record<string, string>>,
     timeoutSec: number,
-    receipt: string,
+    receipt?: string,
 ): string {
     const end = `END_${createHash("sha256").update(script).digest("hex").slice(0, 24)}`;
     const command = [
@@ -51,10 +60,7 @@ export function composeHostScript(
         'exec 9>>"${1%/*}.lock"',
         `flock -w ${timeoutSec} -E 75 9`,
         `case $? in 0) ;; 75) printf ${BUSY}; exit 0 ;; *) exit 1 ;; esac`,
-        'if [ -s "$1" ]; then',
-        `[ "$(cat "$1")" != ${quoteForShell(receipt)} ] || { printf 0; exit; }`,
-        ': >"$1" && sync "$1" || exit',
-        "fi",
+        ...(receipt === undefined ? [] : checkReceipt(receipt)),
         "output=$(mktemp) || exit",
         `trap 'rm -f "$output"' EXIT`,
         'PATH="$PATH:/usr/local/sbin:/usr/sbin:/sbin"',
@@ -69,7 +75,10 @@ export function composeHostScript(
         ') >"$output" 2>&1 </dev/null 9>&-',
         "status=$?",
         // A step that has succeeded never runs again, so its work must survive a power cut.
-        `[ "$status" != 0 ] || { sync; printf %s ${quoteForShell(receipt)} | { ${WRITE_RECORD}; }; }`,
+        '[ "$status" != 0 ] || sync',
+        ...(receipt === undefined
+            ? []
+            : [`[ "$status" != 0 ] || printf %s ${quoteForShell(receipt)} | { ${WRITE_RECORD}; }`]),
         `tail -n ${SHOWN_LINES} "$output"`,
         'printf "\\n%s" "$status"',
         "}",

@@ -1,6 +1,7 @@
 /** The calls of ansible-templates/library/host_reboot.py, and the administrator's command. */
 import { createHash } from "node:crypto";
 import { composeHostScript, readFailure } from "../../clients/setup/hostScript";
+import { STEP_RECORDS } from "../../clients/setup/step";
 import type { Ssh } from "../../clients/ssh/ssh";
 import { HostError } from "../../common/errors";
 import { buildHostRequest } from "../../provider/host/inspect";
@@ -80,8 +81,12 @@ export class HostSteps {
         const { name, services } = this.host;
         const { timeoutSec } = this.settings;
         const stdin = composeHostScript(command, { DEBIAN_FRONTEND: "noninteractive" }, timeoutSec);
-        const options = { step: "--run", stdin, timeoutSec: timeoutSec + MARGIN_SEC };
-        const failure = readFailure(await this.ssh.runCommand(name, services[0].connection, "sh", options), timeoutSec);
+        // It may wait as long for the script of an interrupted run.
+        const options = { step: "--run", stdin, timeoutSec: 2 * timeoutSec + MARGIN_SEC };
+        const failure = readFailure(
+            await this.ssh.runCommand(name, services[0].connection, `sh -s ${STEP_RECORDS}/`, options),
+            timeoutSec,
+        );
         if (failure !== undefined) throw new HostError(name, options.step, failure);
     }
 

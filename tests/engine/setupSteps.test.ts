@@ -1,6 +1,10 @@
 /** The site's own scripts, through the real engine and the plugin `command`. A program in place of `ssh` runs them on this machine. */
-import { chmodSync, mkdirSync, writeFileSync } from "node:fs";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { chmodSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { shared } from "./shared";
 import { type Site, siteOf, Stack } from "./stack";
 
 const lab = siteOf("lab/Pulumi.lab.yaml");
@@ -129,4 +133,32 @@ test("a step whose host does not answer stays pending with the host's services, 
     expect(stack.up().ok).toBe(true);
     expect(stack.done()).toEqual(["cvmfs by squid", "converge pool/relval bm6"]);
     expect(stack.up("--expect-no-changes").ok).toBe(true);
+});
+
+test("after Ctrl-C the run waits for a script, and the next one records it; ssh finds a file of the project", async () => {
+    // The script goes on until the plugin has killed its child, whose id is the last argument of the parent of ssh.
+    const child = "export CHILD=$(ps -o args= -p $PPID | awk '{print $NF}')";
+    const keys = 'for argument; do case $argument in UserKnownHostsFile=*) export KEYS="${argument#*=}";; esac; done';
+    writeFileSync(
+        join(stack.tools, "ssh"),
+        ssh.replace("\n", () => `\n${child}\n${keys}\n`),
+    );
+    writeFileSync(join(stack.dir, "known_hosts"), "ours");
+    const wait = 'touch "$FAKE_HOSTS/begun"; for i in $(seq 600); do kill -0 $CHILD || break; sleep 0.1; done\n';
+    const slow = { ...first, script: wait + note("kernel with $(eval cat $KEYS)") };
+    stack.declare(siteWith([slow, second], { gcDelayHours: 48 }, { ssh: { knownHostsFile: "known_hosts" } }));
+    const engine = spawn(shared().pulumi, ["up", "-s", "test", "--yes", "--skip-preview"], {
+        cwd: stack.dir,
+        env: stack.env(),
+    });
+    const ended = once(engine, "close");
+    let text = "";
+    engine.stdout.on("data", (data) => (text += String(data)));
+    while (engine.exitCode === null && !existsSync(join(stack.hosts, "begun"))) await sleep(100);
+    engine.kill("SIGINT");
+    await ended;
+    expect(text).toContain("bm6: setup step kernel has finished");
+    expect(stepsIn(stack.done())).toEqual(["kernel with ours"]);
+    expect(stack.up().ok).toBe(true);
+    expect(stepsIn(stack.done())).toEqual([]);
 });

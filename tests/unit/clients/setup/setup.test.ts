@@ -41,10 +41,7 @@ const ssh: Ssh = {
 };
 
 const failureOf = (script: string, environment: Record<string, string> = {}, timeoutSec = 20) =>
-    readFailure(
-        runLocally(`sh -s ${STEP_RECORDS}/a`, composeHostScript(script, environment, timeoutSec, "d")),
-        timeoutSec,
-    );
+    readFailure(runLocally(`sh -s ${STEP_RECORDS}/`, composeHostScript(script, environment, timeoutSec)), timeoutSec);
 
 hostTest("timeout").each([
     ["without a last line break", "true"],
