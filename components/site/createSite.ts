@@ -143,6 +143,7 @@ function registerSite<P extends Pool>(
     const cloud = openCloud(draft, layout, checkVolumes);
     const register = (plans: Plans): Site<P> => new Site({ ...plans, cloud, checkVolumes, missing }, layout);
     if (cloud === undefined || !isWaiting) return register(draft);
+    layout.releaseOwner?.();
     return cloud
         .assignAddresses()
         .then((ports) => {

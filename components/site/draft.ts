@@ -50,6 +50,7 @@ export class SiteDraft {
     private readonly origins: Record<string, string> = {};
     private readonly delays: Promise<unknown>[] = [waitForProgramEnd()];
     private isClosed = false;
+    private releaseOwner: (() => void) | undefined;
 
     /** @param name the prefix of all resource names */
     public constructor(
@@ -69,6 +70,13 @@ export class SiteDraft {
     /** The frameworks and readers, as declared. */
     public get principals(): object {
         return { ...asObject(this.fields["frameworks"]), ...asObject(this.fields["readers"]) };
+    }
+
+    /** Resolves when a component may be registered: when all checks of the site have passed, or when ports need it as an ancestor. */
+    public waitForChecks([section]: PartPath): Promise<void> {
+        const checked = this.created.then(({ site }) => site.gate);
+        if (section !== "zookeeper") return checked;
+        return Promise.race([checked, new Promise<void>((resolve) => (this.releaseOwner ??= resolve))]);
     }
 
     private requireOpen(title: string): void {
@@ -182,6 +190,7 @@ export class SiteDraft {
         const componentOf = (path: string): pulumi.Resource => this.parts.get(path) ?? owner;
         return {
             owner,
+            releaseOwner: this.releaseOwner,
             optionsFor: (part) => ({ parent: componentOf(part) }),
             hosts: this.hosts,
             zookeeper: (args) => createEnsemble(owner, args, "zookeeper"),

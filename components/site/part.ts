@@ -45,7 +45,7 @@ export abstract class SitePart extends pulumi.ComponentResource {
     ) {
         const draft = site === NO_SITE ? undefined : draftOf(site);
         // Resources wait for their parents, so none is registered before all checks of the site have passed.
-        const checked = draft && waitWithoutDependency(draft.created.then((created) => created.site.gate));
+        const checked = draft && waitWithoutDependency(draft.waitForChecks(path));
         super(
             `pulumi-mesos:${type}`,
             name,

@@ -1,23 +1,14 @@
 /** A site from single components, on machines that the same program creates. */
-import {
-    AgentPool,
-    BareMetalHost,
-    ComponentSite,
-    MarathonApp,
-    MarathonService,
-    MesosMasters,
-    ZooKeeperEnsemble,
-} from "pulumi-mesos";
-import { agentSettings, marathonSettings, quorumVms, ssh, workerVms } from "./machines";
-
-const hosts = quorumVms.map((vm, i) => new BareMetalHost(`m${i}`, { address: vm.accessIpV4, ssh }));
-const workers = workerVms.map((vm, i) => new BareMetalHost(`w${i}`, { address: vm.accessIpV4, ssh }));
+import { AgentPool, ComponentSite, MarathonApp, MarathonService, MesosMasters, ZooKeeperEnsemble } from "pulumi-mesos";
+import { agentSettings, createHosts, marathonSettings, siteSettings } from "./machines";
 
 const site = new ComponentSite("shop", {
+    ...siteSettings,
     distribution: { kind: "apt" },
     taskUsers: "separate",
     frameworks: { marathon: { roles: ["services"] } },
 });
+const { hosts, workers } = createHosts(site);
 new ZooKeeperEnsemble("zk", { site, hosts });
 new MesosMasters("masters", { site, hosts });
 new AgentPool("work", { site, hosts: workers, ...agentSettings });

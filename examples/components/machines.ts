@@ -1,19 +1,26 @@
-/** The site's machines. Replace the image, flavor, key pair and network with those of your project. */
-import * as openstack from "@pulumi/openstack";
+/** The site's machines. Replace the network, zone, image and flavor with those of your project. */
+import { type ComponentSite, OpenStackHost } from "pulumi-mesos";
 
-const createVm = (name: string): openstack.compute.Instance =>
-    new openstack.compute.Instance(name, {
-        imageName: "IMAGE",
-        flavorName: "FLAVOR",
-        keyPair: "KEY_PAIR",
-        networks: [{ name: "NETWORK" }],
-    });
+export const siteSettings = {
+    ssh: { user: "debian" },
+    openstack: {
+        // The project of OS_CLOUD, or of the other OS_* variables.
+        projects: { main: {} },
+        networks: { lan: { name: "NETWORK" } },
+        failureDomains: { nova: {} },
+        images: { debian: { name: "IMAGE" } },
+        // A key pair of this name in Nova.
+        keyPairs: { admin: {} },
+        // The network of the machine that runs Pulumi, which must be able to reach the machines' addresses.
+        security: { admins: ["10.0.0.0/24"] },
+    },
+};
 
-export const quorumVms = ["m0", "m1", "m2"].map(createVm);
-export const workerVms = ["w0", "w1"].map(createVm);
-
-/** Host keys are always checked: `ssh` must know them, or trust the authority that signs them. */
-export const ssh = { user: "debian" };
+/** The site waits for each machine to boot, and records its host keys. */
+export function createHosts(site: ComponentSite) {
+    const create = (name: string) => new OpenStackHost(name, { site, zone: "nova", flavor: "FLAVOR" });
+    return { hosts: ["m0", "m1", "m2"].map(create), workers: ["w0", "w1"].map(create) };
+}
 
 export const agentSettings = { resources: { cpus: 8, memMiB: 16000, diskMiB: 50000 } };
 

@@ -22,10 +22,15 @@ const mesos = (...args: string[]): Promise<string> =>
 /** In place of the example's machines on OpenStack. */
 const machines = `
 import { local } from "@pulumi/command";
-const createVm = (address: string) => ({ accessIpV4: new local.Command(address, { create: "printf " + address }).stdout });
-export const quorumVms = ${JSON.stringify(QUORUM.map(addressOf))}.map(createVm);
-export const workerVms = ${JSON.stringify(AGENTS.slice(0, 2).map(addressOf))}.map(createVm);
-export const ssh = ${JSON.stringify(baseSite()["ssh"])};
+import { BareMetalHost } from "pulumi-mesos";
+const ssh = ${JSON.stringify(baseSite()["ssh"])};
+const create = (prefix: string) => (address: string, index: number) =>
+    new BareMetalHost(prefix + index, { address: new local.Command(address, { create: "printf " + address }).stdout, ssh });
+export const createHosts = () => ({
+    hosts: ${JSON.stringify(QUORUM.map(addressOf))}.map(create("m")),
+    workers: ${JSON.stringify(AGENTS.slice(0, 2).map(addressOf))}.map(create("w")),
+});
+export const siteSettings = {};
 export const agentSettings = { resources: { cpus: 1, memMiB: 512, diskMiB: 1024 }, systemdSupport: false };
 export const marathonSettings = ${JSON.stringify(schedulerSource("marathon"))};
 `;

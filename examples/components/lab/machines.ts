@@ -1,12 +1,18 @@
 /** The site's machines on the lab. */
-export const quorumVms = [{ accessIpV4: "10.213.0.17" }]; // bm7
-export const workerVms = [{ accessIpV4: "10.213.0.18" }]; // bm8
+import { BareMetalHost, type ComponentSite } from "pulumi-mesos";
 
-export const ssh = {
+const ssh = {
     user: "root",
     privateKeyFile: "/var/lib/pulumi-mesos/lab/id_ed25519",
     knownHostsFile: "/var/lib/pulumi-mesos/lab/known_hosts",
 };
+
+export const siteSettings = {};
+
+export const createHosts = (site: ComponentSite) => ({
+    hosts: [new BareMetalHost("m0", { site, address: "10.213.0.17", ssh })], // bm7
+    workers: [new BareMetalHost("w0", { site, address: "10.213.0.18", ssh })], // bm8
+});
 
 export const agentSettings = {
     resources: { cpus: 2, memMiB: 1024, diskMiB: 2048 },
