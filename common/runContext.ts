@@ -41,6 +41,8 @@ export interface RunContext {
     /** Gets a line with the addresses of each Metronome whose leader must restart after the run. */
     readonly restartFile?: string;
     readonly bulk?: BulkRun;
+    /** `NAME VERSION` of the plugins in whose place our own version runs. */
+    readonly substitutes?: readonly string[];
     /** The folder of the user's Pulumi.yaml. */
     readonly projectFolder?: string;
 }

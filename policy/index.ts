@@ -1,4 +1,4 @@
-/** The policy pack: `pulumi preview --policy-pack policy [--policy-pack-config FILE]`. The rules are in rules.ts. */
+/** The policy pack: `pulumi preview --policy-pack THIS_FOLDER [--policy-pack-config FILE]`. The rules are in rules.ts. */
 import {
     PolicyPack,
     type EnforcementLevel,

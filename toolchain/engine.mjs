@@ -9,13 +9,14 @@ import { environment } from "./engine/environment.mjs";
 import { findInstalled, pulumiHome } from "./engine/installed.mjs";
 import { ensurePlugin, findPlugin } from "./engine/plugins.mjs";
 import { ensureRelease, isReleaseBack, releaseDir } from "./engine/release.mjs";
-import { plugins, pulumiVersion } from "./engine/versions.mjs";
+import { compareVersions, laterCommands, plugins, pulumiVersion } from "./engine/versions.mjs";
 import { stateDir } from "./places.mjs";
 import { Failure, isProgram, main, run, say } from "./steps.mjs";
 
 export { ensureGo, goEnvironment } from "./engine/build.mjs";
 export { environment, findBackend } from "./engine/environment.mjs";
-export { compareVersions, pulumiVersion } from "./engine/versions.mjs";
+export { findPlugin, installPublished, mark } from "./engine/plugins.mjs";
+export { compareVersions, plugins, pulumiVersion } from "./engine/versions.mjs";
 
 const modes = ["auto", "installed", "download", "build"];
 
@@ -31,16 +32,28 @@ export async function hasEngine() {
   return isCached || (await findInstalled({ log: () => {} })).program !== undefined;
 }
 
+async function readVersion(program) {
+  const { stdout } = await run(program, ["version"], { env: { ...process.env, PULUMI_SKIP_UPDATE_CHECK: "true" } });
+  return stdout.trim().replace(/^v/, "");
+}
+
 /** @returns {Promise<{program: string, isOfficial: boolean, home: string}>} */
-async function findEngine({ log }) {
+async function findEngine({ log, command }) {
   const mode = readMode();
   const ownHome = join(stateDir(), "pulumi-home");
+  let home = process.env.PULUMI_HOME || ownHome;
   if (mode === "auto" || mode === "installed") {
     const { program, problem } = await findInstalled({ log });
-    if (program) return { program, isOfficial: true, home: pulumiHome(ownHome) };
+    if (program) {
+      home = pulumiHome(ownHome);
+      const first = laterCommands.get(command);
+      if (first === undefined || compareVersions(await readVersion(program), first) >= 0) return { program, isOfficial: true, home };
+      const lack = `"${command}" needs Pulumi ${first} or later, and ${program} is older`;
+      if (mode === "installed") throw new Failure(`${lack}\n  fix: upgrade it, or unset PULUMI_MESOS_ENGINE for this command`);
+      log(`${lack}; using Pulumi ${pulumiVersion} for this command`);
+    }
     if (mode === "installed") throw new Failure(`PULUMI_MESOS_ENGINE is "installed", but ${problem}`);
   }
-  const home = process.env.PULUMI_HOME || ownHome;
   const isBuilt = existsSync(builtDir("engine"));
   if (mode === "download" || (mode === "auto" && (!isBuilt || existsSync(releaseDir()) || (await isReleaseBack())))) {
     try {
@@ -58,10 +71,7 @@ export async function describeEngine() {
   const mode = process.env.PULUMI_MESOS_ENGINE || "auto";
   const allows = (source) => mode === "auto" || mode === source;
   const { program } = allows("installed") ? await findInstalled({ log: say }) : {};
-  if (program) {
-    const { stdout } = await run(program, ["version"], { env: { ...process.env, PULUMI_SKIP_UPDATE_CHECK: "true" } });
-    return `Pulumi ${stdout.trim().replace(/^v/, "")}, installed (${program})`;
-  }
+  if (program) return `Pulumi ${await readVersion(program)}, installed (${program})`;
   if (allows("download") && existsSync(releaseDir())) return `Pulumi ${pulumiVersion}, official release (${releaseDir()})`;
   if (allows("build") && existsSync(builtDir("engine"))) return `Pulumi ${pulumiVersion}, compiled from source (${builtDir("engine")})`;
   return mode === "auto" ? `none yet; the first run downloads or compiles Pulumi ${pulumiVersion}` : `none yet for PULUMI_MESOS_ENGINE=${mode}`;
@@ -78,10 +88,11 @@ export async function ensurePlugins(names, { log = say } = {}) {
  * Prepares the engine.
  * @param {string[]} [options.needed] the plugins that the run may need; all by default
  * @param {string} [options.projectBackend] `backend.url` of Pulumi.yaml
+ * @param {string} [options.command] the subcommand that it must have, such as "stack migrate"
  * @returns {Promise<{pulumi: string, env: Record<string, string>}>} the program, and what its environment needs besides process.env
  */
-export async function ensureEngine({ log = say, needed = Object.keys(plugins), projectBackend } = {}) {
-  const { program, home } = await findEngine({ log });
+export async function ensureEngine({ log = say, needed = Object.keys(plugins), projectBackend, command } = {}) {
+  const { program, home } = await findEngine({ log, command });
   await ensurePlugins(needed, { log });
   return { pulumi: program, env: environment(dirname(program), home, process.env, projectBackend) };
 }

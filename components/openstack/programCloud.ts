@@ -2,6 +2,7 @@
 import type * as openstack from "@pulumi/openstack";
 import * as pulumi from "@pulumi/pulumi";
 import { asString } from "../../common/json";
+import { readRunContext } from "../../common/runContext";
 import { checkCloud } from "../../provider/sdk";
 import { siteMark } from "../../site/plan/cloudNames";
 import type { SiteDeclaration } from "../../site/schema";
@@ -52,8 +53,8 @@ async function describeProject({ cloud, authUrl, tenantName, region }: openstack
 
 function requireCurrentPlugin(host: DeclaredHost, provider: openstack.Provider): void {
     const { __version: version = "" } = provider as { __version?: string };
-    // With this variable, which `pulumi-mesos` sets, the engine takes the latest plugin that it has.
-    if (hasEngine() && /^v?[0-4]\./.test(version) && !process.env["PULUMI_ENABLE_LEGACY_PLUGIN_SEARCH"])
+    const isSubstituted = readRunContext().substitutes?.includes(`openstack ${version.replace(/^v/, "")}`) === true;
+    if (hasEngine() && /^v?[0-4]\./.test(version) && !isSubstituted)
         throw refuse(
             host,
             `has a provider of version ${version}, but needs 5 or later`,

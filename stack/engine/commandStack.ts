@@ -8,6 +8,7 @@ import {
     shortStackName,
     stackFileOf,
 } from "../../clients/pulumiProject";
+import type { RecordedResource } from "../../clients/pulumiState";
 import { firstLine } from "../../common/errors";
 import { runsPackageProgram } from "../program/packageProgram";
 import { DEPLOYING_COMMANDS, type EngineArguments, readArguments, STACK_REMOVALS } from "./arguments";
@@ -84,16 +85,38 @@ export function findStack(args: readonly string[], { env, cwd, findBackend }: Su
 const findProviders = (state: string): string[] =>
     Object.keys(PLUGINS).filter((name) => state.includes(`pulumi:providers:${name}`));
 
+/** @returns "" for a stack without a state; undefined if only the engine can read it */
+function readLocalState(stack: CommandStack): string | undefined {
+    const file = findStateFile(stack.backend, stack);
+    if (file === undefined) return stack.backend.startsWith("file://") ? "" : undefined;
+    return STATE_FORMS.find(({ ending }) => file.endsWith(ending))
+        ?.unpack?.(readFileSync(file))
+        .toString();
+}
+
+const exportState = async ({ folder, name, fullName = name }: CommandStack, query: QueryEngine): Promise<string> =>
+    (await query(["-C", folder, "stack", "export", "--stack", fullName])).stdout;
+
 /** The state of a remote backend is only fetched for a stack that this machine does not know. */
 async function findPluginsInState(stack: CommandStack, query: QueryEngine): Promise<readonly string[]> {
-    const file = findStateFile(stack.backend, stack);
-    const { unpack } = STATE_FORMS.find(({ ending }) => file?.endsWith(ending)) ?? {};
-    if (file !== undefined && unpack !== undefined) return findProviders(unpack(readFileSync(file)).toString());
-    if (file === undefined && stack.backend.startsWith("file://")) return [];
-    const known = readRecord(stack)?.plugins;
-    if (known !== undefined) return known;
-    const { stdout } = await query(["-C", stack.folder, "stack", "export", "--stack", stack.name]);
-    return findProviders(stdout);
+    const state = readLocalState(stack);
+    if (state !== undefined) return findProviders(state);
+    return readRecord(stack)?.plugins ?? findProviders(await exportState(stack, query));
+}
+
+/** @returns none if the state cannot be read, which the engine then reports */
+export async function readResources(stack: CommandStack, query: QueryEngine): Promise<readonly RecordedResource[]> {
+    type Deployment = { readonly resources?: readonly RecordedResource[] } | undefined;
+    const text = readLocalState(stack) ?? (await exportState(stack, query));
+    try {
+        const { checkpoint, deployment } = JSON.parse(text) as {
+            checkpoint?: { latest: Deployment };
+            deployment: Deployment;
+        };
+        return (checkpoint?.latest ?? deployment)?.resources ?? [];
+    } catch {
+        return [];
+    }
 }
 
 /** Names of the plugins that a deployment needs: for what the stack file declares, and for what is in the state and may have to be removed. */
@@ -121,13 +144,15 @@ export const acquisitionEnv = (project: PulumiProject | undefined, env: NodeJS.P
 /**
  * Prepares the other plugins that a program of the user's mentions, or all of them if it imports a library. It may still need none, so a
  * failure is only reported.
+ *
+ * @returns the names of the plugins that may be downloaded for it
  */
 export async function offerPlugins(
     stack: CommandStack,
     needed: readonly string[],
     { env, prepare, say }: PluginSource,
-): Promise<void> {
-    if (runsPackageProgram(stack.folder) || env[NO_ACQUISITION] === "true") return;
+): Promise<string[]> {
+    if (runsPackageProgram(stack.folder) || env[NO_ACQUISITION] === "true") return [];
     const texts = readProgramTexts(stack.folder);
     const mentioned = Object.entries(PLUGINS_IN_PROGRAM).filter(([, sign]) =>
         texts.some((text) => sign.test(text) || importsOtherCode(text)),
@@ -139,4 +164,5 @@ export async function offerPlugins(
                     `  fix: install it with \`pulumi plugin install\`; if the program does not use it, set ${NO_ACQUISITION}=true`,
             ),
         );
+    return [...needed, ...mentioned.map(([name]) => name)];
 }

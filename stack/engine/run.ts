@@ -5,7 +5,8 @@ import { dirname, join } from "node:path";
 import type { PulumiProject } from "../../clients/pulumiProject";
 import { UserError } from "../../common/errors";
 import { importModule, importSteps } from "../../common/importModule";
-import { updateRunContext } from "../../common/runContext";
+import { readRunContext, runContextEnv, updateRunContext } from "../../common/runContext";
+import { runsPackageProgram } from "../program/packageProgram";
 import { DEPLOYING_COMMANDS, readArguments, WRITING_COMMANDS } from "./arguments";
 import { checkBackend, type CommandStack, findStateFile, type QueryEngine, writeRecord } from "./backends";
 import { memoryEnv, previewEnv } from "./checkpoints";
@@ -16,11 +17,14 @@ import {
     findNeededPlugins,
     findStack,
     offerPlugins,
+    readResources,
 } from "./commandStack";
 import { pruneHistory } from "./history";
 import { clearKilledRuns } from "./killedRuns";
+import { explainPolicyPacks } from "./policyPacks";
 import { endOnAbort, forwardSignals } from "./signals";
 import { explainSize, explainSyntax } from "./stackFileFaults";
+import { substitutePlugins } from "./substitutes";
 
 export { clearKilledRuns, previewEnv };
 
@@ -73,7 +77,7 @@ interface RunOptions {
 
 interface EngineModule {
     readonly ensureEngine: (
-        options: Pick<PrepareOptions, "needed"> & { projectBackend?: string },
+        options: Pick<PrepareOptions, "needed"> & { projectBackend?: string; command?: string },
     ) => Promise<PreparedEngine>;
     readonly ensurePlugins: (names: readonly string[]) => Promise<void>;
     readonly environment: (bin: string, home: string | undefined, env: NodeJS.ProcessEnv) => NodeJS.ProcessEnv;
@@ -102,7 +106,12 @@ export async function preparePulumi({ args = [], cwd, needed }: PrepareOptions =
     const { ensureEngine, findBackend } = await importEngine();
     const { cacheDir } = await importPlaces();
     const project = await readProject(args, cwd);
-    const engine = await ensureEngine({ needed, projectBackend: project?.backend });
+    const { command, words } = readArguments(args);
+    const engine = await ensureEngine({
+        needed,
+        projectBackend: project?.backend,
+        command: [command, ...words.slice(0, 1)].join(" "),
+    });
     const env: NodeJS.ProcessEnv = {
         NODE_COMPILE_CACHE: join(cacheDir(), "node"),
         ...process.env,
@@ -111,7 +120,10 @@ export async function preparePulumi({ args = [], cwd, needed }: PrepareOptions =
     };
     const backend = findBackend(env["PULUMI_HOME"], env, project?.backend);
     clearKilledRuns(backend, project?.folder ?? cwd ?? ".", (await importSteps()).say);
-    return { pulumi: engine.pulumi, env };
+    return {
+        pulumi: engine.pulumi,
+        env: needed?.length === 0 ? env : (await substitutePlugins(engine.pulumi, env)).env,
+    };
 }
 
 /**
@@ -173,6 +185,32 @@ function runInForeground(
     });
 }
 
+/** @returns the names of the plugins that a deployment needs, and the environment in which the engine finds them */
+async function preparePlugins(
+    args: readonly string[],
+    stack: CommandStack | undefined,
+    engine: PreparedEngine,
+): Promise<{ readonly plugins: readonly string[]; readonly env: NodeJS.ProcessEnv }> {
+    // The engine asks for the stack, or it is a command with another name, such as `down`.
+    if (stack === undefined) {
+        const folder = readRunContext().projectFolder;
+        if (folder === undefined) return { plugins: [], env: engine.env };
+        const own = runsPackageProgram(folder) ? undefined : { folder, resources: [], downloads: [] };
+        return { plugins: [], env: (await substitutePlugins(engine.pulumi, engine.env, own)).env };
+    }
+    const [{ ensurePlugins }, { say }] = await Promise.all([importEngine(), importSteps()]);
+    const plugins = await findNeededPlugins(args, stack, queryOf(engine));
+    await ensurePlugins(plugins);
+    const downloads = await offerPlugins(stack, plugins, { env: process.env, prepare: ensurePlugins, say });
+    const { folder } = stack;
+    const own = runsPackageProgram(folder)
+        ? undefined
+        : { folder, downloads, resources: await readResources(stack, queryOf(engine)) };
+    const { env, substitutes } = await substitutePlugins(engine.pulumi, engine.env, own);
+    updateRunContext({ substitutes });
+    return { plugins, env: { ...env, ...runContextEnv() } };
+}
+
 /**
  * Runs Pulumi with this process's terminal.
  *
@@ -181,12 +219,13 @@ function runInForeground(
 export async function runPulumi(args: readonly string[], { runOnStack }: RunOptions = {}): Promise<number> {
     updateRunContext({ projectFolder: (await readProject(args, undefined))?.folder });
     const engine = await preparePulumi({ args, needed: [] });
-    const { env, stack } = await chooseBackend(args, engine);
-    const isDeployment = stack !== undefined && DEPLOYING_COMMANDS.includes(readArguments(args).command);
-    const plugins = isDeployment ? await findNeededPlugins(args, stack, queryOf({ ...engine, env })) : [];
-    const [{ ensurePlugins }, { say }] = await Promise.all([importEngine(), importSteps()]);
-    await ensurePlugins(plugins);
-    if (isDeployment) await offerPlugins(stack, plugins, { env: process.env, prepare: ensurePlugins, say });
+    const { env: backendEnv, stack } = await chooseBackend(args, engine);
+    const { command } = readArguments(args);
+    const isDeployment = stack !== undefined && DEPLOYING_COMMANDS.includes(command);
+    const { plugins, env } = [...DEPLOYING_COMMANDS, "down", "dn"].includes(command)
+        ? await preparePlugins(args, stack, { ...engine, env: backendEnv })
+        : { plugins: [], env: backendEnv };
+    const { say } = await importSteps();
     const stateBytes = stack === undefined ? 0 : measureState(stack);
     const commandEnv = {
         ...env,
@@ -199,9 +238,9 @@ export async function runPulumi(args: readonly string[], { runOnStack }: RunOpti
         stack && runOnStack
             ? await runOnStack(args, { stack, engine: { ...engine, env }, run })
             : (await run(args)).code;
-    if (code !== 0 && stack !== undefined) process.stderr.write(explainSyntax(stack.file));
+    if (code !== 0 && stack !== undefined) process.stderr.write(explainSyntax(stack.file) + explainPolicyPacks(args));
     if (isDeployment && (code === 0 || findStateFile(stack.backend, stack) !== undefined)) writeRecord(stack, plugins);
     // After a failure, somebody may need any of the earlier states.
-    if (isDeployment && code === 0 && WRITING_COMMANDS.includes(readArguments(args).command)) pruneHistory(stack, say);
+    if (isDeployment && code === 0 && WRITING_COMMANDS.includes(command)) pruneHistory(stack, say);
     return code;
 }

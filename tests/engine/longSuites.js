@@ -12,6 +12,7 @@ module.exports = {
     languages: "compiles packages for Go and Python",
     lostKeys: "a disaster: the key of the secrets is lost, with each kind of provider",
     plainPulumi: "a project is begun once",
+    pluginVersions: "rare: several versions of a plugin on one machine, and states of the first release",
     production: "reports on a large site; `report` has a small one",
     teamEvents: "a search through merges, cancelled jobs and dead hosts, with dozens of runs",
     reverts: "a hundred apps, and a killed run before each kind of deployment",

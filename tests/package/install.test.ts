@@ -66,6 +66,13 @@ test("from a package: a new site is checked and previewed", () => {
     const before = readFileSync(join(site, "Pulumi.new.yaml"), "utf8");
     expect(mesos(site, "check")).toMatch(/no errors/);
     expect(mesos(site, "preview", "--suppress-outputs")).toMatch(/\d+ to create/);
+    const [, policies = ""] =
+        /^pulumi-mesos preview .*--policy-pack (\S+)/m.exec(readFileSync(join(root, "docs", "pipeline.md"), "utf8")) ??
+        [];
+    expect(mesos(site, "preview", "--policy-pack", policies, "--policy-pack-config", "site-policy.json")).toContain(
+        "Policies:",
+    );
+    expect(() => mesos(site, "preview", "--policy-pack", "policy")).toThrow(`use --policy-pack ${policies}`);
     mesos(site, "config", "set", "--secret", "password", "secret");
     // Pulumi has added the salt and the secret, and changed nothing else.
     expect(readFileSync(join(site, "Pulumi.new.yaml"), "utf8").startsWith(before)).toBe(true);
@@ -115,7 +122,7 @@ test("in a clone, plain pulumi runs the program after the README's install step"
 test("the example programs compile, and add a site to other resources", () => {
     const program = join(folder, "program");
     cpSync(join(root, "examples", "program"), program, { recursive: true });
-    run(program, "npm", "install", packed, "@pulumi/openstack@3.15.2");
+    run(program, "npm", "install", packed);
     run(program, "npx", "tsc", "--noEmit", "-p", ".");
     const preview = mesos(program, "preview", "--suppress-outputs");
     expect(preview).toMatch(/command:local:Command/);

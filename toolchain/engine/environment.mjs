@@ -44,8 +44,6 @@ export function environment(bin, home, env = process.env, projectBackend = undef
     PULUMI_IGNORE_AMBIENT_PLUGINS: "true",
     // The language host asks for the plugin of every npm package, whether the program uses it or not.
     PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION: env.PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION || "true",
-    // Accepts later plugins than a state names: older versions of this project recorded openstack 3.15.2.
-    PULUMI_ENABLE_LEGACY_PLUGIN_SEARCH: "true",
     PULUMI_SKIP_UPDATE_CHECK: "true",
     // The default is four per processor of the administrator's machine, but nearly all operations only wait for deployments or hosts.
     // The plugin itself orders what must not happen at the same time.

@@ -1,49 +1,49 @@
 // Plugins in Pulumi's home folder: Pulumi's own for an official engine if they can be downloaded, else those of this folder.
-import { copyFileSync, existsSync, linkSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, existsSync, linkSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { Failure, run, step } from "../steps.mjs";
 import { builtDir, ensureBuilt } from "./build.mjs";
 import { isReachable, readMirror } from "./download.mjs";
-import { compareVersions, plugins } from "./versions.mjs";
+import { plugins } from "./versions.mjs";
 
 /** `pulumi plugin install` looks here, in this order. */
 const servers = ["https://api.github.com", "https://get.pulumi.com"];
 /** Milliseconds for a download of 40 MB. */
 const PATIENCE = 300_000;
-const mark = ".built-by-pulumi-mesos";
+/** A file in the folder of each plugin that is not the published one. */
+export const mark = ".built-by-pulumi-mesos";
 
 const folderOf = (home, name, version) => join(home, "plugins", `resource-${name}-v${version}`);
 const programOf = (home, name, version) => join(folderOf(home, name, version), `pulumi-resource-${name}`);
 
-/** The program that the engine starts for a plugin: the latest that is not older than the published one. Undefined when there is none. */
+/** The published plugin of our version, else the one built here. Undefined when there is neither. */
 export function findPlugin(home, name) {
-  const folder = join(home, "plugins");
-  const prefix = `resource-${name}-v`;
-  const versions = (existsSync(folder) ? readdirSync(folder) : [])
-    .filter((entry) => entry.startsWith(prefix))
-    .map((entry) => entry.slice(prefix.length))
-    .filter((version) => compareVersions(version, plugins[name].published) >= 0 && existsSync(programOf(home, name, version)));
-  // Like the engine, prefers a release to a version with a suffix.
-  const [latest] = versions.sort((a, b) => Number(a.includes("-")) - Number(b.includes("-")) || compareVersions(b, a));
-  return latest && programOf(home, name, latest);
+  const { published, built } = plugins[name];
+  const isUsable = (version) => {
+    const folder = folderOf(home, name, version);
+    return existsSync(programOf(home, name, version)) && !existsSync(`${folder}.partial`) && (version === built || !existsSync(join(folder, mark)));
+  };
+  const version = [published, built].find(isUsable);
+  return version && programOf(home, name, version);
 }
 
 /** @returns {Promise<boolean>} false when the plugin cannot be downloaded */
-async function installPublished(program, home, name, { log }) {
-  const { published } = plugins[name];
+export async function installPublished(program, home, name, { log, version = plugins[name].published, otherwise = "compiling the plugin instead" }) {
   const mirror = readMirror();
   const places = mirror ? [mirror] : servers;
-  const args = ["plugin", "install", "resource", name, published, ...(mirror ? ["--server", mirror] : [])];
+  const args = ["plugin", "install", "resource", name, version, "--exact", ...(mirror ? ["--server", mirror] : [])];
   const env = { ...process.env, PULUMI_HOME: home, PULUMI_SKIP_UPDATE_CHECK: "true" };
   try {
-    await step(`engine: download plugin ${name} ${published}`, async () => {
+    await step(`engine: download plugin ${name} ${version}`, async () => {
       if (!(await isReachable(places))) throw new Failure(`${places.join(" and ")}: no answer`);
+      // Pulumi would take it for the published one.
+      if (existsSync(join(folderOf(home, name, version), mark))) args.push("--reinstall");
       await run(program, args, { timeout: PATIENCE, env });
     }, { log });
     return true;
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    log(`${error.message}; compiling the plugin instead`);
+    log(`${error.message}; ${otherwise}`);
     return false;
   }
 }

@@ -9,6 +9,9 @@ export const pulumiVersion = /pulumi\/pkg\/v3 v(\S+)/.exec(goModule)[1];
 /** The oldest installed engine that is used. */
 export const oldestInstalled = "3.229.0";
 
+/** Commands that we advise and that engine lacks, with the first version that has them. */
+export const laterCommands = new Map([["stack migrate", "3.253.0"]]);
+
 /** The oldest Go that compiles the engine. */
 export const goVersion = /^go (\S+)$/m.exec(goModule)[1];
 

@@ -63,9 +63,9 @@ beforeEach(() => {
 });
 
 /** Runs ensureEngine as on another machine: without the Pulumi, Go and caches of this one. */
-async function findEngine({ dir = mkdtempSync(join(top, "machine-")), bin, ...env } = {}, needed = []) {
+async function findEngine({ dir = mkdtempSync(join(top, "machine-")), bin, ...env } = {}, needed = [], command = "up") {
     const program = `import { describeEngine, ensureEngine } from ${JSON.stringify(join(projectDir, "toolchain", "engine.mjs"))};
-        const { pulumi, env } = await ensureEngine({ needed: ${JSON.stringify(needed)} }).catch(({ message }) => ({ pulumi: message, env: {} }));
+        const { pulumi, env } = await ensureEngine({ needed: ${JSON.stringify(needed)}, command: "${command}" }).catch(({ message }) => ({ pulumi: message, env: {} }));
         console.log(JSON.stringify({ pulumi, home: env.PULUMI_HOME, described: await describeEngine() }));`;
     const child = spawn(process.execPath, ["--input-type=module", "-e", program], {
         env: {
@@ -136,7 +136,14 @@ describe("without an installed Pulumi", () => {
         const { home } = await findEngine({}, ["openstack"]);
         const plugin = findPlugin(home, "openstack");
         const { published } = plugins.openstack;
-        assert.equal(readFileSync(plugin, "utf8"), `plugin install resource openstack ${published} --server ${mirror}\n`);
+        assert.equal(readFileSync(plugin, "utf8"), `plugin install resource openstack ${published} --exact --server ${mirror}\n`);
+    });
+
+    test("a later version from another project does not take the published one's place", async () => {
+        const { dir, home } = await findEngine();
+        writeProgram(join(home, "plugins", "resource-openstack-v9.0.0", "pulumi-resource-openstack"), "");
+        await findEngine({ dir }, ["openstack"]);
+        assert.match(readFileSync(findPlugin(home, "openstack"), "utf8"), /^plugin install/);
     });
 
     test("a plugin that was built from older sources is replaced", async () => {
@@ -172,6 +179,18 @@ describe("an installed Pulumi", () => {
         const { pulumi, home } = await findEngine({ dir });
         assert.equal(pulumi, join(bin, "pulumi"));
         assert.equal(home, join(dir, ".pulumi"));
+    });
+
+    test("that lacks `stack migrate` leaves it to the official release, with the user's login", async () => {
+        const dir = mkdtempSync(join(top, "machine-"));
+        install("3.252.0", join(dir, ".pulumi", "bin"));
+        const migrate = (env) => findEngine({ dir, ...env }, [], "stack migrate");
+        const { pulumi, home } = await migrate();
+        assert.match(pulumi, /release-/);
+        assert.equal(home, join(dir, ".pulumi"));
+        assert.match((await migrate({ PULUMI_MESOS_ENGINE: "installed" })).pulumi, /needs Pulumi 3\.253\.0[^]*fix:/);
+        const bin = install("3.253.0");
+        assert.equal((await migrate({ bin })).pulumi, join(bin, "pulumi"));
     });
 
     for (const version of ["3.100.0", "4.0.0"])
