@@ -32,7 +32,7 @@ That was a preview: nothing was created, and no host or cloud was contacted. Nex
 async function reportCreation(folder: string, { json, markdown }: DemoOptions): Promise<number> {
     const project = join(folder, "site");
     writeExampleProject(project);
-    const { env } = await preparePulumi({ cwd: project });
+    const { env } = await preparePulumi({ cwd: project, needed: ["openstack", "command"] });
     useOwnHome(join(folder, "home"), env["PULUMI_HOME"]);
     process.stderr.write(`previewing ${EXAMPLE_FILE}\n`);
     await runEngine(project, ["stack", "init", "--no-select"]);

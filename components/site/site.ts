@@ -56,7 +56,7 @@ export interface Layout<P extends Pool> {
     /** @default - the program has declared no hosts of its own */
     readonly hosts?: ReadonlyMap<string, IHost & { readonly component?: pulumi.Resource }>;
     readonly cloud?: ProgramCloud;
-    /** Called if the plan needs ports first. Their project is a child of the owner, which so cannot wait for the plan. */
+    /** Called if the plan needs ports first. Their project is a child of the owner, so the owner cannot wait for the plan. */
     readonly releaseOwner?: () => void;
     /** Each of these registers the resources of a part. `options` are for a new component. */
     zookeeper(args: ZooKeeperEnsembleArgs, options: Options): IZooKeeperEnsemble;

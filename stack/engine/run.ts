@@ -40,7 +40,7 @@ export interface PrepareOptions {
     readonly args?: readonly string[];
     /** @default - the current folder */
     readonly cwd?: string;
-    /** Names of the plugins to prepare. @default - all */
+    /** Names of the plugins to prepare. @default - all, with their substitutes, for a caller that deploys with the engine itself */
     readonly needed?: readonly string[];
 }
 
@@ -122,7 +122,7 @@ export async function preparePulumi({ args = [], cwd, needed }: PrepareOptions =
     clearKilledRuns(backend, project?.folder ?? cwd ?? ".", (await importSteps()).say);
     return {
         pulumi: engine.pulumi,
-        env: needed?.length === 0 ? env : (await substitutePlugins(engine.pulumi, env)).env,
+        env: needed ? env : (await substitutePlugins(engine.pulumi, env)).env,
     };
 }
 
