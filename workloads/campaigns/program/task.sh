@@ -66,10 +66,22 @@ _check_input() {
     [ "$(sha256sum <"$1")" = "$2  -" ] || _fail 74 "the input $1 is damaged: it does not have its recorded digest"
 }
 
-# TARBALL FOLDER
+# FILE... Replaces links to the worker's cache, which all its tasks share, with copies. Each link goes first, so that it does not count
+# towards the task's disk.
+_make_private() {
+    for _file; do
+        if [ -x "$_file" ]; then _mode=+x; else _mode=; fi
+        # shellcheck disable=SC2094
+        { rm -f "$_file" && cat >"$_file"; } <"$_file" && { [ -z "$_mode" ] || chmod "$_mode" "$_file"; } ||
+            _fail 74 "$_file could not be copied into the task's folder"
+    done
+}
+
+# TARBALL FOLDER. The tarball is a link to the worker's cache too, so the command must not find it.
 _unpack_release() {
     mkdir -p "$2"
     tar -xzf "$1" --strip-components=1 -C "$2" || _fail 74 "the release could not be unpacked; diskMiB must cover it"
+    rm -f "$1"
 }
 
 # FOLDER. The script of a tarball finds its folder by a variable that only bash sets.

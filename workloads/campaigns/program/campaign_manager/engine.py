@@ -41,6 +41,7 @@ class Order(NamedTuple):
     category: str
     resources: Json
     texts: Dict[str, str]
+    # All tasks of a worker get writable links to one copy of these, so a task's steps must copy or remove them.
     cached_files: Dict[str, str]
     files: Dict[str, str]
     log: str

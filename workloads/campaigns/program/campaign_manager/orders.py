@@ -23,7 +23,7 @@ def call(*words: object) -> str:
 def create_order(task_id: str, stage: Json, steps: List[str], sent: Dict[str, str]) -> Order:
     texts = {"_steps.sh": "\n".join([*steps, ""])}
     log, folder = logs.live_path(task_id), f"{INCOMING}/{task_id}"
-    return Order(stage["name"], stage["resources"], texts, {"_task.sh": TASK_SCRIPT}, sent, log, folder)
+    return Order(stage["name"], stage["resources"], texts, {}, {"_task.sh": TASK_SCRIPT, **sent}, log, folder)
 
 
 def order_probe(on_workers: Json) -> Order:
@@ -55,10 +55,11 @@ def locate_release(plan: Plan) -> str:
 
 
 def list_running_steps(plan: Plan) -> List[str]:
+    copy = call("_make_private", *plan.settings["files"])
     if not plan.assignment:
-        return ["_run_command"]
+        return [copy, "_run_command"]
     unpack = [call("_unpack_release", TARBALL, RELEASE)] if "tarball" in plan.assignment else []
-    return [*unpack, call("_run_command", locate_release(plan))]
+    return [copy, *unpack, call("_run_command", locate_release(plan))]
 
 
 def format_command(plan: Plan, key: int, input_names: List[str]) -> str:
