@@ -1,6 +1,6 @@
 /** The files of a new site's repository. */
 import { basename } from "node:path";
-import { publishedSources } from "../../site/plan/schedulerInstall";
+import { suggestedSources } from "../../site/plan/schedulerInstall";
 import { dockerPackages } from "../../site/plan/systems";
 import { readPlainScalar } from "../../site/stackFile/engineScalars";
 import { PACKAGE } from "../../stack/projectFile";
@@ -85,17 +85,20 @@ export function renderStack(
     taskUsers: separate # the tasks of each framework run as a user of their own
 ${renderDistribution(system)}${virtual.section}    hosts:
 ${virtual.hosts}${hosts.join("")}    frameworks: {marathon: {roles: [services]}, metronome: {roles: [jobs]}} # their logins and roles in Mesos
-    # Marathon runs the apps in the folder apps/, and a load balancer serves them. The two sources below are those of the
-    # makers, and were not tried (docs/systems.md). After you remove the #, \`pulumi-mesos pin\` adds their checksums.
+    # Marathon and Metronome are optional. Mesosphere's downloads of both are gone, so each needs a source that you can reach.
+    # That is an \`image\`, or a \`tarball\` or \`packageFile\` at a URL or in this folder (docs/systems.md).
+    # After you remove the #, \`pulumi-mesos pin\` fetches each source and adds its checksum.
+    # Marathon runs the apps in apps/, and a load balancer serves them. This is its makers' image, which we could not try:
     # marathon:
     #   members: [mesos1]
-    #   ${publishedSources.marathon}
+    #   ${suggestedSources.marathon}
     # apps: [apps]
     # loadBalancer: {hosts: [mesos1]}
-    # Metronome runs the jobs in jobs/. It has no password; \`access\` limits who may connect:
+    # Only the jobs in jobs/ need Metronome. Nobody publishes it any more, so this must be an archive that you have kept or built.
+    # It has no password; \`access\` limits who may connect:
     # metronome:
     #   members: [mesos1]
-    #   ${publishedSources.metronome}
+    #   ${suggestedSources.metronome}
     # jobs: [jobs]
     zookeeper: {members: {${members}}}
     masters:

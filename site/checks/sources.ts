@@ -2,7 +2,7 @@
 import { formatPath } from "../fieldPath";
 import { distributionOf } from "../plan/distribution";
 import { resolveHosts } from "../plan/hosts";
-import { publishedSources } from "../plan/schedulerInstall";
+import { suggestedSources } from "../plan/schedulerInstall";
 import { listSetupSections } from "../plan/setup";
 import { dockerPackages } from "../plan/systems";
 import type { Distribution } from "../schema";
@@ -32,7 +32,7 @@ function checkSchedulerSource(kind: "marathon" | "metronome", { site, hosts }: C
     if (given.length > 0 || config.program !== undefined) return;
     if (resolveHosts(config.members ?? [], hosts).some((host) => bringsOnlyMesos(distributionOf(site, host))))
         report.addWarning("SCHEDULER_SOURCE", kind, `no repository is known to have the package ${kind}`, {
-            fix: `add \`${publishedSources[kind]}\` and run pulumi-mesos pin; if your hosts can install the package, set \`package.version\`. See docs/systems.md#where-the-programs-come-from`,
+            fix: `add \`${suggestedSources[kind]}\`${kind === "metronome" ? " with an archive of your own," : ""} and run pulumi-mesos pin; if your hosts can install the package, set \`package.version\`. See docs/systems.md#where-the-programs-come-from`,
         });
 }
 

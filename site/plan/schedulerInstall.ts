@@ -19,11 +19,10 @@ type Source = Pick<
     "package" | "packageFile" | "tarball" | "image" | "program" | "mesosLibrary" | "mesosDriver"
 >;
 
-/** Where the makers have published them, as lines of a stack file. docs/systems.md has the evidence. */
-export const publishedSources: Readonly<Record<Kind, string>> = {
+/** As lines of a stack file. Mesosphere's downloads are gone, and only Marathon has an image (docs/systems.md). */
+export const suggestedSources: Readonly<Record<Kind, string>> = {
     marathon: 'image: {source: "mesosphere/marathon:v1.11.24"}',
-    metronome:
-        'tarball: {source: "https://s3.amazonaws.com/downloads.mesosphere.io/metronome/builds/0.6.33-b28106a/metronome-0.6.33-b28106a.tgz"}',
+    metronome: "tarball: {source: vendor/metronome.tgz}",
 };
 
 const OFFICIAL = "/usr/share/marathon/bin/marathon";
