@@ -14,7 +14,7 @@ import shutil
 import tempfile
 from typing import Any, Dict, List, Optional
 
-from host_apt import apt_setting, explain_apt_failure, list_removals
+from host_apt import apt_proxy, apt_setting, explain_apt_failure, list_removals
 from host_base import must, os_release, read_bytes, run
 from host_holds import package_lock, read_holds
 from host_install import (
@@ -31,6 +31,7 @@ from host_packages import list_missing_packages, package_manager, package_versio
 from host_python import explain_old_python, find_python, parse_python_version
 from host_replace import find_other_mesos
 from host_restored import DNF_OPTIONS, dnf_command, lost_repository_ignored
+from host_sources import find_unreachable, list_node_download
 
 DNF_SOURCES = "/etc/yum.repos.d"
 
@@ -143,11 +144,26 @@ def can_get_python(environment: Json, packages: List[Json]) -> bool:
     return bool(is_available(os.path.basename(environment["prefix"])) or find_python_package(minimum))
 
 
+def list_silent_repositories(request: Json) -> List[str]:
+    """For a repository whose key cannot be had, so that the package manager cannot be asked."""
+    lines = re.findall(r"^deb (?:\[.*\] )?(https?://\S+?)/? +(\S+)", "\n".join(request["sources"].values()), re.M)
+    urls = [f"{url}/{suite}Release" if suite.endswith("/") else f"{url}/dists/{suite}/Release" for url, suite in lines]
+    if any(apt_proxy(url.split("/")[2].rpartition("@")[2].partition(":")[0]) for url in urls):
+        return []
+    silent = find_unreachable([{"source": url, "sha256": "none"} for url in urls])
+    return [f"cannot fetch {one['download']['source']}: {one['reason']}" for one in silent]
+
+
 def simulate_in(folder: str, request: Json, packages: List[Json], environments: List[Json]) -> Json:
     draft, simulate = (draft_apt, simulate_apt) if package_manager() == "apt" else (draft_dnf, simulate_dnf)
-    draft(request, folder)
+    try:
+        draft(request, folder)
+    except RuntimeError as error:
+        raise RuntimeError("\n".join([str(error), *list_silent_repositories(request)])) from None
     # apt only warns of a source that does not answer.
     failed_sources = re.findall(r"^Err:\d+ (.*\n.*)", refresh_lists() or "", re.M)
+    # Only the drafted lists tell which Node.js the host would get.
+    request.setdefault("downloads", []).extend(list_node_download(request.get("nodeReleases", {})))
     for environment in environments:
         if not can_get_python(environment, packages):
             return {"kind": "unsupported", "reason": explain_old_python(environment)}
@@ -195,4 +211,5 @@ def simulate_installation(request: Json) -> Json:
 
 def report_simulation(request: Json) -> None:
     system = os_release().get("PRETTY_NAME", "an unknown system")
-    print(json.dumps({**simulate_installation(request), "system": system}))
+    answer = simulate_installation(request)
+    print(json.dumps({**answer, "system": system, "unreachable": find_unreachable(request.get("downloads", []))}))

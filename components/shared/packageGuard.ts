@@ -1,4 +1,4 @@
-/** Refuses a run whose packages cannot be installed on one of the hosts, before it changes any of them. */
+/** Refuses a run whose software cannot be fetched or installed on one of the hosts, before it changes any of them. */
 import * as pulumi from "@pulumi/pulumi";
 import type { RecordedResource } from "../../clients/pulumiState";
 import type { Connection } from "../../clients/ssh/connection";
@@ -6,7 +6,8 @@ import { groupBy } from "../../common/groupBy";
 import { formatIssue } from "../../common/issue";
 import { asObject, asString, type JsonObject, objectsIn } from "../../common/json";
 import { isRunFor, readRunContext } from "../../common/runContext";
-import type { CheckPackagesResult } from "../../provider/functions/checkPackages";
+import type { CheckPackagesResult, Upload } from "../../provider/functions/checkPackages";
+import { isRemote, listDownloads } from "../../provider/host/downloads";
 import { describeInstallation, type Installation, mergeInstallations } from "../../provider/host/installation";
 import { type HostSetupPlan, type HostSpec, secretsIn, type SitePlan } from "../../site";
 import { findReplacedMachines } from "../../site/change/volumes/machines";
@@ -44,10 +45,17 @@ const listInstalledArtifacts = (deployed: readonly RecordedResource[]): JsonObje
         .filter(({ initErrors = [] }) => initErrors.length === 0)
         .flatMap(({ inputs = {} }) => objectsIn(inputs["artifacts"]));
 
-const listNewEnvironments = ({ artifacts }: HostSpec, deployed: readonly RecordedResource[]): HostSpec["artifacts"] =>
-    artifacts.filter(
-        ({ kind, prefix }) =>
-            kind === "python" && listInstalledArtifacts(deployed).every((old) => old["prefix"] !== prefix),
+function listNewArtifacts({ artifacts }: HostSpec, deployed: readonly RecordedResource[]): HostSpec["artifacts"] {
+    const installed = listInstalledArtifacts(deployed);
+    return artifacts.filter(({ kind, prefix, sha256 }) =>
+        installed.every((old) => (kind === "python" ? old["prefix"] !== prefix : old["sha256"] !== sha256)),
+    );
+}
+
+const groupRecords = (recorded: readonly RecordedResource[]): ReadonlyMap<string, readonly RecordedResource[]> =>
+    groupBy(
+        recorded.filter(({ type }) => type === "mesos:index:HostConfig"),
+        ({ inputs = {} }) => asString(inputs["host"]),
     );
 
 function lacksPackageFile(services: readonly HostSpec[], deployed: readonly RecordedResource[]): boolean {
@@ -66,10 +74,7 @@ export function listInstallations({ plan, setup, recorded }: PlannedRun, failed:
     const machines = new Set(plan.instances.map(({ host }) => host));
     const replaced = findReplacedMachines(recorded, plan.openstack, failed);
     const prepared = new Set(setup.map(({ host }) => host));
-    const deployed = groupBy(
-        recorded.filter(({ type }) => type === "mesos:index:HostConfig"),
-        ({ inputs = {} }) => asString(inputs["host"]),
-    );
+    const deployed = groupRecords(recorded);
     const findConnection = ({ host, connection }: Installation): Connection | undefined => {
         if (!machines.has(host) && !machines.has(connection.jump?.host ?? "")) return connection;
         const known = asObject(deployed.get(host)?.[0]?.inputs?.["connection"]);
@@ -79,14 +84,15 @@ export function listInstallations({ plan, setup, recorded }: PlannedRun, failed:
     return [...groupBy(listServices(plan), ({ host }) => host)].flatMap(([host, services]) => {
         const records = deployed.get(host) ?? [];
         const isComplete = (spec: HostSpec): boolean =>
-            packages.listMissing(spec).length + listNewEnvironments(spec, records).length === 0;
+            packages.listMissing(spec).length === 0 &&
+            !listNewArtifacts(spec, records).some((artifact) => artifact.kind === "python" || isRemote(artifact));
         if (services.every((spec) => spec.offline === true || isComplete(spec))) return [];
         const installation = services
             .map((spec) =>
                 describeInstallation(
                     { ...spec, siteVersions: packages.findSiteVersions(spec) },
                     packages.listMissing(spec),
-                    listNewEnvironments(spec, records),
+                    listNewArtifacts(spec, records),
                 ),
             )
             .reduce(mergeInstallations);
@@ -94,16 +100,29 @@ export function listInstallations({ plan, setup, recorded }: PlannedRun, failed:
         const needsSecret = Object.values(installation.sources).some((text) => secretsIn(text).length > 0);
         if (connection === undefined || isExampleAddress(connection.address) || needsSecret) return [];
         const isTentative = prepared.has(host) || lacksPackageFile(services, records);
-        return [{ ...installation, connection, isTentative }];
+        return [{ ...installation, connection, isTentative, hasSetup: prepared.has(host) }];
     });
+}
+
+/** The files that the run uploads, also to machines that do not exist yet. */
+export function listUploads({ plan, recorded }: PlannedRun): Upload[] {
+    const deployed = groupRecords(recorded);
+    return listServices(plan)
+        .filter(({ offline }) => offline !== true)
+        .flatMap((spec) =>
+            listDownloads(spec, listNewArtifacts(spec, deployed.get(spec.host) ?? []))
+                .filter((download) => !isRemote(download))
+                .map((download) => ({ ...download, host: spec.host })),
+        );
 }
 
 async function simulate(
     installations: readonly Installation[],
+    uploads: readonly Upload[],
     parent: pulumi.Resource | undefined,
 ): Promise<CheckPackagesResult> {
-    if (installations.length === 0) return {};
-    const args = { installations: JSON.stringify(installations) };
+    if (installations.length + uploads.length === 0) return {};
+    const args = { installations: JSON.stringify(installations), uploads: JSON.stringify(uploads) };
     return (await pulumi.runtime.invoke("mesos:index:checkPackages", args, { parent })) as CheckPackagesResult;
 }
 
@@ -120,7 +139,7 @@ export function guardPackages(
     return async (failed) => {
         await earlierCheck?.(failed);
         const installations = listInstallations(run, failed);
-        const { faults = [], warnings = [], systems } = await simulate(installations, owner);
+        const { faults = [], warnings = [], systems } = await simulate(installations, listUploads(run), owner);
         const software = new DeployedPackages(run.recorded, systems);
         const issues = workloads
             .list()

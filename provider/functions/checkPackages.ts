@@ -1,9 +1,12 @@
-/** Tells a program on which hosts its packages cannot be installed. Changes nothing. */
+/** Tells a program on which hosts its software cannot be installed. Changes nothing. */
+import { existsSync } from "node:fs";
+import { resolveLocalPath } from "../../clients/localPath";
 import { ConcurrencyLimit } from "../../common/concurrencyLimit";
 import { HostError } from "../../common/errors";
 import { groupBy } from "../../common/groupBy";
 import { asString } from "../../common/json";
 import { abbreviateList } from "../../common/wording";
+import { type Download, explainUnreachable } from "../host/downloads";
 import type { Installation } from "../host/installation";
 import type { Finding, InstallationSimulator } from "../host/simulation";
 import type { PluginFunction } from "../resources/resource";
@@ -15,12 +18,15 @@ export interface CheckPackagesResult {
     readonly systems?: Readonly<Record<string, string>>;
 }
 
+/** A file on this machine that a host will get. */
+export type Upload = Download & { readonly host: string };
+
 type HostFinding = Finding & { readonly host: string };
 
 const MAX_HOSTS_AT_ONCE = 32;
 
 function nameHosts(findings: readonly HostFinding[]): string {
-    return abbreviateList(findings.map(({ host }) => host)).join(", ");
+    return abbreviateList([...new Set(findings.map(({ host }) => host))]).join(", ");
 }
 
 /** One message for all hosts with the same finding. */
@@ -36,23 +42,14 @@ async function simulateAll(
     const limit = new ConcurrencyLimit(MAX_HOSTS_AT_ONCE);
     const counts = { answered: 0, silent: 0 };
     const simulate = async (installation: Installation): Promise<HostFinding[]> => {
-        const { host, isTentative } = installation;
+        const { host } = installation;
         // Without a way to the site, a preview must not wait for each of its hosts.
         if (counts.answered === 0 && counts.silent >= MAX_HOSTS_AT_ONCE)
             return [{ host, level: "unchecked", text: "no other host has answered" }];
         try {
-            const finding = await simulator.simulate(installation);
+            const findings = await simulator.simulate(installation);
             counts.answered += 1;
-            if (finding === undefined) return [];
-            if (finding.level !== "fault" || isTentative !== true) return [{ ...finding, host }];
-            return [
-                {
-                    ...finding,
-                    host,
-                    level: "warning",
-                    text: `unless the host's setup scripts or package files change it, ${finding.text}`,
-                },
-            ];
+            return findings.map((finding) => ({ ...finding, host }));
         } catch (error) {
             if (!(error instanceof HostError)) throw error;
             counts.silent += 1;
@@ -62,11 +59,23 @@ async function simulateAll(
     return (await Promise.all(installations.map((one) => limit.run(() => simulate(one))))).flat();
 }
 
-/** Its argument `installations` is JSON, because the SDK is slow with many values. */
+const findMissingFiles = (uploads: readonly Upload[]): HostFinding[] =>
+    uploads
+        .filter(({ source }) => !existsSync(resolveLocalPath(source)))
+        .map((upload) => ({
+            host: upload.host,
+            level: "fault",
+            ...explainUnreachable(upload, "the machine that runs Pulumi has no such file"),
+        }));
+
+/** Its arguments `installations` and `uploads` are JSON, because the SDK is slow with many values. */
 export const checkPackages =
     (simulator: Pick<InstallationSimulator, "simulate" | "systems">): PluginFunction =>
-    async ({ installations }) => {
-        const findings = await simulateAll(simulator, JSON.parse(asString(installations)) as Installation[]);
+    async ({ installations, uploads = "[]" }) => {
+        const findings = [
+            ...(await simulateAll(simulator, JSON.parse(asString(installations)) as Installation[])),
+            ...findMissingFiles(JSON.parse(asString(uploads)) as Upload[]),
+        ];
         const select = (wanted: Finding["level"]): HostFinding[] => findings.filter(({ level }) => level === wanted);
         const warnings = describeFindings(select("warning"));
         const [unchecked] = select("unchecked");

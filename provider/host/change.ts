@@ -6,6 +6,7 @@ import { HostError } from "../../common/errors";
 import { contentDigest, parseMark, readContent } from "../../common/programMark";
 import type { Artifact } from "../../site/plan/types";
 import type { HostConfigInputs } from "./config";
+import { isRemote } from "./downloads";
 import {
     buildHostRequest,
     type HostRequest,
@@ -109,7 +110,7 @@ function artifactStep(
     artifact: Artifact | undefined,
     isOnHost = false,
 ): HostStep {
-    const upload = !isOnHost && artifact?.source.includes("://") === false ? artifact.source : undefined;
+    const upload = !isOnHost && artifact !== undefined && !isRemote(artifact) ? artifact.source : undefined;
     return { title, call, args: { artifact: artifact ?? null }, upload };
 }
 

@@ -40,7 +40,10 @@ const CORE = [
     "host_driver",
     "host_state",
 ];
-const FOR_INSTALL = ["host_apt", "host_image", "host_interrupted", "host_python", "host_repack", "host_replace"];
+const NEEDS: Partial<Record<Module, readonly string[]>> = {
+    host_install: ["host_apt", "host_image", "host_interrupted", "host_python", "host_repack", "host_replace"],
+    host_simulate: ["host_sources"],
+};
 
 const texts = new Map<string, string>();
 
@@ -51,7 +54,7 @@ function readModule(name: string): string {
 }
 
 function listTexts(modules: readonly Module[]): string[] {
-    const names = [...CORE, ...modules.flatMap((name) => (name === "host_install" ? [...FOR_INSTALL, name] : name))];
+    const names = [...CORE, ...modules.flatMap((name) => [...(NEEDS[name] ?? []), name])];
     // The modules share the program's namespace, so they import from the program itself.
     const prelude = `import sys\nsys.modules.update(dict.fromkeys(${JSON.stringify(names)}, sys.modules[__name__]))`;
     return [prelude, ...names.map(readModule)];

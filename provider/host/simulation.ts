@@ -1,15 +1,19 @@
-/** Asks a host's package manager whether an installation would work, without changing the host. */
+/** Asks a host's package manager whether an installation would work, and its sources whether they answer, without changing the host. */
 import type { Ssh } from "../../clients/ssh/ssh";
 import { HostError } from "../../common/errors";
 import { hideUrlCredentials } from "../../common/urlCredentials";
 import { findEnterpriseRelease } from "../../site/plan/systems";
 import type { HostConfigInputs } from "./config";
+import { type Download, explainUnreachable, suggestSchedulerSource } from "./downloads";
 import { type Installation, describeInstallation } from "./installation";
 import { formatPackage, missingArtifacts, missingPackages, type Observation } from "./inspect";
 import { runOnHost, toPython } from "./library";
 
 /** The answer of `host_simulate.py`. */
-export type Simulation = { readonly system: string } & (
+export type Simulation = {
+    readonly system: string;
+    readonly unreachable?: readonly { readonly download: Download; readonly reason: string }[];
+} & (
     | {
           readonly kind: "possible";
           /** Packages whose `siteVersion` no source has. */ readonly unmatched: readonly string[];
@@ -41,7 +45,7 @@ function suggestFix(system: string, reason: string): string {
 }
 
 /** @returns undefined if the installation works as planned */
-export function explainSimulation({ packages }: Installation, simulation: Simulation): Finding | undefined {
+function explainPackages({ packages }: Installation, simulation: Simulation): Finding | undefined {
     const names = packages.map(formatPackage).join(", ");
     switch (simulation.kind) {
         case "unknown":
@@ -56,7 +60,9 @@ export function explainSimulation({ packages }: Installation, simulation: Simula
             };
         case "fails": {
             const reason = hideUrlCredentials(simulation.reason).replaceAll("\n", "\n    ");
-            const fix = suggestFix(simulation.system, reason);
+            const fix = [suggestFix(simulation.system, reason), suggestSchedulerSource(reason) ?? []]
+                .flat()
+                .join("\n  fix: ");
             return { level: "fault", text: `cannot install ${names} on ${simulation.system}:\n    ${reason}`, fix };
         }
         case "possible": {
@@ -73,6 +79,22 @@ export function explainSimulation({ packages }: Installation, simulation: Simula
     }
 }
 
+function explainSimulation(installation: Installation, simulation: Simulation): Finding[] {
+    const soften = (finding: Finding, isSoft: boolean | undefined, cause: string): Finding =>
+        finding.level === "fault" && isSoft === true
+            ? { ...finding, level: "warning", text: `unless the host's ${cause} change it, ${finding.text}` }
+            : finding;
+    const packages = explainPackages(installation, simulation);
+    return [
+        ...(packages === undefined
+            ? []
+            : [soften(packages, installation.isTentative, "setup scripts or package files")]),
+        ...(simulation.unreachable ?? []).map(({ download, reason }) =>
+            soften({ level: "fault", ...explainUnreachable(download, reason) }, installation.hasSetup, "setup scripts"),
+        ),
+    ];
+}
+
 export class InstallationSimulator {
     /** The operating system of each host that has answered. */
     public readonly systems: Record<string, string> = {};
@@ -82,14 +104,15 @@ export class InstallationSimulator {
     public constructor(private readonly ssh: Ssh) {}
 
     /** @throws {HostError} when the host is out of reach or has no Python */
-    public async simulate(installation: Installation): Promise<Finding | undefined> {
+    public async simulate(installation: Installation): Promise<Finding[]> {
         const { host, connection, ...request } = installation;
         const names = [
             ...request.packages.map(formatPackage),
             ...(request.environments ?? []).map(({ prefix }) => prefix),
+            ...(request.downloads ?? []).map(({ sha256 }) => sha256),
         ];
         const keys = names.map((name) => `${host} ${connection.address} ${name}`);
-        if (keys.every((key) => this.passed.has(key))) return undefined;
+        if (keys.every((key) => this.passed.has(key))) return [];
         const simulation = (await runOnHost(this.ssh, host, connection, {
             modules: ["host_install", "host_simulate"],
             code: `report_simulation(${toPython(request)})`,
@@ -97,20 +120,30 @@ export class InstallationSimulator {
             timeoutSec: TIMEOUT_SEC,
         })) as Simulation;
         this.systems[host] = simulation.system;
-        if (simulation.kind === "possible" && request.isTentative !== true) keys.forEach((key) => this.passed.add(key));
+        const hasPassed = simulation.kind === "possible" && (simulation.unreachable ?? []).length === 0;
+        if (hasPassed && request.isTentative !== true) keys.forEach((key) => this.passed.add(key));
         return explainSimulation(installation, simulation);
     }
 
     /**
      * For hosts that the check before the run could not judge, such as new machines.
      * @returns warnings
-     * @throws {HostError} when the service's packages cannot be installed
+     * @throws {HostError} when the service's software cannot be installed
      */
     public async checkService(config: HostConfigInputs, seen: Observation): Promise<string[]> {
-        const finding = await this.simulate(
+        const findings = await this.simulate(
             describeInstallation(config, missingPackages(config, seen), missingArtifacts(config, seen)),
         );
-        if (finding?.level === "fault") throw new HostError(config.host, "preflight", finding.text, finding.fix);
-        return finding?.level === "warning" ? [`${finding.text}; ${finding.fix ?? ""}`] : [];
+        const faults = findings.filter(({ level }) => level === "fault");
+        if (faults.length > 0) {
+            const fixes = faults.flatMap(({ fix }) => fix ?? []).join("\n  fix: ");
+            throw new HostError(
+                config.host,
+                "preflight",
+                faults.map(({ text }) => text).join("\n"),
+                fixes || undefined,
+            );
+        }
+        return findings.filter(({ level }) => level === "warning").map(({ text, fix = "" }) => `${text}; ${fix}`);
     }
 }
