@@ -24,6 +24,11 @@ def read_bytes(path):
             return f.read()
     except (FileNotFoundError, NotADirectoryError):
         return None
+    except IsADirectoryError:
+        # Docker creates an empty folder when it is told to mount a file that does not exist yet.
+        if os.listdir(path):
+            raise
+        return None
 
 
 def account_name(lookup, number):
@@ -79,6 +84,8 @@ def write_file(path, data, want):
             f.write(data)
             f.flush()
             os.fsync(f.fileno())
+        if os.path.isdir(path) and not os.path.islink(path):
+            os.rmdir(path)
         os.replace(temporary, path)
     except BaseException:
         os.unlink(temporary)

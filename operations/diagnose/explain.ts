@@ -2,6 +2,7 @@
 import { hasMesosCheck } from "../../clients/marathon/definitions/upgrade";
 import type { MesosState } from "../../clients/mesos/state";
 import { asNumber, asObject, asString, type JsonObject, objectsIn } from "../../common/json";
+import type { FrameworkStatus } from "../../programs/service/frameworkStatus";
 import { listDataSets } from "../../site/plan/dataSets";
 import { listDataFolders } from "../../site/plan/hostSpec";
 import { schedulerRole } from "../../site/plan/schedulers";
@@ -21,6 +22,7 @@ import {
     readService,
 } from "../observe/status/serviceStatus";
 import { type Answer, makeAnswer } from "./answer";
+import { addFailingWorkers } from "./failingWorkers";
 import { findQueueEntry } from "./launchQueue";
 import { listMissingTasks } from "./missingTasks";
 import { addMissingMounts, readMissingMounts } from "./mounts";
@@ -239,9 +241,7 @@ export async function explainScheduler(
     const { frameworkName, principal } = service !== undefined && "frameworkName" in service ? service : {};
     const roles = mesos?.frameworks.find((one) => one.name === frameworkName)?.roles ?? [];
     const waiting = listMissingTasks(servers.access.site, scheduler.kind, status, servers.agents);
-    return explainFramework(
-        { title, frameworkName, principal, roles, services, status, waiting, wantsOffers: false },
-        mesos,
-        nowMs,
-    );
+    const facts = { title, frameworkName, principal, roles, services, status, waiting, wantsOffers: false };
+    const { failing = [] }: Partial<FrameworkStatus> = status ?? {};
+    return addFailingWorkers(servers, explainFramework(facts, mesos, nowMs), failing);
 }

@@ -9,6 +9,7 @@ import { fullNameOf } from "../observe/work/item";
 import { readOtherWork } from "../observe/work/otherWork";
 import type { Answer } from "./answer";
 import { explainAgent, explainDeclaredHost, explainScheduledJob, explainScheduler, explainWork } from "./explain";
+import { addFailingWorkers } from "./failingWorkers";
 import { explainItem, toWorkTarget, type WorkTarget } from "./otherWork";
 import { addHolders, addMissingWorkers, lacksRoom } from "./sharing";
 
@@ -77,9 +78,10 @@ export async function answerQuestion(
     if (target !== undefined && "item" in target) {
         const { project } = target.item;
         const answer = explainItem(target.item);
-        return project === undefined
-            ? answer
-            : addMissingWorkers(answer, project, await readFrameworkShares(servers.access.plan), mesos, nowMs);
+        if (project === undefined) return answer;
+        const shares = await readFrameworkShares(servers.access.plan);
+        const failing = shares.failing.filter((failures) => failures.project === project);
+        return addFailingWorkers(servers, addMissingWorkers(answer, project, shares, mesos, nowMs), failing);
     }
     if (target !== undefined) {
         let answer = await explainTarget(servers, target, readMesos, nowMs);

@@ -1,10 +1,13 @@
 import type { ContainerDemand } from "../../clients/marathon/definitions";
+import { TASK_USER_PARAMETER } from "../../clients/mesos/dockerUser";
 import type { Volume } from "./settings";
 
 export interface Container {
     readonly image: string;
     readonly containerizer: "docker" | "mesos";
     readonly privileged: boolean;
+    /** Docker runs the task as its user, not as the image's. The agent must have the site's wrapper for that. @default false */
+    readonly setsDockerUser?: boolean | undefined;
 }
 
 /** A volume in Mesos' own form. */
@@ -31,10 +34,15 @@ export function containerInfo(
     if (container === undefined) {
         return mounts.length === 0 ? undefined : { type: "MESOS", volumes: mounts };
     }
-    const { image, containerizer, privileged } = container;
+    const { image, containerizer, privileged, setsDockerUser } = container;
+    // An image may name another signal, which the task's first process would ignore.
+    const parameters = [
+        { key: "stop-signal", value: "SIGTERM" },
+        ...(setsDockerUser === true ? [TASK_USER_PARAMETER] : []),
+    ];
     mounts.push(...imageMounts);
     return containerizer === "docker"
-        ? { type: "DOCKER", docker: { image, privileged, network: "HOST" }, volumes: mounts }
+        ? { type: "DOCKER", docker: { image, privileged, network: "HOST", parameters }, volumes: mounts }
         : { type: "MESOS", volumes: mounts, mesos: { image: { type: "DOCKER", docker: { name: image } } } };
 }
 

@@ -2,6 +2,7 @@
 import { html, type Html } from "../../common/html";
 import type { Waiting } from "../sharing/waiting";
 import type { Clearance } from "../sharing/yielding";
+import type { FailingWorkers } from "./failingWorkers";
 import { formatPage, formatSection, formatTroubles, linkToUrl } from "./html";
 import type { Answer } from "./httpServer";
 import { createMetric, type Metric } from "./prometheus";
@@ -32,6 +33,7 @@ export interface FrameworkStatus {
     readonly clearances?: readonly Clearance[];
     /** What each of its projects holds. */
     readonly shares?: readonly ProjectShare[];
+    readonly failing?: readonly FailingWorkers[];
     readonly lastError?: string;
     /** Problems that need an administrator's attention. */
     readonly troubles: readonly string[];

@@ -5,6 +5,7 @@ import { groupBy } from "../../common/groupBy";
 import { formatCount } from "../../common/wording";
 import type { FrameworkParts } from "../service/framework";
 import { readMaster } from "../service/readMaster";
+import { type NoticeSender, sendNotice } from "./notices";
 import { connectQueue } from "./queues";
 import type { Occupant } from "./room";
 import type { SharingConfig } from "./settings";
@@ -17,11 +18,6 @@ const MAX_INTERVAL_MS = 60_000;
 const PAUSE_FACTOR = 10;
 const RETRY_MS = 250;
 
-/**
- * A notice is a call to kill the task with this grace period. Mesos lets a later call shorten it, so a deadline is enforced only if its
- * reason still holds. The state TASK_KILLING tells the next leader which workers are leaving.
- */
-const GRACE_SEC: Readonly<Record<Notice["kind"], number>> = { finish: 30 * 86_400, evict: 0 };
 const VERBS: Readonly<Record<Notice["kind"], string>> = { finish: "asked to leave", evict: "evicted" };
 
 export interface YieldingTracker {
@@ -40,7 +36,7 @@ export class YieldLoop {
 
     public constructor(
         private readonly parts: FrameworkParts & { readonly config: SharingConfig },
-        private readonly scheduler: Pick<Scheduler, "master" | "killTask">,
+        private readonly scheduler: Pick<Scheduler, "master"> & NoticeSender,
         private readonly tracker: YieldingTracker,
     ) {
         const read = (path: string): Promise<unknown> => this.readAndPace(path);
@@ -71,9 +67,7 @@ export class YieldLoop {
         for (const [text, same] of groupBy(notices, describe))
             this.parts.log(`${formatCount(same.length, "worker")} ${text}`);
         // The next review repeats a notice that is lost.
-        await Promise.allSettled(
-            notices.map(({ kind, occupant }) => scheduler.killTask(occupant.id, occupant.agentId, GRACE_SEC[kind])),
-        );
+        await Promise.allSettled(notices.map((notice) => sendNotice(scheduler, notice)));
     }
 
     /** Returns after {@link stop}. */

@@ -108,15 +108,18 @@ export class Yielding {
         return notices.filter(({ kind, occupant }) => kind === "evict" || (occupant.canFinish && !occupant.isLeaving));
     }
 
-    /** A drain deactivates its agent first, and enforces its own deadline. */
+    /** A drain deactivates its agent first. At its deadline, it has Mesos kill the tasks, which only asks a worker to finish. */
     private clearClosed({ agents }: Survey, occupants: readonly Occupant[]): Notice[] {
-        const reasons = new Map<string, string>();
+        const notices = new Map<string, Omit<Notice, "occupant">>();
         for (const { id, hostname, trouble } of agents)
-            if (trouble === "deactivated") reasons.set(id, `because ${hostname} is being drained`);
-            else if (this.closedHosts.has(hostname)) reasons.set(id, `for the maintenance of ${hostname}`);
+            if (trouble === "draining") notices.set(id, { kind: "evict", reason: `to end the drain of ${hostname}` });
+            else if (trouble === "deactivated")
+                notices.set(id, { kind: "finish", reason: `because ${hostname} is being drained` });
+            else if (this.closedHosts.has(hostname))
+                notices.set(id, { kind: "finish", reason: `for the maintenance of ${hostname}` });
         return occupants.flatMap((occupant) => {
-            const reason = reasons.get(occupant.agentId);
-            return reason === undefined ? [] : { occupant, kind: "finish", reason };
+            const notice = notices.get(occupant.agentId);
+            return notice === undefined ? [] : { ...notice, occupant };
         });
     }
 

@@ -9,6 +9,7 @@ import type { Needs } from "../../site/workloads/needs";
 import type { Parts, Workload } from "../../site/workloads/workload";
 import { withCctoolsWorkers } from "./cctools";
 import { checkWorkQueue } from "./checks";
+import { withPasswordFile } from "./passwordFile";
 import { planWorkQueue, type WorkQueueConfig, workQueueSecrets } from "./plan";
 import { listCctoolsPrerequisites } from "./prerequisites";
 import { takesTurns } from "./program/settings";
@@ -78,5 +79,6 @@ export const workQueue: Workload = {
         const { workQueue: config } = context.site.workloads;
         return { workQueue: config && planWorkQueue(config, context) };
     },
+    extendAgent: ({ site }, pool, agent) => withPasswordFile(site, pool, agent),
     listParts,
 };

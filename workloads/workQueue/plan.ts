@@ -1,5 +1,6 @@
 /** Plans the hosts of Work Queue's catalogs and of its framework. */
 import { quoteForUnit } from "../../common/formats/systemd";
+import { canSetDockerUser } from "../../site/plan/agentContainers";
 import type { InstanceContext, PlanContext } from "../../site/plan/context";
 import { enabledUnit, managedDirectory, managedFile, unitPath } from "../../site/plan/files";
 import { resolveHosts, resolveMembers } from "../../site/plan/hosts";
@@ -11,16 +12,14 @@ import type { SiteConfig } from "../../site/schema";
 import { frameworkPaths, frameworkSettings, planFramework } from "../../site/workloads/frameworkHosts";
 import { listPoolHostnames, planSharing } from "../../site/workloads/sharing";
 import { cctoolsPackage, cctoolsProgram } from "./cctools";
-import type { ConfigText } from "./program/settings";
+import { passwordFileOnAgents, workQueuePasswordSecret } from "./passwordFile";
+import { type ConfigText, usesDocker } from "./program/settings";
 import hostProgram from "./program.json";
 import type { WorkQueuePlan } from "./types";
 
 export type WorkQueueConfig = NonNullable<SiteConfig["workloads"]["workQueue"]>;
 
 const zookeeperSecret = "workqueue-zookeeper";
-
-/** Shared by managers and workers. */
-export const workQueuePasswordSecret = "workqueue-password";
 
 export const workQueueSecrets = ({ authentication }: WorkQueueConfig): SecretPlan[] =>
     [zookeeperSecret, ...(authentication ? [workQueuePasswordSecret] : [])].map((name) => ({ name, length: 32 }));
@@ -43,7 +42,7 @@ export function workQueueSettings(
         projects: config.projects,
         roles: Object.keys(config.roles).length === 0 ? undefined : config.roles,
         passwordFile: config.authentication ? passwordFile : undefined,
-        passwordFileOnAgents: config.passwordFileOnAgents,
+        passwordFileOnAgents: passwordFileOnAgents(site, config),
         pollSec: config.pollSec,
         sizes: config.sizes,
         ceiling: config.ceiling,
@@ -58,6 +57,7 @@ export function workQueueSettings(
         arguments: config.arguments,
         environment: config.environment,
         container: config.container,
+        setsDockerUser: usesDocker(config) ? canSetDockerUser(site) : undefined,
         volumes: config.volumes,
     });
 }

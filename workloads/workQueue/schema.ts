@@ -40,7 +40,7 @@ const workQueueSchema = z
             true,
         ),
         passwordFileOnAgents: absolutePath(
-            "File with this password that already exists on every agent. Docker's containerizer needs it. Default: Mesos passes the password in the workers' environment.",
+            "File from which workers read this password. `up` writes it on the agents of the site's pools; put it on other agents yourself. Default: `/etc/mesos-workers/password` with Docker's containerizer; otherwise Mesos passes the password in the workers' environment.",
         ).optional(),
         projects: nonEmptyText("Regular expression for the names of the projects that get workers.").default(".*"),
         roles: z

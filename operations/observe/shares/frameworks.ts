@@ -18,7 +18,9 @@ export async function readLeaderStatus({ kind, urls, ca, members }: SchedulerPla
     return pages.map(asObject).find(({ leads }) => leads === true);
 }
 
-export interface FrameworkShares extends Required<Pick<FrameworkStatus, "waiting" | "shares" | "clearances">> {
+export interface FrameworkShares extends Required<
+    Pick<FrameworkStatus, "waiting" | "shares" | "clearances" | "failing">
+> {
     /** Titles of the frameworks that do not say what waits. */
     readonly unread: readonly string[];
 }
@@ -34,6 +36,7 @@ export async function readFrameworkShares(plan: SitePlan): Promise<FrameworkShar
         waiting: statuses.flatMap(({ waiting = [] }) => waiting),
         shares: statuses.flatMap(({ shares = [] }) => shares),
         clearances: statuses.flatMap(({ clearances = [] }) => clearances),
+        failing: statuses.flatMap(({ failing = [] }) => failing),
         unread: statuses.flatMap(({ waiting, title }) => (waiting === undefined ? title : [])),
     };
 }

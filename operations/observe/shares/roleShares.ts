@@ -2,6 +2,7 @@
 import { roundAmount } from "../../../clients/mesos/amounts";
 import type { RoleState } from "../../../clients/mesos/state";
 import { compareNames } from "../../../common/wording";
+import type { FailingWorkers } from "../../../programs/service/failingWorkers";
 import type { FrameworkShares } from "./frameworks";
 
 export interface RoleShare {
@@ -26,6 +27,8 @@ export interface SiteShares {
     readonly roles: readonly RoleShare[];
     /** Schedulers whose waiting work is not known. */
     readonly unread: readonly string[];
+    /** @default - none */
+    readonly failing?: readonly FailingWorkers[] | undefined;
 }
 
 export function listRoleShares(

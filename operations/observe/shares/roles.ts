@@ -29,5 +29,12 @@ export async function readShares({
         ),
     ]);
     const waiting = [...apps, ...runs, ...own.waiting];
-    return roles && { roles: listRoleShares(roles, { ...own, waiting }), unread: [...unread, ...own.unread].sort() };
+    const failing = own.failing.length === 0 ? undefined : own.failing;
+    return (
+        roles && {
+            roles: listRoleShares(roles, { ...own, waiting }),
+            unread: [...unread, ...own.unread].sort(),
+            failing,
+        }
+    );
 }

@@ -2,6 +2,7 @@
 import { ERROR_LIMIT, sumResponses } from "../../../clients/discoveryReport";
 import { groupBy } from "../../../common/groupBy";
 import { formatCount, formatNames } from "../../../common/wording";
+import { describeFailures } from "../../../programs/service/failingWorkers";
 import { warnDays } from "../../../site/checks/certificates";
 import { serviceKinds } from "../../../site/serviceKinds";
 import type { BackupStatus } from "../../rescue/backupStatus";
@@ -203,6 +204,7 @@ export function problemsOf(status: Omit<SiteStatus, "problems">): string[] {
         ...pendingProblems(status),
         ...(status.autoscaler?.troubles ?? []).map((trouble) => `autoscaler: ${trouble}`),
         ...workProblems(status.work ?? []),
+        ...(status.shares?.failing ?? []).map(describeFailures),
         ...(tasks !== undefined && tasks.staging > 2 ? [`${tasks.staging} tasks are staging`] : []),
         ...expiries.flatMap(expiryProblems),
         ...backups

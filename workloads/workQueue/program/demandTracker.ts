@@ -1,6 +1,7 @@
 /** Decides which workers are missing and which hosts suit them, from the managers' queues and Mesos' updates. It has no side effects. */
 import type { Offer, TaskStatus } from "../../../clients/scheduler";
 import { groupBy } from "../../../common/groupBy";
+import type { FailingWorkers } from "../../../programs/service/failingWorkers";
 import { suggestsHostFault } from "../../../programs/service/hosts";
 import type { Placement } from "../../../programs/service/placing";
 import { isStuck, reachableTasks } from "../../../programs/service/tasks";
@@ -11,7 +12,7 @@ import type { MissingWorkers } from "./placing";
 import { ACCEPTED_MS, ProjectFaults } from "./projectFaults";
 import { managerId } from "./records";
 import { type Config, roleOfProject, rolesOf } from "./settings";
-import { couldNotRun, endedWithoutManager, wasHung, wasIncompatible } from "./task";
+import { couldNotRun, endedWithoutManager, lacksSetsid, wasHung, wasIncompatible } from "./task";
 import { describeCompatible, describeSoftware } from "./versions";
 import { chooseWorkerProgram, type ProgramConfig } from "./workerProgram";
 import { parseWorkerId, type Worker } from "./workers";
@@ -56,6 +57,8 @@ export abstract class DemandTracker extends TaskTracker<Worker, MissingWorkers> 
     private faults = new Map<string, ProjectFaults>();
     /** By project: the last worker that Mesos has ended for its memory. */
     private readonly outOfMemory = new Map<string, { readonly size: string; readonly timeMs: number }>();
+    /** Projects whose workers lack `setsid`, and so cannot finish their jobs when they are asked to leave. */
+    public readonly abruptProjects = new Set<string>();
     /** When each project without a running worker began to need one. */
     private readonly waitingSince = new Map<string, number>();
     protected readonly roleOf: (project: string) => string;
@@ -91,6 +94,7 @@ export abstract class DemandTracker extends TaskTracker<Worker, MissingWorkers> 
         }
         for (const [project, { timeMs }] of this.outOfMemory)
             if (!this.faults.has(project) || nowMs - timeMs > OUT_OF_MEMORY_MS) this.outOfMemory.delete(project);
+        for (const project of this.abruptProjects) if (!this.faults.has(project)) this.abruptProjects.delete(project);
         this.onTasksChanged(nowMs);
     }
 
@@ -114,6 +118,10 @@ export abstract class DemandTracker extends TaskTracker<Worker, MissingWorkers> 
             if (message !== undefined) messages.set(project, `${project}: ${message}`);
         }
         return messages;
+    }
+
+    public listFailing(): FailingWorkers[] {
+        return [...this.faults.values()].flatMap(({ failing }) => failing ?? []);
     }
 
     /** Projects whose manager has accepted one of our workers. */
@@ -201,13 +209,20 @@ export abstract class DemandTracker extends TaskTracker<Worker, MissingWorkers> 
             this.counters.finished += 1;
             return;
         }
+        const { id: taskId, agentId = "", project } = worker;
+        if (worker.canFinish && lacksSetsid(status)) {
+            this.abruptProjects.add(project);
+            return;
+        }
         // Workers whose manager has just ended may never have reached it. Where tasks remain, the manager still runs.
-        const hasNoWork = endedWithoutManager(status) && !this.demand.some(({ project }) => project === worker.project);
+        const hasNoWork = endedWithoutManager(status) && !this.demand.some((one) => one.project === project);
         if (status.state === "TASK_FINISHED" || hasNoWork) {
             this.counters.finished += 1;
+            this.faults.get(project)?.countEnd(undefined);
         } else if (status.state === "TASK_FAILED" || status.state === "TASK_ERROR") {
             this.counters.failed += 1;
             this.lastError = this.describeEnd(worker, describeStatus(status));
+            this.faults.get(project)?.countEnd({ project, taskId, agentId, message: describeStatus(status) });
         } else {
             this.counters.lost += 1;
         }

@@ -1,5 +1,6 @@
 /** Starts workers for the Work Queue and TaskVine managers that need them. */
 import { type FrameworkParts, type TaskDescription, TaskFramework } from "../../../programs/service/framework";
+import { describeFailures } from "../../../programs/service/failingWorkers";
 import { YieldLoop } from "../../../programs/sharing/yieldLoop";
 import type { MissingWorkers } from "./placing";
 import { QueueWatcher } from "./queueWatcher";
@@ -54,7 +55,7 @@ export class WorkQueueFramework extends TaskFramework<Worker, MissingWorkers, Wo
     }
 
     protected createTaskId({ size, project }: MissingWorkers, suffix: string): string {
-        return createWorkerId(size.name, suffix, project);
+        return createWorkerId(size.name, suffix, project, Date.now(), !this.tracker.abruptProjects.has(project));
     }
 
     protected describeTask(id: string, { project, size }: MissingWorkers): TaskDescription {
@@ -72,12 +73,17 @@ export class WorkQueueFramework extends TaskFramework<Worker, MissingWorkers, Wo
 
     private findTroubles(): string[] {
         const { catalogs, managers } = this.watcher;
+        const faults = this.tracker.describeFaults();
         return [
             ...catalogs
                 .filter(({ error }) => error !== undefined)
                 .map(({ address, error }) => `catalog ${address} does not answer: ${error}`),
             ...managers.filter(({ error }) => error !== undefined).map(({ project, error }) => `${project}: ${error}`),
-            ...this.tracker.describeFaults().values(),
+            ...faults.values(),
+            ...this.tracker
+                .listFailing()
+                .filter(({ project }) => !faults.has(project))
+                .map(describeFailures),
             ...this.tracker.describeMemoryKills(),
             ...this.yieldLoop.surveyor.listTroubles(Date.now()),
             ...this.tracker.yielding.listTroubles(Date.now()),
@@ -100,6 +106,7 @@ export class WorkQueueFramework extends TaskFramework<Worker, MissingWorkers, Wo
             misfits,
             shares: this.tracker.listShares(),
             clearances: this.tracker.yielding.listClearances(),
+            failing: this.tracker.listFailing(),
             counters,
             waits,
         };

@@ -1,15 +1,19 @@
 #!/bin/sh
 # The process that Mesos starts for a worker. Its first argument is the text of supervisor.sh, which gets the others.
 #
-# A framework can tell a task only one thing: to end within a grace period. Mesos then sends SIGTERM to all descendants of this process, and
-# to their sessions (`killtree` in src/launcher/executor.cpp). So the worker runs outside both, and the signal only asks it to leave.
+# When a task is killed, Mesos sends SIGTERM to all descendants of this process, and to their sessions (`killtree` in
+# src/launcher/executor.cpp). So the worker runs outside both, and the signal only asks it to leave. Docker signals only its first process.
 cd "${MESOS_SANDBOX:-.}" || exit 1
 export WORKER_LEAVE_FILE="$PWD/.leave"
 trap 'echo asked >"$WORKER_LEAVE_FILE"' TERM INT
 trap : USR2
 script=$1
 shift
-detach=$(command -v setsid) || echo "setsid is missing, so this worker cannot finish its jobs when it is asked to leave" >&2
+if ! detach=$(command -v setsid) && [ $$ != 1 ]; then
+    echo "setsid is missing, so this worker cannot finish its jobs when it is asked to leave" >&2
+    # The framework starts another one, of which it does not expect that.
+    [ -z "${NO_SETSID_STATUS:-}" ] || exit "$NO_SETSID_STATUS"
+fi
 (
     $detach /bin/sh -c "$script" work-queue-supervisor $$ "$@" &
     echo $! >.supervisor

@@ -42,7 +42,7 @@ export function describeOccupants(workers: readonly Worker[], facts: WorkerFacts
                     project,
                     size: sizes.get(worker.size) ?? UNKNOWN_SIZE,
                     coreSec: work.length === 0 ? lifeCoreSec(worker) : (work[rank] ?? 0),
-                    canFinish: worker.launchedMs !== undefined,
+                    canFinish: worker.canFinish,
                     isLeaving: worker.isLeaving === true,
                 }));
         });

@@ -1,5 +1,8 @@
 /** Slows down projects whose workers fail through no fault of their hosts. Other projects keep using these hosts. */
+import type { FailingWorkers } from "../../../programs/service/failingWorkers";
 
+/** Workers that must fail in a row before this is reported. */
+const MIN_FAILURES = 3;
 /** While no worker of a project works, a single one is tried this often: another host may have another version. */
 const TRIAL_INTERVAL_MS = 15_000;
 /** A worker that has run for so long has been accepted by its manager. */
@@ -21,6 +24,7 @@ export class ProjectFaults {
     private readonly failures = new Map<string, WorkerFailure>();
     private last: WorkerFailure | undefined;
     private dismissals: WorkerFailure[] = [];
+    private streak: FailingWorkers | undefined;
 
     /**
      * @param managerIds identifies the project's managers
@@ -35,6 +39,16 @@ export class ProjectFaults {
 
     public get message(): string | undefined {
         return this.last?.message;
+    }
+
+    /** The failures since a worker has last worked, if there are enough of them. */
+    public get failing(): FailingWorkers | undefined {
+        return (this.streak?.count ?? 0) >= MIN_FAILURES ? this.streak : undefined;
+    }
+
+    /** @param failure of any cause; undefined for a worker that has ended normally */
+    public countEnd(failure: Omit<FailingWorkers, "count"> | undefined): void {
+        this.streak = failure && { ...failure, count: (this.streak?.count ?? 0) + 1 };
     }
 
     public addFailure(failure: WorkerFailure): void {
@@ -55,6 +69,7 @@ export class ProjectFaults {
         if (this.dismissals.filter(({ timeMs }) => nowMs - timeMs >= NOTICE_MS).length >= MIN_DISMISSALS) {
             this.dismissals.splice(0).forEach((dismissal) => this.addFailure(dismissal));
         }
+        if (project.isServed) this.streak = undefined;
         if (project.isServed && this.last !== undefined && !isRecent(this.last)) this.last = undefined;
     }
 

@@ -90,6 +90,15 @@ export const projectWorkerSchema = z
     })
     .describe("The worker program or image of certain projects.");
 
+interface Containerized {
+    readonly container?: z.output<typeof containerSchema> | undefined;
+}
+
+/** Whether the workers of any project run in Docker. */
+export const usesDocker = (
+    config: Containerized & { readonly projectWorkers?: readonly Containerized[] | undefined },
+): boolean => [config, ...(config.projectWorkers ?? [])].some(({ container }) => container?.containerizer === "docker");
+
 /** Arguments of `work_queue_worker` that the framework sets. */
 const RESERVED_ARGUMENTS = [
     ...["-C", "-M", "-N", "-P", "-t", "-s"],
@@ -130,12 +139,13 @@ const schema = z
         arguments: z.array(z.string()).default([]),
         environment: z.record(variableSchema, z.string()).default({}),
         container: containerSchema.optional(),
+        /** Whether all agents have the wrapper with which Docker runs a task as its user. */
+        setsDockerUser: z.boolean().default(false),
         volumes: z.array(volumeSchema).default([]),
     })
     .superRefine((config, context) => {
         const addFault = faultsTo(context);
         const { sizes, passwordFile, passwordFileOnAgents, projectWorkers } = config;
-        const usesDocker = [config, ...projectWorkers].some(({ container }) => container?.containerizer === "docker");
         checkCredential(config, addFault);
         sizes.forEach(({ name }, index) => {
             if (sizes.findIndex((size) => size.name === name) !== index) {
@@ -145,7 +155,7 @@ const schema = z
         if (passwordFileOnAgents !== undefined && passwordFile === undefined) {
             addFault(["passwordFile"], "required with passwordFileOnAgents: the framework needs the password too");
         }
-        if (passwordFile !== undefined && passwordFileOnAgents === undefined && usesDocker) {
+        if (passwordFile !== undefined && passwordFileOnAgents === undefined && usesDocker(config)) {
             addFault(
                 ["passwordFileOnAgents"],
                 "required with Docker's containerizer, which shows variables in the process list; or use the containerizer mesos",

@@ -64,7 +64,7 @@ wait_for_notice() {
     done
 }
 
-# At the deadline, Mesos kills its task.
+# An eviction ends its task.
 wait_for_jobs() {
     list_jobs
     begun=$folders busy=$folders suspended='' warned=''
@@ -109,7 +109,9 @@ if [ -e .left ]; then
     echo "the worker has left; see leaving.log"
     exit 0
 fi
-if [ $status -eq 0 ] && ! grep -q "^connected to manager" worker.log; then
+if [ $status -eq 0 ] && grep -q "^connected to manager" worker.log; then exit 0; fi
+tail -n 4 worker.log >&2
+if [ $status -eq 0 ]; then
     echo "the worker has never reached its manager" >&2
     exit "$NO_MANAGER_STATUS"
 fi

@@ -1,10 +1,11 @@
 /** A worker as a Mesos task. */
 import { createHash } from "node:crypto";
-import { killPolicy, type TaskStatus } from "../../../clients/scheduler";
+import type { TaskStatus } from "../../../clients/scheduler";
 import { quoteForShell } from "../../../common/formats/shell";
 import { containerInfo } from "../../../programs/service/containers";
 import type { TaskDescription } from "../../../programs/service/framework";
 import { LEAVING } from "../../../programs/service/jobNotices";
+import { NOTICE_SETTINGS } from "../../../programs/sharing/notices";
 import mesosTaskScript from "./mesosTask.sh";
 import type { Config } from "./settings";
 import type { Size } from "./sizes";
@@ -12,9 +13,8 @@ import supervisorScript from "./supervisor.sh";
 import { DEBIAN, incompatibleReleases, type Software, type System } from "./versions";
 import { HUNG_SEC, WATCHDOGS } from "./watchdogs";
 import { chooseWorkerProgram } from "./workerProgram";
+import { parseWorkerId } from "./workers";
 
-/** When Mesos itself ends a worker. The framework's notices have their own grace periods. */
-const GRACE_SEC = 10;
 /** Lives of workers differ by up to this part. */
 const LIFE_SPREAD = 0.2;
 const PASSWORD = "WORK_QUEUE_PASSWORD";
@@ -49,6 +49,8 @@ const INCOMPATIBLE_STATUS = 76;
 
 /** Exit status when the worker hangs. */
 const HUNG_STATUS = 77;
+/** Exit status of a worker that is expected to finish its jobs when it leaves, and could not. */
+const NO_SETSID_STATUS = 78;
 
 const exitedWith = ({ state, message = "" }: TaskStatus, ...statuses: number[]): boolean =>
     state === "TASK_FAILED" && statuses.includes(Number(/status (\d+)\b/.exec(message)?.[1]));
@@ -58,6 +60,8 @@ export const endedWithoutManager = (status: TaskStatus): boolean => exitedWith(s
 export const wasIncompatible = (status: TaskStatus): boolean => exitedWith(status, INCOMPATIBLE_STATUS);
 
 export const wasHung = (status: TaskStatus): boolean => exitedWith(status, HUNG_STATUS);
+
+export const lacksSetsid = (status: TaskStatus): boolean => exitedWith(status, NO_SETSID_STATUS);
 
 /** The image or the program is missing, or the program has refused its arguments (1) or crashed (139). */
 export const couldNotRun = (status: TaskStatus): boolean =>
@@ -93,10 +97,10 @@ function environmentVariables({ environment, passwordFileOnAgents }: Config, pas
 
 function containerOf(
     container: Config["container"],
-    { volumes, passwordFileOnAgents: path }: Config,
+    { volumes, passwordFileOnAgents: path, setsDockerUser }: Config,
 ): object | undefined {
     const passwordMount = path === undefined ? [] : [{ host_path: path, container_path: path, mode: "RO" as const }];
-    return containerInfo(container, volumes, passwordMount);
+    return containerInfo(container && { ...container, setsDockerUser }, volumes, passwordMount);
 }
 
 /** @param password of the managers */
@@ -113,28 +117,27 @@ export function describeWorkerTask(
     const workspace = system === "TaskVine" ? "workspace" : ".";
     const incompatible = manager === undefined ? "" : incompatibleReleases(manager).join(" ");
     const life = config.lifeSec === undefined ? "" : String(workerLifeSec(id, config.lifeSec));
+    const canFinish = parseWorkerId(id)?.canFinish === true;
+    const words = [
+        ...[
+            "/bin/sh",
+            "-c",
+            `NO_SETSID_STATUS=${canFinish ? NO_SETSID_STATUS : ""}\n${MESOS_TASK}`,
+            "work-queue-worker",
+        ],
+        ...[SUPERVISOR, life, workspace, incompatible, String(size.memMiB), String(config.idleSec + HUNG_SEC)],
+        ...workerArguments(project, size, config, system),
+    ];
     return {
         name: `worker ${size.name} for ${project}`,
         command: {
-            shell: false,
-            value: "/bin/sh",
-            arguments: [
-                "sh",
-                "-c",
-                MESOS_TASK,
-                "work-queue-worker",
-                SUPERVISOR,
-                life,
-                workspace,
-                incompatible,
-                String(size.memMiB),
-                String(config.idleSec + HUNG_SEC),
-                ...workerArguments(project, size, config, system),
-            ],
+            // Without a shell, Docker's containerizer would append the words to the image's entry point (src/docker/docker.cpp).
+            shell: true,
+            value: `exec ${words.map(quoteForShell).join(" ")}`,
             user: config.user,
-            environment: { variables: environmentVariables(config, password) },
+            environment: { variables: [...environmentVariables(config, password), NOTICE_SETTINGS.variable] },
         },
-        kill_policy: killPolicy(GRACE_SEC),
+        kill_policy: NOTICE_SETTINGS.killPolicy,
         labels: {
             labels: [
                 { key: "work-queue-project", value: project },

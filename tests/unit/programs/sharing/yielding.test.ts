@@ -255,6 +255,14 @@ test("workers finish and leave for a drain and for maintenance, except old ones 
     ]);
 });
 
+test("at the deadline of a drain, all of its workers are evicted", () => {
+    const site = new Site([[5], [5]], { filling: undefined, takesTurns: false });
+    site.start("0", { canFinish: false });
+    site.start("0", { isLeaving: true });
+    site.troubles = { "0": "draining" };
+    expect(site.review().map(({ kind, occupant }) => `${kind} ${occupant.agentId}`)).toEqual(Array(3).fill("evict 0"));
+});
+
 test("a survey does not take silence, or hidden roles, for an empty answer", async () => {
     const read = jest
         .fn()

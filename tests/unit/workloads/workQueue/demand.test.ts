@@ -25,7 +25,14 @@ const GPU = size("gpu", 4, 8000, 1);
 const SIZES = [SMALL, GPU, LARGE];
 
 const workers = (count: number, project: string, { name }: Size, state: Worker["state"] = "running"): Worker[] =>
-    Array.from({ length: count }, (_, index) => ({ id: String(index), project, size: name, state, since: 0 }));
+    Array.from({ length: count }, (_, index) => ({
+        id: String(index),
+        project,
+        size: name,
+        state,
+        since: 0,
+        canFinish: true,
+    }));
 
 function backlog(project: string, groups: readonly (readonly [number, TaskSize])[], coresConnected = 0): ProjectTasks {
     const count = groups.reduce((sum, [each]) => sum + each, 0);

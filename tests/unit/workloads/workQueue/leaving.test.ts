@@ -37,7 +37,7 @@ function startWorker(
         isVine ? toManager(RECORDS.vine716) : undefined,
     );
     const env = { ...process.env, MESOS_SANDBOX: bed.path(name), BED: bed.dir };
-    const task = spawn("/bin/sh", command?.arguments?.slice(1) ?? [], {
+    const task = spawn("/bin/sh", ["-c", command?.value ?? ""], {
         env,
         stdio: "ignore",
         detached: true,

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import type { TaskDescription } from "../../../../programs/service/framework";
 import { readZooKeeperDigest } from "../../../../programs/service/secrets";
 import { BadConfiguration } from "../../../../programs/service/settings";
+import { NOTICE_SETTINGS } from "../../../../programs/sharing/notices";
 import { readPassword } from "../../../../workloads/workQueue/program/main";
 import { projectPattern, readConfig, roleOfProject, rolesOf } from "../../../../workloads/workQueue/program/settings";
 import type { Size } from "../../../../workloads/workQueue/program/sizes";
@@ -15,6 +16,7 @@ import {
     workerLifeSec,
     describeWorkerTask,
 } from "../../../../workloads/workQueue/program/task";
+import { createWorkerId } from "../../../../workloads/workQueue/program/workers";
 import { createConfig, MINIMUM, RECORDS, toManager, VERSION_TEXTS } from "./samples";
 
 function findFaults(text: string): readonly string[] {
@@ -157,24 +159,27 @@ describe("the task", () => {
     test("runs as the configured user, with the configured environment", () => {
         const task = createTask({ environment: { LANG: "C" } });
         expect(task.command).toMatchObject({
-            shell: false,
+            shell: true,
             user: "wq",
-            environment: { variables: [{ name: "LANG", value: "C" }] },
+            environment: { variables: [{ name: "LANG", value: "C" }, NOTICE_SETTINGS.variable] },
         });
         expect(task.container).toBeUndefined();
     });
     test("receives the password in a plain variable, which reaches no executor's arguments", () => {
         const task = createTask({ passwordFile: "/etc/pw" }, "tops3cret\n");
-        expect(task.command?.arguments?.join()).not.toContain("tops3cret");
-        expect(task.command?.environment?.variables).toEqual([{ name: "WORK_QUEUE_PASSWORD", value: "tops3cret\n" }]);
-        expect(task.command?.arguments).toEqual(expect.arrayContaining(["-P", ".work-queue-password"]));
+        expect(task.command?.value).not.toContain("tops3cret");
+        expect(task.command?.environment?.variables).toEqual([
+            { name: "WORK_QUEUE_PASSWORD", value: "tops3cret\n" },
+            NOTICE_SETTINGS.variable,
+        ]);
+        expect(task.command?.value).toContain(" -P .work-queue-password");
     });
     test("does not receive a password that is on the agents", () => {
         const task = createTask(
             { passwordFile: "/etc/pw", passwordFileOnAgents: "/etc/wq/pw", container: { image: "i" } },
             "tops3cret",
         );
-        expect(task.command?.environment?.variables).toEqual([]);
+        expect(task.command?.environment?.variables).toEqual([NOTICE_SETTINGS.variable]);
         expect(task.container).toMatchObject({ volumes: [{ host_path: "/etc/wq/pw", mode: "RO" }] });
     });
     test.each([
@@ -189,8 +194,9 @@ describe("the task", () => {
             writeFileSync(worker, `#!/bin/sh\n${body}\n`);
             chmodSync(worker, 0o755);
             const { command } = createTask({ worker });
-            const [, ...args] = command?.arguments ?? [];
-            const { status } = spawnSync(command?.value ?? "", args, { env: { ...process.env, MESOS_SANDBOX: dir } });
+            const { status } = spawnSync("/bin/sh", ["-c", command?.value ?? ""], {
+                env: { ...process.env, MESOS_SANDBOX: dir },
+            });
             expect(status).toBe(expected);
         } finally {
             rmSync(dir, { recursive: true });
@@ -220,13 +226,35 @@ describe("the task", () => {
                 undefined,
                 toManager(RECORDS[manager]),
             );
-            const { status } = spawnSync("/bin/sh", command?.arguments?.slice(1) ?? [], {
+            const { status } = spawnSync("/bin/sh", ["-c", command?.value ?? ""], {
                 env: { ...process.env, MESOS_SANDBOX: dir },
             });
             expect(status).toBe(expected);
             // vine_worker would delete the sandbox.
             if (status === 0)
                 expect(readFileSync(join(dir, "worker.log"), "utf8")).toContain(isVine ? "-s workspace" : "-s .");
+        } finally {
+            rmSync(dir, { recursive: true });
+        }
+    });
+    test.each([
+        [true, 78, "setsid is missing"],
+        [false, 3, "the worker's last words"],
+    ])("without setsid, and expected to finish its jobs (%p), ends with %d and says why", (canFinish, status, text) => {
+        const dir = mkdtempSync(join(tmpdir(), "worker-"));
+        try {
+            const worker = join(dir, "worker");
+            writeFileSync(worker, `#!/bin/sh\necho "the worker's last words"; exit 3\n`, { mode: 0o755 });
+            spawnSync("/bin/sh", ["-c", 'for name in sleep tail grep; do ln -s "$(command -v $name)" .; done'], {
+                cwd: dir,
+            });
+            const config = createConfig({ worker });
+            const id = createWorkerId("small", "1", "p", Date.now(), canFinish);
+            const { command } = describeWorkerTask(id, "p", config.sizes[0] as Size, config);
+            const result = spawnSync("/bin/sh", ["-c", command?.value ?? ""], {
+                env: { PATH: dir, MESOS_SANDBOX: dir },
+            });
+            expect([result.status, result.stderr.toString()]).toEqual([status, expect.stringContaining(text)]);
         } finally {
             rmSync(dir, { recursive: true });
         }
@@ -238,7 +266,7 @@ describe("the task", () => {
             { projects: ".*", worker: "other" },
         ];
         const { command, container } = createTask({ container: { image: "old" }, projectWorkers });
-        expect(command?.arguments).toContain("/new/worker");
+        expect(command?.value).toContain(" /new/worker ");
         expect(container).toMatchObject({ docker: { image: "new" } });
     });
     test("ends an idle worker on SIGTERM, and waits for it", () => {
@@ -250,7 +278,7 @@ describe("the task", () => {
             chmodSync(worker, 0o755);
             const { command } = createTask({ worker });
             const script = `"$@" & p=$!; while ! grep -q connected worker.log 2>/dev/null; do sleep 0.05; done; kill $p; wait $p; s=$?; cat said; exit $s`;
-            const args = ["-c", script, "outer", command?.value ?? "", ...(command?.arguments ?? []).slice(1)];
+            const args = ["-c", script, "outer", "/bin/sh", "-c", command?.value ?? ""];
             const { status, stdout } = spawnSync("/bin/sh", args, {
                 cwd: dir,
                 env: { ...process.env, MESOS_SANDBOX: dir },
@@ -274,9 +302,10 @@ for sec in ${tasks}; do sleep $sec & task=$!; wait $task; echo done $sec >>event
             writeFileSync(worker, `#!/bin/sh\n${body}\n`);
             chmodSync(worker, 0o755);
             const { command } = createTask({ worker, lifeSec });
-            const [, ...args] = command?.arguments ?? [];
             const began = Date.now();
-            const { status } = spawnSync(command?.value ?? "", args, { env: { ...process.env, MESOS_SANDBOX: dir } });
+            const { status } = spawnSync("/bin/sh", ["-c", command?.value ?? ""], {
+                env: { ...process.env, MESOS_SANDBOX: dir },
+            });
             const events = readFileSync(join(dir, "events"), "utf8").trim().split("\n");
             return { status, events, sec: (Date.now() - began) / 1000 };
         } finally {
@@ -294,7 +323,12 @@ for sec in ${tasks}; do sleep $sec & task=$!; wait $task; echo done $sec >>event
         expect(createTask({ volumes, container: { image: "alisw/slc9-builder", privileged: true } }).container).toEqual(
             {
                 type: "DOCKER",
-                docker: { image: "alisw/slc9-builder", privileged: true, network: "HOST" },
+                docker: {
+                    image: "alisw/slc9-builder",
+                    privileged: true,
+                    network: "HOST",
+                    parameters: [{ key: "stop-signal", value: "SIGTERM" }],
+                },
                 volumes: [
                     { host_path: "/cvmfs", container_path: "/cvmfs", mode: "RO" },
                     { host_path: "/scratch", container_path: "/data", mode: "RW" },

@@ -51,6 +51,26 @@ test("pools limit the hosts, and a host closes one drainGraceSec before its main
     ]);
 });
 
+test.each([undefined, "/etc/wq-password"])(
+    "Docker workers run as their user, who finds the password (%s) on their agents",
+    (declared) => {
+        const { plan, settings } = planModel({
+            [`${queue} pools`]: ["relval"],
+            [`${queue} container`]: { image: "sim:1" },
+            [`${queue} passwordFileOnAgents`]: declared,
+            "pools relval containerizers": ["docker", "mesos"],
+        });
+        const path = declared ?? "/etc/mesos-workers/password";
+        expect(settings).toMatchObject({ passwordFileOnAgents: path, setsDockerUser: true });
+        const file = { secrets: ["workqueue-password"], mode: "0600", owner: settings.user };
+        for (const { name, agents } of plan.pools)
+            for (const { files, units } of agents) {
+                expect(files[path]).toEqual(name === "relval" ? expect.objectContaining(file) : undefined);
+                expect(JSON.stringify(units)).not.toContain(path);
+            }
+    },
+);
+
 test.each<[Tree, RegExp]>([
     [{ [`${queue} pools`]: ["relvl"] }, /WORKQUEUE_POOL.*relval/],
     [{ [`${queue} filling roles`]: ["builds"] }, /no workers run in this role/],

@@ -145,11 +145,6 @@ test.each<[string, Record<string, unknown>, string]>([
         { [`${queue} environment`]: { API_TOKEN: "x" } },
         "WORKQUEUE_CONFIG workloads.workQueue.environment.API_TOKEN",
     ],
-    [
-        "a password for Docker's containerizer",
-        { [`${queue} container`]: { image: "i" } },
-        "WORKQUEUE_CONFIG workloads.workQueue.passwordFileOnAgents",
-    ],
     ["the masters' port", { [`${queue} port`]: 5050 }, "PORT_CLASH workloads.workQueue.port"],
     ["ZooKeeper's port", { [`${queue} catalog port`]: 2181 }, "PORT_CLASH workloads.workQueue.catalog.port"],
     ["two campaigns on one port", { [`${pilot} port`]: 9123 }, "PORT_CLASH workloads.productions.pilot.port"],

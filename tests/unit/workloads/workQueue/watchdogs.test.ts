@@ -36,7 +36,7 @@ function startTask(body: string, group?: MemoryGroup) {
     const worker = join(dir, "worker");
     writeFileSync(worker, `#!/bin/sh\necho connected to manager\n${body}\n`, { mode: 0o755 });
     const { command } = describeWorkerTask("small.1.p", "p", SIZE, createConfig({ worker, idleSec: 1 }));
-    const [, ...args] = command?.arguments ?? [];
+    const args = ["-c", command?.value ?? ""];
     const child = spawn("/bin/sh", group?.wrap(["/bin/sh", ...args]) ?? args, {
         env: { ...process.env, MESOS_SANDBOX: dir },
         stdio: "ignore",

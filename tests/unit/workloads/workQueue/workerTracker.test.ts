@@ -245,13 +245,38 @@ describe("workers", () => {
                 size: "small",
                 project,
                 launchedMs: expect.closeTo(Date.now(), -5) as number,
+                canFinish: true,
             });
             expect(parseWorkerId(`small.0a1b2c3d4e.${encodeURIComponent(project)}`)).toEqual({
                 size: "small",
                 project,
+                canFinish: false,
+            });
+            // Version 1.3
+            expect(parseWorkerId(`small.0a1b2c3d4f-tr2ab0.${encodeURIComponent(project)}`)).toMatchObject({
+                project,
+                canFinish: false,
             });
         }
         expect(["x", "a.b", "a..c", "a.b.%"].map(parseWorkerId)).toEqual([undefined, undefined, undefined, undefined]);
+    });
+    test("that fail in a row are reported, until one works", () => {
+        const tracker = createTracker();
+        tracker.setBacklogs([backlog("p", 4)], 0);
+        const ids = launch(tracker, [offer("a", 4)], 0);
+        const counts = ids.map((id, index) => {
+            const message = "Container exited with status 2";
+            tracker.updateTask(index < 3 ? status(id, "TASK_FAILED", { message }) : status(id, "TASK_FINISHED"), 1);
+            return tracker.listFailing().map(({ count, taskId, agentId }) => [count, taskId, agentId]);
+        });
+        expect(counts).toEqual([[], [], [[3, ids[2], "agent-a"]], []]);
+    });
+    test("without setsid are no failures, and their project gets workers that are not asked to finish", () => {
+        const tracker = createTracker();
+        tracker.setBacklogs([backlog("p", 4)], 0);
+        for (const id of launch(tracker, [offer("a", 4)], 0))
+            tracker.updateTask(status(id, "TASK_FAILED", { message: "Command exited with status 78" }), 1);
+        expect([tracker.listFailing(), tracker.avoidedHosts(2), [...tracker.abruptProjects]]).toEqual([[], [], ["p"]]);
     });
     test("are forgotten when Mesos does not know them; running tasks that are no workers are killed", () => {
         const tracker = createTracker();
