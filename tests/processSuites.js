@@ -22,6 +22,7 @@ module.exports = [
     "unit/workloads/campaigns/grid",
     "unit/workloads/campaigns/isolation",
     "unit/workloads/campaigns/owner",
+    "unit/workloads/campaigns/pipes",
     "unit/workloads/campaigns/released",
     "unit/workloads/campaigns/run",
     "unit/workloads/campaigns/search",

@@ -2,6 +2,7 @@
 import { editDistance } from "../../common/nearest";
 import type { Report } from "../../site/checks/report";
 import { listQuotedVariables, PLACEHOLDERS, RELEASE_PLACEHOLDERS } from "./program/placeholders";
+import { listPipelines } from "./program/shellSyntax";
 import type { Stage } from "./program/stages";
 
 const ALL_PLACEHOLDERS = [...Object.values(PLACEHOLDERS).flat(), ...RELEASE_PLACEHOLDERS];
@@ -15,6 +16,13 @@ const resembles = (word: string, placeholder: string): boolean =>
     (word.length >= 2 && placeholder.startsWith(word)) ||
     word.startsWith(placeholder) ||
     word.endsWith(`_${placeholder}`);
+
+/** Unquoted lists in braces that look like data, as in `{"a":1,"b":2}` or `--range={1,5}`. Dash leaves them as they are, and bash does not. */
+function listSplitWords(command: string): string[] {
+    const words = listPipelines(command)?.flatMap(({ commands }) => commands.flatMap((simple) => simple.words)) ?? [];
+    const notSplit = /\\.|'[^']*'|"(?:\\.|[^"\\])*"|\$\{[^}]*\}|\$\(.*\)|\{\w+\}/gs;
+    return words.flatMap(({ text }) => (/=\{.*,.*\}|\{.*:.*,.*\}/.test(text.replace(notSplit, "x")) ? text : []));
+}
 
 /** @param path of the command in the stack file */
 export function checkCommand(path: string, { kind, command }: Stage, hasRelease: boolean, report: Report): void {
@@ -44,4 +52,9 @@ export function checkCommand(path: string, { kind, command }: Stage, hasRelease:
                 value: command,
                 fix: `write {${name}}, which works inside any quotes`,
             });
+    for (const word of listSplitWords(command))
+        report.addWarning("CAMPAIGN_BRACES", path, `bash makes several words of ${word}`, {
+            value: command,
+            fix: "put it in quotes, or write the words one by one",
+        });
 }

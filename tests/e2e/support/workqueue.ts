@@ -160,6 +160,7 @@ export async function everyResultOnce(jobs: number): Promise<void> {
     const status = await campaign("production");
     expect(status?.summary?.production).toMatchObject({
         jobs,
+        eventsAskedOfDoneJobs: jobs * EVENTS,
         eventsMade: jobs * EVENTS,
         eventsAsked: jobs * EVENTS,
     });

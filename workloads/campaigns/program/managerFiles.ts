@@ -21,6 +21,7 @@ import record from "./campaign_manager/record.py";
 import retries from "./campaign_manager/retries.py";
 import run from "./campaign_manager/run.py";
 import summary from "./campaign_manager/summary.py";
+import shellScript from "./shell.sh";
 import taskScript from "./task.sh";
 
 const modules = {
@@ -51,4 +52,5 @@ export function installManager(folder: string): void {
     mkdirSync(target, { recursive: true });
     for (const [name, text] of Object.entries(modules)) writeText(join(target, `${name}.py`), text);
     writeText(join(target, "task.sh"), taskScript);
+    writeText(join(target, "shell.sh"), shellScript);
 }

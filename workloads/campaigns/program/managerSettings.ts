@@ -1,7 +1,10 @@
 /** A campaign's settings as the manager takes them: checked, with all defaults, and with compiled commands. */
-import { basename } from "node:path";
+import { isUtf8 } from "node:buffer";
+import { readFileSync } from "node:fs";
+import { basename, join } from "node:path";
 import { LEAVING, OUT_OF_MEMORY } from "../../../programs/service/jobNotices";
 import { credentialCopy } from "./credentials";
+import { type GuardedCommand, guardPipes } from "./pipes";
 import { compileCommand, listPlaceholders } from "./placeholders";
 import { type Assignment, type Campaign, type Production, projectOf, type Work } from "./settings";
 import { listStages, resultSuffix, type Stage } from "./stages";
@@ -9,7 +12,7 @@ import { listStages, resultSuffix, type Stage } from "./stages";
 /** Work Queue looks through all its tasks at each step. */
 const VALIDATION_WINDOW = 1000;
 
-interface ManagerStage extends Omit<Stage, "outputs"> {
+interface ManagerStage extends Omit<Stage, "outputs">, Pick<GuardedCommand, "scripts"> {
     readonly placeholders: readonly string[];
     readonly parts: readonly string[];
     /** `{output}` comes first. */
@@ -34,12 +37,22 @@ export interface ManagerSettings extends Omit<Campaign, "work" | "assignment">, 
     readonly leavingNotice: string;
 }
 
-const compileStage = (stage: Stage, hasRelease: boolean): ManagerStage => ({
-    ...stage,
-    placeholders: listPlaceholders(stage.command, hasRelease),
-    parts: compileCommand(stage.command, hasRelease),
-    outputs: ["{output}", ...stage.outputs].map((file) => ({ file, suffix: resultSuffix(file, stage.extension) })),
-});
+function compileStage(stage: Stage, { work, assignment }: Campaign, runFolder: string): ManagerStage {
+    const readScript = (name: string): string | undefined => {
+        if (!work.files.some((file) => basename(file) === name)) return undefined;
+        const content = readFileSync(join(runFolder, name));
+        return isUtf8(content) ? content.toString() : undefined;
+    };
+    const { text, scripts } = guardPipes(stage.command, { verdict: stage.verdict, readScript });
+    const hasRelease = assignment !== undefined;
+    return {
+        ...stage,
+        placeholders: listPlaceholders(stage.command, hasRelease),
+        parts: compileCommand(text, hasRelease),
+        scripts,
+        outputs: ["{output}", ...stage.outputs].map((file) => ({ file, suffix: resultSuffix(file, stage.extension) })),
+    };
+}
 
 export function toManagerSettings(campaign: Campaign, runFolder: string): ManagerSettings {
     const { work, assignment, ...service } = campaign;
@@ -49,7 +62,7 @@ export function toManagerSettings(campaign: Campaign, runFolder: string): Manage
         kind,
         retries,
         project: projectOf(campaign),
-        stages: listStages(work).map((stage) => compileStage(stage, assignment !== undefined)),
+        stages: listStages(work).map((stage) => compileStage(stage, campaign, runFolder)),
         assignment: assignment && {
             release: assignment.release,
             tarball: assignment.tarball,

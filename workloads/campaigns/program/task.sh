@@ -8,7 +8,7 @@
 if ! kill -0 -$$ 2>/dev/null && command -v setsid >/dev/null; then exec setsid sh _task.sh; fi
 
 exec >>_log 2>&1
-mkdir -p _out results logs || exit
+mkdir -p _out _pipes results logs || exit
 
 # A worker that is leaving takes no new job. This process fills the place, and the manager submits the job again when it reads the line.
 if [ -e "${WORKER_LEAVE_FILE:-}" ]; then
@@ -84,20 +84,19 @@ _unpack_release() {
     rm -f "$1"
 }
 
-# FOLDER. The script of a tarball finds its folder by a variable that only bash sets.
-_load_release() {
-    # shellcheck disable=SC2034,SC3028
-    [ -n "${BASH_VERSION:-}" ] || BASH_SOURCE=$1/env.sh
-    . "$1/env.sh" || _fail 74 "the release's $1/env.sh could not be loaded"
-}
-
-# [RELEASE]. Only the command gets the release's environment, whose libraries could break the transfers.
+# SHELL [RELEASE]. Only the command gets the release's environment, whose libraries could break the transfers.
 _run_command() {
-    (
-        [ $# -eq 0 ] || _load_release "$1"
-        set -e
-        . ./_command.sh
-    )
+    _shell=$1
+    shift
+    # shellcheck disable=SC2028
+    if [ "$_shell" = sh ] || ! command -v bash >/dev/null; then
+        sh _shell.sh "$@"
+    elif [ "$(echo '\t')" = '\t' ]; then
+        bash _shell.sh "$@"
+    else
+        # Commands that were written for dash expect `echo` to interpret backslashes.
+        bash -O xpg_echo _shell.sh "$@"
+    fi
     _status=$?
 }
 

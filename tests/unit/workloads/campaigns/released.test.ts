@@ -28,7 +28,11 @@ campaignTest("a finished production keeps its summary, even without its results"
     const [summary, digests] = [bed.summary(), bed.read("results.sha256")];
     rmSync(bed.current("results"), { recursive: true });
     expect((await bed.run(work)).state).toBe("passed");
-    expect([bed.summary(), bed.read("results.sha256"), bed.starts()]).toEqual([summary, digests, []]);
+    expect([bed.summary(), bed.read("results.sha256"), bed.starts()]).toEqual([
+        { ...summary, production: { ...summary.production, eventsAskedOfDoneJobs: 15 } },
+        digests,
+        [],
+    ]);
 });
 
 campaignTest("its recorded digests reveal a shortened result, and it takes more jobs", async (bed) => {
@@ -62,8 +66,9 @@ campaignTest("a paused production of version 1.3 stays paused, and then continue
     expect(finished).toHaveLength(8);
     await bed.start({ ...work, files: work.files.map((file) => bed.path(file)) }, { name: "pilot" });
     await bed.until(({ state }) => state === "paused");
-    bed.addWorker();
+    // It began in sh, so no command may run in bash.
+    bed.addWorker("a", 2, { BASH_ENV: bed.write("on-bash", "[ $0 != _shell.sh ] || echo bash >>$BED/starts") });
     await bed.post("resume");
     await bed.until(() => bed.listResults().includes("job-000009.out"));
-    expect(readTimes()).toEqual(times);
+    expect([readTimes(), bed.starts()]).toEqual([times, []]);
 });

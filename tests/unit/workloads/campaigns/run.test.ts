@@ -21,7 +21,7 @@ for (const installation of installations) {
             expect(bed.summary()).toEqual({ name: "test", kind: "production", ...status.summary });
             expect(bed.summary()).toMatchObject({
                 hosts: { a: 5 },
-                production: { jobs: 5, eventsAsked: 15, eventsMade: 15, seeds: [101, 105] },
+                production: { jobs: 5, eventsAsked: 15, eventsAskedOfDoneJobs: 15, eventsMade: 15, seeds: [101, 105] },
             });
             expect(spawnSync("sha256sum", ["-c", "results.sha256"], { cwd: bed.current() }).status).toBe(0);
             expect(await bed.get("metrics")).toContain('campaign_tasks{campaign="test",state="done"} 5');

@@ -125,3 +125,12 @@ test("warns about two campaigns in one folder of one host", () => {
     expect(listWarnings(shared)).toMatchObject([{ code: "CAMPAIGN_DIR" }]);
     expect(listWarnings({ ...shared, [`${pass1} host`]: "mesos1" })).toEqual([]);
 });
+
+test.each([
+    [String.raw`echo {\"seed\":{seed},\"n\":1} >{output}`, 1],
+    ["sim --range={{seed},5} {output}", 1],
+    [`sim --range='{1,5}' -o={output},{seed} "{a:1,b:2}"; cp card{,.old}; awk '{a=1,2}'`, 0],
+])("braces that dash kept together get a warning: %s", (command, count) => {
+    const codes = listWarnings({ [`${pilot} command`]: command }).map(({ code }) => code);
+    expect(codes).toEqual(Array(count).fill("CAMPAIGN_BRACES"));
+});

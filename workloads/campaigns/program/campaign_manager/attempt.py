@@ -16,6 +16,8 @@ from .plan import Json
 OUT_OF_MEMORY = "out of memory"
 MAX_CAUSE_CHARS = 300
 NOTICE_SEARCH_BYTES = 2**20
+# Bash quotes a command that has crashed, with what pipes.ts has added.
+GUARDED_COMMAND = re.compile(r"\( _pipe_enter && :; (.*) \)")
 
 
 class Attempt:
@@ -120,5 +122,5 @@ class Attempt:
             return outcome.error, outcome.error
         status = f"exit status {outcome.status}"
         plain = "".join(filter(str.isprintable, re.sub(r"\x1b\[[\d;]*m", "", "".join(lines[-1:])).replace("\t", " ")))
-        line = plain.strip()[:MAX_CAUSE_CHARS]
+        line = GUARDED_COMMAND.sub(r"\1", plain).strip()[:MAX_CAUSE_CHARS]
         return f"{status}: {line}" if line else status, status + re.sub(r"0x[0-9a-f]+|\d+", "#", f" {line}")

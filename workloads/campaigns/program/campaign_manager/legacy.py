@@ -82,3 +82,11 @@ def take_over(flow: Flow) -> None:
     for path in glob.glob("_credential-*") + list(FINAL_FILES if record.count("queued", "blocked") else []):
         files.remove(path)
     logging.info("took over %d finished tasks from makeflow's logs", record.count("done"))
+
+
+def keep_shell(flow: Flow) -> None:
+    """Versions up to 1.3 ran commands in sh. Those with results stay there, so that no run mixes two shells."""
+    record = flow.record
+    if "commandsForSh" not in record.facts:
+        begun = {step.stage["command"] for step in flow.plan.steps if record.count("done", keys=step.keys)}
+        record.set_fact("commandsForSh", sorted(begun))

@@ -10,7 +10,7 @@ from .files import INCOMING, UNSENT, Result
 from .flow import Flow
 from .plan import STEP, Input, Json, Plan, is_url
 
-TASK_SCRIPT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "task.sh")
+SCRIPTS = os.path.dirname(os.path.abspath(__file__))
 PROBE_ID = "probe"
 # In a task's folder.
 RELEASE, TARBALL, REFERENCE = "_release", "_release.tar.gz", "_reference"
@@ -23,7 +23,7 @@ def call(*words: object) -> str:
 def create_order(task_id: str, stage: Json, steps: List[str], sent: Dict[str, str]) -> Order:
     texts = {"_steps.sh": "\n".join([*steps, ""])}
     log, folder = logs.live_path(task_id), f"{INCOMING}/{task_id}"
-    return Order(stage["name"], stage["resources"], texts, {}, {"_task.sh": TASK_SCRIPT, **sent}, log, folder)
+    return Order(stage["name"], stage["resources"], texts, {}, {"_task.sh": f"{SCRIPTS}/task.sh", **sent}, log, folder)
 
 
 def order_probe(on_workers: Json) -> Order:
@@ -54,12 +54,12 @@ def locate_release(plan: Plan) -> str:
     return RELEASE if "tarball" in plan.assignment else str(plan.assignment["release"]["location"])
 
 
-def list_running_steps(plan: Plan) -> List[str]:
+def list_running_steps(plan: Plan, shell: str) -> List[str]:
     copy = call("_make_private", *plan.settings["files"])
     if not plan.assignment:
-        return [copy, "_run_command"]
+        return [copy, call("_run_command", shell)]
     unpack = [call("_unpack_release", TARBALL, RELEASE)] if "tarball" in plan.assignment else []
-    return [copy, *unpack, call("_run_command", locate_release(plan))]
+    return [copy, *unpack, call("_run_command", shell, locate_release(plan))]
 
 
 def format_command(plan: Plan, key: int, input_names: List[str]) -> str:
@@ -109,7 +109,11 @@ def order_task(flow: Flow, key: int) -> Order:
     if plan.uses_reference(key):
         folder = plan.assignment.get("referenceFolder", os.getcwd())
         inputs += [Input(f"{folder}/{item.name}", f"{REFERENCE}/{item.name}", None) for item in inputs]
-    order = order_with_inputs(plan, key, inputs, [*list_running_steps(plan), *list_closing_steps(plan, key)])
+    stage = plan.stage(key)
+    shell = "sh" if stage["command"] in record.facts["commandsForSh"] else "bash"
+    order = order_with_inputs(plan, key, inputs, [*list_running_steps(plan, shell), *list_closing_steps(plan, key)])
+    order.files["_shell.sh"] = f"{SCRIPTS}/shell.sh"
+    order.texts.update(stage["scripts"])
     if "tarball" in plan.assignment:
         order.cached_files[TARBALL] = plan.assignment["tarball"]
     order.texts["_command.sh"] = format_command(plan, key, names)

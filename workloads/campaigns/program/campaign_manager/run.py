@@ -34,6 +34,7 @@ class Run:
         self._flow = Flow(self._record, Plan(settings))
         self._flow.add_planned_tasks()
         legacy.take_over(self._flow)
+        legacy.keep_shell(self._flow)
         self._engine = Engine(settings)
         self._dispatcher = Dispatcher(self._flow, self._engine)
         self._progress = Progress(self._flow, self._dispatcher)

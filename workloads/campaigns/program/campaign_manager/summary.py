@@ -88,10 +88,12 @@ def summarize(flow: Flow, strays: List[str], limit: Optional[int]) -> Json:
         summary.update(passed=False, verdict="differs")
     if plan.production:
         jobs, events, seed = plan.production["jobs"], plan.production["eventsPerJob"], plan.production["seed"]
+        asked_of_done_jobs = record.count("done", keys=plan.steps[0].keys) * events
         summary["production"] = {
             "jobs": jobs,
             "eventsAsked": jobs * events,
-            "eventsMade": record.count("done", keys=plan.steps[0].keys) * events,
+            "eventsAskedOfDoneJobs": asked_of_done_jobs,
+            "eventsMade": asked_of_done_jobs,
             "seeds": [seed, seed + jobs - 1],
         }
         if len(plan.steps) > 1 and is_complete(flow):

@@ -1,0 +1,108 @@
+/**
+ * Makes a failure anywhere in a pipe count, by adding calls of the functions in shell.sh to a command. Its lines keep their numbers.
+ *
+ * `set -o pipefail` is not enough. Debian 12's `sh` lacks it, it fails `… | head`, and it turns `if … | grep -q` false when the input is long.
+ */
+import { basename } from "node:path";
+import { sha256Of } from "../../../programs/service/files";
+import { type Command, listPipelines, type Pipeline } from "./shellSyntax";
+
+export interface PipeContext {
+    /** Exit status 1 means "differs". */
+    readonly verdict: boolean;
+    /** @returns the text of one of the campaign's `files` */
+    readonly readScript: (name: string) => string | undefined;
+}
+
+export interface GuardedCommand {
+    readonly text: string;
+    /** The guarded forms of the files that it sources, by their names in the task's folder. */
+    readonly scripts: Readonly<Record<string, string>>;
+}
+
+type Insertion = readonly [position: number, text: string];
+
+const nameOf = (command: Command | undefined): string => basename(command?.words[0]?.text ?? "");
+const isGrep = (command: Command | undefined): boolean => /^(?:[efpz]|bz|xz)?grep$/.test(nameOf(command));
+
+/** The highest exit status of a command that only says "nothing found". */
+function findHarmlessStatus(script: string, { commands, isTested }: Pipeline, index: number, verdict: boolean): number {
+    const [command, ...readers] = commands.slice(index);
+    const last = readers.at(-1);
+    if (command === undefined || last === undefined) return 0;
+    if (nameOf(command) === "ls" && /2> *\/dev\/null/.test(script.slice(command.start, command.end))) return 2;
+    // As in `if diff a b | grep -q '^>'`, which asks about the text.
+    if (isTested && isGrep(last) && last.words.some(({ text }) => /^(?:-[a-zA-Z]*q|--quiet)/.test(text))) return 1;
+    const isVerdict = verdict && readers.every((reader) => nameOf(reader) === "tee");
+    return isGrep(command) && !isVerdict ? 1 : 0;
+}
+
+/** Whether the script looks after this pipe by itself, or needs its processes as they are. */
+function isLeftAlone(script: string, { start, end, commands, isInBackground }: Pipeline): boolean {
+    const switches = [...script.slice(0, start).matchAll(/\bset +(?:[-+]\w+ +)*([-+])\w*o +pipefail/g)];
+    return (
+        switches.at(-1)?.[1] === "+" ||
+        /^[\s;&|]*[^;\n]*PIPESTATUS/.test(script.slice(end)) ||
+        // `$!` must be the pipe's last command.
+        (isInBackground && /\bkill\b/.test(script)) ||
+        // In a subshell, it would list nothing.
+        nameOf(commands[0]) === "jobs"
+    );
+}
+
+function guardPipeline(script: string, pipeline: Pipeline, verdict: boolean): Insertion[] {
+    const { start, end, commands } = pipeline;
+    if (commands.length === 1 || isLeftAlone(script, pipeline)) return [];
+    const members = commands.flatMap((command, index): Insertion[] => {
+        const harmless = findHarmlessStatus(script, pipeline, index, verdict);
+        // These write only when they have found a difference.
+        const statusIfCutOff = ["diff", "cmp"].includes(nameOf(command)) ? 1 : 0;
+        return [
+            [command.start, "{ ( _pipe_enter && :; "],
+            [command.end, ` ); _pipe_leave $? ${index + 1} ${harmless} ${statusIfCutOff}; }`],
+        ];
+    });
+    // A comparison that is cut off has no verdict.
+    const manner = verdict ? "patient" : "brief";
+    return [[start, ` { _pipe_open ${commands.length} ${manner}; `], ...members, [end, "; _pipe_close; }"]];
+}
+
+function guardScript(script: string, context: PipeContext, scripts: Map<string, string>): string {
+    const pipelines = listPipelines(script);
+    // With `lastpipe`, a pipe's last command sets the variables of the shell itself.
+    if (pipelines === undefined || /\blastpipe\b/.test(script)) return `_use_pipefail; ${script}`;
+    const insertions = pipelines.flatMap((pipeline) => [
+        ...pipeline.commands.flatMap((command) => guardSourced(command, context, scripts)),
+        ...guardPipeline(script, pipeline, context.verdict),
+    ]);
+    let [text, done] = ["", 0];
+    for (const [position, addition] of insertions.sort(([a], [b]) => a - b)) {
+        text += script.slice(done, position) + addition;
+        done = position;
+    }
+    return text + script.slice(done);
+}
+
+/** A file that the command sources is a part of it. Other people's scripts, such as a release's, keep their own rules. */
+function guardSourced({ words }: Command, context: PipeContext, scripts: Map<string, string>): Insertion[] {
+    const [verb, path] = words;
+    if (path === undefined || (verb?.text !== "." && verb?.text !== "source")) return [];
+    const name = basename(path.text.replace(/["']/g, ""));
+    const script = context.readScript(name);
+    if (script?.includes("|") !== true) return [];
+    const guarded = `_guarded-${name}`;
+    if (!scripts.has(guarded)) {
+        // It may source itself.
+        scripts.set(guarded, script);
+        scripts.set(guarded, guardScript(script, context, scripts));
+    }
+    return [
+        [path.start, '"$(_choose_script '],
+        [path.end, ` ${sha256Of(script)} ${guarded})"`],
+    ];
+}
+
+export function guardPipes(command: string, context: PipeContext): GuardedCommand {
+    const scripts = new Map<string, string>();
+    return { text: guardScript(command, context, scripts), scripts: Object.fromEntries(scripts) };
+}
