@@ -26,6 +26,7 @@ module.exports = [
     "unit/workloads/campaigns/released",
     "unit/workloads/campaigns/run",
     "unit/workloads/campaigns/search",
+    "unit/workloads/campaigns/storage",
     "unit/workloads/campaigns/validation",
     "unit/workloads/dds/framework",
     "unit/workloads/dds/plugin",

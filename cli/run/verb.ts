@@ -34,7 +34,7 @@ const declareRun = () =>
         .addOption(
             new Option(
                 "--verify",
-                "read all of the campaign's results, and make missing and damaged ones again",
+                "read the results on the campaign's host, and make missing and damaged ones again; uploaded ones are not checked",
             ).conflicts("task"),
         )
         .option(

@@ -181,6 +181,7 @@ async function withPrograms(run, work) {
             ...cctoolsPackages,
             { command: "xrdcp", package: "xrootd-client" },
             { command: "xrootd", package: "xrootd-server" },
+            { file: "/usr/sbin/apache2", package: "apache2-bin" },
         ]);
         process.env.PULUMI_MESOS_CCTOOLS7 ??= await ensureCctools7();
     });

@@ -23,6 +23,7 @@ import run from "./campaign_manager/run.py";
 import summary from "./campaign_manager/summary.py";
 import shellScript from "./shell.sh";
 import taskScript from "./task.sh";
+import transferScript from "./transfer.sh";
 
 const modules = {
     __init__: init,
@@ -53,4 +54,5 @@ export function installManager(folder: string): void {
     for (const [name, text] of Object.entries(modules)) writeText(join(target, `${name}.py`), text);
     writeText(join(target, "task.sh"), taskScript);
     writeText(join(target, "shell.sh"), shellScript);
+    writeText(join(target, "transfer.sh"), transferScript);
 }

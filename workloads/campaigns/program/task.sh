@@ -43,27 +43,14 @@ _wait_for() {
     done
 }
 
-# The token goes through standard input, so that the process list does not show it.
-_curl() {
-    _authorities=${X509_CERT_DIR:-/etc/grid-security/certificates}
-    [ ! -d "$_authorities" ] || set -- --capath "$_authorities" "$@"
-    [ -z "${X509_USER_PROXY:-}" ] || set -- --cert "$X509_USER_PROXY" "$@"
-    { [ -z "${BEARER_TOKEN_FILE:-}" ] || printf 'header = "Authorization: Bearer %s"\n' "$(tr -d '[:space:]' <"$BEARER_TOKEN_FILE")"; } |
-        curl --config - --silent --show-error --fail --location --globoff --speed-limit 1 --speed-time 300 "$@"
-}
-
-# URL FILE
-_download() {
-    mkdir -p "${2%/*}"
-    case $1 in
-    https:*) _errors=$(_curl --output "$2" "$1" 2>&1) ;;
-    *) _errors=$(xrdcp --nopbar --force "$1" "$2" 2>&1) ;;
-    esac || _fail $? "the download of $1 failed: $_errors"
+# FILE SHA256
+_has_digest() {
+    [ "$(sha256sum <"$1")" = "$2  -" ]
 }
 
 # FILE SHA256
 _check_input() {
-    [ "$(sha256sum <"$1")" = "$2  -" ] || _fail 74 "the input $1 is damaged: it does not have its recorded digest"
+    _has_digest "$1" "$2" || _fail 74 "the input $1 is damaged: it does not have its recorded digest"
 }
 
 # FILE... Replaces links to the worker's cache, which all its tasks share, with copies. Each link goes first, so that it does not count
@@ -126,41 +113,6 @@ _require_result() {
 _note_undeclared() {
     for _file in "results/$1"[!0-9]*; do
         [ ! -e "$_file" ] || echo "$_file" >>_out/_undeclared
-    done
-}
-
-# URL. WebDAV creates one folder at a time (RFC 4918, section 9.3.1).
-_make_folder() {
-    case $1 in https://*/*) ;; *) return 1 ;; esac
-    _curl --request MKCOL "$1/" || { _make_folder "${1%/*}"; _curl --request MKCOL "$1/"; }
-}
-
-# FILE URL
-_put() {
-    case $2 in
-    https:*)
-        _curl --upload-file "$1" "$2" 2>/dev/null && return
-        _make_folder "${2%/*}" 2>/dev/null
-        _curl --upload-file "$1" "$2"
-        ;;
-    # With --posc, the server discards incomplete files.
-    *) xrdcp --nopbar --force --posc --path "$1" "$2" ;;
-    esac
-}
-
-# FOLDER URL NAME... Replaces the files with receipts if all of them arrive.
-_upload() {
-    _folder=$1 _url=$2
-    shift 2
-    for _name; do
-        _errors=$(_put "$_folder/$_name" "$_url/$_name" 2>&1 >/dev/null) && continue
-        printf '\nthe upload to %s failed: %s\n' "$_url/$_name" "$_errors"
-        return 69
-    done
-    for _name; do
-        _digest=$(sha256sum <"$_folder/$_name") || exit
-        echo "${_digest%% *} $(wc -c <"$_folder/$_name") $_url/$_name" >"_out/${_name}_uploaded" || exit
-        rm "$_folder/$_name"
     done
 }
 

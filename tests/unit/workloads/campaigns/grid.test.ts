@@ -101,7 +101,7 @@ campaignTest("a job whose upload fails for good is not computed again", async (b
     const { url } = await startStore(bed);
     const closed = bed.write("closed");
     const { failures } = await bed.run(production(1, ":", { retries: 0, upload: `${url}/sim`, ...withToken(bed) }));
-    expect(failures[0]?.cause).toMatch(/the upload to .* failed: curl.* 401/);
+    expect(failures[0]?.cause).toMatch(/the upload to .* failed: the server answered 401/);
     rmSync(closed);
     expect([(await bed.run()).state, bed.starts()]).toEqual(["passed", ["1 a"]]);
 });

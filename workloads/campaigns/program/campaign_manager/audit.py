@@ -64,6 +64,17 @@ def check_results(flow: Flow, is_requested: bool = False) -> Iterator[None]:
     record.set_fact("moved", moved)
 
 
+def describe_request(flow: Flow) -> str:
+    """What the owner's request for a check covers."""
+    (uploaded,) = flow.record.sql("SELECT count(url) FROM results").fetchone()
+    if not uploaded:
+        return "All results are being read. Missing and damaged ones will be made again."
+    return (
+        f"Uploaded files ({uploaded}) are not checked: their server is not asked. To check them, download them and"
+        " compare them with results.sha256. Results on this host are being read, and will be made again if damaged."
+    )
+
+
 def list_strays(flow: Flow) -> List[str]:
     """The files among the results that are no part of the campaign, including those of jobs that it no longer has."""
     query = (

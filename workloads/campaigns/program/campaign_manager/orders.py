@@ -1,4 +1,4 @@
-"""Describes an attempt to Work Queue. Its steps are calls of the functions in task.sh."""
+"""Describes an attempt to Work Queue. Its steps are calls of the functions in task.sh and transfer.sh."""
 
 import os
 import shlex
@@ -37,12 +37,15 @@ def order_with_inputs(plan: Plan, key: int, inputs: List[Input], steps: List[str
     """Credentials are not cached, so a task gets the ones that are current when it starts."""
     sent = {f"_credential-{variable}": path for variable, path in plan.settings["credentials"].items()}
     first = [call("_use_credential", variable, f"_credential-{variable}") for variable in plan.settings["credentials"]]
+    if plan.upload_url(key) or any(is_url(item.location) for item in inputs):
+        sent["_transfer.sh"] = f"{SCRIPTS}/transfer.sh"
+        first.append(". ./_transfer.sh")
     on_workers = plan.settings.get("onWorkers")
     if on_workers:
         first.append(call("_wait_for", on_workers["lagSec"], "lagSec", *on_workers["paths"]))
     for location, name, sha256 in inputs:
         if is_url(location):
-            first.append(call("_download", location, name))
+            first.append(call("_download", location, name, sha256 or ""))
         else:
             sent[name] = location
         if sha256:

@@ -203,7 +203,7 @@ class Run:
             return self._act_on_task(action, task_id)
         if action == "verify":
             self._audit = audit.check_results(self._flow, is_requested=True)
-            return 200, "All results are being read. Missing and damaged ones will be made again."
+            return 200, audit.describe_request(self._flow)
         if action == "retry":
             count = self._retry()
             return 200, f"Failed tasks queued again: {count}." if count else "There are no failed tasks to retry."
