@@ -11,6 +11,7 @@ module.exports = [
     "unit/workloads/builds/copies",
     "unit/workloads/builds/delivery/delivery",
     "unit/workloads/builds/gitOutput",
+    "unit/workloads/builds/killedStore",
     "unit/workloads/builds/largeSource",
     "unit/workloads/builds/mirror",
     "unit/workloads/builds/pulls",

@@ -1,6 +1,8 @@
 /** `pulumi-mesos build`: runs one declared build immediately, or manages its published runs. */
 import type { Endpoint } from "../../clients/http/group";
 import { MetronomeClient } from "../../clients/metronome/client";
+import type { Route } from "../../clients/ssh/connection";
+import { formatCommand } from "../../common/commandText";
 import { UsageError } from "../../common/errors";
 import { withAuthorities } from "../../site/plan/certificates";
 import { routeToMembers, routeToScheduler } from "../../site/plan/routes";
@@ -13,11 +15,13 @@ import { requirePlan, type StackLocation } from "../../stack/location";
 import { completeAddresses } from "../../stack/placedSite";
 import { PulumiStack } from "../../stack/pulumiStack";
 import { locateSite } from "../../stack/recordedSite";
-import { planBuilds } from "../../workloads/builds/plan/definitions";
+import { buildJobId, planBuilds } from "../../workloads/builds/plan/definitions";
+import { launcherOf, launchTokenSecret } from "../../workloads/builds/plan/launcher";
+import { BuildError, type BuildLauncher, openMetronome, openStore } from "./launchers";
 import { manageRuns } from "./manageRuns";
 import { runBuild } from "./runBuild";
 import { formatResult } from "./runState";
-import { selectBuild } from "./selectBuild";
+import { listBuildNames, selectBuild, type SelectedBuild } from "./selectBuild";
 import type { BuildOptions } from "./verb";
 
 function parseAssignments(option: string, form: string, assignments: readonly string[]): Record<string, string> {
@@ -46,23 +50,64 @@ function metronomeEndpoint(site: SiteConfig, plan: SitePlan): Endpoint {
     return user === undefined || password === undefined ? endpoint : { ...endpoint, username: user, password };
 }
 
+interface BuildSite {
+    readonly site: SiteConfig;
+    readonly plan: SitePlan;
+    /** Of the store. */
+    readonly page: string;
+    readonly route: Route | undefined;
+    readonly openLauncher: (build: Omit<SelectedBuild, "buildName">) => Promise<BuildLauncher>;
+}
+
+async function openBuildSite(options: Parameters<typeof locateSite>[0]): Promise<BuildSite> {
+    const location = await locateSite(options);
+    const { plan: declared, site } = await planTrustingSite(location);
+    const stack = new PulumiStack(location.folder, location.stack);
+    const plan = await connectBastion(declared, stack);
+    stack.narrowTo(location);
+    const page = planBuilds(site, plan)?.url ?? "";
+    const route = routeToMembers(listServices(plan).filter(({ host }) => host === site.workloads.builds?.store.host));
+    let reading: Promise<string | undefined> | undefined;
+    const openLauncher: BuildSite["openLauncher"] = async (build) => {
+        if (launcherOf(site) === "metronome")
+            return openMetronome(new MetronomeClient(metronomeEndpoint(site, plan)), build);
+        const token = await (reading ??= stack.readSecret(launchTokenSecret));
+        if (token === undefined)
+            throw new BuildError(`the store does not launch builds yet\n  fix: run \`${formatCommand("up")}\``);
+        return openStore({ page, route, token }, build.variant);
+    };
+    return { site, plan, page, route, openLauncher };
+}
+
+async function stopRuns(name: string, options: BuildOptions): Promise<number> {
+    const { site, openLauncher } = await openBuildSite(options);
+    const lines: string[] = [];
+    for (const jobId of listBuildNames(site, name, buildJobId)) {
+        const launcher = await openLauncher({ jobId });
+        for (const { id } of await launcher.listRuns(jobId)) {
+            await launcher.stopRun(jobId, id);
+            lines.push(`${jobId}: run ${id} stopped`);
+        }
+    }
+    process.stdout.write(`${lines.length === 0 ? `${name} has no active run.` : lines.join("\n")}\n`);
+    return 0;
+}
+
 async function buildNow(
     name: string,
     { ref, defaults, package: packages, tag, env, wait, ...options }: BuildOptions,
 ): Promise<number> {
-    const location = await locateSite(options);
-    const { plan: declared, site } = await planTrustingSite(location);
-    const plan = await connectBastion(declared, new PulumiStack(location.folder, location.stack));
+    const { site, plan, page, route, openLauncher } = await openBuildSite(options);
     const environment = env && parseAssignments("--env", "NAME=VALUE", env);
     const tags = tag && parseAssignments("--tag", "PACKAGE=TAG", tag);
     const build = selectBuild(site, plan, name, { ref, defaults, packages, tags, environment });
-    const page = planBuilds(site, plan)?.url ?? "";
+    const launcher = await openLauncher(build);
     const stop = new AbortController();
     process.on("SIGINT", () => stop.abort()).on("SIGTERM", () => stop.abort());
     const record = await runBuild({
-        metronome: new MetronomeClient(metronomeEndpoint(site, plan)),
+        launcher,
         page,
-        route: routeToMembers(listServices(plan).filter(({ host }) => host === site.workloads.builds?.store.host)),
+        route,
         build,
         log: (line) => void process.stderr.write(`${line}\n`),
         wait,
@@ -77,5 +122,6 @@ export function runBuildVerb(name: string, options: BuildOptions): Promise<numbe
     const { list, accept, withdraw, reason } = options;
     const isDecision = (accept ?? withdraw) !== undefined;
     if (reason !== undefined && !isDecision) throw new UsageError("--reason needs --accept or --withdraw");
+    if (options.stop === true) return stopRuns(name, options);
     return list === true || isDecision ? manageRuns(name, options) : buildNow(name, options);
 }

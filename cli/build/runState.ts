@@ -1,13 +1,13 @@
-/** The state of a run, from the answers of Metronome and the store. Pure. */
-import { isObject, type JsonObject, formatValue } from "../../common/json";
+/** The state of a run, from the answers of its launcher and the store. Pure. */
+import { type ActiveRun, isUnreachable } from "../../workloads/builds/program/launcher/launcher";
 import { formatPackageCounts, type RunRecord } from "../../workloads/builds/program/runs";
 
 export interface Observation {
-    /** Metronome's id of the run. */
+    /** The launcher's id of the run. */
     readonly runId: string;
     readonly buildName: string;
-    /** Metronome's answer; undefined when the run has ended. */
-    readonly run: JsonObject | undefined;
+    /** The launcher's answer; undefined when the run has ended. */
+    readonly run: ActiveRun | undefined;
     /** Runs in the store; undefined when it does not answer. */
     readonly records: readonly RunRecord[] | undefined;
     /** Names of the runs that the store had before this one started. */
@@ -41,11 +41,10 @@ export function runStateOf(observation: Observation): RunState {
         return record.state === "running"
             ? { kind: "running", text: `${record.stage} on ${record.host}` }
             : { kind: "ended", record };
-    const tasks = Array.isArray(run?.["tasks"]) ? run["tasks"].filter(isObject) : [];
-    if (tasks.some(({ status }) => formatValue(status) === "TASK_UNREACHABLE")) return { kind: "unreachable" };
+    if (run !== undefined && isUnreachable(run)) return { kind: "unreachable" };
     if (records === undefined) return { kind: "running", text: "the store does not answer" };
     if (run === undefined) return { kind: "unrecorded" };
-    return { kind: "running", text: tasks.length === 0 ? "waiting for a builder" : "starting" };
+    return { kind: "running", text: (run.tasks ?? []).length === 0 ? "waiting for a builder" : "starting" };
 }
 
 /** @param page URL of the store */

@@ -6,7 +6,15 @@ import { findNearest } from "../../common/nearest";
 import { isSecretName } from "../../programs/service/settings";
 import type { SitePlan } from "../../site/plan/types";
 import type { SiteConfig } from "../../site/schema";
-import { buildDefinitions, buildJobId, buildName, temporaryRelease } from "../../workloads/builds/plan/definitions";
+import {
+    buildJobId,
+    buildName,
+    jobDefinition,
+    planJobs,
+    storeAddress,
+    temporaryRelease,
+} from "../../workloads/builds/plan/definitions";
+import { type Variant, variantSchema } from "../../workloads/builds/program/launcher/settings";
 import { releaseFields } from "../../workloads/builds/program/settings";
 
 /** What differs from the declared release. */
@@ -22,12 +30,14 @@ export interface BuildOptions {
 }
 
 export interface SelectedBuild {
-    /** In Metronome. */
+    /** In the launcher. */
     readonly jobId: string;
     /** In the store. */
     readonly buildName: string;
-    /** The job's definition, when it exists for this run only. @default - the declared job runs */
+    /** The job's definition in Metronome, when it exists for this run only. @default - the declared job runs */
     readonly temporaryJob?: JsonObject;
+    /** The same for a store that launches its builds. */
+    readonly variant?: Variant;
 }
 
 /** The schema's defaults are removed, because an option that is not given leaves the declared value. */
@@ -68,13 +78,17 @@ function findBuilder(name: string, release: string, builders: readonly string[])
     throw new UsageError(`${release} ${problem}: name one of ${builds}`);
 }
 
-/** The store's names of a release's builds and their candidates. @param name `RELEASE` or `RELEASE.BUILDER` */
-export function listBuildNames({ workloads }: SiteConfig, name: string): string[] {
+/**
+ * The names of a release's builds and their candidates.
+ * @param name `RELEASE` or `RELEASE.BUILDER`
+ * @param nameOf @default - the store's name
+ */
+export function listBuildNames({ workloads }: SiteConfig, name: string, nameOf = buildName): string[] {
     const releases = workloads.builds?.releases ?? {};
     const release = findRelease(name, Object.keys(releases));
     const all = releases[release]?.builders ?? [];
     const builders = name === release ? all : [findBuilder(name, release, all)];
-    return [release, temporaryRelease(release)].flatMap((one) => builders.map((builder) => buildName(one, builder)));
+    return [release, temporaryRelease(release)].flatMap((one) => builders.map((builder) => nameOf(one, builder)));
 }
 
 /**
@@ -110,11 +124,15 @@ export function selectBuild(
         follow: undefined,
     };
     const changedRelease = temporaryRelease(release);
-    const workloads = { ...site.workloads, builds: { ...builds, releases: { [changedRelease]: changed } } };
-    const job = buildDefinitions({ ...site, workloads }, plan).find(({ kind }) => kind === "job");
+    const [planned] = planJobs(
+        { ...builds, releases: { [changedRelease]: changed } },
+        site,
+        storeAddress(builds, plan),
+    );
     return {
         jobId: buildJobId(changedRelease, builder),
         buildName: buildName(changedRelease, builder),
-        temporaryJob: job?.definition,
+        temporaryJob: planned && jobDefinition(planned),
+        variant: planned && variantSchema.parse({ of: buildJobId(release, builder), changes: planned.job.build }),
     };
 }

@@ -5,14 +5,14 @@ const FOR_BUILDING = ["tag", "ref", "defaults", "package", "env", "wait"];
 
 const declareBuild = () =>
     stackVerb("build", {
-        summary: "run a release build now, or list, accept or withdraw its runs",
+        summary: "run a release build now, or stop, list, accept or withdraw its runs",
         description: `Runs a declared release build now, and follows it to the end. Ctrl-C stops the build. If Metronome asks for a password, set METRONOME_PASSWORD.
 
 A build that differs from the declared one is called RELEASE.now.BUILDER. It publishes its packages, but is not the release's latest.`,
         // It only starts work, as the site's schedules do at any time.
         changesSite: false,
         exitStatuses: {
-            0: "the build is published, or with --no-wait has started; or the run is accepted or withdrawn",
+            0: "the build is published, or with --no-wait has started; or the run is stopped, accepted or withdrawn",
             1: "it is not published, or the run cannot be accepted; the output says why",
             2: "wrong usage, or there is no such build or run",
             3: "the build could not be run",
@@ -42,6 +42,14 @@ A build that differs from the declared one is called RELEASE.now.BUILDER. It pub
                 ...FOR_BUILDING,
                 "list",
                 "accept",
+            ]),
+        )
+        .addOption(
+            new Option("--stop", "stop the runs that wait or are under way").conflicts([
+                ...FOR_BUILDING,
+                "list",
+                "accept",
+                "withdraw",
             ]),
         )
         .option(

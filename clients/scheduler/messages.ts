@@ -88,7 +88,7 @@ export interface Offer {
     readonly executor_ids?: readonly Id[];
     /** With the capability MULTI_ROLE, each offer is for one role. */
     readonly allocation_info?: { readonly role?: string };
-    readonly unavailability?: { readonly start: DurationInfo };
+    readonly unavailability?: { readonly start: DurationInfo; readonly duration?: DurationInfo };
 }
 
 export interface CommandUri {

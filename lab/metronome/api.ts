@@ -3,7 +3,7 @@ import type { Json, JsonObject } from "../../common/json";
 import { asObject, isObject, formatValue, omitKeys } from "../../common/json";
 import { checkJobs, checkSchedule, inspectJob, type Job, normalizeSchedule, predictRefusal, type Schedule } from "../../clients/metronome/definitions";
 import { type ApiResponse, isTrue, type ApiRequest, refuse } from "../marathon/http";
-import { formatTime } from "./cronTimes";
+import { formatTime } from "./time";
 import type { JobRecord, Metronome, Run } from "./metronome";
 import { LAST_SOURCE, omitLaterFields, refuseLaterFields } from "./releases";
 

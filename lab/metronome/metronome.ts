@@ -6,7 +6,8 @@ import type { Job, Schedule } from "../../clients/metronome/definitions";
 import { parseCron } from "../../clients/metronome/definitions";
 import type { TaskRunner } from "../marathon/instances";
 import type { Store } from "../marathon/store";
-import { nextRun, formatTime } from "./cronTimes";
+import { nextRun } from "../../clients/metronome/definitions/cronTimes";
+import { formatTime } from "./time";
 import { Dependents } from "./dependencies";
 
 export interface Run {

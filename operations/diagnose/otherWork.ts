@@ -10,7 +10,7 @@ export interface WorkTarget extends Target<string> {
 export const toWorkTarget = (item: WorkItem): WorkTarget => ({
     kind: item.kind,
     name: item.name,
-    aliases: [fullNameOf(item)],
+    aliases: item.alias === undefined ? [fullNameOf(item)] : [fullNameOf(item), item.alias],
     item,
 });
 

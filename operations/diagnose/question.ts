@@ -11,7 +11,7 @@ import type { Answer } from "./answer";
 import { explainAgent, explainDeclaredHost, explainScheduledJob, explainScheduler, explainWork } from "./explain";
 import { addFailingWorkers } from "./failingWorkers";
 import { explainItem, toWorkTarget, type WorkTarget } from "./otherWork";
-import { addHolders, addMissingWorkers, lacksRoom } from "./sharing";
+import { addHolders, addMissingWorkers, addWaitingRuns, lacksRoom } from "./sharing";
 
 async function explainTarget(
     servers: SiteServers,
@@ -76,8 +76,10 @@ export async function answerQuestion(
     const namesakes = others.filter((other) => isNamedBy(query, other));
     const target = chooseTarget(query, targets, others);
     if (target !== undefined && "item" in target) {
-        const { project } = target.item;
+        const { project, waiting = [] } = target.item;
         const answer = explainItem(target.item);
+        if (waiting.length > 0)
+            return addWaitingRuns(answer, waiting, await readFrameworkShares(servers.access.plan), mesos, nowMs);
         if (project === undefined) return answer;
         const shares = await readFrameworkShares(servers.access.plan);
         const failing = shares.failing.filter((failures) => failures.project === project);

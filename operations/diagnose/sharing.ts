@@ -3,6 +3,7 @@ import { roundAmount } from "../../clients/mesos/amounts";
 import type { MesosState } from "../../clients/mesos/state";
 import { groupBy } from "../../common/groupBy";
 import { formatCount } from "../../common/wording";
+import type { Waiting } from "../../programs/sharing/waiting";
 import { joinWords } from "../observe/amounts";
 import type { FrameworkShares } from "../observe/shares/frameworks";
 import type { Answer, Reason } from "./answer";
@@ -45,6 +46,25 @@ export function addHolders(answer: Answer, names: readonly string[], frameworks:
                 : [clearing, ...answer.reasons.map((reason) => replaceAdvice(reason, undefined))],
         notes: [...answer.notes, ...describeHolders(frameworks)],
     };
+}
+
+/** Says why runs have no agent. The work is as wrong as a job would be whose run waits. */
+export function addWaitingRuns(
+    answer: Answer,
+    waiting: readonly Pick<Waiting, "name" | "demand">[],
+    frameworks: FrameworkShares,
+    mesos: MesosState | undefined,
+    nowMs: number,
+): Answer {
+    const [first] = waiting;
+    if (first === undefined) return answer;
+    const reasons = explainWaiting(
+        { demand: first.demand, count: waiting.length, noun: "run", placedOn: [] },
+        mesos,
+        nowMs,
+    );
+    const extended: Answer = { ...answer, state: "wrong", reasons: [...reasons, ...answer.reasons] };
+    return lacksRoom(extended) ? addHolders(extended, [first.name], frameworks) : extended;
 }
 
 /** Waiting for more workers is normal on a full site, so the answer's state stays. */

@@ -32,7 +32,7 @@ const AGENTS_RETURN_MS = 30_000;
 const RECONCILE_INTERVAL_MS = 600_000;
 
 export interface FrameworkParts {
-    readonly config: FrameworkConfig;
+    readonly config: Pick<FrameworkConfig, "name" | "user" | "failoverTimeoutSec" | "pollSec">;
     readonly version: string;
     /** `host:port` at which others reach this instance. */
     readonly address: string;

@@ -104,6 +104,16 @@ export interface Prerequisite {
     readonly fix: string;
 }
 
+/** A task that starts other tasks as a framework of Mesos. It serves `status.json` with what waits for room, as the site's frameworks do. */
+export interface TaskQueue {
+    /** For messages. */
+    readonly title: string;
+    readonly host: string;
+    readonly port: number;
+    /** Of the folder with `status.json`, e.g. "/launcher". */
+    readonly path: string;
+}
+
 export interface Needs {
     readonly releases: readonly ReleaseUser[];
     readonly prerequisites: readonly Prerequisite[];
@@ -113,6 +123,8 @@ export interface Needs {
     readonly frameworks: readonly DeclaredFramework[];
     /** What its frameworks start. Apps and jobs are definitions instead. */
     readonly tasks: readonly DeclaredTask[];
+    /** Filling work gives way to them, and the autoscaler adds agents for them. */
+    readonly queues: readonly TaskQueue[];
     readonly secrets: readonly SecretPlan[];
     /** Files of the site's repository that its plan needs. */
     readonly siteFiles: readonly SiteFile[];

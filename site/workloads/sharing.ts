@@ -63,6 +63,8 @@ function planQueues(context: PlanContext, program: string, own: FrameworkConfig)
         const urls = resolveHosts(config.members, hosts).map(({ address }) => `http://${address}:${config.port}`);
         queues.push({ title: serviceKinds()[kind].title, kind: "framework", urls });
     }
+    for (const { title, host, port, path } of listNeeds(site, "queues"))
+        queues.push({ title, kind: "framework", urls: [`http://${hosts.get(host)?.address}:${port}${path}`] });
     return { settings: { queues }, files };
 }
 

@@ -1,4 +1,5 @@
 /** How a workload reports its work to `status` and `why`. */
+import type { Demand } from "../../clients/marathon/definitions";
 import type { ReleaseRow } from "../../clients/releases/row";
 import type { JsonObject } from "../../common/json";
 import type { WorkSubject } from "../../programs/pages/settings";
@@ -22,6 +23,8 @@ export interface WorkState {
     readonly progress?: { readonly used: number; readonly total: number };
     /** The name under which it gets workers at present. @default - it needs none */
     readonly project?: string;
+    /** Its runs that have no agent yet, for `why`. @default - none */
+    readonly waiting?: readonly { readonly name: string; readonly demand: Demand }[];
     /** For `why`. @default - the text says it all */
     readonly causes?: readonly WorkCause[];
 }
@@ -34,6 +37,8 @@ export interface WorkReader {
 }
 
 export interface ReportedWork extends WorkSubject {
+    /** Another name by which `why` finds it. @default - none */
+    readonly alias?: string;
     /** Makes it a batch (clients/batch) that `logs`, `tasks` and `run` accept: the name of its token's secret. @default - it is none */
     readonly tokenSecret?: string;
     /** @param status the page's `/status.json`, possibly from an older version of its program */

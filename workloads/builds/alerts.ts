@@ -5,16 +5,18 @@ import { selectFailedJobs, selectSkippedJobs } from "../../site/plan/jobAlerts";
 import type { WorkloadsPlan } from "../../site/plan/types";
 import type { SiteConfig } from "../../site/schema";
 import { buildJobId, buildName } from "./plan/definitions";
+import { isLaunchedByStore } from "./plan/launcher";
 import type { UnattendedBuild } from "./types";
 
-export function planUnattendedBuilds({ workloads: { builds } }: SiteConfig): UnattendedBuild[] | undefined {
+export function planUnattendedBuilds(site: SiteConfig): UnattendedBuild[] | undefined {
+    const { builds } = site.workloads;
     if (builds === undefined) return undefined;
     return Object.entries(builds.releases)
         .filter(([, { schedule, follow }]) => schedule !== undefined || follow !== undefined)
         .flatMap(([release, { builders, schedule }]) =>
             builders.map((builder) => ({
                 build: buildName(release, builder),
-                job: buildJobId(release, builder),
+                job: isLaunchedByStore(site) ? undefined : buildJobId(release, builder),
                 isScheduled: schedule !== undefined,
             })),
         );
@@ -22,22 +24,34 @@ export function planUnattendedBuilds({ workloads: { builds } }: SiteConfig): Una
 
 const WARNING = { severity: "warning", runbook: "work" } as const;
 
-/** Only Metronome knows of a run that found no builder in time, or never reached the store. */
-function createSkippedAlert({ build, job, isScheduled }: UnattendedBuild, page: string): Alert {
-    const unreported = `${selectFailedJobs(`id="${job}"`)} unless on () builds_failed_run{build="${build}"}`;
+/** Only the launcher knows of a run that found no builder in time, or never reached the store. */
+function selectSkipped({ build, job, isScheduled }: UnattendedBuild): string {
+    const unreported =
+        job === undefined
+            ? `builds_skipped{build="${build}"} == 1`
+            : `${selectFailedJobs(`id="${job}"`)} unless on () builds_failed_run{build="${build}"}`;
+    if (!isScheduled) return `(${unreported}) and on () builds_tag_waiting{build="${build}"} == 1`;
+    return job === undefined ? unreported : `${selectSkippedJobs(`id="${job}"`)} or (${unreported})`;
+}
+
+function createSkippedAlert(unattended: UnattendedBuild, page: string): Alert {
+    const { build } = unattended;
     return {
         ...WARNING,
         alert: "BuildSkipped",
-        expr: isScheduled
-            ? `${selectSkippedJobs(`id="${job}"`)} or (${unreported})`
-            : `(${unreported}) and on () builds_tag_waiting{build="${build}"} == 1`,
+        expr: selectSkipped(unattended),
         summary: `the build ${build} did not start when it was due, or ended without a result`,
         page,
         labels: { build },
     };
 }
 
-export function listBuildAlerts({ builds: store, unattendedBuilds = [], releaseChains = {} }: WorkloadsPlan): Alert[] {
+export function listBuildAlerts({
+    builds: store,
+    buildMetrics,
+    unattendedBuilds = [],
+    releaseChains = {},
+}: WorkloadsPlan): Alert[] {
     if (store === undefined) return [];
     const runPage = `${store.url}results/{{ $labels.run }}/`;
     const failed: Alert = {
@@ -55,7 +69,15 @@ export function listBuildAlerts({ builds: store, unattendedBuilds = [], releaseC
             "the validation {{ $labels.validation }} has not passed {{ $labels.version }} (run {{ $labels.run }}): {{ $labels.verdict }}",
         page: `{{ with $labels.report }}{{ . }}{{ else }}${runPage}{{ end }}`,
     };
+    const stuck: Alert = {
+        ...WARNING,
+        alert: "BuildLauncherTrouble",
+        expr: "builds_launcher_troubles > 0",
+        summary: "the build store cannot launch builds, or cannot record them",
+        page: store.url,
+    };
     return [
+        ...(buildMetrics?.isLauncher === true ? [stuck] : []),
         ...(unattendedBuilds.length === 0 ? [] : [failed]),
         ...unattendedBuilds.map((build) => createSkippedAlert(build, store.url)),
         ...(Object.keys(releaseChains).length === 0 ? [] : [negative]),

@@ -11,13 +11,13 @@ export interface ReleaseBuilderArgs extends Pick<Work, "jobs"> {
     readonly store: WorkItem;
     /** Runs the store. */
     readonly marathon: MarathonItemArgs & { readonly service: IScheduler };
-    /** Runs the builds. */
-    readonly metronome: Pick<MetronomeWorkArgs, "server" | "secret" | "service">;
+    /** Runs the builds. @default - the store launches them, and there are no jobs */
+    readonly metronome?: Pick<MetronomeWorkArgs, "server" | "secret" | "service">;
     /** Agent pools whose hosts have the files that store and builds use. */
     readonly pools: readonly pulumi.Resource[];
 }
 
-/** Release builds: an app that stores finished packages, and a job for each build, which runs on its schedule or on request. */
+/** Release builds: an app that stores finished packages, and with Metronome a job for each build. */
 export class ReleaseBuilder extends pulumi.ComponentResource {
     public constructor(
         name: string,
@@ -29,8 +29,10 @@ export class ReleaseBuilder extends pulumi.ComponentResource {
             parent: this,
             dependsOn: [...marathon.service.ready, ...pools],
         });
-        for (const job of jobs)
+        for (const job of jobs) {
+            if (metronome === undefined) throw new Error(`the job ${job.name} needs \`metronome\``);
             createMetronomeJob(job, metronome, { parent: this, dependsOn: [...metronome.service.ready, storeApp] });
+        }
         this.registerOutputs({});
     }
 }
@@ -48,7 +50,7 @@ export const createBuilds: CreateWorkload = ({ plan, core, work, marathon, metro
     if (builds === undefined) return {};
     const { items = [], jobs = [] } = work["builds"] ?? {};
     const [store] = items;
-    if (store !== undefined && marathon !== undefined && metronome !== undefined)
+    if (store !== undefined && marathon !== undefined)
         new ReleaseBuilder(scoped("builds"), { store, jobs, marathon, metronome, pools }, options);
     const releaseToken = site.secrets.value(releaseTokenSecret);
     if (deliveries === undefined) return { builds, releaseToken };

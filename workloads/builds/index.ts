@@ -1,4 +1,4 @@
-/** Release builds: aliBuild as jobs, a store for their packages, checks of pull requests, and the delivery of releases. */
+/** Release builds: aliBuild as tasks, a store for their packages, checks of pull requests, and the delivery of releases. */
 import type { Alert } from "../../site/plan/alerts";
 import type { WorkloadsPlan } from "../../site/plan/types";
 import { type Placement, type Port, readOnly } from "../../site/ports";
@@ -10,6 +10,7 @@ import { checkBuilds } from "./checks/builds";
 import { checkChains } from "./checks/chains";
 import { checkBuildUsers } from "./checks/definitions";
 import { checkDeliveries } from "./checks/delivery";
+import { checkLauncher } from "./checks/launcher";
 import { checkSharedUsers } from "./checks/users";
 import { buildSecrets, withBuildFiles } from "./plan/agents";
 import { planChains } from "./plan/chains";
@@ -18,12 +19,15 @@ import {
     buildJobId,
     planBuildMetrics,
     planBuilds,
+    planJobs,
     temporaryRelease,
     storeAppId,
 } from "./plan/definitions";
 import { planDeliveries } from "./plan/delivery";
+import { isLaunchedByStore, launcherOf, roleOf } from "./plan/launcher";
 import { checkJobId } from "./plan/pullChecks";
 import { reservedUsers, storeUserOf, withBuildUsers } from "./plan/users";
+import { demandOfBuild } from "./program/launcher/settings";
 import { buildsClasses } from "./rehearsal";
 import { type BuildsConfig, buildsFields } from "./schema";
 import { reportBuilds } from "./status";
@@ -53,6 +57,30 @@ const placeDeliveries = ({ deliveries = {} }: BuildsConfig): Placement[] =>
         ],
     }));
 
+const listMetronomeNeeds = (config: BuildsConfig): Partial<Needs> => ({
+    metronomeClients: [{ host: config.store.host, user: storeUserOf(config) }],
+    // `pulumi-mesos build` creates them for a single run.
+    temporaryJobs: Object.entries(config.releases).flatMap(([release, { builders }]) =>
+        builders.map((builder) => buildJobId(temporaryRelease(release), builder)),
+    ),
+    verdictJobs: Object.entries(config.checks).flatMap(([check, { builders }]) =>
+        builders.map((builder) => checkJobId(check, builder)),
+    ),
+});
+
+function listLauncherNeeds(site: SiteConfig, config: BuildsConfig): Partial<Needs> {
+    if (!isLaunchedByStore(site)) return {};
+    const { host, statusPort } = config.store;
+    return {
+        queues: [{ title: "the build store", host, port: statusPort, path: "/launcher" }],
+        tasks: planJobs(config, site, host).map(({ path, pool, job }) => ({
+            path,
+            demand: demandOfBuild(job, roleOf(site, config)),
+            pools: [pool],
+        })),
+    };
+}
+
 function listNeeds(site: SiteConfig): Partial<Needs> {
     const { builds: config } = site.workloads;
     if (config === undefined) return {};
@@ -68,14 +96,7 @@ function listNeeds(site: SiteConfig): Partial<Needs> {
         ],
         secrets: buildSecrets(site),
         reservedUsers: reservedUsers(site),
-        metronomeClients: [{ host: config.store.host, user: storeUserOf(config) }],
-        // `pulumi-mesos build` creates them for a single run.
-        temporaryJobs: Object.entries(config.releases).flatMap(([release, { builders }]) =>
-            builders.map((builder) => buildJobId(temporaryRelease(release), builder)),
-        ),
-        verdictJobs: Object.entries(config.checks).flatMap(([check, { builders }]) =>
-            builders.map((builder) => checkJobId(check, builder)),
-        ),
+        ...(launcherOf(site) === "store" ? listLauncherNeeds(site, config) : listMetronomeNeeds(config)),
     };
 }
 
@@ -109,7 +130,7 @@ function listParts(plan: WorkloadsPlan): Partial<Parts> {
             ...(buildMetrics?.hasChecks === true ? [{ group: "checks", alert: tokenAlert }] : []),
             ...listBuildAlerts(plan).map((alert) => ({ group: "builds", alert })),
         ],
-        watchedJobs: unattendedBuilds?.map(({ job }) => job),
+        watchedJobs: unattendedBuilds?.flatMap(({ job }) => job ?? []),
     };
 }
 
@@ -121,7 +142,8 @@ export const builds: Workload = {
     rehearsal: { builds: buildsClasses },
     listNeeds,
     check(input, report) {
-        for (const check of [checkBuilds, checkDeliveries, checkChains, checkSharedUsers]) check(input, report);
+        for (const check of [checkBuilds, checkLauncher, checkDeliveries, checkChains, checkSharedUsers])
+            check(input, report);
     },
     referencedSections: {
         BUILDER_POOL: "pools",
@@ -141,7 +163,7 @@ export const builds: Workload = {
         builds: planBuilds(context.site, { pools }),
         buildMetrics: planBuildMetrics(context.site, { pools }),
     }),
-    extendAgent: ({ site }, pool, agent) => withBuildFiles(site, pool, agent),
+    extendAgent: withBuildFiles,
     listParts,
     reportWork: reportBuilds,
     listDefinitions: buildDefinitions,

@@ -3,9 +3,10 @@ import type { ReleaseRow } from "../../clients/releases/row";
 import { isPending, type PublishedRun } from "../../clients/releases/types";
 import { groupBy } from "../../common/groupBy";
 import { asNumber, asString, type JsonObject, objectsIn } from "../../common/json";
-import { abbreviateList } from "../../common/wording";
+import { abbreviateList, formatCount } from "../../common/wording";
 import type { WorkSubject } from "../../programs/pages/settings";
 import { listTroubles, type WorkCause, type WorkReader, type WorkState } from "../../site/workloads/work";
+import type { LauncherStatus } from "./program/launcher/storeLauncher";
 import { findLastResult, formatTags, hasFailed, listObjections, type Objection, RECENT_RUNS } from "./program/outcomes";
 import type { RunRecord } from "./program/runs";
 import type { StoreStatus } from "./program/store";
@@ -128,6 +129,46 @@ function describeChecks(status: JsonObject, name: string): WorkState {
     return { state: checks.some(({ state }) => state === "running" || state === "queued") ? "busy" : "ok", text };
 }
 
+/** @param build its name, if a user can start it */
+function adviseOnMishap({ job, run, reason }: LauncherStatus["mishaps"][number], build?: string): string | undefined {
+    if (reason?.startsWith("REASON_CONTAINER_LIMITATION") === true) return "give the build a larger size";
+    if (run !== undefined) return `\`pulumi-mesos logs ${job} --stderr\` shows its output, if its agent still has it`;
+    return build && `\`pulumi-mesos build ${build}\` builds it now`;
+}
+
+/** Adds what only the store's own launcher knows: runs that have not reported yet, and tasks that never will. */
+function withLaunches(status: JsonObject, { name, kind, facts }: WorkSubject, known: WorkState): WorkState {
+    const launcher = status["launcher"] as LauncherStatus | undefined;
+    const job = asString(facts?.["job"]);
+    if (launcher === undefined || job === "") return known;
+    const records = objectsIn(status["runs"]);
+    const early = launcher.runs.filter(
+        (run) => run.job === job && records.every(({ task }) => !asString(task).includes(run.id)),
+    );
+    const waitingCount = early.filter(({ tasks = [] }) => tasks.length === 0).length;
+    const mishap = launcher.mishaps.find((one) => one.job === job);
+    const isFailing = mishap?.isReported === false;
+    const dueMs = launcher.schedules.find((one) => one.job === job)?.dueMs;
+    const parts = [
+        ...(waitingCount === 0 ? [] : [`${formatCount(waitingCount, "run")} waiting for a builder`]),
+        ...(early.length === waitingCount ? [] : [`${formatCount(early.length - waitingCount, "run")} starting`]),
+        ...(isFailing ? [`the last run ${mishap.text}`] : []),
+        known.text,
+        ...(dueMs === undefined ? [] : [`next run at ${formatTime(dueMs)}`]),
+    ];
+    const causes = [...(known.causes ?? [])];
+    // A builder that reports its own failure ends with the status 1, which adds nothing.
+    const isLost = records.some(({ task, state }) => state === "lost" && asString(task).includes(mishap?.run ?? "\n"));
+    if (mishap !== undefined && (isFailing || isLost))
+        causes.unshift({
+            text: `The last run ${mishap.text} (${formatTime(mishap.atMs)}).`,
+            fix: adviseOnMishap(mishap, kind === "build" ? name : undefined),
+        });
+    const state = early.length > 0 && known.state === "ok" ? "busy" : known.state;
+    const waiting = launcher.waiting?.filter((work) => work.name === `job ${job}`);
+    return { state: isFailing ? "failing" : state, text: parts.join("; "), causes, waiting };
+}
+
 /** @param well its state if it reports no trouble */
 function withTroubles(status: JsonObject, url: string, well: WorkState): WorkState {
     const troubles = listTroubles(status);
@@ -148,7 +189,13 @@ export const buildReaders = {
         describe: (status, { url }) =>
             withTroubles(status, url, { state: "ok", text: `${asNumber(status["freeMiB"])} MiB free` }),
     },
-    build: { describe: describeBuild, listReleases },
-    check: { describe: (status, { facts }) => describeChecks(status, asString(facts?.["build"])) },
+    build: {
+        describe: (status, subject) => withLaunches(status, subject, describeBuild(status, subject)),
+        listReleases,
+    },
+    check: {
+        describe: (status, subject) =>
+            withLaunches(status, subject, describeChecks(status, asString(subject.facts?.["build"]))),
+    },
     delivery: { describe: (status, { url }) => describeDelivery(status, url) },
 } satisfies Record<string, WorkReader>;

@@ -140,8 +140,17 @@ const checkSchema = releaseSchema
 const buildsSchema = z
     .strictObject({
         user: nonEmptyText(
-            "System user of the builds. The pools must create it, and Metronome's principal must allow it. With `taskUsers: separate`, the default is `mesos-build`, which needs neither.",
+            "System user of the builds. The pools must create it, and the launcher's principal must allow it. With `taskUsers: separate`, the default is `mesos-build`, which needs neither.",
         ).default("nobody"),
+        launcher: z
+            .enum(["metronome", "store"])
+            .optional()
+            .describe(
+                "What starts the builds: Metronome, or the store as a framework of Mesos. Default: `metronome` if the site has it, otherwise `store`.",
+            ),
+        principal: nonEmptyText(
+            "Principal with which the store launches builds, in its first role. Unless `frameworks` declares it, it has the role `builds`. Default: `builds`.",
+        ).optional(),
         store: storeSchema,
         mirror: mirrorSchema,
         publicStores: z

@@ -3,21 +3,31 @@ import type { WorkSubject } from "../../programs/pages/settings";
 import type { WorkloadsPlan } from "../../site/plan/types";
 import type { SiteConfig } from "../../site/schema";
 import type { ReportedWork } from "../../site/workloads/work";
-import { buildName } from "./plan/definitions";
-import { checkBuildName } from "./plan/pullChecks";
+import { buildJobId, buildName } from "./plan/definitions";
+import { isLaunchedByStore } from "./plan/launcher";
+import { checkBuildName, checkJobId } from "./plan/pullChecks";
 import { buildReaders } from "./readers";
 
 const report = (subject: WorkSubject & { readonly kind: keyof typeof buildReaders }): ReportedWork => ({
     ...subject,
+    alias: subject.facts?.["job"] as string | undefined,
     describe: (status) => buildReaders[subject.kind].describe(status, subject),
 });
 
-export function reportBuilds({ workloads: { builds: config } }: SiteConfig, plan: WorkloadsPlan): ReportedWork[] {
+export function reportBuilds(site: SiteConfig, plan: WorkloadsPlan): ReportedWork[] {
+    const { builds: config } = site.workloads;
     if (config === undefined || plan.builds === undefined) return [];
     const store = { host: config.store.host, url: plan.builds.url };
+    // Metronome's jobs are listed as jobs.
+    const ifOwn = (job: string): { job?: string } => (isLaunchedByStore(site) ? { job } : {});
     const releases = Object.entries(config.releases).flatMap(([release, { builders, qa }]) =>
         builders.map((builder) =>
-            report({ ...store, kind: "build", name: buildName(release, builder), facts: { hasQa: qa !== undefined } }),
+            report({
+                ...store,
+                kind: "build",
+                name: buildName(release, builder),
+                facts: { hasQa: qa !== undefined, ...ifOwn(buildJobId(release, builder)) },
+            }),
         ),
     );
     const checks = Object.entries(config.checks).flatMap(([check, { builders }]) =>
@@ -26,7 +36,7 @@ export function reportBuilds({ workloads: { builds: config } }: SiteConfig, plan
                 ...store,
                 kind: "check",
                 name: buildName(check, builder),
-                facts: { build: checkBuildName(check, builder) },
+                facts: { build: checkBuildName(check, builder), ...ifOwn(checkJobId(check, builder)) },
             }),
         ),
     );

@@ -16,6 +16,7 @@ export const buildsTraits: WorkloadTraits = {
     program: "mesos-builds",
     secrets: [
         { name: /^(builds|checks)-password$/, isOneLine: true },
+        { name: /^builds-launch-token$/, mayBeAbsent: true, isOneLine: true },
         {
             name: /^builds-release-token$/,
             mayBeAbsent: true,

@@ -19,8 +19,8 @@ export interface BuildsPlan {
 /** A build that a schedule or a tag starts. */
 export interface UnattendedBuild {
     readonly build: string;
-    /** Its id in Metronome. */
-    readonly job: string;
+    /** Its id in Metronome; undefined if the store launches it. */
+    readonly job: string | undefined;
     readonly isScheduled: boolean;
 }
 
@@ -45,8 +45,8 @@ declare module "../../site/plan/hostSpec" {
 declare module "../../site/plan/types" {
     interface WorkloadsPlan {
         readonly builds?: BuildsPlan;
-        /** Where the store serves its metrics, and whether it checks pull requests. */
-        readonly buildMetrics?: Endpoint & { readonly hasChecks: boolean };
+        /** Where the store serves its metrics, whether it checks pull requests, and whether it launches the builds. */
+        readonly buildMetrics?: Endpoint & { readonly hasChecks: boolean; readonly isLauncher: boolean };
         readonly deliveries?: DeliveryPlan;
         readonly unattendedBuilds?: readonly UnattendedBuild[];
         /** The campaigns that use each build. */

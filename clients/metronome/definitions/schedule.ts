@@ -56,7 +56,7 @@ export const runsAsDeclared = (stored: string, declared: string): boolean =>
 const formatDay = (day = 0): string => new Date(day * DAY_MS).toISOString().slice(0, 10);
 
 /** Reports expressions that are valid but hardly mean what they do. */
-function checkRunDays(cron: Cron, value: string, now: number, findings: Findings): void {
+function checkRunDays(cron: Cron, value: string, now: number, findings: Findings, maxGapDays: number): void {
     const [, , dayOfMonth, , dayOfWeek, year] = cron.fields;
     const days = listRunDays(cron, now);
     const [firstDay] = days;
@@ -79,7 +79,7 @@ function checkRunDays(cron: Cron, value: string, now: number, findings: Findings
         );
     const gaps = days.map((day, index) => day - (days[index - 1] ?? Math.floor(now / DAY_MS)));
     const longestGap = Math.max(...gaps);
-    if (longestGap > MAX_GAP_DAYS)
+    if (longestGap > maxGapDays)
         findings.refuse(
             "SCHEDULE_CRON_TOO_RARE",
             "/cron",
@@ -118,11 +118,11 @@ function checkSpecialDays({ fields: [, , dayOfMonth] }: Cron, value: string, fin
         });
 }
 
-function checkCron(value: string, now: number, findings: Findings): void {
+function checkCron(value: string, now: number, findings: Findings, isForMetronome: boolean): void {
     try {
         const cron = parseCron(value);
-        checkSpecialDays(cron, value, findings);
-        checkRunDays(cron, value, now, findings);
+        if (isForMetronome) checkSpecialDays(cron, value, findings);
+        checkRunDays(cron, value, now, findings, isForMetronome ? MAX_GAP_DAYS : Infinity);
     } catch (error) {
         if (!(error instanceof CronError)) throw error;
         const isMacro = /^@\w+$/.test(value.trim());
@@ -138,12 +138,13 @@ function checkCron(value: string, now: number, findings: Findings): void {
 /**
  * Returns every error and warning of a schedule.
  * @param now milliseconds since 1970
+ * @param isForMetronome false leaves out the limits that only Metronome has
  */
-export function checkSchedule(schedule: unknown, now = Date.now()): readonly Finding[] {
+export function checkSchedule(schedule: unknown, now = Date.now(), isForMetronome = true): readonly Finding[] {
     const findings = new Findings();
     const read = readFields(scheduleFields, schedule, scheduleDialect, findings);
     const { cron, timezone, startingDeadlineSeconds: deadlineSec } = read;
-    if (typeof cron === "string") checkCron(cron, now, findings);
+    if (typeof cron === "string") checkCron(cron, now, findings, isForMetronome);
     if (typeof timezone === "string" && !isTimeZone(timezone))
         findings.refuse("SCHEDULE_TIME_ZONE", "/timezone", "is not an IANA time zone", {
             value: timezone,

@@ -5,6 +5,8 @@ export interface WorkItem extends WorkState {
     /** "app", "pod", "job", "quota", "alert", "orphan", or what a workload calls its work. */
     readonly kind: string;
     readonly name: string;
+    /** Another name by which `why` finds it. @default - none */
+    readonly alias?: string | undefined;
 }
 
 /** Apps, pods and jobs have names of their own. */

@@ -47,9 +47,10 @@ async function readReportedWork(servers: SiteServers): Promise<WorkItem[]> {
         groupBy(reported, ({ url }) => url),
         async ([url, group]) => {
             const status = await readPage(servers, group[0].host, url, "status.json");
-            return group.map(({ kind, name, host, describe }) => ({
+            return group.map(({ kind, name, alias, host, describe }) => ({
                 kind,
                 name,
+                alias,
                 ...(typeof status === "string" ? describeSilence(host, status) : describe(status)),
             }));
         },

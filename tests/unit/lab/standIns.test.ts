@@ -5,7 +5,7 @@ import { afterProbe } from "../../../lab/marathon/health";
 import type { Agent, Instance, Spec } from "../../../lab/marathon/model";
 import { stepsOf } from "../../../lab/marathon/plan";
 import { portVariables } from "../../../lab/marathon/taskInfo";
-import { nextRun } from "../../../lab/metronome/cronTimes";
+import { nextRun } from "../../../clients/metronome/definitions/cronTimes";
 import { parseCron } from "../../../clients/metronome/definitions";
 
 const spec = (definition: object = {}, config = "2"): Spec => ({

@@ -24,6 +24,7 @@ const NAMES = [
     "JobSkipped",
     "BuildFailed",
     "BuildSkipped",
+    "BuildLauncherTrouble",
     "NegativeVerdict",
     "CampaignFailed",
     "CampaignStalled",
@@ -101,6 +102,17 @@ withPromtool("a build gives one alert, whether it fails, is skipped, or never re
     expect(listFiring(formatStoreMetrics(mended))).toEqual([]);
     const waiting = formatStoreMetrics({ ...mended, tags: [{ build: BUILD, tag: "v3", attempts: 0 }] });
     expect(listFiring(waiting + jobMetrics(job, FAILED), follows)).toEqual([`BuildSkipped ${storeUrl}`]);
+});
+
+withPromtool("a store that launches the builds gives their alerts itself", () => {
+    const status = openHistory(dir, [makeRun(1)]).status();
+    const listFor = (isReported: boolean, troubles: string[] = []): string[] => {
+        const mishaps = [{ job: `builds.${BUILD}`, build: BUILD, atMs: 0, text: "failed", isReported }];
+        const launcher = { runs: [], schedules: [], mishaps, troubles };
+        return listFiring(formatStoreMetrics({ ...status, launcher }), { "workloads builds launcher": "store" });
+    };
+    expect(listFor(false)).toEqual([`BuildSkipped ${storeUrl}`]);
+    expect(listFor(true, ["refused"])).toEqual([`BuildLauncherTrouble ${storeUrl}`]);
 });
 
 const [first, second] = [makeRun(1), makeRun(2)];

@@ -6,6 +6,7 @@ import type { CheckInput, Report } from "../../../site/checks/report";
 import { formatPath } from "../../../site/fieldPath";
 import type { SiteConfig } from "../../../site/schema";
 import { distinguishingAttribute } from "../plan/definitions";
+import { isLaunchedByStore, principalOf } from "../plan/launcher";
 import { storeUserOf } from "../plan/users";
 import type { BuildsConfig } from "../schema";
 import { checkPullChecks } from "./pullChecks";
@@ -44,7 +45,7 @@ function checkEnvironment(keys: readonly string[], environment: object, report: 
         );
 }
 
-/** The name becomes part of the id of a Metronome job, which must not contain two dashes in a row. */
+/** The name becomes part of the id of a job, in which Metronome does not allow two dashes in a row. */
 function checkJobName(code: string, path: string, name: string, report: Report): void {
     if (!/^[a-z0-9]+(-[a-z0-9]+)*$/.test(name))
         report.addError(code, path, "is not a valid name", {
@@ -56,25 +57,28 @@ function checkJobName(code: string, path: string, name: string, report: Report):
 function checkUsers(builds: BuildsConfig, storePool: string, site: SiteConfig, report: Report): void {
     const builderPools = Object.values(builds.builders).map(({ pool }) => pool);
     const isShared = builds.store.user === undefined;
+    // The rights of an existing server are not known.
+    const principalIfOwn = (kind: "marathon" | "metronome"): string | undefined =>
+        site[kind]?.members === undefined ? undefined : site[kind].principal;
+    const launcher = isLaunchedByStore(site) ? principalOf(builds) : principalIfOwn("metronome");
     const uses = [
-        { path: pathOf("user"), user: builds.user, pools: builderPools, scheduler: site.metronome },
+        { path: pathOf("user"), user: builds.user, pools: builderPools, principal: launcher },
         {
             path: isShared ? pathOf("user") : pathOf("store", "user"),
             user: storeUserOf(builds),
             pools: isShared && builderPools.includes(storePool) ? [] : [storePool],
-            scheduler: site.marathon,
+            principal: principalIfOwn("marathon"),
         },
     ];
-    for (const { path, user, pools, scheduler } of uses) {
+    for (const { path, user, pools, principal = "" } of uses) {
         for (const pool of user === "root" || user === "nobody" ? [] : new Set(pools))
             if (site.pools[pool]?.users.every(({ name }) => name !== user) === true)
                 report.addError("BUILDS_USER", path, `the pool ${pool} does not create this user`, {
                     value: user,
                     fix: `users: [{ name: ${user} }] under pools.${pool}`,
                 });
-        const { members, principal = "" } = scheduler ?? {};
         const framework = site.frameworks[principal];
-        if (members !== undefined && framework?.users.includes(user) === false)
+        if (framework?.users.includes(user) === false)
             report.addError("BUILDS_USER", path, `the principal ${principal} may not use this user`, {
                 value: user,
                 allowed: framework.users.join(", "),

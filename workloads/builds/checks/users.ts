@@ -5,6 +5,7 @@ import { formatPath } from "../../../site/fieldPath";
 import { schedulerUser } from "../../../site/plan/schedulers";
 import type { SiteConfig } from "../../../site/schema";
 import { listNeeds } from "../../../site/workloads/workload";
+import { findLaunchingPrincipal } from "../plan/launcher";
 import { reservedUsers, storeUserOf } from "../plan/users";
 
 export const buildUserRisk = "could read the store's password and replace released packages";
@@ -16,7 +17,7 @@ function checkNobody(site: SiteConfig, report: Report): void {
     report.addWarning("USER_NOBODY", path, `every task of this user ${buildUserRisk}`, describeNobody(site));
 }
 
-/** Only Marathon and Metronome need the users of builds, and not for tasks that name none. */
+/** Only Marathon and the launcher need the users of builds, and not for tasks that name none. */
 function checkReservedUsers(site: SiteConfig, report: Report): void {
     const { marathon, metronome, taskUsers } = site;
     const reserved = reservedUsers(site);
@@ -26,7 +27,7 @@ function checkReservedUsers(site: SiteConfig, report: Report): void {
         else report.addWarning("BUILDS_USER_SHARED", path, message, { value: user, fix });
     };
     for (const [principal, { users }] of Object.entries(site.frameworks)) {
-        if (principal === marathon?.principal || principal === metronome?.principal) continue;
+        if ([marathon?.principal, metronome?.principal, findLaunchingPrincipal(site)].includes(principal)) continue;
         for (const user of users.filter((name) => reserved.includes(name)))
             reportUser(formatPath(["frameworks", principal, "users"]), user, "give the framework another user");
     }

@@ -1,11 +1,19 @@
 /** What release builds, checks of pull requests and their store need on hosts. */
-import { managedDirectory, managedFile } from "../../../site/plan/files";
+import type { PlanContext } from "../../../site/plan/context";
+import { jsonFile, managedDirectory, managedFile } from "../../../site/plan/files";
+import { mesosClientTls } from "../../../site/plan/mesosTls";
+import { principalSecret } from "../../../site/plan/principals";
 import { secretMark } from "../../../site/plan/secrets";
 import type { HostSpec, SecretPlan } from "../../../site/plan/types";
 import type { SiteConfig } from "../../../site/schema";
 import { addEnvironment, addProgram } from "../../../site/workloads/hostProgram";
+import type { LauncherText } from "../program/launcher/settings";
 import { CHECK_LOGIN } from "../program/settings";
 import hostProgram from "../program.json";
+import type { BuildsConfig } from "../schema";
+import { planJobs } from "./definitions";
+import { FRAMEWORK_NAME, isLaunchedByStore, launcherPaths, launchTokenSecret, principalOf, roleOf } from "./launcher";
+import { builderLogin, etc, loginsFile, releaseTokenFile } from "./logins";
 import {
     checkCopiesDir,
     checkPasswordFile,
@@ -19,16 +27,12 @@ import {
 import { checkUser, storeUserOf } from "./users";
 
 const passwordSecret = "builds-password";
-const etc = "/etc/mesos-builds";
-/** The rsync user that may publish. */
-export const builderLogin = { user: "builder", passwordFile: `${etc}/password` };
-export const loginsFile = `${etc}/logins`;
 export const releaseTokenSecret = "builds-release-token";
-export const releaseTokenFile = `${etc}/release-token`;
 
 export function buildSecrets(site: SiteConfig): SecretPlan[] {
     if (site.workloads.builds === undefined) return [];
-    return [{ name: passwordSecret, length: 32 }, { name: releaseTokenSecret, length: 32 }, ...checkSecrets(site)];
+    const names = [passwordSecret, releaseTokenSecret, ...(isLaunchedByStore(site) ? [launchTokenSecret] : [])];
+    return [...names.map((name) => ({ name, length: 32 })), ...checkSecrets(site)];
 }
 
 // The group stays root: not every user has a group of the same name.
@@ -38,8 +42,32 @@ const directory = (owner: string, mode?: string): HostSpec["directories"][string
 });
 const secretFile = (owner: string, content: string): HostSpec["files"][string] => ({ ...managedFile(content), owner });
 
+/** @param address of the store */
+function planLauncherFiles({ site, masters }: PlanContext, builds: BuildsConfig, address: string): HostSpec["files"] {
+    const [owner, principal, tls] = [storeUserOf(builds), principalOf(builds), mesosClientTls(site)];
+    const jobs = planJobs(builds, site, address).map(({ id, job }) => [id, job] as const);
+    const settings: LauncherText = {
+        name: FRAMEWORK_NAME,
+        masters: masters.map((master) => `${master.address}:${master.port}`),
+        tls: tls && { mode: tls.mode, authoritiesFile: launcherPaths.authorities },
+        principal,
+        secretFile: launcherPaths.secret,
+        role: roleOf(site, builds),
+        user: builds.user,
+        address: `${address}:${builds.store.statusPort}`,
+        jobs: Object.fromEntries(jobs),
+    };
+    return {
+        [launcherPaths.settings]: jsonFile(settings),
+        [launcherPaths.secret]: secretFile(owner, secretMark(principalSecret(principal))),
+        [launcherPaths.token]: secretFile(owner, secretMark(launchTokenSecret)),
+        ...(tls && { [launcherPaths.authorities]: managedFile(tls.ca) }),
+    };
+}
+
 /** Adds what builds need on an agent of their pool, and what the store needs on its host. */
-export function withBuildFiles(site: SiteConfig, pool: string, spec: HostSpec): HostSpec {
+export function withBuildFiles(context: PlanContext, pool: string, spec: HostSpec): HostSpec {
+    const { site } = context;
     const { builds } = site.workloads;
     if (builds === undefined) return spec;
     const { user, store, mirror, builders } = builds;
@@ -69,6 +97,7 @@ export function withBuildFiles(site: SiteConfig, pool: string, spec: HostSpec): 
         files[loginsFile] = secretFile(owner, `${builderLogin.user}:${secretMark(passwordSecret)}\n${checkLogin}`);
         files[releaseTokenFile] = secretFile(owner, secretMark(releaseTokenSecret));
         for (const name of listGivenSecrets(site)) files[givenSecretFile(name)] = secretFile(owner, secretMark(name));
+        if (isLaunchedByStore(site)) Object.assign(files, planLauncherFiles(context, builds, spec.connection.address));
     }
     const agent = addProgram({ ...spec, directories, files, preflight: { ...spec.preflight, freeMiB } }, hostProgram);
     return isBuilder ? addEnvironment(agent, hostProgram.environment, site) : agent;

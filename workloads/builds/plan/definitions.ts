@@ -1,4 +1,4 @@
-/** Release builds: the store as an app, and each build and each check of pull requests as a job. */
+/** Release builds: the store as an app, and each build and each check of pull requests as a job of its launcher. */
 import type { Definition } from "../../../clients/definitions/files";
 import { readAttribute } from "../../../clients/mesos/attributes";
 import { type JsonObject, omitUndefined } from "../../../common/json";
@@ -9,11 +9,13 @@ import { schedulerServer } from "../../../site/plan/schedulers";
 import type { SitePlan, WorkloadsPlan } from "../../../site/plan/types";
 import type { PoolConfig, SiteConfig } from "../../../site/schema";
 import { bundleOf } from "../../../site/workloads/hostProgram";
-import { type BuildText, CHECK_LOGIN, type StoreText } from "../program/settings";
+import { type Job, KILL_GRACE_SEC } from "../program/launcher/settings";
+import { type BuildText, CHECK_LOGIN, type MetronomeAccess, type StoreText } from "../program/settings";
 import hostProgram from "../program.json";
 import type { BuildsConfig } from "../schema";
 import type { BuildsPlan } from "../types";
-import { builderLogin, loginsFile, releaseTokenFile } from "./agents";
+import { isLaunchedByStore, launcherOf, launcherPaths } from "./launcher";
+import { builderLogin, loginsFile, releaseTokenFile } from "./logins";
 import {
     checkBuildName,
     checkCopiesDir,
@@ -79,7 +81,7 @@ function storeHostname({ store }: BuildsConfig, plan: Pick<SitePlan, "pools">): 
 }
 
 /** Address of the store for builders. */
-function storeAddress({ store }: BuildsConfig, plan: Pick<SitePlan, "pools">): string {
+export function storeAddress({ store }: BuildsConfig, plan: Pick<SitePlan, "pools">): string {
     const agents = plan.pools.flatMap((pool) => pool.agents);
     return agents.find(({ host }) => host === store.host)?.connection.address ?? store.host;
 }
@@ -167,45 +169,64 @@ function buildText(
     };
 }
 
-function jobDefinition(config: BuildsConfig, site: SiteConfig, build: Build, address: string): JsonObject | undefined {
-    const builder = config.builders[build.builder];
-    const { release } = build;
-    const size = builder?.sizes[release.size];
-    if (builder === undefined || size === undefined) return undefined;
-    const { schedule } = release;
-    const mark = distinguishingAttribute(site.pools, builder.pool);
-    const constraint = typeof mark === "object" && { attribute: mark.attribute, operator: "IS", value: mark.value };
-    return omitUndefined({
-        id: build.jobId,
-        description: `aliBuild of ${release.packages.join(", ")} for ${builder.architecture}`,
-        run: {
-            cmd: "exec /usr/bin/mesos-builds build",
-            cpus: size.cpus,
-            mem: size.memMiB,
-            disk: size.diskMiB,
+/** A build as either launcher needs it. */
+export interface PlannedJob {
+    readonly id: string;
+    /** In the stack file. */
+    readonly path: string;
+    readonly pool: string;
+    readonly job: Job & { readonly build: BuildText };
+}
+
+/**
+ * Releases first. Those with an unknown builder or size are left out.
+ * @param address of the store
+ */
+export function planJobs(config: BuildsConfig, site: SiteConfig, address: string): PlannedJob[] {
+    return listBuilds(config).flatMap((build) => {
+        const builder = config.builders[build.builder];
+        const size = builder?.sizes[build.release.size];
+        if (builder === undefined || size === undefined) return [];
+        const { schedule } = build.release;
+        const mark = distinguishingAttribute(site.pools, builder.pool);
+        const job = {
+            command: "exec /usr/bin/mesos-builds build",
             user: build.checkedSource === undefined ? config.user : checkUser,
-            env: { MESOS_BUILD: JSON.stringify(buildText(config, build, builder, address)) },
-            placement: { constraints: constraint ? [constraint] : [] },
-            maxLaunchDelay: schedule?.startWithinSec ?? 7200,
-            // Time to report the reason and to upload logs.
-            taskKillGracePeriodSeconds: 60,
+            ...size,
+            mark: typeof mark === "object" ? mark : undefined,
+            startWithinSec: schedule?.startWithinSec ?? 7200,
+            schedule: schedule && { cron: schedule.cron, timezone: schedule.timezone },
+            build: buildText(config, build, builder, address),
+        };
+        return { id: build.jobId, path: build.path, pool: builder.pool, job };
+    });
+}
+
+export function jobDefinition({ id, job }: PlannedJob): JsonObject {
+    const { build, mark, schedule, startWithinSec } = job;
+    return omitUndefined({
+        id,
+        description: `aliBuild of ${build.packages.join(", ")} for ${build.architecture}`,
+        run: {
+            cmd: job.command,
+            cpus: job.cpus,
+            mem: job.memMiB,
+            disk: job.diskMiB,
+            user: job.user,
+            env: { MESOS_BUILD: JSON.stringify(build) },
+            placement: { constraints: mark ? [{ attribute: mark.attribute, operator: "IS", value: mark.value }] : [] },
+            maxLaunchDelay: startWithinSec,
+            taskKillGracePeriodSeconds: KILL_GRACE_SEC,
             restart: { policy: "NEVER" },
         },
         schedules: schedule && [
-            {
-                id: "schedule",
-                cron: schedule.cron,
-                timezone: schedule.timezone,
-                startingDeadlineSeconds: schedule.startWithinSec,
-                concurrencyPolicy: "FORBID",
-            },
+            { id: "schedule", ...schedule, startingDeadlineSeconds: startWithinSec, concurrencyPolicy: "FORBID" },
         ],
     });
 }
 
 /** The scheduled builds, whose runs the store watches. */
-function patrolSettings({ releases }: BuildsConfig, site: SiteConfig, plan: BuildsContext): StoreText["patrol"] {
-    const metronome = metronomeSettings(schedulerServer("metronome", site, plan));
+function patrolSettings({ releases }: BuildsConfig, metronome: MetronomeAccess | undefined): StoreText["patrol"] {
     const jobs = Object.entries(releases).flatMap(([release, { builders, schedule }]) =>
         schedule === undefined
             ? []
@@ -215,19 +236,21 @@ function patrolSettings({ releases }: BuildsConfig, site: SiteConfig, plan: Buil
                   startWithinSec: schedule.startWithinSec,
               })),
     );
-    return jobs.length === 0 || metronome.urls.length === 0 ? undefined : { ...metronome, jobs };
+    return jobs.length === 0 || metronome?.urls.length === 0 ? undefined : { ...metronome, jobs };
 }
 
-function followSettings(config: BuildsConfig, site: SiteConfig, plan: BuildsContext): StoreText["follow"] {
+function followSettings(config: BuildsConfig, metronome: MetronomeAccess | undefined): StoreText["follow"] {
     const builds = listBuilds(config).flatMap(({ jobId, name, release: { follow } }) =>
         follow === undefined ? [] : { job: jobId, build: name, ...follow },
     );
-    if (builds.length === 0) return undefined;
-    return { metronome: metronomeSettings(schedulerServer("metronome", site, plan)), builds };
+    return builds.length === 0 ? undefined : { metronome, builds };
 }
 
 function storeDefinition(config: BuildsConfig, site: SiteConfig, plan: BuildsContext): JsonObject {
     const { store, mirror } = config;
+    const metronome =
+        launcherOf(site) === "store" ? undefined : metronomeSettings(schedulerServer("metronome", site, plan));
+    const launcher = { settingsFile: launcherPaths.settings, tokenFile: launcherPaths.token };
     const settings: StoreText = {
         dir: store.dir,
         keepRuns: store.keepRuns,
@@ -243,14 +266,11 @@ function storeDefinition(config: BuildsConfig, site: SiteConfig, plan: BuildsCon
             credentialFile: mirror.credentialFile,
             automatic: mirror.automatic ? undefined : false,
         },
-        patrol: patrolSettings(config, site, plan),
-        checks: checksSettings(
-            config,
-            schedulerServer("metronome", site, plan),
-            `http://${storeAddress(config, plan)}:${store.statusPort}`,
-        ),
+        launcher: isLaunchedByStore(site) ? launcher : undefined,
+        patrol: patrolSettings(config, metronome),
+        checks: checksSettings(config, metronome, `http://${storeAddress(config, plan)}:${store.statusPort}`),
         deliveries: plan.workloads?.deliveries?.urls,
-        follow: followSettings(config, site, plan),
+        follow: followSettings(config, metronome),
         chains: plan.workloads?.releaseChains,
         tokenFile: releaseTokenFile,
     };
@@ -287,15 +307,12 @@ function storeDefinition(config: BuildsConfig, site: SiteConfig, plan: BuildsCon
     };
 }
 
-/** The store and all builds, in the form of definitions that were read from files. */
+/** The store and the builds that Metronome launches, in the form of definitions that were read from files. */
 export function buildDefinitions(site: SiteConfig, plan: BuildsContext): Definition[] {
     const { builds } = site.workloads;
     if (builds === undefined) return [];
-    const address = storeAddress(builds, plan);
-    const jobs = listBuilds(builds).flatMap((build): Definition[] => {
-        const definition = jobDefinition(builds, site, build, address);
-        return definition === undefined ? [] : [{ kind: "job", definition, source: build.path }];
-    });
+    const planned = launcherOf(site) === "store" ? [] : planJobs(builds, site, storeAddress(builds, plan));
+    const jobs = planned.map((job): Definition => ({ kind: "job", definition: jobDefinition(job), source: job.path }));
     const store = storeDefinition(builds, site, plan);
     return [{ kind: "app", definition: store, source: "workloads.builds.store" }, ...jobs];
 }
@@ -317,5 +334,11 @@ export function planBuildMetrics(site: SiteConfig, plan: Pick<SitePlan, "pools">
     const { builds } = site.workloads;
     if (builds === undefined) return undefined;
     const { host, statusPort } = builds.store;
-    return { name: host, address: storeAddress(builds, plan), port: statusPort, hasChecks: hasChecks(builds) };
+    return {
+        name: host,
+        address: storeAddress(builds, plan),
+        port: statusPort,
+        hasChecks: hasChecks(builds),
+        isLauncher: isLaunchedByStore(site),
+    };
 }

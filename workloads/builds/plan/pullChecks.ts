@@ -1,8 +1,9 @@
 /** Checks of pull requests: their names, their secrets, and the store's settings for them. */
 import type { SecretPlan, ServerPlan } from "../../../site/plan/types";
 import type { SiteConfig } from "../../../site/schema";
-import { CHECK_PREFIX, type StoreText } from "../program/settings";
+import { CHECK_PREFIX, type MetronomeAccess, type StoreText } from "../program/settings";
 import type { BuildsConfig } from "../schema";
+import { launcherOf } from "./launcher";
 
 export type PullCheckConfig = BuildsConfig["checks"][string];
 
@@ -22,9 +23,10 @@ export const listCheckPools = ({ checks, builders }: BuildsConfig): string[] => 
 ];
 
 /** The stack's secrets that the store reads: the tokens, and the password of an existing Metronome. */
-export function listGivenSecrets({ workloads: { builds }, metronome }: SiteConfig): string[] {
+export function listGivenSecrets(site: SiteConfig): string[] {
+    const { builds } = site.workloads;
     const tokens = Object.values(builds?.checks ?? {}).map(({ tokenSecret }) => tokenSecret);
-    const password = metronome?.existing?.passwordSecret;
+    const password = launcherOf(site) === "store" ? undefined : site.metronome?.existing?.passwordSecret;
     const asksMetronome =
         tokens.length > 0 ||
         Object.values(builds?.releases ?? {}).some(({ schedule, follow }) => (schedule ?? follow) !== undefined);
@@ -38,12 +40,7 @@ export function checkSecrets(site: SiteConfig): SecretPlan[] {
 }
 
 /** How the store reaches Metronome. */
-export function metronomeSettings({
-    urls,
-    ca,
-    user,
-    passwordSecret,
-}: ServerPlan): NonNullable<StoreText["checks"]>["metronome"] {
+export function metronomeSettings({ urls, ca, user, passwordSecret }: ServerPlan): MetronomeAccess {
     const hasLogin = user !== undefined && passwordSecret !== undefined;
     return {
         urls: [...urls],
@@ -69,7 +66,11 @@ export function locateRepository(
 }
 
 /** @param storeUrl the store's page, as builders reach it */
-export function checksSettings(config: BuildsConfig, metronome: ServerPlan, storeUrl: string): StoreText["checks"] {
+export function checksSettings(
+    config: BuildsConfig,
+    metronome: MetronomeAccess | undefined,
+    storeUrl: string,
+): StoreText["checks"] {
     if (!hasChecks(config)) return undefined;
     const repositories = Object.entries(config.checks).flatMap(([name, check]) => {
         const location = locateRepository(check, config.mirror.sources[check.source] ?? "");
@@ -84,7 +85,7 @@ export function checksSettings(config: BuildsConfig, metronome: ServerPlan, stor
         return [{ name, forge, ...location, tokenFile, branches, trustedUsers, parallel, everySec, retrySec, builds }];
     });
     return {
-        metronome: metronomeSettings(metronome),
+        metronome,
         url: (config.store.publicUrl ?? storeUrl).replace(/\/+$/, ""),
         repositories,
     };

@@ -2,6 +2,7 @@
 import { taskUserOf, withPoolUsers } from "../../../site/plan/taskUsers";
 import type { SiteConfig, SiteDeclaration } from "../../../site/schema";
 import type { BuildsConfig } from "../schema";
+import { findLaunchingPrincipal, FRAMEWORK_NAME, isLaunchedByStore, principalOf } from "./launcher";
 import { hasChecks } from "./pullChecks";
 
 /** Runs the code of pull requests. */
@@ -17,9 +18,18 @@ export function reservedUsers({ workloads: { builds } }: SiteConfig): string[] {
 }
 
 /** Adds it as the last user: the first is that of tasks which name none. */
-function allowUser(site: SiteConfig, kind: "marathon" | "metronome", user: string): void {
-    const framework = site.frameworks[site[kind]?.principal ?? ""];
+function allowUser(site: SiteConfig, principal: string | undefined, user: string): void {
+    const framework = site.frameworks[principal ?? ""];
     if (framework?.users.includes(user) === false) framework.users = [...framework.users, user];
+}
+
+/** Declares the principal of a store that launches builds, unless the stack file does. */
+function withPrincipal(site: SiteConfig, user = "nobody"): SiteConfig {
+    const { builds } = site.workloads;
+    if (builds === undefined || !isLaunchedByStore(site) || Object.hasOwn(site.frameworks, principalOf(builds)))
+        return site;
+    const rights = { roles: [FRAMEWORK_NAME], users: [user], reserve: false, viewTasks: false };
+    return { ...site, frameworks: { ...site.frameworks, [principalOf(builds)]: rights } };
 }
 
 /**
@@ -27,19 +37,19 @@ function allowUser(site: SiteConfig, kind: "marathon" | "metronome", user: strin
  * @param declared as written, which tells a default from a `nobody` that is meant
  */
 export function withBuildUsers(parsed: SiteConfig, declared: SiteDeclaration): SiteConfig {
-    if (parsed.taskUsers !== "separate") return parsed;
-    const site = structuredClone(parsed);
+    if (parsed.taskUsers !== "separate") return withPrincipal(parsed, parsed.workloads.builds?.user);
+    const site = structuredClone(withPrincipal(parsed, declared.workloads?.builds?.user ?? ownUsers.builds));
     const { builds } = site.workloads;
     const used = Object.values(site.frameworks).flatMap(({ users }) => users);
     if (builds !== undefined) {
         if (declared.workloads?.builds?.user === undefined) builds.user = ownUsers.builds;
         builds.store.user ??= ownUsers.store;
         used.push(builds.user, builds.store.user);
-        allowUser(site, "metronome", builds.user);
-        allowUser(site, "marathon", builds.store.user);
+        allowUser(site, findLaunchingPrincipal(site), builds.user);
+        allowUser(site, site.marathon?.principal, builds.store.user);
         if (hasChecks(builds)) {
             used.push(checkUser);
-            allowUser(site, "metronome", checkUser);
+            allowUser(site, findLaunchingPrincipal(site), checkUser);
         }
     }
     return withPoolUsers(site, [...Object.keys(site.frameworks).map(taskUserOf), ...Object.values(ownUsers)], used);

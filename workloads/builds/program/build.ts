@@ -62,14 +62,18 @@ class BuildRun {
             { pull?: Assignment } | undefined;
     }
 
-    /** Asks the store for the tag to build. @returns this run with that tag; undefined when the store could not be reached */
-    public async withNextTag(): Promise<BuildRun | undefined> {
+    /**
+     * Asks the store for the tag to build.
+     * @returns this run with that tag; "none" if the run is not needed; undefined when the store could not be reached
+     */
+    public async withNextTag(): Promise<BuildRun | "none" | undefined> {
         const { build, log } = this.options;
         const { follow, recipes, tags } = build;
         if (follow === undefined) return this;
-        const claim = (await this.store.ask("/tags", { build: build.name })) as
-            { tag?: string; last?: string } | undefined;
+        const claim = (await this.store.ask("/tags", { build: build.name, task: this.progress().task })) as
+            { tag?: string; last?: string; isSpare?: true } | undefined;
         if (claim === undefined) return undefined;
+        if (claim.isSpare === true) return "none";
         if (claim.tag === undefined && follow.hasSchedule) return this;
         const tag = claim.tag ?? claim.last;
         if (tag === undefined) throw new Error(`${follow.source} has no tag that this release follows; push one`);
@@ -269,12 +273,13 @@ export async function checkNextPull(options: RunOptions): Promise<RunRecord | "n
 const MAX_ATTEMPTS = 3;
 
 /** Builds a release, again if the store asks for it. */
-export async function buildRelease(options: RunOptions): Promise<RunRecord | undefined> {
+export async function buildRelease(options: RunOptions): Promise<RunRecord | "none" | undefined> {
     for (let attempt = 1; ; attempt += 1) {
         const run = await new BuildRun({
             ...options,
             folder: join(options.folder, `attempt-${attempt}`),
         }).withNextTag();
+        if (run === "none") return run;
         const record = await run?.runStages();
         if (record?.state !== "refused" || record.again !== true || attempt === MAX_ATTEMPTS) return record;
         options.log(`${record.message}; building again`);

@@ -6,7 +6,7 @@ import { CHECK_LOGIN, nameSchema } from "./settings";
 import { mirrorRequestSchema } from "./sourceMirror";
 import type { Store } from "./store";
 
-const claimSchema = z.object({ run: nameSchema, build: nameSchema });
+const claimSchema = z.object({ run: nameSchema, build: nameSchema, task: z.string().optional() });
 
 const toAnswer = (value: object): Answer => [200, "application/json", JSON.stringify(value)];
 
@@ -23,8 +23,11 @@ export async function answerBuilder({ path, headers, readBody }: HttpRequest, st
     }
     if (path === "/tags") {
         if (user === CHECK_LOGIN.user) return [403, "text/plain", "a check cannot build a tag\n"];
-        const { run, build } = claimSchema.parse(JSON.parse(body));
-        return toAnswer(store.followers.find((follower) => follower.build === build)?.claim(run) ?? {});
+        const { run, build, task } = claimSchema.parse(JSON.parse(body));
+        const claim = store.followers.find((follower) => follower.build === build)?.claim(run) ?? {};
+        // Another run has taken the tag for which this one was started.
+        const isSpare = claim.tag === undefined && task !== undefined && store.launcher?.isRequested(task) === false;
+        return toAnswer(isSpare ? { isSpare } : claim);
     }
     // Otherwise a pull request could read any repository with the store's credentials.
     const answer = await store.mirror.answer(mirrorRequestSchema.parse(JSON.parse(body)), user !== CHECK_LOGIN.user);

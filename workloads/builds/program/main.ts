@@ -1,6 +1,6 @@
 /**
- * mesos-builds: builds releases, or runs the store that publishes them. Its settings are in an environment variable, which its Metronome job
- * or Marathon app defines.
+ * mesos-builds: builds releases, or runs the store that publishes them. Its settings are in an environment variable, which its launcher
+ * or its Marathon app defines.
  *
  *     MESOS_BUILD='{…}' mesos-builds build
  *     MESOS_BUILDS_STORE='{…}' mesos-builds store
@@ -14,12 +14,15 @@ import { exitWith, logLine, messageOf, VERSION } from "../../../programs/service
 import { buildRelease, checkNextPull } from "./build";
 import { runDelivery } from "./delivery/main";
 import { tidyCopies } from "./git";
+import { launchByMetronome, type Launcher } from "./launcher/launcher";
+import type { StoreLauncher } from "./launcher/storeLauncher";
 import { Patrol } from "./patrol";
 import { startFileServers, startPageServer } from "./serve";
-import { buildSchema, type ChecksConfig, type PatrolConfig, storeSchema } from "./settings";
+import { buildSchema, type MetronomeAccess, type PatrolConfig, storeSchema } from "./settings";
 import { Store } from "./store";
 
 const PROCESS_INTERVAL_MS = 500;
+const LAUNCHER_INTERVAL_MS = 1000;
 const QUEUES_INTERVAL_MS = 3000;
 const CHAIN_INTERVAL_MS = 10_000;
 const TIDY_INTERVAL_MS = 6 * 3_600_000;
@@ -41,7 +44,7 @@ async function runBuild(): Promise<void> {
     process.on("SIGTERM", () => stop.abort()).on("SIGINT", () => stop.abort());
     const options = { build, folder: "builds", signal: stop.signal, log: logLine };
     const record = await (build.checkedSource === undefined ? buildRelease(options) : checkNextPull(options));
-    if (record === "none") exitWith(0, "no pull request is waiting");
+    if (record === "none") exitWith(0, `no ${build.checkedSource === undefined ? "tag" : "pull request"} is waiting`);
     if (record === undefined) exitWith(1, `the store at ${url} cannot be reached: nothing is published`);
     logLine(`${record.state}${record.message === "" ? "" : `: ${record.message}`}`);
     logLine(`${url}/results/${record.run}/`);
@@ -58,14 +61,14 @@ async function repeatForever(intervalMs: number, action: () => Promise<void>): P
 }
 
 /** Reads the password each time: a new one does not restart the store. */
-function connectToMetronome({ urls, ca, login }: ChecksConfig["metronome"]): MetronomeClient {
+function connectToMetronome({ urls, ca, login }: MetronomeAccess = { urls: [] }): Launcher {
     const password = login && readFileSync(login.passwordFile, "utf8");
-    return new MetronomeClient({ urls, ca, username: login?.user, password }, METRONOME_PATIENCE);
+    return launchByMetronome(new MetronomeClient({ urls, ca, username: login?.user, password }, METRONOME_PATIENCE));
 }
 
 function patrolRuns(store: Store, { jobs, everySec, ...metronome }: PatrolConfig): Promise<never> {
-    const findRecord = store.findMetronomeRun.bind(store);
-    const patrol = new Patrol(jobs, () => connectToMetronome(metronome), findRecord, logLine);
+    const findRecord = store.findLaunchedRun.bind(store);
+    const patrol = new Patrol(jobs, () => store.launcher ?? connectToMetronome(metronome), findRecord, logLine);
     let lastError = "";
     return repeatForever(everySec * 1000, async () => {
         const error = await patrol.checkRuns(Date.now()).then(() => "", messageOf);
@@ -76,9 +79,10 @@ function patrolRuns(store: Store, { jobs, everySec, ...metronome }: PatrolConfig
 
 function startRuns(
     queues: Store["checkers" | "followers"],
-    { metronome }: Pick<ChecksConfig, "metronome">,
+    own: StoreLauncher | undefined,
+    metronome: MetronomeAccess | undefined,
 ): Promise<unknown> {
-    const connect = (): MetronomeClient => connectToMetronome(metronome);
+    const connect = (): Launcher => own?.forQueues ?? connectToMetronome(metronome);
     return Promise.all(queues.map((queue) => repeatForever(QUEUES_INTERVAL_MS, () => queue.advance(connect))));
 }
 
@@ -99,14 +103,16 @@ async function runStore(): Promise<void> {
         process.exit(0);
     };
     process.on("SIGTERM", stopStore).on("SIGINT", stopStore);
+    const { launcher } = store;
     await Promise.all([
+        launcher && repeatForever(LAUNCHER_INTERVAL_MS, () => launcher.advance()),
         repeatForever(config.mirror.everySec * 1000, () => store.mirror.fetchDeclared(stop.signal)),
         repeatForever(TIDY_INTERVAL_MS, () => store.mirror.tidy(stop.signal)),
         repeatForever(PROCESS_INTERVAL_MS, () => store.processRuns()),
         repeatForever(CHAIN_INTERVAL_MS, () => store.watchChain()),
         config.patrol && patrolRuns(store, config.patrol),
-        config.checks && startRuns(store.checkers, config.checks),
-        config.follow && startRuns(store.followers, config.follow),
+        config.checks && startRuns(store.checkers, launcher, config.checks.metronome),
+        config.follow && startRuns(store.followers, launcher, config.follow.metronome),
     ]);
 }
 

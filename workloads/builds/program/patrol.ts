@@ -1,23 +1,13 @@
 /**
- * Replaces scheduled runs on lost hosts. Metronome considers such a run active for as long as the host is away, and does not start the
+ * Replaces scheduled runs on lost hosts. A launcher considers such a run active for as long as the host is away, and does not start the
  * next ones.
  */
-import type { MetronomeClient } from "../../../clients/metronome/client";
+import { type ActiveRun, isUnreachable, type Launcher } from "./launcher/launcher";
 import type { RunRecord } from "./runs";
 import type { PatrolConfig } from "./settings";
 
 /** A host may be unreachable only briefly. */
 const PATIENCE_MS = 30_000;
-
-/** A run in Metronome's own form. */
-export interface ActiveRun {
-    readonly id: string;
-    readonly createdAt: string;
-    readonly tasks?: readonly { readonly status?: string }[];
-}
-
-export const isUnreachable = ({ tasks = [] }: ActiveRun): boolean =>
-    tasks.some(({ status }) => status === "TASK_UNREACHABLE");
 
 /** What to do with a run that has been unreachable for some time. */
 export type Decision = "leave" | "stop" | "replace";
@@ -44,10 +34,10 @@ export class Patrol {
     /** For each replacement, when the first run that it replaces was started. */
     private readonly firstStartMs = new Map<string, number>();
 
-    /** @param findRecord the store's record of a run, by Metronome's id */
+    /** @param findRecord the store's record of a run, by the launcher's id */
     public constructor(
         private readonly jobs: PatrolConfig["jobs"],
-        private readonly connect: () => Pick<MetronomeClient, "listRuns" | "startRun" | "stopRun">,
+        private readonly connect: () => Launcher,
         private readonly findRecord: (build: string, run: string) => Pick<RunRecord, "state"> | undefined,
         private readonly log: (line: string) => void,
     ) {}
@@ -56,7 +46,7 @@ export class Patrol {
     public async checkRuns(nowMs: number): Promise<void> {
         const unreachableSince = new Map<string, number>();
         for (const job of this.jobs) {
-            const runs = ((await this.connect().listRuns(job.job)) as unknown as ActiveRun[]).filter(isUnreachable);
+            const runs = (await this.connect().listRuns(job.job)).filter(isUnreachable);
             for (const run of runs) {
                 const sinceMs = this.unreachableSince.get(run.id) ?? nowMs;
                 const isLeft = nowMs - sinceMs < PATIENCE_MS || !(await this.handleRun(job, run, nowMs));

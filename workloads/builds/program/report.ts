@@ -19,6 +19,7 @@ import {
 } from "../../../programs/service/html";
 import { createMetric, formatMetrics, type Metric } from "../../../programs/service/prometheus";
 import { CHECK_STATES } from "./checks/queue";
+import type { LauncherStatus } from "./launcher/storeLauncher";
 import { findLastResult, formatTags, hasFailed, listObjections } from "./outcomes";
 import { formatPackageCounts, type RunRecord, STATES } from "./runs";
 import { CHECK_PREFIX } from "./settings";
@@ -59,8 +60,27 @@ function listRunCells(run: RunRecord, published: PublishedRun | undefined): Html
     ];
 }
 
+function formatLauncher({ runs, mishaps, schedules }: LauncherStatus): Html {
+    const runRows = runs.map(({ job, id, createdAt, tasks = [], host = "" }) => [
+        job,
+        id,
+        tasks[0]?.status ?? "waits for a builder",
+        host,
+        formatTime(Date.parse(createdAt)),
+    ]);
+    const mishapRows = mishaps
+        .filter(({ isReported }) => !isReported)
+        .map(({ job, atMs, text }) => [job, formatTime(atMs), text]);
+    const scheduleRows = schedules.map(({ job, dueMs }) => [job, formatTime(dueMs)]);
+    return html`${[
+        formatSection("Tasks", ["job", "id", "state", "builder", "since (UTC)"], runRows),
+        formatSection("Runs without a result", ["job", "time (UTC)", "the run"], mishapRows),
+        formatSection("Schedules", ["job", "next run (UTC)"], scheduleRows),
+    ]}`;
+}
+
 export function formatStorePage(status: StoreStatus): string {
-    const { runs, releases = [], tags = [], mirror, checks, freeMiB, troubles } = status;
+    const { runs, releases = [], tags = [], mirror, checks, launcher, freeMiB, troubles } = status;
     const published = new Map(releases.map((release) => [release.run, release]));
     const runRows = runs.map((run) => listRunCells(run, published.get(run.run)));
     const tagRows = tags.map(({ build, tag, run, attempts }) => [
@@ -82,7 +102,7 @@ export function formatStorePage(status: StoreStatus): string {
         "Release builds",
         html`<h1>Release builds</h1>
 ${formatTroubles(troubles)}
-${formatSection("Tags to build", ["tag", "build", "state", "attempts"], tagRows)}<h2>Runs</h2>${formatTable(RUN_COLUMNS, runRows)}
+${launcher ? formatLauncher(launcher) : ""}${formatSection("Tags to build", ["tag", "build", "state", "attempts"], tagRows)}<h2>Runs</h2>${formatTable(RUN_COLUMNS, runRows)}
 ${formatSection("Pull requests", ["check", "number", "commit", "author", "state", "reason"], checkRows)}<h2>Sources</h2>${formatTable(["repository", "fetched (UTC)", "error"], sourceRows)}
 <p>${freeMiB} MiB of disk space are free.</p>`,
         REFRESH_SEC,
@@ -141,7 +161,7 @@ ${formatSection(
 }
 
 /** What the alerts read. */
-function listOutcomeMetrics({ runs, releases = [], tags = [] }: StoreStatus): Metric[] {
+function listOutcomeMetrics({ runs, releases = [], tags = [], launcher }: StoreStatus): Metric[] {
     const failures = [...groupBy(runs, ({ build }) => build)].flatMap(([build, own]) => {
         const last = build.startsWith(CHECK_PREFIX) ? undefined : findLastResult(own);
         return last !== undefined && hasFailed(last) ? { value: 1, labels: { build, run: last.run } } : [];
@@ -154,7 +174,15 @@ function listOutcomeMetrics({ runs, releases = [], tags = [] }: StoreStatus): Me
         groupBy(tags, ({ build }) => build),
         ([build, queue]) => ({ value: Number(queue[0].run === undefined), labels: { build } }),
     );
+    const skipped = (launcher?.mishaps ?? []).flatMap(({ build, isReported }) =>
+        isReported ? [] : { value: 1, labels: { build } },
+    );
+    const launcherMetrics = [
+        createMetric("gauge", "skipped", "The build's last run did not start, or ended without a result.", skipped),
+        createMetric("gauge", "launcher_troubles", "Problems with launching builds.", launcher?.troubles.length),
+    ];
     return [
+        ...(launcher === undefined ? [] : launcherMetrics),
         createMetric("gauge", "failed_run", "The build's last result, if it is a failure.", failures),
         createMetric(
             "gauge",

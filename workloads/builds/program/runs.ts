@@ -23,7 +23,7 @@ export const progressSchema = z.strictObject({
     run: nameSchema,
     architecture: architectureSchema,
     host: z.string(),
-    /** Id of the Mesos task, which contains Metronome's id of the run. */
+    /** Id of the Mesos task, which contains the launcher's id of the run. */
     task: z.string().optional(),
     stage: z.enum(["preparing", "merging", "building", "qa", "publishing"]),
     /** Milliseconds since 1970. */

@@ -10,6 +10,7 @@ import { answerBuilder, isBuilderRequest } from "./builderRequests";
 import { answerReleases } from "./chain/requests";
 import { putText } from "./delivery/files";
 import { answerStorePath, NOT_FOUND } from "./httpStore";
+import { answerLauncher } from "./launcher/requests";
 import { servedDir } from "./mirror";
 import { abridgeStatus } from "./outcomes";
 import packScript from "./pack.sh";
@@ -90,6 +91,7 @@ export const startPageServer = (port: number, store: Store): Promise<Server> =>
         const { path } = request;
         if (isBuilderRequest(request)) return answerBuilder(request, store);
         if (path.startsWith("/releases/")) return answerReleases(request, store.ledger, store.tokenFile);
+        if (path.startsWith("/launcher/")) return answerLauncher(request, store.launcher, store.launchTokenFile);
         if (/^\/store(\/|$)/.test(path)) return answerStorePath(store.pathTo("store"), path.slice("/store".length));
         return answerPath(path, store, request.query.has("brief"));
     });

@@ -138,8 +138,8 @@ export const buildSchema = z.strictObject({
 
 /** Scheduled runs that are replaced if their host is lost. */
 const patrolSchema = z.strictObject({
-    /** Metronome's servers. */
-    urls: z.array(z.string()).min(1),
+    /** Metronome's servers; none if the store launches the builds. */
+    urls: z.array(z.string()).default([]),
     /** Certificates of the authorities for Metronome's servers, PEM. */
     ca: z.string().optional(),
     login: z.strictObject({ user: z.string(), passwordFile: plainPathSchema }).optional(),
@@ -185,8 +185,10 @@ const checkSchema = z.strictObject({
     builds: z.array(z.strictObject({ job: z.string(), build: nameSchema, context: z.string() })),
 });
 
+const metronomeSchema = patrolSchema.pick({ urls: true, ca: true, login: true });
+
 const checksSchema = z.strictObject({
-    metronome: patrolSchema.pick({ urls: true, ca: true, login: true }),
+    metronome: metronomeSchema.optional(),
     /** The store's page, for links in statuses. */
     url: z.string(),
     repositories: z.array(checkSchema),
@@ -231,9 +233,11 @@ export const storeSchema = z.strictObject({
         credentialFile: plainPathSchema.optional(),
         automatic: z.boolean().default(true),
     }),
+    /** Set if the store launches the builds itself. */
+    launcher: z.strictObject({ settingsFile: plainPathSchema, tokenFile: plainPathSchema }).optional(),
     patrol: patrolSchema.optional(),
     checks: checksSchema.optional(),
-    follow: z.strictObject({ metronome: checksSchema.shape.metronome, builds: z.array(followSchema) }).optional(),
+    follow: z.strictObject({ metronome: metronomeSchema.optional(), builds: z.array(followSchema) }).optional(),
     /** By build. */
     chains: z.record(z.string(), chainSchema).optional(),
     /** Has the release manager's token. */
@@ -246,6 +250,7 @@ export type ChainConfig = z.output<typeof chainSchema>;
 export type FollowConfig = z.output<typeof followSchema>;
 export type CheckConfig = z.output<typeof checkSchema>;
 export type ChecksConfig = z.output<typeof checksSchema>;
+export type MetronomeAccess = z.output<typeof metronomeSchema>;
 export type PatrolConfig = z.output<typeof patrolSchema>;
 export type Build = z.output<typeof buildSchema>;
 /** Settings as they may be written: defaults may be omitted. */

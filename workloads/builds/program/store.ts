@@ -13,6 +13,7 @@ import { type QueuedTag, TagFollower } from "./chain/tags";
 import { collectVerdicts, readDeliveries } from "./chain/watch";
 import { Checker, type TokenStatus } from "./checks/checker";
 import type { Check } from "./checks/queue";
+import { type LauncherStatus, StoreLauncher } from "./launcher/storeLauncher";
 import { findRefusal, publishRun, type Refusal } from "./publish";
 import { removeOldReleases } from "./retention";
 import {
@@ -40,6 +41,8 @@ export interface StoreStatus {
     /** Of open pull requests. */
     readonly checks: readonly Check[];
     readonly tokens: readonly TokenStatus[];
+    /** Set if the store launches the builds itself. */
+    readonly launcher?: LauncherStatus | undefined;
     readonly freeMiB: number;
     readonly troubles: readonly string[];
 }
@@ -68,6 +71,8 @@ export class Store {
     public readonly followers: readonly TagFollower[];
     public readonly mirror: SourceMirror;
     public readonly checkers: readonly Checker[];
+    /** Undefined if Metronome launches the builds. */
+    public readonly launcher: StoreLauncher | undefined;
     private readonly runs = new Map<string, RunRecord>();
     private readonly startMs: number;
     private chainTroubles: readonly string[] = [];
@@ -77,7 +82,7 @@ export class Store {
 
     public constructor(private readonly options: StoreOptions) {
         for (const folder of FOLDERS) mkdirSync(this.pathTo(folder), { recursive: true });
-        const { config, log, memMiB } = options;
+        const { config, version, log, memMiB } = options;
         const now = (): number => this.currentMs();
         this.mirror = new SourceMirror({ config, log, now, memMiB, freeMiB: () => this.freeMiB() });
         const { repositories = [], url = "" } = config.checks ?? {};
@@ -91,6 +96,10 @@ export class Store {
             const readRefs = (): Promise<string> => this.mirror.readDeclaredRefs(follow.source);
             return new TagFollower({ config: follow, file, lostSec: config.lostSec, readRefs, runs: this, now, log });
         });
+        const listRecords = (): RunRecord[] => [...this.runs.values()];
+        this.launcher =
+            config.launcher &&
+            new StoreLauncher({ ...config.launcher, dir: this.pathTo("launcher"), version, listRecords, now, log });
         this.startMs = this.currentMs();
         for (const name of readdirSync(this.pathTo("results"))) {
             const run = readJson(this.pathTo("results", name, "run.json"));
@@ -104,6 +113,10 @@ export class Store {
 
     public get tokenFile(): string | undefined {
         return this.options.config.tokenFile;
+    }
+
+    public get launchTokenFile(): string | undefined {
+        return this.options.config.launcher?.tokenFile;
     }
 
     public pathTo(...names: string[]): string {
@@ -127,7 +140,8 @@ export class Store {
         const troubles = mirror
             .filter(({ trouble, isAutomatic }) => trouble !== undefined && isAutomatic !== true)
             .map(({ name, trouble }) => `cannot fetch ${name}: ${trouble}`);
-        troubles.push(...this.chainTroubles, ...this.retentionTroubles);
+        const launcher = this.launcher?.status();
+        troubles.push(...(launcher?.troubles ?? []), ...this.chainTroubles, ...this.retentionTroubles);
         troubles.push(...[...this.checkers, ...this.followers].flatMap((part) => part.troubles));
         if (freeMiB < config.freeMiB) troubles.unshift(`only ${freeMiB} MiB are free: nothing is published`);
         return {
@@ -142,6 +156,7 @@ export class Store {
             mirror,
             checks: this.checkers.flatMap(({ checks }) => checks),
             tokens: this.checkers.map(({ token }) => token),
+            launcher,
             freeMiB,
             troubles,
         };
@@ -157,8 +172,8 @@ export class Store {
         return this.pathTo(run.startsWith(CHECK_PREFIX) ? CHECK_UPLOADS : "incoming", run);
     }
 
-    /** @param id Metronome's id of the run, which is part of the Mesos task's id */
-    public findMetronomeRun(build: string, id: string): RunRecord | undefined {
+    /** @param id the launcher's id of the run, which is part of the Mesos task's id */
+    public findLaunchedRun(build: string, id: string): RunRecord | undefined {
         return [...this.runs.values()].find((run) => run.build === build && run.task?.includes(id) === true);
     }
 

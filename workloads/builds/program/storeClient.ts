@@ -8,7 +8,7 @@ import type { RunProgress, RunRecord, RunResult } from "./runs";
 import { type Build, CHECK_LOGIN } from "./settings";
 
 const RETRY_MS = 2000;
-/** Metronome kills a stopped run soon after this time. */
+/** Mesos kills a stopped run soon after this time. */
 const STOPPED_PATIENCE_MS = 30_000;
 
 export class StoreClient {

@@ -4,7 +4,8 @@ import type { Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { BuildError, runBuild, type RunOptions } from "../../../../cli/build/runBuild";
+import { BuildError, openMetronome } from "../../../../cli/build/launchers";
+import { runBuild as runWith, type RunOptions } from "../../../../cli/build/runBuild";
 import { findRecord, formatResult } from "../../../../cli/build/runState";
 import { type BuildOptions, selectBuild, type SelectedBuild } from "../../../../cli/build/selectBuild";
 import { MetronomeClient } from "../../../../clients/metronome/client";
@@ -88,7 +89,7 @@ let metronome: Metronome;
 let builders: Builder[];
 let page: Server;
 let ticking: NodeJS.Timeout;
-let options: Omit<RunOptions, "build">;
+let options: Omit<RunOptions, "build" | "launcher"> & { metronome: MetronomeClient };
 let lines: string[];
 
 beforeEach(async () => {
@@ -132,6 +133,9 @@ afterEach(async () => {
     await stopServer(page);
     rmSync(dir, { recursive: true });
 });
+
+const runBuild = (given: typeof options & Pick<RunOptions, "build">) =>
+    runWith({ ...given, launcher: openMetronome(given.metronome, given.build) });
 
 const stateOfRun = ({ job }: Run, task: string, name: string): object => ({
     ...{ build: job.replace(/^builds\./, ""), run: name, architecture: "slc9_x86-64", host: "build01", task },

@@ -26,7 +26,7 @@ let active: { id: string; tasks?: { status: string }[] }[];
 let records: Map<string, RunRecord>;
 
 const metronome = {
-    listRuns: () => Promise.resolve([...active]),
+    listRuns: () => Promise.resolve(active.map((run) => ({ ...run, createdAt: "" }))),
     startRun() {
         active.push({ id: `r${++starts}` });
         return Promise.resolve(`r${starts}`);
@@ -45,7 +45,7 @@ const openChecker = () =>
             builds: [{ job: "checks.app.el9", build: BUILD, context: "build/app/el9" }],
         },
         ...{ file: join(dir, "queue.json"), url: "http://store", lostSec: 180, now: () => now, log: () => undefined },
-        runs: { findRun: (name) => records.get(name), findMetronomeRun: (_, id) => records.get(id) },
+        runs: { findRun: (name) => records.get(name), findLaunchedRun: (_, id) => records.get(id) },
     });
 
 beforeEach(async () => {

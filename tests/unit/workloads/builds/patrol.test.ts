@@ -4,6 +4,7 @@ import type { AddressInfo } from "node:net";
 import { MetronomeClient } from "../../../../clients/metronome/client";
 import { normalizeJob } from "../../../../clients/metronome/definitions";
 import type { Metronome, Run } from "../../../../lab/metronome/metronome";
+import { launchByMetronome } from "../../../../workloads/builds/program/launcher/launcher";
 import { decideOnRun, Patrol } from "../../../../workloads/builds/program/patrol";
 import type { State } from "../../../../workloads/builds/program/runs";
 import { startServer, stopServer } from "../../../fakes/httpFake";
@@ -39,7 +40,7 @@ beforeEach(async () => {
     const urls = [await startServer(otherServer), await fake.start()];
     patrol = new Patrol(
         [{ job: JOB, build: "daily.el9", startWithinSec: 3600 }],
-        () => new MetronomeClient({ urls }, { answerMs: 5000, failoverMs: 2000, retryMs: 1 }),
+        () => launchByMetronome(new MetronomeClient({ urls }, { answerMs: 5000, failoverMs: 2000, retryMs: 1 })),
         () => recordState && { state: recordState },
         (line) => lines.push(line),
     );

@@ -23,7 +23,7 @@ async function play(tags: string, state = "published", pattern = "v*"): Promise<
         config: { job: "job", build: "b", source: "o2", tags: pattern, everySec: 60 },
         ...{ file: join(dir, "b.json"), lostSec: 180, now: () => (nowMs += 200_000), log: () => undefined },
         readRefs: () => (tags === "down" ? Promise.reject(new Error("no answer")) : Promise.resolve(refsOf(tags))),
-        runs: { findRun: (name) => records.get(name), findMetronomeRun: () => undefined },
+        runs: { findRun: (name) => records.get(name), findLaunchedRun: () => undefined },
     });
     const startRun = jest.fn();
     await follower.advance(() => ({ listRuns: () => Promise.resolve([]), startRun, stopRun: jest.fn() }));

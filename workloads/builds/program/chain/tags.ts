@@ -3,8 +3,9 @@ import { escapePattern } from "../../../../common/formats/pattern";
 import { readJson } from "../../../../programs/service/files";
 import { messageOf } from "../../../../programs/service/process";
 import { formatJson } from "../../../../programs/service/statusServer";
-import { Runners, type RunsClient } from "../checks/runners";
+import { Runners } from "../checks/runners";
 import { putText } from "../delivery/files";
+import type { Launcher } from "../launcher/launcher";
 import type { RunRecord } from "../runs";
 import { type FollowConfig, refSchema } from "../settings";
 
@@ -33,7 +34,7 @@ export interface FollowerOptions {
     readonly readRefs: () => Promise<string>;
     readonly runs: {
         findRun(name: string): RunRecord | undefined;
-        findMetronomeRun(build: string, id: string): RunRecord | undefined;
+        findLaunchedRun(build: string, id: string): RunRecord | undefined;
     };
     readonly now: () => number;
     readonly log: (line: string) => void;
@@ -70,7 +71,7 @@ export class TagFollower {
         this.saved = (readJson(file) as Saved | undefined) ?? { followed: "", seen: [], queue: [] };
         this.claimMs = now();
         this.runners = new Runners(config.job, (id) => {
-            const record = runs.findMetronomeRun(config.build, id);
+            const record = runs.findLaunchedRun(config.build, id);
             if (record === undefined) return "unknown";
             return record.state === "running" ? "checking" : "ended";
         });
@@ -104,7 +105,7 @@ export class TagFollower {
     }
 
     /** Failures become {@link troubles}. */
-    public async advance(connect: () => RunsClient): Promise<void> {
+    public async advance(connect: () => Launcher): Promise<void> {
         const { config, now } = this.options;
         if (now() >= this.nextPollMs) {
             this.nextPollMs = now() + config.everySec * 1000;
@@ -154,7 +155,7 @@ export class TagFollower {
     }
 
     /**
-     * Metronome's runs take no arguments, so each asks what to build. Asking again gives the same answer.
+     * Runs take no arguments, so each asks what to build. Asking again gives the same answer.
      * @returns the next tag; or else `last`, for a run that somebody has started by hand
      */
     public claim(run: string): { readonly tag?: string; readonly last?: string | undefined } {

@@ -1,5 +1,5 @@
 /**
- * Checks the pull requests of one repository: reads them from the forge, has Metronome run the builds, and posts their statuses. It
+ * Checks the pull requests of one repository: reads them from the forge, has the builds launched, and posts their statuses. It
  * is part of the store, so that the code of a pull request cannot read the forge's token.
  */
 import { readFileSync } from "node:fs";
@@ -10,10 +10,11 @@ import { RequestError } from "../../../../clients/forge/request";
 import { readJson, writeText } from "../../../../programs/service/files";
 import { messageOf } from "../../../../programs/service/process";
 import { formatJson } from "../../../../programs/service/statusServer";
+import type { Launcher } from "../launcher/launcher";
 import type { RunRecord } from "../runs";
 import type { CheckConfig } from "../settings";
 import { type Assignment, type Check, CheckQueue } from "./queue";
-import { Runners, type RunsClient, type RunUse } from "./runners";
+import { Runners, type RunUse } from "./runners";
 
 export interface CheckerOptions {
     readonly config: CheckConfig;
@@ -24,7 +25,7 @@ export interface CheckerOptions {
     readonly lostSec: number;
     readonly runs: {
         findRun(name: string): RunRecord | undefined;
-        findMetronomeRun(build: string, id: string): RunRecord | undefined;
+        findLaunchedRun(build: string, id: string): RunRecord | undefined;
     };
     readonly now: () => number;
     readonly log: (line: string) => void;
@@ -92,7 +93,7 @@ export class Checker {
     }
 
     /** Does what is due. A step that fails is reported in `troubles`, and does not hold up the others. */
-    public async advance(connectToMetronome: () => RunsClient): Promise<void> {
+    public async advance(connect: () => Launcher): Promise<void> {
         const { config, runs, now } = this.options;
         this.queue.followRuns((name) => runs.findRun(name), now());
         const isPolling = now() >= Math.max(this.dueMs.pulls, this.dueMs.forge);
@@ -105,7 +106,7 @@ export class Checker {
             await this.attempt("post a status", () => this.postStatuses());
         for (const [build, runners] of this.runners) {
             const count = Math.min(config.parallel, this.queue.countDemand(build, now()));
-            await this.attempt(`run ${build}`, () => runners.scaleTo(count, connectToMetronome(), now()));
+            await this.attempt(`run ${build}`, () => runners.scaleTo(count, connect(), now()));
         }
         await this.attempt("save its queue", () => this.save());
     }
@@ -130,7 +131,7 @@ export class Checker {
     }
 
     private useOf(build: string, id: string): RunUse {
-        const record = this.options.runs.findMetronomeRun(build, id);
+        const record = this.options.runs.findLaunchedRun(build, id);
         if (record === undefined) return "unknown";
         if (this.queue.findRunning(record.run) !== undefined) return "checking";
         return record.state === "running" || record.state === "lost" ? "obsolete" : "ended";

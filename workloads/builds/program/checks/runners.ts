@@ -1,8 +1,5 @@
-/** Keeps as many runs of a job as it has pull requests or tags for. Metronome's runs take no arguments: each asks the store what to build. */
-import type { MetronomeClient } from "../../../../clients/metronome/client";
-import { type ActiveRun, isUnreachable } from "../patrol";
-
-export type RunsClient = Pick<MetronomeClient, "listRuns" | "startRun" | "stopRun">;
+/** Keeps as many runs of a job as it has pull requests or tags for. Runs take no arguments: each asks the store what to build. */
+import { isUnreachable, type Launcher } from "../launcher/launcher";
 
 /** `unknown`: the store has no record of the run yet. `obsolete`: no check waits for its result. */
 export type RunUse = "unknown" | "checking" | "ended" | "obsolete";
@@ -27,22 +24,22 @@ export class Runners {
     }
 
     /** @throws {Error} when Metronome does not answer, or runs do not get as far as asking for work */
-    public async scaleTo(count: number, metronome: RunsClient, nowMs: number): Promise<void> {
+    public async scaleTo(count: number, launcher: Launcher, nowMs: number): Promise<void> {
         if (count === 0 && !this.mayHaveRuns) return;
-        const runs = (await metronome.listRuns(this.job)) as unknown as ActiveRun[];
+        const runs = await launcher.listRuns(this.job);
         this.mayHaveRuns = runs.length > 0 || count > 0;
         let active = 0;
         for (const run of runs) {
             const use = this.useOf(run.id);
             if (use === "obsolete" || (use !== "checking" && isUnreachable(run)))
-                await metronome.stopRun(this.job, run.id);
+                await launcher.stopRun(this.job, run.id);
             else active++;
         }
         if (active >= count) return;
         if (this.startsSinceClaim - active >= MAX_SILENT_RUNS && nowMs - this.lastStartMs < PAUSE_MS)
             throw new Error(`runs of the job ${this.job} end before they ask for work: see their sandboxes`);
         for (; active < count; active++) {
-            await metronome.startRun(this.job);
+            await launcher.startRun(this.job);
             this.startsSinceClaim++;
             this.lastStartMs = nowMs;
         }

@@ -1,5 +1,5 @@
 /** The run times of cron expressions in a time zone. */
-import { type Cron, runsOnDay } from "../../clients/metronome/definitions/cron";
+import { type Cron, runsOnDay } from "./cron";
 
 const MINUTE_MS = 60_000;
 /** Search limit: 28 years, after which the weekdays of all dates repeat. */
@@ -19,7 +19,15 @@ const formats = new Map<string, Intl.DateTimeFormat>();
 export function wallTime(at: number, timeZone: string): Wall {
     const format =
         formats.get(timeZone) ??
-        new Intl.DateTimeFormat("en-US", { timeZone, hourCycle: "h23", year: "numeric", month: "numeric", day: "numeric", hour: "numeric", minute: "numeric" });
+        new Intl.DateTimeFormat("en-US", {
+            timeZone: timeZone === "Z" ? "UTC" : timeZone,
+            hourCycle: "h23",
+            year: "numeric",
+            month: "numeric",
+            day: "numeric",
+            hour: "numeric",
+            minute: "numeric",
+        });
     formats.set(timeZone, format);
     const parts = Object.fromEntries(format.formatToParts(at).map(({ type, value }) => [type, Number(value)]));
     const { year = 0, month = 0, day = 0, hour = 0, minute = 0 } = parts;
@@ -53,7 +61,13 @@ export function nextRun(cron: Cron, timeZone: string, after: number): number | u
         if (!runsOnDay(cron, year, month, day)) {
             continue;
         }
-        const times = [...(hours?.values ?? [])].sort((a, b) => a - b).flatMap((hour) => [...(minutes?.values ?? [])].sort((a, b) => a - b).map((minute) => ({ year, month, day, hour, minute })));
+        const times = [...(hours?.values ?? [])]
+            .sort((a, b) => a - b)
+            .flatMap((hour) =>
+                [...(minutes?.values ?? [])]
+                    .sort((a, b) => a - b)
+                    .map((minute) => ({ year, month, day, hour, minute })),
+            );
         for (const time of times) {
             const at = toTimestamp(time, timeZone);
             if (at >= after + MINUTE_MS - (after % MINUTE_MS)) {
@@ -63,6 +77,3 @@ export function nextRun(cron: Cron, timeZone: string, after: number): number | u
     }
     return undefined;
 }
-
-/** Formats a time like Metronome. @param at ms since 1970 */
-export const formatTime = (at: number): string => new Date(at).toISOString().replace("Z", "+0000");

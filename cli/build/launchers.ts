@@ -1,0 +1,93 @@
+/** The two launchers of builds, as the command reaches them. */
+import { requestText } from "../../clients/http/request";
+import type { MetronomeClient } from "../../clients/metronome/client";
+import type { Route } from "../../clients/ssh/connection";
+import { formatCommand } from "../../common/commandText";
+import { firstLine } from "../../common/errors";
+import { asObject, asString } from "../../common/json";
+import { launchByMetronome, type Launcher } from "../../workloads/builds/program/launcher/launcher";
+import type { LauncherStatus } from "../../workloads/builds/program/launcher/storeLauncher";
+import type { SelectedBuild } from "./selectBuild";
+
+const SILENCE_MS = 20_000;
+
+/** The build could not run. */
+export class BuildError extends Error {
+    public override readonly name = "BuildError";
+}
+
+/** The store may be restarting. Its builds run on meanwhile. */
+export class StoreSilent extends BuildError {}
+
+/** For one selected build. */
+export interface BuildLauncher extends Launcher {
+    /** Called before the first run. */
+    prepare?(): Promise<void>;
+    /** Called after the last run has ended. */
+    cleanUp?(): Promise<void>;
+}
+
+export function openMetronome(
+    metronome: MetronomeClient,
+    { jobId, temporaryJob }: Pick<SelectedBuild, "jobId" | "temporaryJob">,
+): BuildLauncher {
+    return {
+        ...launchByMetronome(metronome),
+        async prepare() {
+            const exists = (await metronome.getJob(jobId)) !== undefined;
+            if (temporaryJob === undefined) {
+                if (!exists) throw new BuildError(`job ${jobId} does not exist: ${formatCommand("up")} creates it`);
+                return;
+            }
+            // A run with --no-wait leaves its job behind.
+            if (exists && !(await metronome.deleteJob(jobId)))
+                throw new BuildError(`${jobId} is already running with changed options: wait for it, or use --stop`);
+            await metronome.createJob(temporaryJob);
+        },
+        async cleanUp() {
+            if (temporaryJob !== undefined) await metronome.deleteJob(jobId);
+        },
+    };
+}
+
+export interface StoreAccess {
+    /** URL of the store's page, with a slash at the end. */
+    readonly page: string;
+    /** @default - directly */
+    readonly route?: Route;
+    readonly token: string;
+}
+
+export function openStore({ page, route, token }: StoreAccess, variant?: SelectedBuild["variant"]): BuildLauncher {
+    async function request(method: "GET" | "POST", path: string, body?: string): Promise<string> {
+        const headers: Record<string, string> = method === "GET" ? {} : { Authorization: `Bearer ${token}` };
+        const { response, text } = await requestText(
+            `${page}launcher/${path}`,
+            { method, headers, body, route },
+            SILENCE_MS,
+        ).catch((error: unknown) => {
+            throw new StoreSilent(`the store at ${page} does not answer: ${firstLine(error)}`);
+        });
+        const { statusCode } = response;
+        if (statusCode === 200) return text;
+        if (statusCode === 401)
+            throw new BuildError(
+                `the store refuses the stack's token\n  fix: run \`${formatCommand("up --refresh")}\``,
+            );
+        if (statusCode === 404) throw new BuildError(`${text.trim()}\n  fix: run \`${formatCommand("up")}\``);
+        throw new BuildError(`the store at ${page} answers HTTP ${statusCode}: ${text.trim()}`);
+    }
+    return {
+        async listRuns(job) {
+            const { runs } = JSON.parse(await request("GET", "status.json")) as LauncherStatus;
+            return runs.filter((run) => run.job === job);
+        },
+        async startRun(job) {
+            const answer = await request("POST", `jobs/${job}/runs`, variant && JSON.stringify(variant));
+            return asString(asObject(JSON.parse(answer))["id"]);
+        },
+        async stopRun(job, id) {
+            await request("POST", `jobs/${job}/runs/${id}/stop`);
+        },
+    };
+}

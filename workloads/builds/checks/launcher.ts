@@ -1,0 +1,58 @@
+/** What launches the builds. Metronome's jobs have checks of their own. */
+import { checkSchedule } from "../../../clients/metronome/definitions/schedule";
+import type { CheckInput, Report } from "../../../site/checks/report";
+import { formatPath } from "../../../site/fieldPath";
+import type { SiteConfig } from "../../../site/schema";
+import { listNeeds } from "../../../site/workloads/workload";
+import { isLaunchedByStore, launcherOf, principalOf } from "../plan/launcher";
+import type { BuildsConfig } from "../schema";
+
+const PRINCIPAL_PATH = "workloads.builds.principal";
+
+function checkSchedules({ releases }: BuildsConfig, report: Report): void {
+    for (const [name, { schedule }] of Object.entries(releases)) {
+        if (schedule === undefined) continue;
+        const path = formatPath(["workloads", "builds", "releases", name, "schedule"]);
+        const { cron, timezone } = schedule;
+        for (const finding of checkSchedule({ id: "schedule", cron, timezone }, Date.now(), false)) {
+            const { code, message, allowed, fix } = finding;
+            const field = finding.path === "/timezone" ? "timezone" : "cron";
+            const add = finding.severity === "refused" ? "addError" : "addWarning";
+            report[add](code, `${path}.${field}`, message, { value: schedule[field], allowed, fix });
+        }
+    }
+}
+
+/** Whoever has the principal's secret can run tasks as the user of builds. */
+function checkOwnPrincipal(site: SiteConfig, principal: string, report: Report): void {
+    const others = [
+        { path: "marathon", config: site.marathon?.members && site.marathon },
+        { path: "metronome", config: site.metronome?.members && site.metronome },
+        ...listNeeds(site, "frameworks"),
+    ];
+    const other = others.find(({ config }) => config?.principal === principal);
+    if (other !== undefined)
+        report.addError("BUILDS_PRINCIPAL", PRINCIPAL_PATH, `${other.path} uses the same principal`, {
+            value: principal,
+            fix: "give the builds a principal of their own",
+        });
+}
+
+export function checkLauncher({ site }: CheckInput, report: Report): void {
+    const { builds } = site.workloads;
+    if (builds === undefined) return;
+    if (builds.launcher === "metronome" && site.metronome === undefined)
+        report.addError("BUILDS_LAUNCHER", "workloads.builds.launcher", "the site has no Metronome", {
+            value: builds.launcher,
+            allowed: "store",
+            fix: "remove this setting, and the store launches the builds",
+        });
+    if (builds.principal !== undefined && launcherOf(site) === "metronome")
+        report.addWarning("BUILDS_PRINCIPAL", PRINCIPAL_PATH, "has no effect, because Metronome launches the builds", {
+            value: builds.principal,
+            fix: "remove it, or set workloads.builds.launcher: store",
+        });
+    if (!isLaunchedByStore(site)) return;
+    checkOwnPrincipal(site, principalOf(builds), report);
+    checkSchedules(builds, report);
+}

@@ -1,0 +1,195 @@
+/** Launches builds without Metronome. Whatever goes wrong with Mesos, the store goes on serving its packages. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { MastersList, readCredential, SubscriptionEnded } from "../../../../clients/scheduler";
+import { firstLine } from "../../../../common/errors";
+import type { FrameworkParts } from "../../../../programs/service/framework";
+import type { FrameworkStatus } from "../../../../programs/service/frameworkStatus";
+import type { RunRecord } from "../runs";
+import { BuildFramework, FileIdStore } from "./framework";
+import type { ActiveRun, Launcher } from "./launcher";
+import { type Mishap, type Run, RunList } from "./runList";
+import { type LauncherConfig, launcherSchema } from "./settings";
+import { BuildTracker } from "./tracker";
+
+/** Served as `/launcher/status.json`, and as part of the store's status. */
+export interface LauncherStatus extends Pick<FrameworkStatus, "master" | "frameworkId" | "waiting" | "troubles"> {
+    readonly runs: readonly (ActiveRun & { readonly job: string; readonly host: string | undefined })[];
+    /** `isReported`: the store has a record of the run, which says more. */
+    readonly mishaps: readonly (Mishap & { readonly build: string; readonly isReported: boolean })[];
+    /** The next time of each schedule, in milliseconds since 1970. */
+    readonly schedules: readonly { readonly job: string; readonly dueMs: number }[];
+}
+
+export interface LauncherOptions {
+    readonly settingsFile: string;
+    /** For its own files. */
+    readonly dir: string;
+    readonly version: string;
+    readonly listRecords: () => readonly RunRecord[];
+    readonly now: () => number;
+    readonly log: (line: string) => void;
+}
+
+type Access = Omit<LauncherConfig, "jobs" | "tls"> & Pick<FrameworkParts, "credential" | "tls">;
+
+/** How long builds outlive a store that is down. */
+const FAILOVER_TIMEOUT_SEC = 86_400;
+/** After Mesos has refused the subscription. */
+const RETRY_MS = 10_000;
+/** A change of the leading master takes less. */
+const SUBSCRIPTION_PATIENCE_MS = 30_000;
+
+const toActiveRun = ({ id, createdMs, task }: Run): ActiveRun => ({
+    id,
+    createdAt: new Date(createdMs).toISOString(),
+    tasks: task === undefined ? [] : [{ status: `TASK_${task.state.replace("launching", "staging").toUpperCase()}` }],
+});
+
+export class StoreLauncher implements Launcher {
+    /** For tags and pull requests. */
+    public readonly forQueues: Launcher = {
+        listRuns: (job) => this.listRuns(job),
+        startRun: (job) => this.startRun(job, "queue"),
+        stopRun: (job, id) => this.stopRun(job, id),
+    };
+    private readonly list: RunList;
+    private readonly idStore: FileIdStore;
+    private framework: BuildFramework | undefined;
+    /** What the framework was started with, as JSON. */
+    private accessText = "";
+    private retryMs = 0;
+    private subscribedMs: number;
+    private settingsError: string | undefined;
+    private subscriptionError: string | undefined;
+
+    public constructor(private readonly options: LauncherOptions) {
+        this.list = new RunList(join(options.dir, "runs.json"), options.log);
+        this.idStore = new FileIdStore(join(options.dir, "framework-id"));
+        this.subscribedMs = options.now();
+        this.readSettings();
+    }
+
+    public listRuns(job: string): Promise<ActiveRun[]> {
+        return Promise.resolve(this.list.listActive(job).map(toActiveRun));
+    }
+
+    /** @throws {Error} when the job is not declared */
+    public start(request: Pick<Run, "job" | "cause" | "variant">): string {
+        return this.list.start(request, this.options.now());
+    }
+
+    public startRun(job: string, cause: Run["cause"] = "request"): Promise<string> {
+        return new Promise((resolve) => resolve(this.start({ job, cause })));
+    }
+
+    public stopRun(job: string, id: string): Promise<void> {
+        this.list.stop(job, id);
+        return Promise.resolve();
+    }
+
+    /** Whether a schedule or a user has asked for the run of this task. Metronome may still start runs while it is being removed. */
+    public isRequested(task: string): boolean {
+        return this.list.runs.some(({ id, cause }) => cause !== "queue" && task.includes(id));
+    }
+
+    private hasReported(run: string): boolean {
+        return this.options.listRecords().some(({ task }) => task?.includes(run) === true);
+    }
+
+    /** `up` changes the files while the store runs. @returns undefined when they cannot be read */
+    private readSettings(): Access | undefined {
+        const { settingsFile } = this.options;
+        try {
+            const { jobs, tls, ...rest } = launcherSchema.parse(JSON.parse(readFileSync(settingsFile, "utf8")));
+            const access = {
+                ...rest,
+                credential: readCredential(rest),
+                tls: tls && { mode: tls.mode, ca: readFileSync(tls.authoritiesFile, "utf8") },
+            };
+            this.list.jobs = jobs;
+            this.settingsError = undefined;
+            return access;
+        } catch (error) {
+            // The file is removed when Metronome takes over, before the store restarts.
+            this.list.jobs = {};
+            this.settingsError = `cannot use ${settingsFile}: ${firstLine(error)}`;
+            return undefined;
+        }
+    }
+
+    /** Follows the settings and the schedules, and keeps the framework running. Call it every second. */
+    public async advance(): Promise<void> {
+        const { now, listRecords } = this.options;
+        const access = this.readSettings();
+        if (this.framework?.scheduler.master !== undefined) {
+            this.subscribedMs = now();
+            this.subscriptionError = undefined;
+        }
+        if (access === undefined) return;
+        this.list.advance(now(), (name) => listRecords().some((run) => run.build === name && run.state === "running"));
+        const isChanged = JSON.stringify(access) !== this.accessText;
+        if (isChanged) await this.stop();
+        if (this.framework === undefined && (isChanged || now() >= this.retryMs)) this.startFramework(access);
+    }
+
+    private startFramework(access: Access): void {
+        const { name, user, address, role, credential, tls } = access;
+        const { version, log, now } = this.options;
+        const config = { name, user, failoverTimeoutSec: FAILOVER_TIMEOUT_SEC, pollSec: 1 };
+        const masters = new MastersList(access.masters);
+        const parts = { config, version, address, masters, store: this.idStore, credential, tls, log };
+        const tracker = new BuildTracker(access, this.list, (run) => this.hasReported(run), now());
+        const framework = new BuildFramework(parts, tracker, role);
+        this.framework = framework;
+        this.accessText = JSON.stringify(access);
+        framework
+            .start()
+            .then(() => framework.scheduler.ended)
+            .catch((error: unknown) => this.handleEnd(framework, error));
+    }
+
+    private async handleEnd(framework: BuildFramework, error: unknown): Promise<void> {
+        if (this.framework !== framework) return;
+        const isRemoved = error instanceof SubscriptionEnded && error.kind === "removed";
+        const text = isRemoved ? "Mesos has removed its framework, with all tasks" : firstLine(error);
+        if (text !== this.subscriptionError) this.options.log(text);
+        this.subscriptionError = text;
+        this.retryMs = isRemoved ? 0 : this.options.now() + RETRY_MS;
+        if (isRemoved) await this.idStore.clearId().catch(() => undefined);
+        await this.stop();
+    }
+
+    /** Disconnects from Mesos. The builds run on. */
+    public async stop(): Promise<void> {
+        const { framework } = this;
+        this.framework = undefined;
+        await framework?.stop();
+    }
+
+    public status(): LauncherStatus {
+        const { list } = this;
+        const { master, frameworkId, waiting = [] } = this.framework?.status() ?? {};
+        const isAway = master === undefined && this.options.now() - this.subscribedMs > SUBSCRIPTION_PATIENCE_MS;
+        const obstacle =
+            this.settingsError ??
+            this.subscriptionError ??
+            (isAway ? "it is not subscribed to a master of Mesos; the store's log says why" : undefined);
+        return {
+            master,
+            frameworkId,
+            waiting,
+            troubles: [obstacle && `cannot launch builds: ${obstacle}`, list.trouble].flatMap((text) => text ?? []),
+            runs: list.listActive().map((run) => ({ ...toActiveRun(run), job: run.job, host: run.task?.host })),
+            mishaps: list.mishaps.flatMap((mishap) => {
+                const build = list.jobOf(mishap)?.build.name;
+                const isReported = mishap.run !== undefined && this.hasReported(mishap.run);
+                return build === undefined ? [] : { ...mishap, build, isReported };
+            }),
+            schedules: Object.keys(list.jobs).flatMap((job) => {
+                const dueMs = list.findDueMs(job);
+                return dueMs === undefined ? [] : { job, dueMs };
+            }),
+        };
+    }
+}
