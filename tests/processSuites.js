@@ -67,6 +67,7 @@ module.exports = [
     "unit/provider/hostPackages",
     "unit/provider/schedulerDriver",
     "unit/operations/rescue/dataLife",
+    "unit/operations/rescue/directoryLife",
     "unit/operations/rescue/pieces",
     "unit/operations/rescue/programs",
     "unit/stack/pulumiStack",

@@ -7,20 +7,35 @@ hosts that they name. A later claim shuts a host out if it has the same name, or
 import json
 import os
 import re
-from typing import Any, Dict
+from typing import Any, Dict, List, NamedTuple
 
 from mesos_stores import MANIFEST, StoreError, open_store
+
+
+class Deployment(NamedTuple):
+    """What a claim's name says. The time is in seconds since 1970."""
+
+    time: int
+    host: str
+
+
+def list_deployments(store: Any) -> List[Deployment]:
+    """The oldest first."""
+    matches = [re.fullmatch(r"([^.].*)@(\d+)", name) for name in store.list()]
+    return sorted(Deployment(int(match.group(2)), match.group(1)) for match in matches if match)
+
+
+def read_hosts(store: Any, deployment: Deployment) -> List[str]:
+    return list(json.loads(store.read(f"{deployment.host}@{deployment.time}", MANIFEST))["hosts"])
 
 
 def require_current(settings: Dict[str, Any], location: str) -> None:
     """Raises StoreError if the site has moved on without this host."""
     store = open_store(dict(settings, to=location))
     host, deployed = settings["host"], int(os.stat(settings["file"]).st_mtime)
-    matches = [re.fullmatch(r"([^.].*)@(\d+)", name) for name in store.list()]
-    claims = sorted((int(match.group(2)), match.group(1), match.group(0)) for match in matches if match)
-    later = [claim for claim in claims if claim[0] > deployed]
-    has_namesake = any(name == host for _, name, _ in later)
-    if has_namesake or (later and host not in json.loads(store.read(later[-1][2], MANIFEST))["hosts"]):
+    later = [one for one in list_deployments(store) if one.time > deployed]
+    has_namesake = any(one.host == host for one in later)
+    if has_namesake or (later and host not in read_hosts(store, later[-1])):
         raise StoreError(
             f"the site was deployed on other hosts after this one, so {host} no longer writes to its backups; "
             f"if this host is the current one, run: touch {settings['file']}"

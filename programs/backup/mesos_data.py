@@ -25,12 +25,13 @@ from typing import Callable, Dict, List
 from mesos_claims import claim_store
 from mesos_copies import ask_master
 from mesos_directories import has_files, is_unfinished
+from mesos_history import History
 from mesos_mounts import require_mounted
 from mesos_records import locked, read_record, update_record
 from mesos_restic import Json, Repository, hosts_location, list_names, set_location
 from mesos_restore import Restore
 from mesos_save import FAILURES, Backup
-from mesos_series import APART, Claims, read_mark
+from mesos_series import Claims, read_mark
 from mesos_stores import is_full
 
 
@@ -86,38 +87,25 @@ def save(settings: Json, starts_over: bool = False) -> None:
 
 def inspect(settings: Json) -> None:
     places = list_places(settings)
-    claims = None
+    history = None
     # A site whose data is in place can be restored without this store.
     with contextlib.suppress(*FAILURES):
-        claims = Claims(settings)
+        history = History(settings, Claims(settings))
     for place in places:
         require_mounted(place["path"])
         mark = read_mark(settings, place)
         place["hasData"] = has_files(place["path"]) and not is_unfinished(place["path"])
         place["formerSource"] = (mark or {}).get("formerSource", place["source"])
-        if claims is not None:
-            place["isGivenUp"] = claims.is_given_up(place["source"], mark)
+        place["restoredId"] = (mark or {}).get("restoredId")
+        if history is not None:
+            with contextlib.suppress(*FAILURES):
+                place["isGivenUp"] = history.is_given_up(place["source"], mark)
         place["isKnown"] = mark is not None and not place.get("isGivenUp")
     print(json.dumps(places))
 
 
 def list_snapshots(settings: Json) -> List[Json]:
-    claims = Claims(settings)
-    snapshots = []
-    for host in list_names(settings, set_location(settings)):
-        for found in Repository(settings, host).list_snapshots():
-            tags = dict(tag.split("=", 1) for tag in found.get("tags") or [] if "=" in tag)
-            # It was made by hand.
-            if "root" not in tags:
-                continue
-            # The volumes of one run have one time, so that they are restored together.
-            time_ms = round(float(tags["run"]) * 1000)
-            source, suffix, _ = found["hostname"].partition(APART)
-            is_apart = bool(suffix) or claims.was_given_up(source, int(tags.get("generation", 0)), time_ms)
-            snapshots.append(
-                dict(id=found["id"], timeMs=time_ms, host=host, source=source, tags=tags, isApart=is_apart)
-            )
-    return snapshots
+    return History(settings, Claims(settings)).list_snapshots()
 
 
 def measure(settings: Json) -> None:

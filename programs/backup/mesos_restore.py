@@ -121,10 +121,13 @@ class Restore:
             )
 
     def begin_generation(self) -> None:
-        time_ms, origin = self.snapshot["timeMs"], self.snapshot["source"]
+        time_ms, origin = self.snapshot["timeMs"], self.snapshot.get("owner") or self.snapshot["source"]
         mark = {"generation": max(self.claims.next_generation(self.source, origin), time_ms + 1), "timeMs": time_ms}
+        mark["restoredId"] = self.snapshot["id"]
         if "path" not in self.settings:
             mark.update(formerSource=origin, instance=self.snapshot["tags"]["instance"])
+        elif origin not in self.settings["hosts"]:
+            mark["formerHost"] = origin
         write_mark(self.settings, self.place, mark)
         update_record(self.settings["name"], time=time_ms // 1000, error="")
 

@@ -13,6 +13,7 @@ from typing import Dict, Iterator, List, Optional
 from mesos_claims import claim_store, require_current
 from mesos_contents import Contents
 from mesos_directories import NOT_DATA, describe_owners, has_files, is_unfinished
+from mesos_history import History
 from mesos_mounts import require_mounted
 from mesos_records import read_record, update_record
 from mesos_restic import Json, Repository, hosts_location
@@ -76,6 +77,7 @@ class Backup:
         self.starts_over = starts_over
         self.repository = Repository(dict(settings, exclude=[*settings["exclude"], *NOT_DATA]), settings["host"])
         self.claims = Claims(settings)
+        self.history = History(settings, self.claims)
         self.marks = {place["source"]: read_mark(settings, place) for place in places}
         self.errors: List[str] = []
         # Bytes by the name of the series.
@@ -92,17 +94,35 @@ class Backup:
         except FAILURES as error:
             self.errors.append(str(error))
 
+    def is_first(self, source: str) -> bool:
+        """Whether there is no series that the data of this source should continue."""
+        if self.claims.latest(source) or any(one["hostname"] == source for one in self.repository.list_snapshots()):
+            return False
+        return self.history.find_predecessor() is None
+
+    def take_over(self) -> Json:
+        former = None
+        # A former host's repository that cannot be read must not keep this host from saving.
+        with contextlib.suppress(StoreError):
+            former = self.history.find_predecessor()
+        if former is None:
+            return {"generation": self.time_ms, "timeMs": 0}
+        self.time_ms = max(self.time_ms, self.claims.next_generation(former["owner"]), former["timeMs"] + 1)
+        return {"generation": self.time_ms, "timeMs": 0, "formerHost": former["owner"]}
+
     def find_mark(self, place: Json) -> Optional[Json]:
         """None if its series exists, and the data does not continue it."""
         source = place["source"]
         mark = self.marks[source]
-        if mark is not None and not self.claims.is_given_up(source, mark):
-            return mark
-        if not self.claims.latest(source) and all(
-            one["hostname"] != source for one in self.repository.list_snapshots()
-        ):
-            return {"generation": 0, "timeMs": 0}
-        return {"generation": self.time_ms, "timeMs": 0} if self.starts_over else None
+        try:
+            if mark is not None and not self.history.is_given_up(source, mark):
+                return mark
+            if self.is_first(source):
+                return {"generation": 0, "timeMs": 0}
+        except StoreError:
+            if not (self.starts_over and self.history.is_directory):
+                raise
+        return self.take_over() if self.starts_over else None
 
     def find_instance(self, place: Json) -> str:
         """The volumes of an instance keep its first label through all restores, so that they stay together."""
@@ -164,13 +184,13 @@ class Backup:
         print(f"{path}: snapshot {self.repository.save(path, series, tags)}", flush=True)
         self.saved[series] = contents.bytes
         if mark is not None:
-            write_mark(self.settings, place, dict(mark, timeMs=self.time_ms))
+            write_mark(self.settings, place, dict(mark, timeMs=self.time_ms, restoredId=None))
 
     def make_room(self) -> bool:
         """Applies the retention, which may have been lowered. Returns whether a snapshot has expired."""
         if read_record(self.name)["checkError"]:
             return False
-        own = [source for source, mark in self.marks.items() if mark and not self.claims.is_given_up(source, mark)]
+        own = [source for source, mark in self.marks.items() if mark and not self.history.is_given_up(source, mark)]
         return self.repository.free_space([*own, *(source + APART for source in self.marks)])
 
     def store_with_room(self, place: Json, mark: Optional[Json], contents: Contents) -> None:

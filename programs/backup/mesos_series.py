@@ -4,6 +4,9 @@ A series belongs to a source: the id of a volume, or for a directory the name of
 and each restore begins another, whose number is its time in milliseconds. The host keeps the generation of its data in
 a mark. The store has a claim SOURCE@GENERATION for each restore. Data continues its series if it has a mark, and no
 claim is later.
+
+A directory that is restored on another host moves there. That leaves a claim for both hosts, which ends the former
+host's series, and a record FORMER>HOST@GENERATION, which earlier versions take for the claim of an unknown source.
 """
 
 import contextlib
@@ -12,7 +15,7 @@ import os
 import stat
 import time
 import urllib.parse
-from typing import Dict, List, Optional
+from typing import Dict, List, NamedTuple, Optional
 
 from mesos_contents import walk
 from mesos_records import is_beside_records, read_record, update_record
@@ -67,6 +70,14 @@ def write_mark(settings: Json, place: Json, mark: Json) -> None:
     update_record(settings["name"], marks={**marks, place["source"]: mark})
 
 
+class Move(NamedTuple):
+    """Of a directory, between two hosts."""
+
+    generation: int
+    origin: str
+    target: str
+
+
 class Claims:
     def __init__(self, settings: Json) -> None:
         self.host = settings["host"]
@@ -75,6 +86,19 @@ class Claims:
         for source, _, number in (name.rpartition("@") for name in self.store.names()):
             if number.isdigit():
                 self.generations.setdefault(urllib.parse.unquote(source), []).append(int(number))
+
+    @property
+    def moves(self) -> List[Move]:
+        """The oldest first."""
+        pairs = ((name.partition(">"), numbers) for name, numbers in self.generations.items() if ">" in name)
+        return sorted(Move(number, origin, target) for (origin, _, target), numbers in pairs for number in numbers)
+
+    def follow_moves(self, host: str, generation: int) -> str:
+        """Where the directory is now that was on `host` in that generation."""
+        for move in self.moves:
+            if move.origin == host and move.generation > generation:
+                host, generation = move.target, move.generation
+        return host
 
     def latest(self, source: str) -> int:
         return max(self.generations.get(source, [0]))
@@ -87,15 +111,20 @@ class Claims:
         """A volume with a new id may have been given up before its first snapshot, and so under its former id."""
         if mark is None:
             return False
-        return any(mark["generation"] < self.latest(one) for one in (source, mark.get("formerSource", source)))
+        sources = [source, mark.get("formerSource", source)]
+        # Once the store knows of a move, the former host is free to have another directory.
+        if mark["generation"] > self.latest(source):
+            sources.append(mark.get("formerHost", source))
+        return any(mark["generation"] < self.latest(one) for one in sources)
 
     def was_given_up(self, source: str, generation: int, time_ms: int) -> bool:
         """For a snapshot. Its host may have had an older program, or a full store may have delayed the claim."""
         return any(generation < later <= time_ms for later in self.generations.get(source, []))
 
     def publish(self, source: str, mark: Json) -> None:
-        """A volume that was restored under a new id also ends the series of its former one."""
-        for one in {source, mark.get("formerSource", source)}:
+        """A volume with a new id, or a directory on a new host, also ends its former series."""
+        moved = [f"{mark['formerHost']}>{source}", mark["formerHost"]] if "formerHost" in mark else []
+        for one in (*moved, mark.get("formerSource", source), source):
             if mark["generation"] > self.latest(one):
                 folder = f"{urllib.parse.quote(one, safe='')}@{mark['generation']}"
                 self.store.publish(folder, {MANIFEST: json.dumps({"host": self.host}).encode()})

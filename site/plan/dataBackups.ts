@@ -23,6 +23,7 @@ const MODULES = [
     "mesos_contents.py",
     "mesos_data.py",
     "mesos_directories.py",
+    "mesos_history.py",
     "mesos_holds.py",
     "mesos_records.py",
     "mesos_restic.py",

@@ -17,12 +17,15 @@ export interface DataRequest {
     readonly replace?: string;
 }
 
-const isSnapshotId = (text: string): boolean => /^[0-9a-f]{8,64}$/.test(text);
+export const isSnapshotId = (text: string | undefined): boolean => /^[0-9a-f]{8,64}$/.test(text ?? "");
 
 /** UTC, up to the end of the day, minute or second that it names. @returns NaN for any other text */
 function parseTime(text: string): number {
     const start = /^\d{4}-\d\d-\d\d(T\d\d:\d\d(:\d\d)?)?(?=Z?$)/.exec(text)?.[0];
-    return start === undefined ? NaN : Date.parse(start + "0000-00-00T23:59:59.999Z".slice(start.length));
+    if (start === undefined) return NaN;
+    const timeMs = Date.parse(start + "0000-00-00T23:59:59.999Z".slice(start.length));
+    // Date.parse takes 31 February for a day in March.
+    return !Number.isNaN(timeMs) && new Date(timeMs).toISOString().startsWith(start) ? timeMs : NaN;
 }
 
 /** @throws {UsageError} if the request does not fit the site */
@@ -53,42 +56,84 @@ export function selectDataSets(
 export const mayReplace = ({ name, replace }: DataRequest, host: string): boolean =>
     name !== undefined && (replace === name || replace === `${name}@${host}`);
 
+/** The volume, or the host with the directory, whose history a snapshot is part of. */
+export const ownerOf = ({ owner, source }: Snapshot): string => owner ?? source;
+
+const noSuchSnapshot = (at: string): UserError =>
+    new UserError(`--at ${at}: there is no such snapshot\n  fix: choose one from pulumi-mesos backup list`);
+
 /**
- * The newest snapshot of each directory or volume at that time. One that is apart counts only if the id names its run.
+ * @returns undefined unless `at` is an id
+ * @throws {UserError} unless exactly one snapshot has that id
+ */
+export function findNamed(snapshots: readonly Snapshot[], at: string | undefined): Snapshot | undefined {
+    if (at === undefined || !isSnapshotId(at)) return undefined;
+    const found = snapshots.filter(({ id }) => id.startsWith(at));
+    const ids = new Set(found.map(({ id }) => id));
+    if (ids.size === 0) throw noSuchSnapshot(at);
+    if (ids.size > 1)
+        throw new UserError(`--at ${at}: several snapshots have such an id\n  fix: give one of ${[...ids].join(", ")}`);
+    return found[0];
+}
+
+/**
+ * The newest snapshot of each directory or volume at that time. An id stands for its snapshot, and for the others at its time. One that
+ * is apart counts only if the id names its run.
  *
  * @param snapshots the newest first, as is the result
  */
 export function selectSnapshots(snapshots: readonly Snapshot[], at: string | undefined): Snapshot[] {
-    const isId = at !== undefined && isSnapshotId(at);
-    const named = isId ? snapshots.find(({ id }) => id.startsWith(at)) : undefined;
-    let limitMs = at === undefined ? Infinity : parseTime(at);
-    if (isId) limitMs = named?.timeMs ?? 0;
+    const named = findNamed(snapshots, at);
+    const limitMs = named?.timeMs ?? (at === undefined ? Infinity : parseTime(at));
     const earlier = snapshots.filter(({ timeMs, host, isApart }) =>
         isApart === true ? timeMs === named?.timeMs && host === named.host : timeMs <= limitMs,
     );
-    if (at !== undefined && earlier.length === 0)
-        throw new UserError(`--at ${at}: there is no such snapshot\n  fix: choose one from pulumi-mesos backup list`);
-    return Array.from(groupBy(earlier, ({ source }) => source).values(), ([newest]) => newest);
+    if (at !== undefined && earlier.length === 0) throw noSuchSnapshot(at);
+    const ordered = named === undefined ? earlier : [named, ...earlier];
+    return Array.from(groupBy(ordered, ownerOf).values(), ([newest]) => newest);
 }
 
 /**
- * A host gets its own snapshot. Hosts without one take the newest ones of hosts that are no longer declared, both in the order of their
- * names, so that a repeated run decides the same.
+ * A host gets the snapshot of the directory that it has. Hosts without one take those of hosts that are no longer declared: a directory
+ * that they have had before, or else the newest ones, both in the order of their names, so that a repeated run decides the same.
  *
  * @param latest as from {@link selectSnapshots}
+ * @param all the newest first
  */
 export function matchDirectories(
     hosts: readonly string[],
     latest: readonly Snapshot[],
+    all: readonly Snapshot[] = latest,
 ): Map<string, Snapshot | undefined> {
-    const matches = new Map(hosts.map((host) => [host, latest.find(({ source }) => source === host)]));
-    const newcomers = hosts.filter((host) => matches.get(host) === undefined).sort(compareNames);
-    const orphans = latest
-        .filter(({ source }) => !hosts.includes(source))
+    const matches = new Map(hosts.map((host) => [host, latest.find((one) => ownerOf(one) === host)]));
+    const listNewcomers = (): string[] => hosts.filter((host) => matches.get(host) === undefined).sort(compareNames);
+    const listOrphans = (): Snapshot[] => latest.filter((one) => ![...matches.values()].includes(one));
+    for (const host of listNewcomers()) {
+        const last = all.find(({ source, isApart }) => source === host && isApart !== true);
+        matches.set(host, last && listOrphans().find((one) => ownerOf(one) === ownerOf(last)));
+    }
+    const newcomers = listNewcomers();
+    const orphans = listOrphans()
         .slice(0, newcomers.length)
-        .sort((a, b) => compareNames(a.source, b.source));
+        .sort((a, b) => compareNames(ownerOf(a), ownerOf(b)));
     for (const [index, host] of newcomers.entries()) matches.set(host, orphans[index]);
     return matches;
+}
+
+/**
+ * The named snapshot of a former host also goes where it would not go by itself, if only one host is being restored.
+ *
+ * @param matches as from {@link matchDirectories}
+ * @param open the hosts whose directories are empty, or may be replaced
+ */
+export function placeNamed(
+    matches: ReadonlyMap<string, Snapshot | undefined>,
+    named: Snapshot | undefined,
+    open: readonly string[],
+): ReadonlyMap<string, Snapshot | undefined> {
+    const [only, ...others] = open;
+    if (named === undefined || matches.has(ownerOf(named)) || only === undefined || others.length > 0) return matches;
+    return new Map([[only, named]]);
 }
 
 /**
@@ -96,15 +141,19 @@ export function matchDirectories(
  *
  * @param existing ids of volumes
  * @param preferred ids of the volumes that were in use. Stopped instances keep theirs, which are saved too
+ * @param named its instance comes first
  */
 export function listOrphanedInstances(
     latest: readonly Snapshot[],
     existing: readonly string[],
     preferred: readonly string[],
+    named?: Snapshot,
 ): Snapshot[][] {
     const hasAny = (group: readonly Snapshot[], ids: readonly string[]): boolean =>
         group.some(({ source }) => ids.includes(source));
+    const rank = (group: readonly Snapshot[]): number =>
+        named !== undefined && group.includes(named) ? 2 : Number(hasAny(group, preferred));
     return [...groupBy(latest, ({ tags }) => tags["instance"]).values()]
         .filter((group) => !hasAny(group, existing))
-        .sort((a, b) => Number(hasAny(b, preferred)) - Number(hasAny(a, preferred)));
+        .sort((a, b) => rank(b) - rank(a));
 }

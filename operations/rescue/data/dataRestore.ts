@@ -17,8 +17,17 @@ import { type ReachableServices, selectTargets, serviceName } from "../reachable
 import type { RestoreOptions } from "../restorePlan";
 import { parseOwnState, type RescueContext } from "../site";
 import { connectToMarathon, waitForApps } from "../verify";
-import { type DataRequest, matchDirectories, mayReplace, selectDataSets, selectSnapshots } from "./choose";
+import {
+    type DataRequest,
+    findNamed,
+    matchDirectories,
+    mayReplace,
+    placeNamed,
+    selectDataSets,
+    selectSnapshots,
+} from "./choose";
 import { type DataPlace, HostData, type Snapshot, type Transfer } from "./hostData";
+import { requireNamed } from "./namedSnapshot";
 import { pauseApp } from "./pauseApp";
 import { countMissing, isOutdated, listFillable, planVolumes, sharesVolumes, type VolumeQuestion } from "./planVolumes";
 import { claimSeries, confirmRollback, logTransfers, probeTransfers, runTransfers } from "./transfers";
@@ -118,6 +127,7 @@ export class DataRestore {
         try {
             for (const store of this.stores.filter(({ set }) => (set.source.kind === "volumes") === areVolumes)) {
                 const plan = await (areVolumes ? this.planVolumes(store, saved) : this.planDirectories(store));
+                await requireNamed(this.context, store, this.request, plan?.transfers ?? []);
                 if (plan === undefined || plan.transfers.length === 0) continue;
                 this.hasTransfers = true;
                 await work(plan, store);
@@ -130,19 +140,28 @@ export class DataRestore {
         }
     }
 
-    private async planDirectories(store: HostData): Promise<DataPlan> {
+    private async planDirectories(store: HostData): Promise<DataPlan | undefined> {
         const { name, hosts } = store.set;
         for (const host of hosts)
             if (!store.hosts.includes(host)) this.note(store, `NOT restored on ${host}, which does not answer`);
+        const open: DataPlace[] = [];
+        for (const place of await store.inspect()) {
+            const { host, path, hasData, isKnown } = place;
+            const doubt = `NOT restored, because ${path} on ${host} has files; to replace them: restore --data ${name} --replace ${name}@${host}`;
+            if (!hasData || mayReplace(this.request, host)) open.push(place);
+            else this.note(store, isKnown ? `left alone on ${host}, which has it` : doubt);
+        }
+        if (open.length === 0) return undefined;
+        const [all, latest] = [await store.listSnapshots(), await this.listLatest(store)];
+        const matches = placeNamed(
+            matchDirectories(hosts, latest, all),
+            findNamed(all, this.request.at),
+            open.map(({ host }) => host),
+        );
         const transfers: Transfer[] = [];
-        for (const { host, path, hasData, isKnown } of await store.inspect()) {
+        for (const { host, path } of open) {
+            const snapshot = matches.get(host);
             const existing = mayReplace(this.request, host) ? "replace" : "refuse";
-            if (hasData && existing === "refuse") {
-                const doubt = `NOT restored, because ${path} on ${host} has files; to replace them: restore --data ${name} --replace ${name}@${host}`;
-                this.note(store, isKnown ? `left alone on ${host}, which has it` : doubt);
-                continue;
-            }
-            const snapshot = matchDirectories(hosts, await this.listLatest(store)).get(host);
             if (snapshot === undefined) this.note(store, `NOT restored on ${host}: there is no snapshot`);
             else transfers.push({ host, path, source: host, snapshot, existing });
         }

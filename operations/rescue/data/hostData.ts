@@ -13,6 +13,8 @@ export interface Snapshot {
     readonly host: string;
     /** The id of a volume; for a directory, the name of that host. */
     readonly source: string;
+    /** The host that has this directory now, or had it last (see mesos_history.py). @default - the source */
+    readonly owner?: string;
     /** Its data did not continue the series (see mesos_series.py), so only its id chooses it. @default false */
     readonly isApart?: boolean;
     /** `instance` is the label of a volume's first reservation. Older snapshots lack `bytes` and `files`. */
@@ -26,6 +28,8 @@ export interface DataPlace {
     readonly source: string;
     /** Of the snapshot that it was restored from. @default - the same */
     readonly formerSource?: string;
+    /** The snapshot that it was restored from, until it is saved again. @default - none */
+    readonly restoredId?: string | null;
     readonly path: string;
     readonly hasData: boolean;
     /** The host has saved or restored this data before. */

@@ -7,7 +7,7 @@ import { subtractResources } from "../../../clients/scheduler";
 import { UserError } from "../../../common/errors";
 import { volumePath } from "../../../site/plan/dataSets";
 import type { FoundInstance } from "../catchUp/instances";
-import { type DataRequest, listOrphanedInstances, mayReplace } from "./choose";
+import { type DataRequest, findNamed, listOrphanedInstances, mayReplace } from "./choose";
 import type { DataPlace, Snapshot, Transfer } from "./hostData";
 import { type Candidate, demandOf, describeDisk, findRoom, type Room } from "./placeInstance";
 import type { VolumeSurvey } from "./volumeKeeper";
@@ -103,7 +103,7 @@ export function planVolumes(
 ): { created: NewInstance[]; filled: Transfer[] } {
     const { definition, request, found, waiting, hosts, used } = question;
     const existing = [...[...found, ...waiting].flatMap(listVolumeIds), ...listSources(question.places)];
-    const orphans = listOrphanedInstances(latest, existing, used.flat());
+    const orphans = listOrphanedInstances(latest, existing, used.flat(), findNamed(latest, request.at));
     const placed = found.flatMap(
         ({ agent }) => question.agents.find(({ description }) => description.id === agent.id)?.capacity ?? [],
     );

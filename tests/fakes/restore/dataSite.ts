@@ -59,26 +59,32 @@ export class DataSite {
     public recorded: Instance[] = [];
     public down: string | undefined;
     public readonly log: string[] = [];
-    public readonly planned: RescueSite;
+    public planned: RescueSite;
     private count = 0;
 
     /** @param backup its recipients and timer */
     public constructor(
         private readonly folder: string,
-        backup: object,
-        rehearsal?: object,
+        private readonly backup: object,
+        private readonly rehearsal?: object,
     ) {
+        this.planned = this.plan({ app: APP.id, hosts: HOSTS });
+        for (const host of HOSTS) this.install(host);
+    }
+
+    /** @param entry of `backup.data` */
+    protected plan(entry: object): RescueSite {
+        const { backup, rehearsal } = this;
         const result = planSite(
             changed({
                 frameworks: { marathon: { roles: [ROLE], users: ["nobody"] } },
                 marathon: { members: ["bm1"] },
-                backup: { ...backup, data: { db: { app: APP.id, hosts: HOSTS, keep: 1 } } },
+                backup: { ...backup, data: { db: { keep: 1, ...entry } } },
                 rehearsal,
             }),
         );
         if ("issues" in result) throw new Error(formatIssues(result.issues));
-        this.planned = result as unknown as RescueSite;
-        for (const host of HOSTS) this.install(host);
+        return result as unknown as RescueSite;
     }
 
     public homeOf(host: string): string {
@@ -112,7 +118,8 @@ export class DataSite {
         return instance.host !== this.down && this.reserved.includes(instance);
     }
 
-    public run(host: string, verb: string, input = ""): Promise<ProcessResult> {
+    /** @param patch Python that runs first */
+    public run(host: string, verb: string, input = "", patch = ""): Promise<ProcessResult> {
         const volumes = this.reserved
             .filter((one) => one.host === host)
             .flatMap(({ id: value, volumeIds }) =>
@@ -122,7 +129,7 @@ export class DataSite {
                 })),
             );
         const state = JSON.stringify({ reserved_resources_full: { [ROLE]: volumes } });
-        return runDataProgram(this.homeOf(host), verb, input, `m.ask_master = lambda *_: ${state}`);
+        return runDataProgram(this.homeOf(host), verb, input, `m.ask_master = lambda *_: ${state}\n${patch}`);
     }
 
     private describeAgent(host: string): LiveAgent {
@@ -177,6 +184,7 @@ export class DataSite {
         const context = { site: this.planned, progress: new Progress((line) => this.log.push(line)) } as RescueContext;
         const services = { recorded: [], targets: [], silentHosts: HOSTS.filter((host) => host === this.down) };
         const data = new DataRestore(context, { data: request }, { text: "{}", resources: [] }, services);
+        if (request.name === undefined) await data.restoreDirectories();
         await (request.name === undefined ? data.restoreVolumes(new Map()) : data.restoreOnRunningSite());
         return data.problems;
     }

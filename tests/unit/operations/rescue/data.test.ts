@@ -2,7 +2,7 @@
 import fc from "fast-check";
 import { factsFromFlags, normalizeApp } from "../../../../clients/marathon/definitions";
 import type { Resource } from "../../../../clients/scheduler";
-import { matchDirectories, selectSnapshots } from "../../../../operations/rescue/data/choose";
+import { matchDirectories, selectDataSets, selectSnapshots } from "../../../../operations/rescue/data/choose";
 import type { Snapshot } from "../../../../operations/rescue/data/hostData";
 import { planVolumes, type VolumeQuestion } from "../../../../operations/rescue/data/planVolumes";
 import type { LiveAgent } from "../../../../operations/rescue/data/volumeKeeper";
@@ -25,6 +25,17 @@ test.each([
     const all = [3, 2, 1].map((n) => snapshot("a0", `2027-01-0${n}T02:30:00.5Z`));
     expect(selectSnapshots(all, at)).toEqual([snapshot("a0", `${day}T02:30:00.5Z`)]);
     for (const none of ["2026-12-31", "deadbeef"]) expect(() => selectSnapshots(all, none)).toThrow("no such snapshot");
+});
+
+test("an id chooses its own snapshot among those of one time, and must name only one", () => {
+    const all = ["abcdef012", "abcdef013"].map((id) => ({ ...snapshot("a0", "2027-01-01"), id }));
+    expect(selectSnapshots(all, "abcdef013")).toEqual([all[1]]);
+    expect(() => selectSnapshots(all, "abcdef01")).toThrow("give one of abcdef012, abcdef013");
+});
+
+test.each(["2027-02-31", "2027-01-01T24:00"])("--at %s is no time", (at) => {
+    const site = { backup: { data: { db: { path: "/db", hosts: ["a0"] } } }, pools: {} } as never;
+    expect(() => selectDataSets({ site }, { name: "db", at })).toThrow("give a time in UTC");
 });
 
 test("a renamed host takes over a directory that no declared host has", () => {

@@ -1,6 +1,7 @@
 /**
  * A seeded search through the life of an app with volumes, on the real restic. No restore yields older data than the live series' last
- * snapshot, and that snapshot is never pruned. `PULUMI_MESOS_SEED` and `PULUMI_MESOS_RUNS` make it search further.
+ * snapshot, and that snapshot is never pruned. Directories are in directoryLife.test.ts. `PULUMI_MESOS_SEED`
+ * and `PULUMI_MESOS_RUNS` make it search further.
  */
 import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -86,6 +87,11 @@ class Life {
 
     public read(host: string): Rows[] {
         return this.running.flatMap((one) => (one.host === host ? this.site.pathsOf(one).map(readRows) : []));
+    }
+
+    /** The id of its last snapshot. */
+    public findSaved(series: string): string | undefined {
+        return this.saved.get(series)?.id;
     }
 
     private isFresh(host: string): boolean {
@@ -242,6 +248,21 @@ withRestic("--replace for all hosts first lists those that would lose newer data
     expect(askLine).toHaveBeenCalledWith("Roll back bm5? [y/N] ");
     expect(life.site.log.join("\n")).toMatch(/on bm5: \S+ would lose the changes to 1 file.*--replace db@HOST/s);
     expect(life.read("bm5")).toEqual(before);
+});
+
+withRestic("a volume's snapshot that is named is restored, or nothing is changed", async () => {
+    const at = life.findSaved("wal of 1");
+    const [saved, sibling] = [life.read("bm5"), life.read("bm4")];
+    await life.play("write");
+    const written = [life.read("bm4"), life.read("bm5")];
+    for (const request of [{ name: "db", replace: "db@bm4" }, { name: "db" }, {}])
+        await expect(life.site.restore({ ...request, at })).rejects.toThrow(/would not be restored.*db@bm5/s);
+    expect([life.read("bm4"), life.read("bm5")]).toEqual(written);
+    await life.site.restore({ name: "db", replace: "db@bm5", at });
+    expect(life.read("bm5")).toEqual(saved);
+    expect(life.read("bm4")).not.toEqual(sibling);
+    // As when the restore of a whole site is run again.
+    expect(await life.site.restore({ at })).toEqual([]);
 });
 
 withRestic.each(Array.from({ length: countRuns(1, 40) }, (_, run) => SEED + run))("seed %i", async (seed) => {

@@ -1,4 +1,4 @@
-/** Only data that continues a series may extend or prune it. Volumes are in operations/rescue/dataLife.test.ts. */
+/** Only data that continues a series may extend or prune it. Volumes and moves are in operations/rescue/*Life.test.ts. */
 import { join } from "node:path";
 import { formatSnapshot } from "../../../../cli/rescue/snapshotLine";
 import { selectSnapshots } from "../../../../operations/rescue/data/choose";

@@ -1,0 +1,37 @@
+/** The site of dataSite.ts with a directory in place of the volumes, on hosts that come and go. */
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { ProcessResult } from "../../../common/process";
+import { installDataProgram } from "../../support/restic";
+import { DataSite } from "./dataSite";
+
+const PATH = "/srv/db";
+/** A restore by version 1.3 differs only in that its mark does not name the former host. */
+const AS_RELEASED = `import mesos_restore as r
+write = r.write_mark
+r.write_mark = lambda settings, place, mark: write(settings, place, {k: v for k, v in mark.items() if k != "formerHost"})`;
+
+export class DirectorySite extends DataSite {
+    public recordsMoves = true;
+
+    public pathOf(host: string): string {
+        return join(this.homeOf(host), "db");
+    }
+
+    /** As `up` does. Other hosts keep their settings, like hosts that were down. */
+    public async deploy(hosts: readonly string[]): Promise<void> {
+        // The store tells deployments apart by their seconds.
+        await sleep(1020 - (Date.now() % 1000));
+        this.planned = this.plan({ path: PATH, hosts, keep: 20 });
+        for (const spec of this.planned.plan.dataBackups ?? []) {
+            installDataProgram(this.homeOf(spec.host), spec);
+            const file = join(this.homeOf(spec.host), "etc/db.json");
+            writeFileSync(file, readFileSync(file, "utf8").replace(PATH, this.pathOf(spec.host)));
+        }
+    }
+
+    public override run(host: string, verb: string, input = ""): Promise<ProcessResult> {
+        return super.run(host, verb, input, this.recordsMoves ? "" : AS_RELEASED);
+    }
+}

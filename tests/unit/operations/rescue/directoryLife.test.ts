@@ -1,0 +1,200 @@
+/**
+ * A seeded search through the life of directories that move between hosts, on the real restic. It judges by the restored files: a restore
+ * yields the last snapshot of the live series, or the one that is named. `PULUMI_MESOS_SEED` and `PULUMI_MESOS_RUNS` make it search further.
+ */
+import { execFileSync } from "node:child_process";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import fc from "fast-check";
+import type { DataRequest } from "../../../../operations/rescue/data/choose";
+import { HOSTS } from "../../../fakes/restore/dataSite";
+import { DirectorySite } from "../../../fakes/restore/directorySite";
+import { createQuickRepository, withRestic } from "../../../support/restic";
+import { countRuns } from "../../../support/searches";
+
+jest.mock("../../../../operations/rescue/catchUp/compare");
+jest.mock("../../../../operations/rescue/catchUp/holds");
+jest.mock("../../../../operations/rescue/data/pauseApp");
+jest.mock("../../../../operations/rescue/hosts", () => ({
+    ...jest.requireActual<object>("../../../../operations/rescue/hosts"),
+    runPython: jest.fn(),
+}));
+jest.mock("../../../../stack/declaredWork");
+jest.mock("../../../../stack/passphrase");
+jest.setTimeout(900_000);
+
+const SEED = Number(process.env["PULUMI_MESOS_SEED"] ?? 1);
+const EVENTS = 10;
+const ALL_HOSTS = ["bm3", ...HOSTS];
+
+interface Directory {
+    host: string;
+    /** The oldest first. */
+    readonly saved: { readonly id: string; readonly text: string }[];
+}
+
+class Life {
+    public readonly site: DirectorySite;
+    private readonly history: string[] = [];
+    private readonly folder = mkdtempSync(join(tmpdir(), "pulumi-mesos-directory-life-"));
+    private directories: Directory[] = [];
+    private writes = 0;
+
+    public constructor() {
+        const recipient = execFileSync("sh", ["-c", "age-keygen 2>/dev/null | age-keygen -y"], { encoding: "utf8" });
+        const to = join(this.folder, "store");
+        this.site = new DirectorySite(this.folder, { recipients: [recipient.trim()], timer: { to } });
+    }
+
+    public async begin(...hosts: string[]): Promise<void> {
+        this.directories = hosts.map((host) => ({ host, saved: [] }));
+        await this.deploy();
+        for (const host of hosts) await this.save(host);
+    }
+
+    public end(): void {
+        rmSync(this.folder, { recursive: true });
+    }
+
+    public on(host: string): Directory {
+        const directory = this.directories.find((one) => one.host === host);
+        if (directory === undefined) throw new Error(`${host} has no directory`);
+        return directory;
+    }
+
+    public async deploy(): Promise<void> {
+        const hosts = this.directories.map(({ host }) => host);
+        for (const path of hosts.map((host) => join(this.folder, "store/restic/small/db", host)))
+            if (!existsSync(path)) createQuickRepository(path);
+        await this.site.deploy(hosts);
+    }
+
+    public read(host: string): string {
+        return readFileSync(join(this.site.pathOf(host), "rows"), "utf8");
+    }
+
+    private write(host: string): void {
+        mkdirSync(this.site.pathOf(host), { recursive: true });
+        writeFileSync(join(this.site.pathOf(host), "rows"), `write ${++this.writes} on ${host}`);
+    }
+
+    private async save(host: string, verb = "save"): Promise<void> {
+        this.write(host);
+        const { stdout, stderr } = await this.site.run(host, verb);
+        expect(stderr).toBe("");
+        this.on(host).saved.push({ id: stdout.toString().trim().slice(-8), text: this.read(host) });
+    }
+
+    private async restore(host: string, at?: string, expected = this.on(host).saved.at(-1)): Promise<void> {
+        await this.site.restore({ name: "db", replace: `db@${host}`, at });
+        expect(this.read(host)).toBe(expected?.text);
+    }
+
+    /** Its timer runs on files that are not the directory's. */
+    private async saveApart(host: string): Promise<void> {
+        this.write(host);
+        expect((await this.site.run(host, "save")).stderr).toContain("awaits a restore");
+    }
+
+    /** @param disk of the new host: `empty`, `old` as it was left, or `fresh` with files that the app has made anew */
+    private async arrive(from: string, to: string, disk: string): Promise<void> {
+        const hasOldFiles = disk === "old" && existsSync(this.site.pathOf(to));
+        if (!hasOldFiles) rmSync(this.site.homeOf(to), { recursive: true, force: true });
+        this.on(from).host = to;
+        await this.deploy();
+        if (hasOldFiles || disk === "fresh") await this.saveApart(to);
+    }
+
+    /** Those that can happen now. */
+    public listEvents(): string[] {
+        const hosts = this.directories.map(({ host }) => host);
+        const spares = HOSTS.filter((host) => !hosts.includes(host));
+        const disks = hosts.length === 1 ? ["empty", "old", "fresh"] : ["empty", "old"];
+        return hosts.flatMap((host) => [
+            ...spares.flatMap((to) => disks.map((disk) => `move ${host} ${to} ${disk}`)),
+            ...["save", "save", "save", "restore", "name"].map((verb) => `${verb} ${host}`),
+        ]);
+    }
+
+    /** The first snapshot, which may be from any earlier host. */
+    private async restoreNamed(host: string): Promise<void> {
+        const [first] = this.on(host).saved;
+        await this.restore(host, first?.id, first);
+    }
+
+    public async play(event: string): Promise<void> {
+        const [verb = "", host = "", to = "", disk = ""] = event.split(" ");
+        const actions: Record<string, () => Promise<void>> = {
+            save: () => this.save(host),
+            accept: () => this.save(host, "start-over"),
+            restore: () => this.restore(host),
+            name: () => this.restoreNamed(host),
+            arrive: () => this.arrive(host, to, disk),
+            move: () => this.arrive(host, to, disk).then(() => this.restore(to)),
+        };
+        this.history.push(event);
+        try {
+            await actions[verb]?.();
+        } catch (error) {
+            throw new Error(`after ${this.history.join(", ")}:\n${(error as Error).message}`, { cause: error });
+        }
+    }
+
+    public async playAll(story: string): Promise<void> {
+        for (const event of story.split(", ")) await this.play(event);
+    }
+}
+
+let life: Life;
+beforeEach(() => void (life = new Life()));
+afterEach(() => life.end());
+
+withRestic.each([
+    ["this version", true],
+    ["a released version", false],
+])("a directory that %s has moved comes back with its latest data", async (_, recordsMoves) => {
+    await life.begin("bm4");
+    life.site.recordsMoves = recordsMoves;
+    await life.playAll("move bm4 bm5 empty, save bm5");
+    life.site.recordsMoves = true;
+    await life.playAll("move bm5 bm4 old, name bm4, restore bm4, save bm4");
+});
+
+withRestic("new files on a new host are saved apart, until they are accepted", async () => {
+    await life.begin("bm4");
+    await life.playAll("arrive bm4 bm5 fresh, accept bm5, move bm5 bm4 old");
+});
+
+withRestic("two directories that a released version has moved together come back to their own hosts", async () => {
+    await life.begin("bm3", "bm4");
+    life.site.recordsMoves = false;
+    for (const [index, hosts] of [ALL_HOSTS.slice(2), ALL_HOSTS.slice(0, 2)].entries()) {
+        const moving = ALL_HOSTS.filter((host) => !hosts.includes(host)).map((host) => life.on(host));
+        for (const [position, directory] of moving.entries()) directory.host = hosts[position] ?? "";
+        await life.deploy();
+        await life.site.restore({ name: "db", replace: "db" });
+        expect(hosts.map((host) => life.read(host))).toEqual(moving.map(({ saved }) => saved.at(-1)?.text));
+        if (index === 0) await life.playAll("save bm5, save bm6");
+    }
+});
+
+withRestic("a named snapshot that would not be restored is refused, and nothing is changed", async () => {
+    await life.begin("bm4", "bm5");
+    await life.play("save bm4");
+    const at = life.on("bm4").saved[1]?.id;
+    writeFileSync(join(life.site.pathOf("bm5"), "rows"), "newer");
+    const requests: DataRequest[] = [{ name: "db", replace: "db@bm5" }, { name: "db" }, {}];
+    for (const request of requests)
+        await expect(life.site.restore({ ...request, at })).rejects.toThrow(/would not be restored.*db@bm4/s);
+    await expect(life.site.restore({ at: "deadbeef" })).rejects.toThrow("no such snapshot");
+    expect(life.read("bm5")).toBe("newer");
+});
+
+withRestic.each(Array.from({ length: countRuns(1, 40) }, (_, run) => SEED + run))("seed %i", async (seed) => {
+    await life.begin(...HOSTS.slice(0, 1 + (seed % 2)));
+    for (const choice of fc.sample(fc.noBias(fc.nat()), { seed, numRuns: EVENTS })) {
+        const events = life.listEvents();
+        await life.play(events[choice % events.length] ?? "");
+    }
+});
