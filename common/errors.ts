@@ -31,6 +31,15 @@ export class HostUnreachableError extends HostError {}
 /** The first line of an error's message: what is wrong, without the fix. */
 export const firstLine = (error: unknown): string => (error as Error).message.split("\n")[0] ?? "";
 
+const MAX_SUMMARY = 400;
+
+/** A message in one line. Its first line may be only a heading, so the others follow it as far as they fit. */
+export function summarizeMessage(message: string): string {
+    const [first = "", ...others] = message.split("\n").map((line) => line.trim());
+    const text = others.filter(Boolean).reduce((all, line) => `${all}${all.endsWith(":") ? " " : "; "}${line}`, first);
+    return text.length > MAX_SUMMARY ? `${text.slice(0, MAX_SUMMARY)}…` : text;
+}
+
 /** The command line is wrong: the message is printed with the usage, and the exit status is 2. */
 export class UsageError extends Error {
     /** Each verb's bundle has its own copy of this class, so the tree cannot use `instanceof`. */

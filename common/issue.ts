@@ -1,6 +1,8 @@
 /** What is wrong with something that the administrator wrote, and how it is printed. */
 import { stringifyForMessage } from "./urlCredentials";
 
+const MAX_SUMMARY_VALUE = 60;
+
 /** A fault or a warning, in a stack file or in the definition of an app, pod, group or job. */
 export interface Issue {
     /** Stable, for tests and documents, e.g. "ZK_EVEN". */
@@ -42,6 +44,16 @@ export function formatIssues(
     definition?: string,
 ): string {
     return issues.map((issue) => formatIssue(issue, `${severity} `, definition)).join("\n");
+}
+
+/** One line with code, place and text. */
+export function summarizeIssue({ code, path, message, value, file, line }: Issue): string {
+    const source = file === undefined ? [] : [line === undefined ? file : `${file}:${line}`];
+    // The path of a definition begins with its file.
+    const field = file !== undefined && path.startsWith(`${file}/`) ? path.slice(file.length + 1) : path;
+    const place = [...source, ...(field === file || field === "" ? [] : [field])].join(", ");
+    const isShort = value !== undefined && value.length <= MAX_SUMMARY_VALUE;
+    return `${code} at ${place}${isShort ? ` = ${value}` : ""}: ${message}`;
 }
 
 /** One paragraph of {@link formatIssues}. @param prefix stands before the code */

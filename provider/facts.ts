@@ -2,6 +2,7 @@
  * What plugin and program find out during a preview, as data for the report. A fact travels as a debug message of the engine: the event
  * log has it, and people see it only with `--debug`. Saved logs are read by later versions, so a field never changes its meaning.
  */
+import type { Issue } from "../common/issue";
 import { isObject } from "../common/json";
 import type { VolumeLoss } from "../site/change/volumes/losses";
 import type { Role } from "./rollout/order";
@@ -41,6 +42,8 @@ export type Fact =
       }
     /** The program has found drift that belongs to no resource's refresh. */
     | { readonly kind: "drift"; readonly name: string }
+    /** The warnings about the declaration that the message lists. */
+    | { readonly kind: "issues"; readonly issues: readonly Issue[] }
     /** The declaration has `confirm`. */
     | { readonly kind: "consents"; readonly consents: readonly string[] }
     /** The change has a further step, which a later run takes. */

@@ -1,12 +1,13 @@
 /** Warns in a preview of images that the Mesos containerizer cannot pull. Never an error: agents may have them in their caches. */
 import * as pulumi from "@pulumi/pulumi";
 import { CONVERT_IMAGE_FIX } from "../../clients/mesos/imageFaults";
-import { formatIssues, type Issue } from "../../common/issue";
+import type { Issue } from "../../common/issue";
 import type { CheckImagesResult, ImageVerdict } from "../../provider/functions/checkImages";
 import type { PulledImage } from "../../site/plan/images";
 import type { PoolPlan } from "../../site/plan/types";
 import { hasEngine } from "./ownState";
 import { hostConnection, type SiteContext } from "./serviceHost";
+import { warnOfIssues } from "./warnings";
 
 const MAX_HOSTS_TRIED = 3;
 
@@ -37,7 +38,7 @@ function logVerdict({ name, path, file, line }: PulledImage, verdict: ImageVerdi
     if (verdict.kind === "unknown") void pulumi.log.info(`the format of ${name} was not checked: ${verdict.reason}`);
     else if (verdict.kind !== "usable") {
         const issue = { ...faults[verdict.kind], path, file, line, value: JSON.stringify(name) };
-        void pulumi.log.warn(formatIssues(locate([issue]), "warning"));
+        void warnOfIssues(locate([issue]));
     }
 }
 

@@ -18,6 +18,7 @@ import type { SiteConfig } from "../../site/schema";
 import { workloads } from "../../site/workloads/workload";
 import { hasEngine } from "./ownState";
 import type { VolumeCheck } from "./volumeGuard";
+import { warnOfIssues } from "./warnings";
 
 export interface PlannedRun {
     readonly plan: SitePlan;
@@ -144,7 +145,7 @@ export function guardPackages(
         const issues = workloads
             .list()
             .flatMap(({ checkSoftware }) => checkSoftware?.(run.site, run.plan, software) ?? []);
-        for (const issue of issues) await pulumi.log.warn(formatIssue(issue, ""));
+        for (const issue of issues) await warnOfIssues([issue], formatIssue(issue, ""));
         for (const warning of warnings) await pulumi.log.warn(warning);
         if (faults.length > 0) throw new pulumi.RunError([...faults, "nothing was changed"].join("\n"));
     };

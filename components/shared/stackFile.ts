@@ -28,6 +28,7 @@ import { zookeeperSecret } from "../../site/plan/principals";
 import { listAllWork } from "../../site/plan/work";
 import type { SiteDeclaration } from "../../site/schema";
 import { type GivenSecrets, isStackSecret, readStackSource, readStackValue, type StackSource } from "./stackConfig";
+import { warnOfIssues } from "./warnings";
 
 export type { SiteDeclaration };
 
@@ -37,8 +38,7 @@ export const makeError = (issues: readonly Issue[]): pulumi.RunError =>
     );
 
 function logWarnings(warnings: readonly Issue[]): void {
-    if (warnings.length === 0) return;
-    void pulumi.log.warn(`in the site of stack ${pulumi.getStack()}\n${formatIssues(warnings, "warning")}`);
+    void warnOfIssues(warnings, `in the site of stack ${pulumi.getStack()}\n${formatIssues(warnings, "warning")}`);
 }
 
 /** Where a site comes from. */

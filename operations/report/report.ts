@@ -24,6 +24,7 @@ import { groupHosts, type HostGroup, omit } from "./hostGroups";
 import { groupByLines, type LineGroup } from "./lineGroups";
 import { planRollout, type RolloutStep } from "./rollout";
 import { groupSetup, isSetupStep, type SetupChange } from "./setupChanges";
+import { findIssues, type ReportedIssue } from "./warnings";
 import { type WorkChange, workChange } from "./workChanges";
 
 export interface CloudGroup extends Omit<CloudChange, "name" | "protect"> {
@@ -50,6 +51,8 @@ export interface Report {
     readonly dangers: readonly Danger[];
     readonly errors: readonly string[];
     readonly warnings: readonly string[];
+    /** The warnings about the declaration, as data. @default - there are none, or an earlier version has made the preview */
+    readonly issues?: readonly ReportedIssue[];
     readonly hosts: readonly HostGroup[];
     /** The site's own scripts. @default - none runs or is removed */
     readonly setup?: readonly SetupChange[];
@@ -214,6 +217,10 @@ export function createReport(preview: Preview, backups?: Backups): Report {
         .map(({ message }) => message)
         .sort();
     const lostWork = listLostWork(preview);
+    const warnings = [
+        ...preview.warnings.filter((text) => !lostWork.includes(text)),
+        ...violations.flatMap(({ isMandatory, text }) => (isMandatory ? [] : [text])),
+    ];
     const access = findAccessChanges(steps);
     const cluster = (site as { cluster?: unknown } | undefined)?.cluster;
     const verdict = changed.length > 0 ? "changes" : "no change";
@@ -233,10 +240,8 @@ export function createReport(preview: Preview, backups?: Backups): Report {
         ),
         dangers: findDangers({ preview, hosts, cloud, work, capacity, backups }),
         errors: errorsOf(preview),
-        warnings: [
-            ...preview.warnings.filter((text) => !lostWork.includes(text)),
-            ...violations.flatMap(({ isMandatory, text }) => (isMandatory ? [] : [text])),
-        ],
+        warnings,
+        issues: findIssues(warnings, preview.facts),
         hosts: groupHosts(sortedHosts),
         ...(setup.length > 0 && { setup }),
         rollout: planRollout(hosts.filter(({ isPending }) => isPending !== true)),

@@ -25,9 +25,7 @@ import {
 } from "./pageBlocks";
 import { defaultMaxBytes } from "./pageSize";
 import type { CloudGroup, Report } from "./report";
-
-/** Errors and warnings with more lines are cut. */
-const maxMessageLines = 60;
+import { maxMessageLines, renderMessage, renderWarnings } from "./warnings";
 
 const dangerTitles: Readonly<Record<DangerKind, string>> = {
     refused: "Refused",
@@ -41,6 +39,7 @@ const dangerTitles: Readonly<Record<DangerKind, string>> = {
     agentId: "Agent",
     secrets: "Secrets",
     tls: "TLS",
+    unserved: "Not served",
     tasks: "Tasks",
     capacity: "Capacity",
     policy: "Policy",
@@ -49,15 +48,7 @@ const dangerTitles: Readonly<Record<DangerKind, string>> = {
 const renderDangers = ({ dangers }: Report): Piece[] =>
     toPieces(dangers.map(({ kind, text }) => listItem(strong(dangerTitles[kind]), `: ${text}`)));
 
-/** Messages of programs as code blocks; the first line is the short form. */
-const renderMessages = (messages: readonly string[]): Piece[] =>
-    messages.map((message) => {
-        const lines = message.split("\n");
-        return {
-            text: codeBlock(limitLines(lines, maxMessageLines)),
-            short: listItem((lines[0] ?? "").slice(0, 300)),
-        };
-    });
+const renderMessages = (messages: readonly string[]): Piece[] => messages.map((message) => renderMessage(message));
 
 const renderWork = ({ work }: Report): Piece[] =>
     toPieces(
@@ -215,7 +206,7 @@ const sectionsOf = (report: Report): Section[] =>
         { title: "Elastic pools", pieces: renderElasticPools(report) },
         { title: "Drift", pieces: renderDrift(report) },
         { title: "Not checked", pieces: toPieces(report.unseen.map((line) => listItem(line))) },
-        { title: "Warnings", pieces: renderMessages(report.warnings) },
+        { title: "Warnings", pieces: renderWarnings(report.warnings, report.issues) },
     ].filter(({ pieces }) => pieces.length > 0);
 
 function summarizeChanges({ counts, verdict, capacity, drift, unseen }: Report): string {
@@ -264,18 +255,21 @@ function renderHead(report: Report): Block[] {
 /** Entries of a section in the short form. */
 const maxShortPieces = 6;
 
-/** For the screen above a question, so what matters most comes last. Errors and dangers are never shortened. */
+/** For the screen above a question, so what matters most comes last. Errors and dangers are never shortened, and no warning is left out. */
 export function renderShortPage(report: Report): Block[] {
     const sections = sectionsOf(report);
     const urgent = sections.filter(({ title }) => ["Dangers", "Errors"].includes(title));
     const others = sections.filter(
         (section) => !urgent.includes(section) && !["Capacity", "Elastic pools"].includes(section.title),
     );
-    const shorten = ({ title, pieces }: Section): Block[] => [
-        heading(3, title),
-        ...pieces.slice(0, maxShortPieces).map(({ short, text }) => short ?? text),
-        ...(pieces.length > maxShortPieces ? [listItem(`and ${pieces.length - maxShortPieces} more`)] : []),
-    ];
+    const shorten = ({ title, pieces }: Section): Block[] => {
+        const shown = title === "Warnings" ? pieces : pieces.slice(0, maxShortPieces);
+        return [
+            heading(3, title),
+            ...shown.map(({ short, text }) => short ?? text),
+            ...(pieces.length > shown.length ? [listItem(`and ${pieces.length - shown.length} more`)] : []),
+        ];
+    };
     const head = renderHead(report);
     return [
         ...head.slice(0, 1),

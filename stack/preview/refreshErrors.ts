@@ -1,4 +1,5 @@
 /** The errors of a refresh that failed, for a reader. Without credentials, a cloud has one for each of its resources. */
+import { summarizeMessage } from "../../common/errors";
 import { groupBy } from "../../common/groupBy";
 import { sortNames, summarizeNames } from "../../common/wording";
 import { failureSummary } from "./steps";
@@ -31,7 +32,7 @@ export function describeRefreshErrors(messages: readonly string[]): string[] {
         (message) => message !== failureSummary && !groups.some(([reason]) => message.includes(reason)),
     );
     return [
-        ...others.map((message) => message.split("\n")[0] ?? ""),
+        ...others.map(summarizeMessage),
         ...groups.map(
             ([reason, group]) =>
                 `${summarizeNames(sortNames(group.map(({ name }) => name)), "resources")}: ${addAdvice(

@@ -94,3 +94,15 @@ test("one Ctrl-C ends the wait for an app, and the next up, with Pulumi's displa
     const next = await up("--skip-preview", [], { PULUMI_MESOS_DISPLAY: "pulumi" });
     expect(next).toMatchObject({ status: 0, text: expect.stringMatching(/Resources:\n +~ 1 updated/) as unknown });
 });
+
+test("each warning has a line before the question, and a port that is no longer served is a danger", async () => {
+    const served = { portDefinitions: [{ port: 10_000 }], labels: { HAPROXY_GROUP: "external" } };
+    stack.declare({ ...site, loadBalancer: { hosts: ["bm1"] } });
+    writeApp(served);
+    expect(await up("--skip-preview")).toMatchObject({ status: 0 });
+    writeApp({ ...served, labels: { ...served.labels, HAPROXY_0_MODE: "http", HAPROXY_0_REDIRECT_TO_HTTPS: "true" } });
+    const { text } = await up("", [["[y/N/details]", "n\n"]]);
+    const before = text.split("[y/N/details]")[0]?.replace(/\n +/g, " ");
+    expect(before).toMatch(/^- PORT_NOT_SERVED at apps\/web.json:1, \S+REDIRECT_TO_HTTPS.*: the port is not served/m);
+    expect(before).toMatch(/^- Not served: .* \/web at port 10000 /m);
+});

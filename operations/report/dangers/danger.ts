@@ -19,6 +19,7 @@ export const dangerKinds = [
     "agentId",
     "secrets",
     "tls",
+    "unserved",
     "tasks",
     "capacity",
     "policy",

@@ -16,6 +16,7 @@ import {
     volumeDangers,
     workDangers,
 } from "./resources";
+import { unservedDangers } from "./unserved";
 
 export { type Danger, type DangerKind, dangerKinds } from "./danger";
 
@@ -96,6 +97,7 @@ export function findDangers(changes: Changes): Danger[] {
         mixedDangers,
         agentDangers,
         tlsDangers,
+        unservedDangers,
         workDangers,
         lostWorkDangers,
         capacityDangers,

@@ -6,7 +6,7 @@ test("a cloud that cannot be refreshed takes one line for each reason, not one f
         `Preview failed: refreshing urn:pulumi:s::p::openstack:networking/port:Port::${name}: 1 error occurred:\n\t* ${reason}`;
     const repetition = `sdk-v2/provider2.go:572: sdk.helper_schema: ${reason}: provider=openstack@5.4.0`;
     expect(describeRefreshErrors([repetition, failure("b"), failure("a"), "another error\nwith details"])).toEqual([
-        "another error",
+        "another error; with details",
         `a, b: ${reason}`,
     ]);
 });
