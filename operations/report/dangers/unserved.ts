@@ -15,9 +15,9 @@ type Balancer = Pick<BalancerSettings, "group" | "httpPort" | "tls">;
 
 const isHidden = (value: unknown): boolean => value === secretText || value === UNKNOWN;
 
-/** @returns undefined for other resources, and for settings that are secret or not known yet */
+/** @returns undefined for settings that are secret or not known yet */
 function readBalancer(step: Step, side: Side): Balancer | undefined {
-    const files = step.type === hostConfigType ? knownInputs(step[side]?.inputs)?.files : undefined;
+    const files = knownInputs(step[side]?.inputs)?.files;
     try {
         return (JSON.parse(files?.[followerPaths("balance").settings]?.content ?? "{}") as { balancer?: Balancer })
             .balancer;
@@ -26,11 +26,12 @@ function readBalancer(step: Step, side: Side): Balancer | undefined {
     }
 }
 
-/** A load balancer that stays is taken to keep the settings that cannot be read. */
-function listBalancers(steps: readonly Step[], side: Side): Balancer[] {
-    const all = steps.flatMap(
-        (step) => (step[side] && (readBalancer(step, side) ?? readBalancer(step, "before"))) ?? [],
-    );
+const isBalancer = (step: Step, side: Side): boolean =>
+    step.type === hostConfigType && knownInputs(step[side]?.inputs)?.service.kind === "loadBalancer";
+
+/** @param assumed stand in for settings that cannot be read */
+function listBalancers(steps: readonly Step[], side: Side, assumed: readonly Balancer[] = []): Balancer[] {
+    const all = steps.filter((step) => isBalancer(step, side)).flatMap((step) => readBalancer(step, side) ?? assumed);
     return [...new Map(all.map((one) => [JSON.stringify(one), one])).values()];
 }
 
@@ -107,7 +108,8 @@ const listSharedPorts = (balancers: readonly Balancer[]): number[] =>
     balancers.flatMap(({ httpPort, tls }) => (tls === undefined ? [httpPort] : [httpPort, tls.port]));
 
 export function unservedDangers({ preview: { steps }, capacity }: Changes): Danger[] {
-    const [old, next] = [listBalancers(steps, "before"), listBalancers(steps, "after")];
+    const old = listBalancers(steps, "before");
+    const next = listBalancers(steps, "after", old);
     // A preview that ended early lacks resources.
     if (capacity === undefined || old.length === 0) return [];
     const apps = steps
