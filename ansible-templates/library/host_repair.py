@@ -79,6 +79,7 @@ def find_differences(request: Json) -> Json:
         *(path for path in files if seen["files"][path] != files[path]),
         *(name for name in units if name in stale or states[name].get("enabled") != units[name]["enabled"]),
         *seen["rivals"],
+        *(["docker.service"] if seen["dockerFault"] else []),
         *find_exemption_drift(units),
     ]
     if "volume" in seen and seen["volume"]["state"] != "mounted":

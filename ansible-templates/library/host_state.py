@@ -13,6 +13,7 @@ import tempfile
 import time
 
 from host_base import STATE, file_state, make_directory, must, os_release, permissions, read_bytes, remove_files, run, user_id, write_file
+from host_daemon import find_docker_fault, start_docker
 from host_driver import apply_driver, is_driver_outdated
 from host_holds import apply_holds, find_hold_drift
 from host_mounts import find_missing_mounts
@@ -80,7 +81,8 @@ def inspect(request):
         "replacedCode": find_replaced_code(units),
         "rivals": find_rivals(request.get("rivals", [])),
         "lacksNode": bool(request.get("needsNode")) and not has_node(),
-        "lacksDocker": bool(request.get("docker")) and shutil.which(request["docker"]) is None,
+        "lacksDocker": bool(request.get("docker")) and shutil.which(request["docker"]["program"]) is None,
+        "dockerFault": find_docker_fault(request.get("docker")),
     }
     if request.get("executors"):
         seen["tcpExecutors"] = any(map(is_tcp_executor, filter(str.isdigit, os.listdir("/proc"))))
@@ -193,6 +195,8 @@ def replace_units(request, written, changes):
         apply_driver(request["driver"], request["contents"], changes)
     apply_holds(request, changes)
     exempt_units(request.get("units", {}), changes)
+    # First, because an agent does not start without it.
+    start_docker(request.get("docker"), changes)
     apply_units(request, written, changes)
     # After the restart, which is the last time that a service reads them.
     if any(path.startswith("/etc/systemd/") for path in remove_files(left.get("files", []), changes)):

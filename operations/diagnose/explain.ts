@@ -13,6 +13,7 @@ import { findDifferences, findJobDifferences, listItems, listJobs } from "../../
 import { listSchedulers } from "../observe/listTargets";
 import type { SiteServers } from "../observe/servers";
 import { readLeaderStatus } from "../observe/shares/frameworks";
+import { readDocker, reliesOnDocker } from "../observe/status/dockerStatus";
 import type { ServiceStatus } from "../observe/status/model";
 import {
     agentStatus,
@@ -59,6 +60,13 @@ async function addUnits(
     if ("error" in units) return { spec, status, units };
     const folders = [...listDataFolders(spec), ...(spec.mount === undefined ? [] : [spec.mount])];
     return { spec, status, units: { ...units, missingMounts: await readMissingMounts(ssh, spec, folders) } };
+}
+
+async function readDockerFacts({ access: { ssh } }: SiteServers, agent: HostSpec): Promise<ServiceFacts> {
+    const status = await readDocker(ssh, agent);
+    if (status.state !== "down") return { spec: agent, status };
+    const units = { "docker.service": { enabled: true, active: true, restartOn: [] } };
+    return { spec: agent, status, units: await readUnits({ ...agent, units }, ssh) };
 }
 
 const readServices = (servers: SiteServers, specs: readonly HostSpec[]): Promise<ServiceFacts[]> =>
@@ -206,6 +214,8 @@ export async function explainDeclaredHost(
     // Nothing listens on a backup timer.
     const specs = listServices(plan).filter((spec) => spec.host === host && listens(spec.service.kind));
     const services = await Promise.all(specs.map(async (spec) => addUnits(servers, spec, await readStatus(spec))));
+    const agent = services.find(({ spec, status }) => reliesOnDocker({ spec, service: status }))?.spec;
+    if (agent !== undefined) services.push(await readDockerFacts(servers, agent));
     return explainHost(host, services, mesos, nowMs);
 }
 

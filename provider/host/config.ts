@@ -47,6 +47,8 @@ export interface HostConfigInputs extends Omit<HostSpec, "files" | "protect"> {
     readonly isStranded?: boolean;
     /** Only after a refresh: where the holds of packages differ from their pins, or needrestart is not held back. */
     readonly holdDrift?: readonly string[];
+    /** Only after a refresh: the agent's Docker does not answer. @default false */
+    readonly isDockerDown?: boolean;
     /** Never an input: what this run replaces. Servers that have not been updated yet still need it. */
     readonly previous?: PreviousAccess;
 }

@@ -6,6 +6,7 @@ import { listDataFolders } from "../../site/plan/hostSpec";
 import type { ManagedPackage } from "../../site/plan/types";
 import { canTakeOver, type RunningServer } from "../../site/takeover/runningServer";
 import { causesRestart, type HostConfigInputs } from "./config";
+import { type DockerAccess, readDockerAccess } from "./dockerDaemon";
 import { runOnHost, toPython } from "./library";
 import { needsNode, type PackageManager, type RequestedPackage, requestPackages } from "./packages";
 import { buildDriverRequest, type DriverRequest } from "./schedulerDriver";
@@ -85,6 +86,8 @@ export interface Observation {
     readonly replacedCode?: Readonly<Record<string, string>>;
     readonly lacksNode?: boolean;
     readonly lacksDocker?: boolean;
+    /** Why Docker's daemon does not answer. @default - it does, or the service does not need it */
+    readonly dockerFault?: string | null;
     /** Only from {@link surveyHost}: names that the host cannot resolve. */
     readonly unresolved?: readonly string[];
     /** Likewise. */
@@ -108,7 +111,7 @@ export interface HostRequest {
     readonly users: HostConfigInputs["users"];
     readonly packages: readonly RequestedPackage[];
     readonly needsNode: boolean;
-    readonly docker?: string;
+    readonly docker?: DockerAccess;
     readonly driver?: DriverRequest;
     /** Units of packages that would take the service's port. */
     readonly rivals: readonly string[];
@@ -168,7 +171,7 @@ export function buildHostRequest(
         users: config.users,
         packages: requestPackages(config.packages, config.siteVersions),
         needsNode: config.packages.some(needsNode),
-        docker: config.preflight.docker,
+        docker: readDockerAccess(config),
         driver: buildDriverRequest(config),
         rivals: config.service.kind === "mesosAgent" && config.service.port === 5051 ? ["mesos-slave.service"] : [],
         artifacts: config.artifacts.map(({ sha256 }) => ({ sha256 })),
@@ -298,6 +301,7 @@ export function findDrift(config: HostConfigInputs, seen: Observation): string[]
         ...(seen.wasInstallationCut === true ? ["an installation was interrupted"] : []),
         ...(seen.holdDrift ?? []),
         ...(seen.lacksNode === true ? ["Node.js 18 or newer is not installed"] : []),
+        ...(seen.dockerFault ? [`Docker is down: ${seen.dockerFault}`] : []),
         ...(seen.rivals ?? []).map((name) => `${name} runs or is enabled, and competes for the agent's port`),
         ...missingArtifacts(config, seen).map(({ source }) => `${source} is not installed, or is damaged`),
         ...Object.entries(config.units).flatMap(([name, wanted]) => findUnitDrift(name, wanted, seen.units[name])),

@@ -38,6 +38,7 @@ const CORE = [
     "host_units",
     "host_volume",
     "host_driver",
+    "host_daemon",
     "host_state",
 ];
 const NEEDS: Partial<Record<Module, readonly string[]>> = {

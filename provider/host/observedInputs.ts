@@ -35,8 +35,14 @@ export function readObservedInputs(config: HostConfigInputs, seen: Observation):
     const { holdDrift = [] } = seen;
     const lostSteps = findLostSteps(config, seen);
     return {
-        ...(omitUndefined({ ...config, holdDrift: undefined, lostSteps: undefined }) as HostConfigInputs),
+        ...(omitUndefined({
+            ...config,
+            holdDrift: undefined,
+            lostSteps: undefined,
+            isDockerDown: undefined,
+        }) as HostConfigInputs),
         ...(holdDrift.length > 0 && { holdDrift }),
+        ...(typeof seen.dockerFault === "string" && { isDockerDown: true }),
         ...(lostSteps.length > 0 && { lostSteps: Object.fromEntries(lostSteps) }),
         files: Object.fromEntries(files),
         units: Object.fromEntries(units),

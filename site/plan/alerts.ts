@@ -10,6 +10,8 @@ export interface MonitoredServices {
     readonly masters: number;
     /** Without drained agents. */
     readonly agents: number;
+    /** Hosts whose agents run tasks with Docker. @default - none */
+    readonly dockerHosts?: readonly string[];
     readonly schedulers: readonly ("marathon" | "metronome")[];
     /** Jobs of services that work independently, such as load balancers. */
     readonly access: readonly string[];
@@ -328,6 +330,12 @@ const agentAlert = (services: MonitoredServices): Alert =>
         `the agent on ${host} is down`,
     );
 
+function dockerAlerts({ dockerHosts = [] }: MonitoredServices): Alert[] {
+    if (dockerHosts.length === 0) return [];
+    const expr = `node_systemd_unit_state{name="docker.service",state="active",instance=~"${dockerHosts.join("|")}"} == 0`;
+    return [warning("DockerDown", "agents", expr, `Docker on ${host} is down, so the agent's Docker tasks fail`)];
+}
+
 const certificateAlert = (days: number): Alert =>
     warning(
         "CertificateExpiring",
@@ -345,7 +353,11 @@ export function alertRules(services: MonitoredServices, thresholds: Thresholds):
         hosts: hostAlerts(services, thresholds),
         zookeeper: zookeeperAlerts(zookeeper),
         mesos: mesosAlerts(services, thresholds),
-        agents: [agentAlert(services), ...(services.autoscaler === true ? [autoscalerAlert] : [])],
+        agents: [
+            agentAlert(services),
+            ...dockerAlerts(services),
+            ...(services.autoscaler === true ? [autoscalerAlert] : []),
+        ],
         ...Object.fromEntries(schedulers.map((kind) => [kind, schedulerAlerts(kind)])),
         access: [...access.map(accessAlert), ...discoveryAlerts(access)],
         ...Object.fromEntries([...ofWorkloads].map(([name, entries]) => [name, entries.map(({ alert }) => alert)])),

@@ -117,6 +117,13 @@ function monitoredServices({ site, hosts }: PlanContext, plan: ServicesPlan, job
         zookeeper: jobs["zookeeper"]?.length ?? 0,
         masters: jobs["mesos-master"]?.length ?? 0,
         agents: activeAgents.length,
+        dockerHosts: plan.pools
+            .flatMap(({ agents }) => agents)
+            .filter(
+                ({ preflight, service }) =>
+                    preflight.docker !== undefined && !("drained" in service && service.drained),
+            )
+            .map(({ host }) => host),
         schedulers: (["marathon", "metronome"] as const).filter((kind) => jobs[kind] !== undefined),
         access: independentJobs.filter((name) => jobs[name] !== undefined),
         autoscaler: plan.autoscaler !== undefined,

@@ -17,7 +17,7 @@ export const LARGE_SITE_HOSTS = 100;
 const MANY_UPDATES = 10;
 const NUMEROUS_KINDS = ["mesosAgent", "nodeExporter"];
 /** The inputs that a refresh reads from the host. An agent's attributes and resources are not among them. */
-const OBSERVED_PATH = /^(files|units|directories|packages|users|holdDrift|service\.drained)\b/;
+const OBSERVED_PATH = /^(files|units|directories|packages|users|holdDrift|isDockerDown|service\.drained)\b/;
 
 /** What a preview has found. */
 export interface Changes {

@@ -2,10 +2,10 @@
 import type { AgentState, MesosState } from "../../../clients/mesos/state";
 import type { HostSpec } from "../../../site/plan/types";
 import { formatMoment, joinWords, resourceKinds } from "../../observe/amounts";
-import type { ServiceStatus } from "../../observe/status/model";
+import { DOCKER, type ServiceStatus } from "../../observe/status/model";
 import { type Answer, makeAnswer, type Reason } from "../answer";
 import type { UnitReport } from "../unitState";
-import { explainService } from "./service";
+import { explainDocker, explainService } from "./service";
 
 export interface ServiceFacts {
     readonly spec: HostSpec;
@@ -48,8 +48,10 @@ function explainDrained({ host }: HostSpec, { trouble }: ServiceStatus): Reason 
     };
 }
 
-const explainFacts = ({ spec, status, units }: ServiceFacts): Reason =>
-    status.state === "drained" ? explainDrained(spec, status) : explainService(spec, status, units);
+function explainFacts({ spec, status, units }: ServiceFacts): Reason {
+    if (status.what === DOCKER) return explainDocker(spec.host, status, units);
+    return status.state === "drained" ? explainDrained(spec, status) : explainService(spec, status, units);
+}
 
 /**
  * Explains the services that a host of the site runs.
@@ -71,7 +73,7 @@ export function explainHost(
     ];
     const isUnknown = broken.length > 0 && broken.every(({ status }) => status.state === "unknown");
     const titles = services.map(({ status }) => `${status.what} ${status.state}`).join(", ");
-    const isAgent = services.length === 1 && agent !== undefined;
+    const isAgent = agent !== undefined && services.every(({ spec }) => spec.service === agent);
     return makeAnswer({
         kind: agent === undefined ? "host" : "agent",
         name: host,

@@ -75,3 +75,19 @@ export function explainService({ host, service }: HostSpec, status: ServiceStatu
         fix: isDamaged ? repairFix(host) : suggestFix(host, status, report.units),
     };
 }
+
+/** @param status in trouble */
+export function explainDocker(host: string, { state, trouble = "" }: ServiceStatus, report?: UnitReport): Reason {
+    if (state === "unknown")
+        return { code: "service", text: `The state of Docker on ${host} is unknown.`, evidence: [trouble] };
+    const { units, log } = report !== undefined && "units" in report ? report : { units: [], log: [] };
+    const text = `Docker on ${host} is down, so the agent's Docker tasks fail while it goes on offering its resources.`;
+    return {
+        code: "service",
+        text: [text, ...units.map(describeUnit)].join(" "),
+        evidence: [trouble, ...dropRepeatedLines(log)],
+        fix: units.some(({ active }) => active === "active")
+            ? `check the pool's \`flags.docker_socket\`, or restart Docker on ${host}, which ends its containers`
+            : "`up --refresh` starts it; if Docker does not start, drain the agent (docs/runbooks/agents.md)",
+    };
+}

@@ -41,6 +41,11 @@ const exitStatuses: Readonly<Record<number, Cause>> = {
 /** What messages of Mesos, its containerizers and Marathon mean. */
 const messagePatterns: readonly (readonly [RegExp, Cause])[] = [
     ...imageFaults,
+    [
+        // Up to Docker 28, and from 29 on. The first command that fails is the pull of the image.
+        /Cannot connect to the Docker daemon|failed to connect to the docker API/i,
+        { text: "Docker was down on that host", fix: "`up --refresh` starts it; ask `why` about the host" },
+    ],
     [/Disk usage .* exceeds quota/i, { text: "it used more disk than it asked for", fix: "raise `disk`" }],
     [
         /Failed to fetch all URIs|Failed to fetch/i,

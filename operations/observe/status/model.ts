@@ -12,6 +12,9 @@ import type { WorkItem } from "../work/item";
 
 export type State = "leader" | "follower" | "serving" | "active" | "drained" | "inactive" | "down" | "unknown";
 
+/** The title of Docker's daemon. It belongs to its agent, and has no plan of its own. */
+export const DOCKER = "Docker";
+
 export interface Restarts {
     /** Within the last 24 hours. */
     readonly count: number;
@@ -143,7 +146,9 @@ export const servicesOnHosts = ({ zones }: Pick<SiteStatus, "zones">): ServiceOn
 
 /** Services that others depend on have a low rank. */
 export const rankOf = ({ what }: Pick<ServiceStatus, "what">): number =>
-    Object.values(serviceKinds()).findIndex(({ title }) => title === what);
+    what === DOCKER
+        ? rankOf({ what: serviceKinds().mesosAgent.title }) + 0.5
+        : Object.values(serviceKinds()).findIndex(({ title }) => title === what);
 
 export function sumLoads(loads: readonly Load[]): Load {
     const sum = (valueOf: (load: Load) => number): number =>

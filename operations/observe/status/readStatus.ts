@@ -6,14 +6,15 @@ import { groupBy } from "../../../common/groupBy";
 import { asNumber } from "../../../common/json";
 import { compareNames } from "../../../common/wording";
 import { listServices } from "../../../site/plan/services";
-import type { HostSpec, SitePlan } from "../../../site/plan/types";
+import type { SitePlan } from "../../../site/plan/types";
 import { listens } from "../../../site/serviceKinds";
 import { hidePlaceholders } from "../../../site/unknownValues";
 import type { ServicePage } from "../../../site/workloads/workload";
 import type { BackupReader } from "../../rescue/backupStatus";
 import type { MachineStates } from "../machines";
+import { readDockerDaemons, type ReportedService } from "./dockerStatus";
 import { authorityExpiries, readMemberExpiries, readMesosExpiries, readServerExpiry } from "./expiries";
-import { type HostStatus, type ServiceStatus, type SiteStatus, sumLoads, type Zone } from "./model";
+import { type HostStatus, type SiteStatus, sumLoads, type Zone } from "./model";
 import { problemsOf } from "./problems";
 import { agentStatus, doubtSilence, readMaster, readServices } from "./serviceStatus";
 
@@ -48,11 +49,6 @@ export interface StatusOptions {
     readonly now?: Date;
     /** @default - the system's OpenSSH client */
     readonly ssh?: Ssh;
-}
-
-interface ReportedService {
-    readonly spec: HostSpec;
-    readonly service: ServiceStatus;
 }
 
 const byName = (a: { readonly name: string }, b: { readonly name: string }): number => compareNames(a.name, b.name);
@@ -101,10 +97,11 @@ export async function readStatus(options: StatusOptions): Promise<SiteStatus> {
         const asked = specs.filter((spec) => !masters.has(spec) && spec.service.kind !== "mesosAgent");
         const kinds = [...groupBy(asked, ({ service }) => service.kind).values()];
         const found = new Map((await Promise.all(kinds.map(readServices))).flat());
-        return specs.map((spec) => ({
+        const services = specs.map((spec) => ({
             spec,
             service: masters.get(spec)?.status ?? found.get(spec) ?? agentStatus(spec, leader),
         }));
+        return [...services, ...(await readDockerDaemons(ssh, services))];
     };
     const routes = new Map<string, Route>([
         ...urls.map((url) => [new URL(url).hostname, options.routeToOthers ?? {}] as const),

@@ -4,7 +4,7 @@ import { formatCount, formatNames, toGiB } from "../../../common/wording";
 import { warnDays } from "../../../site/checks/certificates";
 import { serviceKinds } from "../../../site/serviceKinds";
 import { describePool } from "../pools/status";
-import { servicesOnHosts, type SiteStatus, type Usage } from "./model";
+import { DOCKER, servicesOnHosts, type SiteStatus, type Usage } from "./model";
 import { RESTART_HOURS } from "./restarts";
 
 export interface Fact {
@@ -70,6 +70,16 @@ function agentFacts(status: SiteStatus): Fact[] {
     ].join("; ");
     if (others.down.length > 0) return [{ name: "agents", text, state: "bad" }];
     return [{ name: "agents", text, state: active.length === agents.length ? "well" : "notice" }];
+}
+
+/** Only if something is wrong. */
+function dockerFacts(status: SiteStatus): Fact[] {
+    const daemons = servicesOnHosts(status).filter(({ service }) => service.what === DOCKER);
+    return (["down", "unknown"] as const).flatMap((state): Fact[] => {
+        const hosts = daemons.filter(({ service }) => service.state === state).map(({ host }) => host.name);
+        const text = `${state} on ${formatNames(hosts)}`;
+        return hosts.length === 0 ? [] : [{ name: DOCKER, text, state: state === "down" ? "bad" : "notice" }];
+    });
 }
 
 const pendingFacts = ({ pending = [] }: SiteStatus): Fact[] =>
@@ -189,6 +199,7 @@ export function factsOf(status: SiteStatus): Fact[] {
     return [
         ...serverFacts(status),
         ...agentFacts(status),
+        ...dockerFacts(status),
         ...pendingFacts(status),
         ...versionFacts(status),
         ...loadFacts(status),
