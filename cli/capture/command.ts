@@ -15,6 +15,7 @@ import { formatCount } from "../../common/wording";
 import { connectServers, type OpenSite, openSite } from "../../operations/observe/connect";
 import type { SiteServers } from "../../operations/observe/servers";
 import { formatIssues, planSiteWork, type WorkPlan } from "../../site";
+import { keepImageUser } from "../../site/plan/dockerUsers";
 import { listConfigKeys, type LoadedStack, loadStack, parseStack } from "../../site/load";
 import { listDeclaredIds } from "../../stack/declaredWork";
 import type { StackLocation } from "../../stack/location";
@@ -171,7 +172,7 @@ async function writeFiles(
             // The engine drops one newline at the end.
             for (const [name, value] of secrets) await stack.setSecret(name, `${value}\n`);
             mkdirSync(dirname(file), { recursive: true });
-            writeFileSync(file, formatDefinition(definition), { flag: "wx" });
+            writeFileSync(file, formatDefinition(keepImageUser(site, definition)), { flag: "wx" });
         }
         hasSecrets ||= secrets.size > 0;
         written++;

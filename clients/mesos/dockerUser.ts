@@ -4,3 +4,6 @@
  * of Docker's client replaces (ansible-templates/templates/docker-client.j2). Without the wrapper, Docker refuses the task.
  */
 export const TASK_USER_PARAMETER = { key: "user", value: "mesos-task-user" } as const;
+
+/** In the file of an app or a job: it runs as the user of its image. The plan removes this parameter, so Docker never gets it. */
+export const IMAGE_USER_PARAMETER = { key: "user", value: "image-user" } as const;

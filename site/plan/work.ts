@@ -18,6 +18,7 @@ import type { SiteConfig } from "../schema";
 import { checkWorkloadTasks } from "../workloads/taskFit";
 import { listNeeds, workloads } from "../workloads/workload";
 import { agentCapacities } from "./capacities";
+import { DockerUsers } from "./dockerUsers";
 import { type ImageUser, listPulledImages, type PulledImage } from "./images";
 import { planWindows, type WindowPlan } from "./maintenance";
 import { omitIdleMisfits } from "./rehearsal";
@@ -282,7 +283,14 @@ export function planWork(
     );
     const checkedJobs = checkJobItems(definitions, agents, report, hasOtherAgents(site, "metronome"));
     report.warnings.push(...checkWorkloadTasks(site, agents), ...checkSavedApps(site, items));
-    const jobs = planJobs(checkedJobs);
+    const ownSources = new Set(sources.definitions?.map(({ source }) => source));
+    const dockerUsers = new DockerUsers(site, state, ownSources, report.warnings);
+    const withUser = <T extends CheckedItem | CheckedJobItem>(item: T): T => ({
+        ...item,
+        given: dockerUsers.apply(item.definition.id, item.given, item.source),
+    });
+    const jobs = planJobs(checkedJobs.map(withUser));
+    const plannedItems = planItems(items.map(withUser));
     const ids = [...items, ...checkedJobs].map(({ definition }) => definition.id);
     checkEmptyFiles(site, files.emptyFiles, ids, state, report);
     checkDefinitions({ site, items, jobs: checkedJobs }, report);
@@ -302,7 +310,7 @@ export function planWork(
     const texts = JSON.stringify([items.map(({ given }) => given), jobs]);
     return {
         work: {
-            ...separateWorkloads({ items: planItems(items), jobs }, ofWorkloads),
+            ...separateWorkloads({ items: plannedItems, jobs }, ofWorkloads),
             marathon: marathonServer(site, plan, groups),
             metronome: site.metronome && schedulerServer("metronome", site, plan),
             groups: [...groups.values()].map((group) => ({
