@@ -93,5 +93,8 @@ export function findDifferences(
 export function findJobDifferences(item: WorkPlan["jobs"][number] | undefined, live: JsonObject): readonly string[] {
     if (item === undefined) return [];
     const current = normalizeJob(fillEncrypted(live, item.definition));
-    return changedFields(current, keepSecrets(normalizeJob(keepLiveUser(item.definition, live)), current) as JsonObject);
+    return changedFields(
+        current,
+        keepSecrets(normalizeJob(keepLiveUser(item.definition, live)), current) as JsonObject,
+    );
 }

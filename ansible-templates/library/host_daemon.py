@@ -42,5 +42,7 @@ def start_docker(docker: Optional[Dict[str, str]], changes: List[str]) -> None:
     refusal = run("systemctl", "start", "docker.service")[2]
     fault = find_docker_fault(docker)
     if fault is not None:
-        raise RuntimeError(f"Docker is down, and starting it did not help: {refusal or fault}; see journalctl -u docker")
+        raise RuntimeError(
+            f"Docker is down, and starting it did not help: {refusal or fault}; see journalctl -u docker"
+        )
     changes.append("unit docker.service started")

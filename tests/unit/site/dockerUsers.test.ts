@@ -19,10 +19,16 @@ const base: Tree = {
 };
 const size = { cpus: 0.1, mem: 32 };
 const image = (value?: string) => ({ image: "sim:1", ...(value && { parameters: [{ key: "user", value }] }) });
-const app = (fields: object, value?: string): JsonObject =>
-    ({ id: "/a", ...size, container: { docker: image(value) }, ...fields }) as JsonObject;
-const job = (fields: object, value?: string): JsonObject =>
-    ({ id: "a", run: { cmd: "id", ...size, disk: 0, docker: image(value), ...fields } }) as JsonObject;
+const app = (fields: object, value?: string): JsonObject => ({
+    id: "/a",
+    ...size,
+    container: { docker: image(value) },
+    ...fields,
+});
+const job = (fields: object, value?: string): JsonObject => ({
+    id: "a",
+    run: { cmd: "id", ...size, disk: 0, docker: image(value), ...fields },
+});
 const web = { user: "web" };
 
 interface Circumstances {
@@ -66,7 +72,13 @@ describe.each([
         ["that has left root", plain, { deployed: asTask(web) }, asTask(web), []],
         ["that gets another user", plain, { deployed: make({}) }, asTask(web), []],
         ["on an existing server", plain, { site: { marathon: existing, metronome: existing } }, plain, ["DOCKER_USER"]],
-        ["on agents without the wrapper", plain, { site: { "pools work flags": { docker_mesos_image: "m" } } }, plain, ["DOCKER_USER"]],
+        [
+            "on agents without the wrapper",
+            plain,
+            { site: { "pools work flags": { docker_mesos_image: "m" } } },
+            plain,
+            ["DOCKER_USER"],
+        ],
         ["of a program", plain, { isOwn: true }, plain, ["DOCKER_USER"]],
     ])("%s", (_what, declared, circumstances, sent, codes) => {
         const result = plan(declared, circumstances);

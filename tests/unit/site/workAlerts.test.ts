@@ -42,8 +42,8 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(dir, { recursive: true }));
 
-/** promtool is told to expect no alerts, and so prints those that fire. @returns `NAME PAGE` of each */
-function listFiring(metrics: string, changes: Tree = {}): string[] {
+/** promtool is told to expect no alerts, and so prints those that fire. */
+function runRules(metrics: string, names: readonly string[], changes: Tree): { status: number | null; output: string } {
     const series = Array.from(metrics.matchAll(/^([^#\n].*) (\S+)$/gm), ([, name, value]) => ({
         series: name,
         values: `${value}+0x3`,
@@ -52,7 +52,7 @@ function listFiring(metrics: string, changes: Tree = {}): string[] {
         {
             interval: "1m",
             input_series: series,
-            alert_rule_test: NAMES.map((alertname) => ({ alertname, eval_time: "2m" })),
+            alert_rule_test: names.map((alertname) => ({ alertname, eval_time: "2m" })),
         },
     ];
     writeFileSync(join(dir, "rules.yml"), textOf(monitorsOf(changes), RULES));
@@ -61,11 +61,17 @@ function listFiring(metrics: string, changes: Tree = {}): string[] {
         cwd: dir,
         encoding: "utf8",
     });
+    return { status, output: stdout + stderr };
+}
+
+/** @returns `NAME PAGE` of each alert */
+function listFiring(metrics: string, changes: Tree = {}): string[] {
+    const { status, output } = runRules(metrics, NAMES, changes);
     const firing = Array.from(
-        (stdout + stderr).matchAll(/alertname="(\w+)".*?page="([^"]*)"/gs),
+        output.matchAll(/alertname="(\w+)".*?page="([^"]*)"/gs),
         ([, name, page]) => `${name} ${page}`,
     );
-    if (status !== 0 && firing.length === 0) throw new Error(stdout + stderr);
+    if (status !== 0 && firing.length === 0) throw new Error(output);
     return firing;
 }
 
@@ -76,6 +82,18 @@ const FAILED = {
     schedules: [{ nextRunAt: "2027-01-02T01:00:00.000+0000" }],
     history: { lastSuccessAt: null, lastFailureAt: "2027-01-01T01:01:00.000+0000" },
 };
+
+withPromtool("a stopped Docker matters only on the hosts of a pool that uses it", () => {
+    const metrics = Object.entries({ bm1: 0, bm4: 0, bm5: 1 })
+        .map(
+            ([host, value]) =>
+                `node_systemd_unit_state{name="docker.service",state="active",instance="${host}"} ${value}`,
+        )
+        .join("\n");
+    const firing = (changes: Tree) => runRules(metrics, ["DockerDown"], changes).output.match(/Docker on \w+/g) ?? [];
+    expect(firing({ "pools work containerizers": ["docker", "mesos"] })).toEqual(["Docker on bm4"]);
+    expect(firing({})).toEqual([]);
+});
 
 withPromtool("a scheduled job that fails or is skipped links to its row", () => {
     const metrics = jobMetrics("a", FAILED) + jobMetrics("b", SKIPPED) + jobMetrics("c", { ...FAILED, schedules: [] });
