@@ -21,6 +21,7 @@ module.exports = [
     "unit/workloads/builds/upload",
     "unit/workloads/campaigns/faults",
     "unit/workloads/campaigns/grid",
+    "unit/workloads/campaigns/hostNames",
     "unit/workloads/campaigns/isolation",
     "unit/workloads/campaigns/owner",
     "unit/workloads/campaigns/pipes",

@@ -10,6 +10,7 @@ import { readOtherWork } from "../observe/work/otherWork";
 import type { Answer } from "./answer";
 import { explainAgent, explainDeclaredHost, explainScheduledJob, explainScheduler, explainWork } from "./explain";
 import { addFailingWorkers } from "./failingWorkers";
+import { addHostNames } from "./hostNames";
 import { explainItem, toWorkTarget, type WorkTarget } from "./otherWork";
 import { addHolders, addMissingWorkers, addWaitingRuns, lacksRoom } from "./sharing";
 
@@ -50,11 +51,7 @@ function chooseTarget(
     );
 }
 
-/**
- * @param query a name or a part of one
- * @throws {UsageError} when nothing, or more than one thing, has the name
- */
-export async function answerQuestion(
+async function findAnswer(
     servers: SiteServers,
     query: string,
     kind: Target["kind"] | undefined,
@@ -112,4 +109,17 @@ export async function answerQuestion(
     throw new Error(
         `"${query}" is not declared, and not every server could be asked: ${[...servers.failures.values()].join("; ")}`,
     );
+}
+
+/**
+ * @param query a name or a part of one
+ * @throws {UsageError} when nothing, or more than one thing, has the name
+ */
+export async function answerQuestion(
+    servers: SiteServers,
+    query: string,
+    kind: Target["kind"] | undefined,
+    nowMs: number,
+): Promise<Answer> {
+    return addHostNames(await findAnswer(servers, query, kind, nowMs), servers.agents.values());
 }

@@ -3,7 +3,7 @@ import { basename, isAbsolute } from "node:path/posix";
 import { formatPath } from "../../site/fieldPath";
 import type { PlanContext } from "../../site/plan/context";
 import { enabledUnit, jsonFile, managedDirectory, managedFile, unitPath } from "../../site/plan/files";
-import { resolveMembers } from "../../site/plan/hosts";
+import { resolveHosts, resolveMembers } from "../../site/plan/hosts";
 import { makeHostSpec } from "../../site/plan/makeHostSpec";
 import { secretMark } from "../../site/plan/secrets";
 import { renderTemplate } from "../../site/render/templates";
@@ -113,6 +113,15 @@ function planReleases(
     return { store: url, build: named.build, run: named.run, ...named.source };
 }
 
+/** By address. A virtual machine needs no entry, because it calls itself as the stack file does. */
+const listHostNames = ({ site, hosts }: Pick<PlanContext, "site" | "hosts">): Record<string, string> =>
+    Object.fromEntries(
+        Object.values(site.pools)
+            .flatMap((pool) => resolveHosts(pool.hosts, hosts))
+            .filter(({ vm }) => vm === undefined)
+            .map(({ address, name }) => [address, name]),
+    );
+
 function planCampaign(
     campaign: DeclaredCampaign,
     workQueue: WorkQueueConfig,
@@ -137,6 +146,7 @@ function planCampaign(
         catalogs: catalogAddresses(workQueue, hosts),
         passwordFile: authentication ? paths.password : undefined,
         tokenFile: paths.token,
+        hostNamesFile: paths.hostNames,
         python: cctools && cctoolsProgram(cctools, "python3"),
         replaceWorkerSec: workQueue.idleSec + WORKER_START_SEC,
         port,
@@ -178,6 +188,7 @@ function planCampaign(
             ...readAtStart,
             ...handOver.files,
             [paths.settings]: jsonFile(settings),
+            [paths.hostNames]: jsonFile(listHostNames({ site, hosts })),
             [paths.token]: managedFile(secretMark(tokenSecret), "0600", systemUser),
         },
         units: { [`${unitName}.service`]: enabledUnit(Object.keys(readAtStart)), ...handOver.units },

@@ -11,6 +11,7 @@ import engine from "./campaign_manager/engine.py";
 import files from "./campaign_manager/files.py";
 import flow from "./campaign_manager/flow.py";
 import health from "./campaign_manager/health.py";
+import hostNames from "./campaign_manager/host_names.py";
 import legacy from "./campaign_manager/legacy.py";
 import logs from "./campaign_manager/logs.py";
 import orders from "./campaign_manager/orders.py";
@@ -35,6 +36,7 @@ const modules = {
     files,
     flow,
     health,
+    host_names: hostNames,
     legacy,
     logs,
     orders,

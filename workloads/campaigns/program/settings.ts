@@ -301,6 +301,8 @@ export const campaignSchema = z.strictObject({
     passwordFile: plainPathSchema.optional(),
     /** File with the owner's token. Without it, the page only shows the status. */
     tokenFile: plainPathSchema.optional(),
+    /** JSON file with the stack file's names of hosts by address. @default - hosts have the names that their workers report */
+    hostNamesFile: plainPathSchema.optional(),
     /** A Python that has Work Queue's library. @default - the first that has it, of the PATH's and the system's */
     python: plainPathSchema.optional(),
     /** How long it can take until an idle worker is replaced by one on another host. */

@@ -85,8 +85,8 @@ export function indexWork(
     const byAddress = groupBy(workers, ({ address }) => address);
     return (host, address = "") => {
         const name = host.toLowerCase();
-        const found =
-            byName.get(shortName(name))?.filter((worker) => isSameHost(worker.host, name)) ?? byAddress.get(address);
+        const named = byName.get(shortName(name))?.filter((worker) => isSameHost(worker.host, name)) ?? [];
+        const found = named.length > 0 ? named : byAddress.get(address);
         return (found ?? []).map(({ coreSec }) => coreSec).sort((a, b) => b - a);
     };
 }

@@ -6,6 +6,7 @@ import time
 import types
 from typing import Any, Dict, Iterable, List, NamedTuple, Optional, Set, Tuple
 
+from .host_names import HostNames
 from .plan import STEP, Json
 
 try:
@@ -70,6 +71,7 @@ class Engine:
         self._queue: Any = None
         self._tasks: Dict[int, Any] = {}
         self._blocked: Set[str] = set()
+        self._names = HostNames(settings.get("hostNamesFile"))
         # Of all hosts that have run a task.
         self.addresses: Dict[str, str] = {}
 
@@ -158,7 +160,9 @@ class Engine:
     def _locate(self, task: Any) -> Place:
         host = task.hostname or ""
         if host and task.host:
-            self.addresses[host] = task.host.rpartition(":")[0]
+            address = task.host.rpartition(":")[0]
+            host = self._names.find(host, address)
+            self.addresses[host] = address
         return Place(host, task._task.time_when_commit_end / 1e6 or time.time())
 
     def is_waiting(self, key: int) -> bool:
@@ -193,7 +197,9 @@ class Engine:
         """Sends no tasks to these hosts. Their addresses help the framework to keep new workers off them."""
         if self._queue is None:
             return
-        names = {name for host in hosts for name in (host, self.addresses.get(host, host))}
+        names: Set[str] = set()
+        for host in hosts:
+            names.update(self._names.list_reported(host), [self.addresses.get(host, host)])
         for name in names - self._blocked:
             self._queue.block_host(name)
         for name in self._blocked - names:
