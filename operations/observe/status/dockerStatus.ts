@@ -13,7 +13,7 @@ export interface ReportedService {
 
 /** Other agents get no tasks anyway. */
 export const reliesOnDocker = ({ spec, service }: ReportedService): boolean =>
-    spec.preflight.docker !== undefined && service.state === "active";
+    service.state === "active" && spec.preflight.docker !== undefined;
 
 export async function readDocker(ssh: Ssh, agent: HostSpec): Promise<ServiceStatus> {
     try {

@@ -45,6 +45,7 @@ beforeAll(async () => {
     const [masterPort, port] = [await master.start(), await agent.start()].map((url) => Number(new URL(url).port));
     const spec = (host: string, service: object): object => ({
         host,
+        preflight: {},
         connection: { address },
         service,
         artifacts: [],

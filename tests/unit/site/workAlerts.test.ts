@@ -84,14 +84,14 @@ const FAILED = {
 };
 
 withPromtool("a stopped Docker matters only on the hosts of a pool that uses it", () => {
-    const metrics = Object.entries({ bm1: 0, bm4: 0, bm5: 1 })
+    const metrics = Object.entries({ bm1: 0, bm2: 0, bm3: 1 })
         .map(
             ([host, value]) =>
                 `node_systemd_unit_state{name="docker.service",state="active",instance="${host}"} ${value}`,
         )
         .join("\n");
     const firing = (changes: Tree) => runRules(metrics, ["DockerDown"], changes).output.match(/Docker on \w+/g) ?? [];
-    expect(firing({ "pools work containerizers": ["docker", "mesos"] })).toEqual(["Docker on bm4"]);
+    expect(firing({ "pools work containerizers": ["docker", "mesos"] })).toEqual(["Docker on bm2"]);
     expect(firing({})).toEqual([]);
 });
 

@@ -31,7 +31,14 @@ afterAll(() => servers.forEach((server) => server.close()));
 const listenAsDeadServer = (): Promise<number> => listen(createTcpServer((socket) => socket.destroy()));
 
 const spec = (host: string, zone: string, service: object): HostSpec =>
-    ({ host, zone, connection: { address: "127.0.0.1" }, protect: host === "m1", service }) as unknown as HostSpec;
+    ({
+        host,
+        zone,
+        connection: { address: "127.0.0.1" },
+        protect: host === "m1",
+        preflight: {},
+        service,
+    }) as unknown as HostSpec;
 
 /** A master as Mesos 1.11 answers. */
 const master =

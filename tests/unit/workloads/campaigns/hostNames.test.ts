@@ -18,7 +18,7 @@ campaignTest("a campaign shows the stack file's names, and still avoids a faulty
 });
 
 campaignTest("a host is found by the address of its worker", async (bed) => {
-    await bed.start(production(1, ""), { hostNamesFile: bed.write("hosts", '{"127.0.0.1": "worker1"}') });
+    await bed.start(production(1, "true"), { hostNamesFile: bed.write("hosts", '{"127.0.0.1": "worker1"}') });
     expect((await bed.run()).summary?.hosts).toEqual({ worker1: 1 });
 });
 
