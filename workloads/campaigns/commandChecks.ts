@@ -2,7 +2,7 @@
 import { editDistance } from "../../common/nearest";
 import type { Report } from "../../site/checks/report";
 import { listQuotedVariables, PLACEHOLDERS, RELEASE_PLACEHOLDERS } from "./program/placeholders";
-import { listPipelines } from "./program/shellSyntax";
+import { parseScript } from "./program/shellSyntax";
 import type { Stage } from "./program/stages";
 
 const ALL_PLACEHOLDERS = [...Object.values(PLACEHOLDERS).flat(), ...RELEASE_PLACEHOLDERS];
@@ -19,7 +19,8 @@ const resembles = (word: string, placeholder: string): boolean =>
 
 /** Unquoted lists in braces that look like data, as in `{"a":1,"b":2}` or `--range={1,5}`. Dash leaves them as they are, and bash does not. */
 function listSplitWords(command: string): string[] {
-    const words = listPipelines(command)?.flatMap(({ commands }) => commands.flatMap((simple) => simple.words)) ?? [];
+    const words =
+        parseScript(command)?.pipelines.flatMap(({ commands }) => commands.flatMap((simple) => simple.words)) ?? [];
     const notSplit = /\\.|'[^']*'|"(?:\\.|[^"\\])*"|\$\{[^}]*\}|\$\(.*\)|\{\w+\}/gs;
     return words.flatMap(({ text }) => (/=\{.*,.*\}|\{.*:.*,.*\}/.test(text.replace(notSplit, "x")) ? text : []));
 }

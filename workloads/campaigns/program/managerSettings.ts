@@ -5,7 +5,7 @@ import { basename, join } from "node:path";
 import { LEAVING, OUT_OF_MEMORY } from "../../../programs/service/jobNotices";
 import { credentialCopy } from "./credentials";
 import { type GuardedCommand, guardPipes } from "./pipes";
-import { compileCommand, listPlaceholders } from "./placeholders";
+import { compileCommand, insertVariables, listPlaceholders } from "./placeholders";
 import { type Assignment, type Campaign, type Production, projectOf, type Work } from "./settings";
 import { listStages, resultSuffix, type Stage } from "./stages";
 
@@ -43,8 +43,9 @@ function compileStage(stage: Stage, { work, assignment }: Campaign, runFolder: s
         const content = readFileSync(join(runFolder, name));
         return isUtf8(content) ? content.toString() : undefined;
     };
-    const { text, scripts } = guardPipes(stage.command, { verdict: stage.verdict, readScript });
     const hasRelease = assignment !== undefined;
+    const command = insertVariables(stage.command, hasRelease);
+    const { text, scripts } = guardPipes(command, { verdict: stage.verdict, readScript });
     return {
         ...stage,
         placeholders: listPlaceholders(stage.command, hasRelease),

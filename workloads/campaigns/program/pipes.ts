@@ -4,8 +4,9 @@
  * `set -o pipefail` is not enough. Debian 12's `sh` lacks it, it fails `… | head`, and it turns `if … | grep -q` false when the input is long.
  */
 import { basename } from "node:path";
+import { quoteForShell } from "../../../common/formats/shell";
 import { sha256Of } from "../../../programs/service/files";
-import { type Command, listPipelines, type Pipeline } from "./shellSyntax";
+import { type Command, parseScript, type Pipeline } from "./shellSyntax";
 
 export interface PipeContext {
     /** Exit status 1 means "differs". */
@@ -37,16 +38,16 @@ function findHarmlessStatus(script: string, { commands, isTested }: Pipeline, in
     return isGrep(command) && !isVerdict ? 1 : 0;
 }
 
-/** Whether the script looks after this pipe by itself, or needs its processes as they are. */
-function isLeftAlone(script: string, { start, end, commands, isInBackground }: Pipeline): boolean {
-    const switches = [...script.slice(0, start).matchAll(/\bset +(?:[-+]\w+ +)*([-+])\w*o +pipefail/g)];
+/** Whether `PIPESTATUS` or `$!` must refer to the pipe's own processes. Only `pipefail` can guard it then. */
+const needsOwnProcesses = (script: string, { commands, end, isInBackground }: Pipeline): boolean =>
+    commands.length > 1 &&
+    (/^[\s;&|]*[^;|\n]*PIPESTATUS/.test(script.slice(end)) || (isInBackground && /\bkill\b/.test(script)));
+
+function isLeftAlone(script: string, pipeline: Pipeline): boolean {
+    const switches = [...script.slice(0, pipeline.start).matchAll(/\bset +(?:[-+]\w+ +)*([-+])\w*o +pipefail/g)];
+    // In a subshell, `jobs` would list nothing.
     return (
-        switches.at(-1)?.[1] === "+" ||
-        /^[\s;&|]*[^;\n]*PIPESTATUS/.test(script.slice(end)) ||
-        // `$!` must be the pipe's last command.
-        (isInBackground && /\bkill\b/.test(script)) ||
-        // In a subshell, it would list nothing.
-        nameOf(commands[0]) === "jobs"
+        switches.at(-1)?.[1] === "+" || needsOwnProcesses(script, pipeline) || nameOf(pipeline.commands[0]) === "jobs"
     );
 }
 
@@ -67,20 +68,33 @@ function guardPipeline(script: string, pipeline: Pipeline, verdict: boolean): In
     return [[start, ` { _pipe_open ${commands.length} ${manner}; `], ...members, [end, "; _pipe_close; }"]];
 }
 
+/** Bash 5.2 turns the commands of `$(…)` back into text before it runs them, and loses the first `;` after a here-document. */
+function shieldDocuments(script: string): string {
+    let [text, done] = ["", 0];
+    for (const { start, end } of parseScript(script)?.substitutions.sort((a, b) => a.start - b.start) ?? []) {
+        const commands = script.slice(start, end);
+        if (start < done || !commands.includes("<<")) continue;
+        text += `${script.slice(done, start)}eval ${quoteForShell(shieldDocuments(commands))}`;
+        done = end;
+    }
+    return text + script.slice(done);
+}
+
 function guardScript(script: string, context: PipeContext, scripts: Map<string, string>): string {
-    const pipelines = listPipelines(script);
+    const pipelines = parseScript(script)?.pipelines;
     // With `lastpipe`, a pipe's last command sets the variables of the shell itself.
     if (pipelines === undefined || /\blastpipe\b/.test(script)) return `_use_pipefail; ${script}`;
     const insertions = pipelines.flatMap((pipeline) => [
         ...pipeline.commands.flatMap((command) => guardSourced(command, context, scripts)),
         ...guardPipeline(script, pipeline, context.verdict),
     ]);
-    let [text, done] = ["", 0];
+    let text = pipelines.some((pipeline) => needsOwnProcesses(script, pipeline)) ? "_use_pipefail; " : "";
+    let done = 0;
     for (const [position, addition] of insertions.sort(([a], [b]) => a - b)) {
         text += script.slice(done, position) + addition;
         done = position;
     }
-    return text + script.slice(done);
+    return shieldDocuments(text + script.slice(done));
 }
 
 /** A file that the command sources is a part of it. Other people's scripts, such as a release's, keep their own rules. */

@@ -67,6 +67,12 @@ export function compileCommand(command: string, hasRelease = false): string[] {
     return [...parts, text + command.slice(position)];
 }
 
+/** The same command with variables where they are needed, so that it keeps its meaning when a part of it is quoted for `eval`. */
+export const insertVariables = (command: string, hasRelease = false): string =>
+    compileCommand(command, hasRelease)
+        .map((part, index) => (index % 2 === 1 ? `{${part}}` : part))
+        .join("");
+
 function overwritesVariable({ name, before }: Use): boolean {
     const assignment = String.raw`(?:^|[;&(\n]|\bexport )\s*${name}=(?!"?\{${name}\}"?[\s;&])[^;&\n]*[;&\n]`;
     return new RegExp(String.raw`${assignment}|\bfor ${name} in\b[^]*\bdo\b`).test(before);

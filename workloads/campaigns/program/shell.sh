@@ -61,7 +61,7 @@ _pipe_close() {
     return "$_pipe_status"
 }
 
-# For a script whose pipes cannot be guarded.
+# For a script with pipes that these functions cannot guard.
 _use_pipefail() {
     # shellcheck disable=SC3040
     if (set -o pipefail) 2>/dev/null; then set -o pipefail; fi

@@ -18,6 +18,13 @@ export interface Pipeline extends Span {
     isInBackground: boolean;
 }
 
+/** In both lists, inner ones come before those that contain them. */
+export interface Script {
+    readonly pipelines: Pipeline[];
+    /** The commands between the parentheses of `$(…)` or of a process substitution. */
+    readonly substitutions: Span[];
+}
+
 const END_OF_WORD = String.raw`(?=[\s;&|<>()]|$)`;
 const keyword = (pattern: string): RegExp => new RegExp(`(?:${pattern})${END_OF_WORD}`, "y");
 
@@ -36,7 +43,7 @@ class Parser {
     public constructor(
         private readonly text: string,
         private position: number,
-        private readonly pipelines: Pipeline[],
+        private readonly found: Script,
     ) {}
 
     public readScript(): void {
@@ -69,7 +76,7 @@ class Parser {
     }
 
     /** For the part of the text that ends at `end`. */
-    private createInner = (end: number): Parser => new Parser(this.text.slice(0, end), this.position, this.pipelines);
+    private createInner = (end: number): Parser => new Parser(this.text.slice(0, end), this.position, this.found);
 
     private readDocuments(): void {
         for (const { word, stripsTabs } of this.documents.splice(0)) {
@@ -108,7 +115,7 @@ class Parser {
             commands.push(this.readCommand());
         }
         const pipeline = { start, end: commands.at(-1)?.end ?? start, commands, isTested, isInBackground: false };
-        this.pipelines.push(pipeline);
+        this.found.pipelines.push(pipeline);
         return pipeline;
     }
 
@@ -170,6 +177,12 @@ class Parser {
         this.expect(closer);
     }
 
+    private readSubstitution(): void {
+        const start = this.position;
+        this.readListUntil(/\)/y);
+        this.found.substitutions.push({ start, end: this.position - 1 });
+    }
+
     /** Operators mean nothing here. */
     private readWordsUntil(closer: RegExp): void {
         for (this.skipLineBreaks(); !this.accept(closer); this.skipLineBreaks())
@@ -198,12 +211,14 @@ class Parser {
 
     /** `((a); b)` begins in the same way, but is two subshells. */
     private readArithmetic(): boolean {
-        const [start, count] = [this.position, this.pipelines.length];
+        const { pipelines, substitutions } = this.found;
+        const [start, pipelineCount, substitutionCount] = [this.position, pipelines.length, substitutions.length];
         if (!this.accept(/\(\(/y)) return false;
         this.readParentheses();
         if (this.accept(/\)/y)) return true;
         this.position = start;
-        this.pipelines.length = count;
+        pipelines.length = pipelineCount;
+        substitutions.length = substitutionCount;
         return false;
     }
 
@@ -217,7 +232,7 @@ class Parser {
     private readWord(): string {
         const start = this.position;
         for (;;) {
-            if (this.accept(/[<>]\(/y)) this.readListUntil(/\)/y);
+            if (this.accept(/[<>]\(/y)) this.readSubstitution();
             // An array.
             else if (this.accept(/=\(/y)) this.readWordsUntil(/\)/y);
             // An extended pattern.
@@ -252,21 +267,21 @@ class Parser {
         } else if (this.accept(/\$(?=\()/y)) {
             if (this.readArithmetic()) return;
             this.position += 1;
-            this.readListUntil(/\)/y);
+            this.readSubstitution();
         } else if (this.accept(/\$\{/y)) {
             while (!this.accept(/\}/y)) if (!this.readQuoted()) this.readCharacter();
         } else this.expect(/\$\$|\\?[^]/y);
     }
 }
 
-/** @returns inner pipelines before those that contain them; undefined if the script is wrong, or has syntax that is not known here */
-export function listPipelines(script: string): Pipeline[] | undefined {
-    const pipelines: Pipeline[] = [];
+/** @returns undefined if the script is wrong, or has syntax that is not known here */
+export function parseScript(text: string): Script | undefined {
+    const script: Script = { pipelines: [], substitutions: [] };
     try {
-        new Parser(script, 0, pipelines).readScript();
+        new Parser(text, 0, script).readScript();
     } catch (error) {
         if (error instanceof UnknownSyntax) return undefined;
         throw error;
     }
-    return pipelines;
+    return script;
 }

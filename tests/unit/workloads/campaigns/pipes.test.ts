@@ -42,6 +42,7 @@ for (const shell of ["bash", "dash"]) {
         ["a server that keeps the pipe open", "{ sleep 40 & echo $!; } | head -n 1 >pid; kill $(cat pid)", false, 0],
         ["a pipe that is stopped", "echo a | sleep 40 & kill $!; wait $!", false, 143],
         ["a sourced file that was edited", "echo 'exit 9' >>steps.sh; . ./steps.sh", false, 9],
+        ["a pipe with a here-document in $(…)", "x=$(cat <<END | sh gen.sh 1 3 | cat\n'a'\nEND\n)", false, 3],
         ["wrong syntax", "echo 'a | cat", false, 2],
     ])(`${shell} reports the status of %s`, (_, command, verdict, status) => {
         expect(run(shell, command, verdict).status).toBe(status);
@@ -92,13 +93,21 @@ for (const hasBash of [true, false])
         mkdirSync(bed.path("bin"));
         for (const name of readdirSync("/usr/bin").filter((program) => hasBash || program !== "bash"))
             symlinkSync(join("/usr/bin", name), bed.path("bin", name));
-        const text = "alias say=echo\nsay 'a\\tb' | cat >{output}";
+        const text = "alias say=echo\nsay 'a\\tb' $(cat <<END | cat; echo {job}>&1; :\nc\nEND\n) | cat >{output}";
         const command = `${text}; [ {seed} = 101 ] || false | cat; echo \${BASH:+bash} >$BED/starts`;
         await bed.start(production(2, "", { command, retries: 0 }));
         bed.addWorker("a", 1, { PATH: bed.path("bin") });
         expect((await bed.ended()).tasks).toMatchObject({ done: 1, failed: 1 });
         expect([bed.read("results/job-000001.out"), bed.starts()]).toEqual([
-            runInFreshFolder(["sh", "-c", fillIn(text)]).output,
+            runInFreshFolder(["sh", "-c", fillIn(text.replace("{job}", "1 "))]).output,
             [hasBash ? "bash" : ""],
         ]);
     });
+
+hostTest("bash").each([
+    ["sh gen.sh 1 7 | cat || exit ${PIPESTATUS[0]}", 7],
+    ["yes | head -n 1\nsh gen.sh 1 7 | cat; echo ${PIPESTATUS[0]}", 7],
+    ["sh gen.sh 1 crash | cat & wait $! || exit; kill $!", 139],
+])("a pipe that keeps its own processes still fails: %s", (command, status) => {
+    expect(run("bash", command).status).toBe(status);
+});
