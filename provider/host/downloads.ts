@@ -55,7 +55,7 @@ const programs: Readonly<Record<Program, { readonly title: string; readonly fix:
     },
     marathon: {
         title: "Marathon",
-        fix: "give `marathon` an image or a tarball that you have (docs/systems.md#marathon-and-metronome), or remove it: the site then runs no apps, pods or notebooks, but all its other work",
+        fix: "give `marathon` an image or a tarball that you have (docs/systems.md#marathon-and-metronome), or remove it: the site then runs no apps, pods, notebooks or release builds, but all its other work",
     },
     metronome: {
         title: "Metronome",
