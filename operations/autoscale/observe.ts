@@ -1,5 +1,4 @@
 /** Reads a site's agents and queues. */
-import { HttpGroup } from "../../clients/http/group";
 import type { Resources } from "../../clients/marathon/definitions/demand";
 import { HttpMesosClient } from "../../clients/mesos/client";
 import type { AgentState, MesosState } from "../../clients/mesos/state";
@@ -7,18 +6,17 @@ import { volumesIn } from "../../clients/mesos/volumes";
 import { openSsh } from "../../clients/ssh/ssh";
 import { firstLine } from "../../common/errors";
 import { asObject, type JsonObject, objectsIn } from "../../common/json";
-import { findWaitingInstances, findWaitingRuns, findWaitingTasks, type Waiting } from "../../programs/sharing/waiting";
+import { findWaitingInstances, findWaitingRuns, type Waiting } from "../../programs/sharing/waiting";
 import type { PoolPlan, SitePlan } from "../../site";
 import type { Room } from "../../site/deployed/roomForApps";
 import { agentCapacities } from "../../site/plan/capacities";
 import { withAuthorities } from "../../site/plan/certificates";
 import { findRecordedHosts } from "../../site/plan/elastic";
-import { routeTo, routeToMembers } from "../../site/plan/routes";
+import { routeTo } from "../../site/plan/routes";
 import { schedulerRole, schedulerServer } from "../../site/plan/schedulers";
-import { listServices } from "../../site/plan/services";
 import type { SiteConfig } from "../../site/schema";
 import { serviceKinds } from "../../site/serviceKinds";
-import type { DeclaredFramework, TaskQueue } from "../../site/workloads/needs";
+import type { DeclaredFramework } from "../../site/workloads/needs";
 import { listNeeds, listParts } from "../../site/workloads/workload";
 import { connectBastion } from "../../stack/connections";
 import { planStack, type StackLocation } from "../../stack/location";
@@ -26,12 +24,11 @@ import { readPlacedSite } from "../../stack/placedSite";
 import { PulumiStack } from "../../stack/pulumiStack";
 import { fetchStatus } from "../observe/pools/status";
 import { SiteServers } from "../observe/servers";
+import { readTaskQueue } from "../observe/shares/taskQueues";
 import type { Slot } from "./decide";
 import { limitToRoleQuotas } from "./demand";
 import type { RecordedState } from "./engine";
 import { agentResource } from "./guard";
-
-const QUEUE_TIMEOUT_MS = 5000;
 
 export interface Observation {
     readonly mesos: MesosState;
@@ -119,16 +116,6 @@ export class SiteObserver {
         return listMissingTasks(leader).map((tasks) => ({ ...tasks, keepsParentQuota }));
     }
 
-    private async readQueue({ title, host, port, path }: TaskQueue): Promise<Waiting[]> {
-        const members = listServices(this.servers.access.plan).filter((spec) => spec.host === host);
-        const urls = [`http://${members[0]?.connection.address}:${port}${path}`];
-        const page = new HttpGroup(title, { urls, route: routeToMembers(members) });
-        const status = await page.tryGet("/status.json", QUEUE_TIMEOUT_MS);
-        if (status === undefined) throw new Error("it does not answer");
-        if (asObject(status)["master"] === undefined) throw new Error("it is not subscribed to a master");
-        return findWaitingTasks(status);
-    }
-
     /** @throws {Error} when the masters do not answer */
     public async observe(): Promise<Observation> {
         const { marathon, metronome, access } = this.servers;
@@ -147,7 +134,9 @@ export class SiteObserver {
             ...listNeeds(access.site, "frameworks")
                 .filter(({ growsPools }) => growsPools)
                 .map((framework) => tryQueue(serviceKinds()[framework.kind].title, this.readMissingTasks(framework))),
-            ...listNeeds(access.site, "queues").map((queue) => tryQueue(queue.title, this.readQueue(queue))),
+            ...listNeeds(access.site, "queues").map((queue) =>
+                tryQueue(queue.title, readTaskQueue(access.plan, queue)),
+            ),
             tryQueue("Marathon", marathon?.readPath("/v2/queue").then(findWaitingInstances)),
             tryQueue(
                 "Metronome",

@@ -43,7 +43,7 @@ export function checkPrincipalsChange(
                 formatPath(["frameworks", principal]),
                 `the framework "${name}" (${id}) still has ${tasks} tasks and uses this principal, which is no longer declared`,
                 {
-                    fix: "first remove its work and run up, then remove the principal",
+                    fix: "wait for its tasks to end, or remove its work and run up; then remove the principal",
                 },
             ),
         );

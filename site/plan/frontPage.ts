@@ -3,6 +3,7 @@ import type { FrontPageFile, SchedulerAccess } from "../../programs/pages/settin
 import { renderTemplate } from "../render/templates";
 import type { SiteConfig } from "../schema";
 import { serviceKinds } from "../serviceKinds";
+import { taskQueueUrl } from "../workloads/needs";
 import { listNeeds, listParts, listReportedWork } from "../workloads/workload";
 import type { PlanContext } from "./context";
 import { enabledUnit, jsonFile, managedDirectory, managedFile, programFile, unitPath } from "./files";
@@ -36,7 +37,7 @@ function planAccess({ schedulers }: Sources, kind: "marathon" | "metronome"): Sc
     };
 }
 
-function planSettings({ site, masters }: PlanContext, config: FrontPageConfig, plan: Sources): FrontPageFile {
+function planSettings({ site, hosts, masters }: PlanContext, config: FrontPageConfig, plan: Sources): FrontPageFile {
     const tls = mesosClientTls(site);
     const metronome = planAccess(plan, "metronome");
     const hiddenJobs = [...listNeeds(site, "verdictJobs"), ...listNeeds(site, "temporaryJobs")];
@@ -56,10 +57,13 @@ function planSettings({ site, masters }: PlanContext, config: FrontPageConfig, p
         sharedSchedulers: (["marathon", "metronome"] as const)
             .filter((kind) => site[kind]?.existing !== undefined)
             .map((kind) => serviceKinds()[kind].title),
-        frameworks: listParts(plan, "frameworks").map(({ kind, urls }) => ({
-            title: serviceKinds()[kind].title,
-            urls,
-        })),
+        frameworks: [
+            ...listParts(plan, "frameworks").map(({ kind, urls }) => ({ title: serviceKinds()[kind].title, urls })),
+            ...listNeeds(site, "queues").map((queue) => ({
+                title: queue.title,
+                urls: [taskQueueUrl(queue, hosts.get(queue.host)?.address)],
+            })),
+        ],
         work: listReportedWork(site, plan).map(({ kind, name, host, url, facts }) => ({
             kind,
             name,

@@ -114,6 +114,10 @@ export interface TaskQueue {
     readonly path: string;
 }
 
+/** @param address of its host */
+export const taskQueueUrl = ({ host, port, path }: TaskQueue, address = host): string =>
+    `http://${address}:${port}${path}`;
+
 export interface Needs {
     readonly releases: readonly ReleaseUser[];
     readonly prerequisites: readonly Prerequisite[];

@@ -10,6 +10,7 @@ import type { ManagedFile } from "../plan/types";
 import { serviceKinds } from "../serviceKinds";
 import { frameworkPaths } from "./frameworkHosts";
 import type { FrameworkConfig } from "./frameworkSchema";
+import { taskQueueUrl } from "./needs";
 import { listNeeds } from "./workload";
 
 interface SharingPlan {
@@ -63,8 +64,12 @@ function planQueues(context: PlanContext, program: string, own: FrameworkConfig)
         const urls = resolveHosts(config.members, hosts).map(({ address }) => `http://${address}:${config.port}`);
         queues.push({ title: serviceKinds()[kind].title, kind: "framework", urls });
     }
-    for (const { title, host, port, path } of listNeeds(site, "queues"))
-        queues.push({ title, kind: "framework", urls: [`http://${hosts.get(host)?.address}:${port}${path}`] });
+    for (const queue of listNeeds(site, "queues"))
+        queues.push({
+            title: queue.title,
+            kind: "framework",
+            urls: [taskQueueUrl(queue, hosts.get(queue.host)?.address)],
+        });
     return { settings: { queues }, files };
 }
 

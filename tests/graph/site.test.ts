@@ -145,6 +145,17 @@ describe("release builds", () => {
         );
     });
 
+    test("need only the store on a site without Metronome", async () => {
+        const site = { ...siteOf("tests/sites/Pulumi.builds.yaml"), metronome: undefined };
+        const resources = await register(JSON.parse(JSON.stringify(site)) as typeof site);
+        expect(names(resources, "mesos:index:MarathonApp")).toEqual(["builds/store"]);
+        expect(resources.filter(({ type }) => type.includes("Metronome"))).toEqual([]);
+        expect(resources.find(({ name }) => name === "agent-store1")?.inputs["files"]).toMatchObject({
+            "/etc/mesos-builds/mesos-secret": { content: "value-of-principal-builds" },
+            "/etc/mesos-builds/launch-token": { content: "value-of-builds-launch-token" },
+        });
+    });
+
     test("the password is only in files of hosts", () => {
         const others = all.filter(({ type }) => type !== "mesos:index:HostConfig");
         expect(JSON.stringify(others.map(({ inputs }) => inputs))).not.toContain("value-of-builds-password");

@@ -2,9 +2,11 @@
 import { parseRoles } from "../../../clients/mesos/state";
 import { findWaitingInstances, findWaitingRuns, type Waiting } from "../../../programs/sharing/waiting";
 import { schedulerRole } from "../../../site/plan/schedulers";
+import { listNeeds } from "../../../site/workloads/workload";
 import type { SiteServers } from "../servers";
 import { readFrameworkShares } from "./frameworks";
 import { listRoleShares, type SiteShares } from "./roleShares";
+import { readTaskQueue } from "./taskQueues";
 
 /** @returns undefined if the masters do not answer */
 export async function readShares({
@@ -19,7 +21,7 @@ export async function readShares({
         unread.push(title);
         return [];
     };
-    const [roles, own, apps = [], runs = []] = await Promise.all([
+    const [roles, own, apps = [], runs = [], ...queued] = await Promise.all([
         masters.readPath("/roles").then(parseRoles, () => undefined),
         readFrameworkShares(plan),
         marathon?.readPath("/v2/queue").then(findWaitingInstances, () => noteSilence("Marathon")),
@@ -27,8 +29,9 @@ export async function readShares({
             (jobs) => findWaitingRuns(jobs, jobRole),
             () => noteSilence("Metronome"),
         ),
+        ...listNeeds(site, "queues").map((queue) => readTaskQueue(plan, queue).catch(() => noteSilence(queue.title))),
     ]);
-    const waiting = [...apps, ...runs, ...own.waiting];
+    const waiting = [...apps, ...runs, ...queued.flat(), ...own.waiting];
     const failing = own.failing.length === 0 ? undefined : own.failing;
     return (
         roles && {

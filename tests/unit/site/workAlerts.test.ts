@@ -126,7 +126,7 @@ withPromtool("a store that launches the builds gives their alerts itself", () =>
     const status = openHistory(dir, [makeRun(1)]).status();
     const listFor = (isReported: boolean, troubles: string[] = []): string[] => {
         const mishaps = [{ job: `builds.${BUILD}`, build: BUILD, atMs: 0, text: "failed", isReported }];
-        const launcher = { runs: [], schedules: [], mishaps, troubles };
+        const launcher = { leads: true, runs: [], schedules: [], mishaps, troubles };
         return listFiring(formatStoreMetrics({ ...status, launcher }), { "workloads builds launcher": "store" });
     };
     expect(listFor(false)).toEqual([`BuildSkipped ${storeUrl}`]);

@@ -4,7 +4,8 @@ import type { CheckInput, Report } from "../../../site/checks/report";
 import { formatPath } from "../../../site/fieldPath";
 import type { SiteConfig } from "../../../site/schema";
 import { listNeeds } from "../../../site/workloads/workload";
-import { isLaunchedByStore, launcherOf, principalOf } from "../plan/launcher";
+import { planJobs } from "../plan/definitions";
+import { isLaunchedByStore, launcherOf, principalOf, roleOf } from "../plan/launcher";
 import type { BuildsConfig } from "../schema";
 
 const PRINCIPAL_PATH = "workloads.builds.principal";
@@ -38,6 +39,26 @@ function checkOwnPrincipal(site: SiteConfig, principal: string, report: Report):
         });
 }
 
+function checkQuota(site: SiteConfig, builds: BuildsConfig, report: Report): void {
+    const role = roleOf(site, builds);
+    for (const resource of ["cpus", "memMiB", "diskMiB"] as const) {
+        const limit = site.quotas[role]?.limits[resource] ?? Infinity;
+        const limitPath = formatPath(["quotas", role, "limits", resource]);
+        for (const { id, path, job } of planJobs(builds, site, builds.store.host))
+            if (job[resource] > limit)
+                report.addWarning(
+                    "QUOTA_FIT",
+                    `${path}.size`,
+                    `${id} cannot start: ${limitPath} is less than its size`,
+                    {
+                        value: job[resource],
+                        allowed: `up to ${limit}`,
+                        fix: `raise ${limitPath}, or choose a smaller size`,
+                    },
+                );
+    }
+}
+
 export function checkLauncher({ site }: CheckInput, report: Report): void {
     const { builds } = site.workloads;
     if (builds === undefined) return;
@@ -55,4 +76,5 @@ export function checkLauncher({ site }: CheckInput, report: Report): void {
     if (!isLaunchedByStore(site)) return;
     checkOwnPrincipal(site, principalOf(builds), report);
     checkSchedules(builds, report);
+    checkQuota(site, builds, report);
 }

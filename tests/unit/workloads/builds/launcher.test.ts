@@ -275,6 +275,13 @@ describe("with Mesos", () => {
         await startBuild();
     });
 
+    test("another principal registers as another framework", async () => {
+        await startBuild();
+        writeSettings({ principal: "farm" });
+        await until(() => cluster.master.subscriptions.length === 2);
+        expect(cluster.master.subscriptions[1]?.framework_id).toBeUndefined();
+    });
+
     test("nothing starts without the token, or for a job that is not declared", async () => {
         await expect(openStore({ page, token: "other" }).startRun(JOB)).rejects.toThrow("refuses the stack's token");
         await expect(client().startRun("builds.new.el9")).rejects.toThrow("does not have the job builds.new.el9");

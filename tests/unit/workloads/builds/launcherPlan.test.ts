@@ -103,6 +103,26 @@ test("filling work asks the store what waits", () => {
     });
 });
 
+test("a build that is larger than its role's quota gets a warning", () => {
+    expect(warningsOf(siteWithoutMetronome({ "quotas builds limits cpus": 25 }))).toMatchObject([
+        { code: "QUOTA_FIT", path: "workloads.builds.releases.daily.size", allowed: "up to 25" },
+    ]);
+});
+
+test("the front page asks the store what waits", () => {
+    const hosts = listServices(
+        planOf(siteWithoutMetronome({ frontPage: { hosts: ["mesos1"], from: ["10.9.0.0/24"] } })),
+    );
+    const { files = {} } = hosts.find(({ service }) => service.kind === "frontPage") ?? {};
+    expect(JSON.stringify(files)).toContain("http://10.0.0.21:8731/launcher");
+});
+
+test("a store without releases, as in a rehearsal, is deployed and launches nothing", () => {
+    const site = siteWithoutMetronome({ [`${BUILDS} releases`]: {}, "frameworks builds": { users: ["mesos-build"] } });
+    expect(storeSettingsOf(site).launcher).toBeUndefined();
+    expect(Object.keys(storeFilesOf(site))).not.toContain("/etc/mesos-builds/mesos-secret");
+});
+
 const SCHEDULE = `${BUILDS} releases daily schedule`;
 test.each([
     [{ [`${SCHEDULE} cron`]: "0 0 30 2 *" }, ["SCHEDULE_CRON_NEVER workloads.builds.releases.daily.schedule.cron"]],

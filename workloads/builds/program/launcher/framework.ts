@@ -1,5 +1,6 @@
 /** The store as a framework of Mesos. */
-import { existsSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { type FrameworkIdStore, killPolicy } from "../../../../clients/scheduler";
 import { containerInfo } from "../../../../programs/service/containers";
 import { type FrameworkParts, type TaskDescription, TaskFramework } from "../../../../programs/service/framework";
@@ -23,8 +24,7 @@ export class FileIdStore implements FrameworkIdStore {
     }
 
     public clearId(): Promise<void> {
-        rmSync(this.location, { force: true });
-        return Promise.resolve();
+        return rm(this.location, { force: true });
     }
 }
 

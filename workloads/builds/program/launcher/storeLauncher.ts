@@ -13,7 +13,10 @@ import { type LauncherConfig, launcherSchema } from "./settings";
 import { BuildTracker } from "./tracker";
 
 /** Served as `/launcher/status.json`, and as part of the store's status. */
-export interface LauncherStatus extends Pick<FrameworkStatus, "master" | "frameworkId" | "waiting" | "troubles"> {
+export interface LauncherStatus extends Pick<
+    FrameworkStatus,
+    "leads" | "master" | "frameworkId" | "waiting" | "troubles"
+> {
     readonly runs: readonly (ActiveRun & { readonly job: string; readonly host: string | undefined })[];
     /** `isReported`: the store has a record of the run, which says more. */
     readonly mishaps: readonly (Mishap & { readonly build: string; readonly isReported: boolean })[];
@@ -54,7 +57,6 @@ export class StoreLauncher implements Launcher {
         stopRun: (job, id) => this.stopRun(job, id),
     };
     private readonly list: RunList;
-    private readonly idStore: FileIdStore;
     private framework: BuildFramework | undefined;
     /** What the framework was started with, as JSON. */
     private accessText = "";
@@ -65,7 +67,6 @@ export class StoreLauncher implements Launcher {
 
     public constructor(private readonly options: LauncherOptions) {
         this.list = new RunList(join(options.dir, "runs.json"), options.log);
-        this.idStore = new FileIdStore(join(options.dir, "framework-id"));
         this.subscribedMs = options.now();
         this.readSettings();
     }
@@ -135,10 +136,12 @@ export class StoreLauncher implements Launcher {
 
     private startFramework(access: Access): void {
         const { name, user, address, role, credential, tls } = access;
-        const { version, log, now } = this.options;
+        const { dir, version, log, now } = this.options;
+        // Mesos refuses an id that another principal has registered.
+        const store = new FileIdStore(join(dir, `framework-id.${encodeURIComponent(access.principal)}`));
         const config = { name, user, failoverTimeoutSec: FAILOVER_TIMEOUT_SEC, pollSec: 1 };
         const masters = new MastersList(access.masters);
-        const parts = { config, version, address, masters, store: this.idStore, credential, tls, log };
+        const parts = { config, version, address, masters, store, credential, tls, log };
         const tracker = new BuildTracker(access, this.list, (run) => this.hasReported(run), now());
         const framework = new BuildFramework(parts, tracker, role);
         this.framework = framework;
@@ -146,17 +149,17 @@ export class StoreLauncher implements Launcher {
         framework
             .start()
             .then(() => framework.scheduler.ended)
-            .catch((error: unknown) => this.handleEnd(framework, error));
+            .catch((error: unknown) => this.handleEnd(framework, store, error));
     }
 
-    private async handleEnd(framework: BuildFramework, error: unknown): Promise<void> {
+    private async handleEnd(framework: BuildFramework, store: FileIdStore, error: unknown): Promise<void> {
         if (this.framework !== framework) return;
         const isRemoved = error instanceof SubscriptionEnded && error.kind === "removed";
         const text = isRemoved ? "Mesos has removed its framework, with all tasks" : firstLine(error);
         if (text !== this.subscriptionError) this.options.log(text);
         this.subscriptionError = text;
         this.retryMs = isRemoved ? 0 : this.options.now() + RETRY_MS;
-        if (isRemoved) await this.idStore.clearId().catch(() => undefined);
+        if (isRemoved) await store.clearId().catch(() => undefined);
         await this.stop();
     }
 
@@ -176,6 +179,7 @@ export class StoreLauncher implements Launcher {
             this.subscriptionError ??
             (isAway ? "it is not subscribed to a master of Mesos; the store's log says why" : undefined);
         return {
+            leads: true,
             master,
             frameworkId,
             waiting,
