@@ -227,6 +227,18 @@ for file in cgroup limits; do [ "$(cat $p/$file)" = "$(cat /proc/self/$file)" ] 
         expect(findCause({ ...task, host: "", time: 0, outputMiB }, 64)?.text).toContain(text);
     });
 
+    test("a command's health check sees the files of the task's image", async () => {
+        const health_check = {
+            type: "COMMAND",
+            command: { value: "test -e /etc/mark" },
+            delay_seconds: 0,
+            interval_seconds: 1,
+            grace_period_seconds: 900,
+        };
+        const { id } = await start("checked", { container, health_check });
+        await until(async () => (await runner.awaitState(id, "TASK_RUNNING")).isHealthy === true);
+    });
+
     test("a late deployment has the failure of a check that is still in its grace period", async () => {
         const check = {
             type: "HTTP",
