@@ -40,6 +40,8 @@ export interface PageOptions {
     readonly dark?: boolean;
     /** @default true */
     readonly scripts?: boolean;
+    /** `NAME:PASSWORD`, which is entered whenever the browser asks. @default - its dialog is cancelled */
+    readonly login?: string;
 }
 
 /** One page of the browser. */
@@ -58,6 +60,7 @@ export class Browser {
     private readonly process: ChildProcess;
     private readonly answers = new Map<number, (message: Message) => void>();
     private readonly logs = new Map<string, string[]>();
+    private login = "";
     private lastId = 0;
     private openTarget: string | undefined;
 
@@ -77,9 +80,22 @@ export class Browser {
 
     private receive(message: Message): void {
         if (message.id !== undefined) this.answers.get(message.id)?.(message);
+        if (message.method?.startsWith("Fetch.") === true) this.continueRequest(message);
         if (message.method !== "Log.entryAdded") return;
         const { entry } = message.params as { readonly entry: { readonly text: string } };
         this.logs.get(message.sessionId ?? "")?.push(entry.text);
+    }
+
+    private continueRequest({ method, params, sessionId }: Message): void {
+        const { requestId } = params as { readonly requestId: string };
+        const [username, password] = this.login.split(":");
+        const authChallengeResponse = { response: "ProvideCredentials", username, password };
+        const answer =
+            method === "Fetch.authRequired"
+                ? this.send("Fetch.continueWithAuth", { requestId, authChallengeResponse }, sessionId)
+                : this.send("Fetch.continueRequest", { requestId }, sessionId);
+        // The page may have given the request up.
+        answer.catch(() => undefined);
     }
 
     private async send<T>(method: string, params: object = {}, sessionId?: string): Promise<T> {
@@ -93,7 +109,7 @@ export class Browser {
     }
 
     /** Closes the previous page, which would keep polling its server and slow down the later tests. */
-    public async open(url: string, { width, dark = false, scripts = true }: PageOptions): Promise<Page> {
+    public async open(url: string, { width, dark = false, scripts = true, login }: PageOptions): Promise<Page> {
         if (this.openTarget !== undefined) await this.send("Target.closeTarget", { targetId: this.openTarget });
         const { targetId } = await this.send<{ targetId: string }>("Target.createTarget", { url: "about:blank" });
         this.openTarget = targetId;
@@ -123,6 +139,8 @@ export class Browser {
         };
         const scheme = { name: "prefers-color-scheme", value: dark ? "dark" : "light" };
         await send("Log.enable");
+        this.login = login ?? "";
+        if (login !== undefined) await send("Fetch.enable", { handleAuthRequests: true });
         await send("Emulation.setEmulatedMedia", { features: [scheme] });
         const size = { width, height: 900, deviceScaleFactor: 1, mobile: false };
         await send("Emulation.setDeviceMetricsOverride", size);

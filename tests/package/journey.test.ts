@@ -1,0 +1,319 @@
+/**
+ * The site that `init` writes does its work. With a real Mesos or clusterd in the lab, the journey also runs workers in Docker and opens
+ * Mesos' web interface. The jobs record their own starts, and last longer than any grace period for killing a task.
+ */
+import { readFileSync, rmSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
+import { mesosDistribution, realMesos } from "../../lab/distribution";
+import { schedulerSource } from "../../lab/schedulers";
+import { addressOf, on, tryOn } from "../e2e/support/hosts";
+import { LAB } from "../e2e/support/places";
+import { eventually, pause, tell } from "../e2e/support/steps";
+import { Browser } from "../support/browser";
+import { HeldJobs, holdJob, RECORDS, type Start } from "./support/heldJobs";
+import { canMakeHosts, makeFolder, root, run } from "./support/installed";
+import { type MesosTask, NewSite, SERVER, WORKERS } from "./support/newSite";
+
+/** Longer than the 10 s after which Mesos killed a worker, and than the default of `filling.graceSec`. */
+const HOLD_MS = 25_000;
+const LIFE_SEC = 20;
+/** Two on each agent. */
+const FULL = 4;
+const IMAGE = "journey/worker:1";
+const PATIENCE = { timeoutSec: 240, everyMs: 2000 };
+const QUEUE = "workloads.workQueue";
+
+const hasDocker = realMesos() !== undefined;
+const testWithDocker = hasDocker ? test : test.skip;
+const [FIRST, SECOND] = WORKERS;
+const site = new NewSite();
+const jobs = new HeldJobs(WORKERS);
+
+let productions = 0;
+const production = (name: string): object => ({
+    host: "mesos1",
+    port: 9130 + 2 * ++productions,
+    statusPort: 9200 + productions,
+    jobs: 200,
+    eventsPerJob: 1,
+    seed: 1000 * productions,
+    resources: { memMiB: 100, diskMiB: 100 },
+    command: `${holdJob(`${name}-{job}`)}; echo {seed} >{output}`,
+});
+
+const listWorkers = async (state: string): Promise<MesosTask[]> =>
+    (await site.listTasks()).filter((task) => task.name.startsWith("worker ") && task.state === state);
+
+const waitForNotices = (count: number): Promise<unknown> =>
+    eventually(
+        `${count} workers are asked to leave`,
+        async () => (await listWorkers("TASK_KILLING")).length >= count || undefined,
+        PATIENCE,
+    );
+
+/** Drains the second agent while its jobs go on. @returns those that have not ended there when `up` has */
+async function drain(prefix: string): Promise<Start[]> {
+    const held = (await jobs.listOpen(prefix)).filter(({ host }) => host === SECOND);
+    expect(held).toHaveLength(2);
+    site.edit({ "pools.work.overrides": { worker2: { state: "drained" } } });
+    const up = site.start("up", "--yes", "--skip-preview");
+    await up.says(/waits up to/, PATIENCE.timeoutSec);
+    await waitForNotices(2);
+    await pause(HOLD_MS);
+    await jobs.release(held);
+    const { code, text } = await up.ended;
+    expect([code, text]).toEqual([0, expect.stringContaining("drained")]);
+    site.edit({ "pools.work.overrides": undefined });
+    return (await jobs.listStarts(prefix)).filter(
+        ({ job, host, hasEnded }) => host === SECOND && !hasEnded && held.some((one) => one.job === job),
+    );
+}
+
+/** @param changes of the stack file, for this kind of worker */
+function describeSharing(kind: string, changes: Record<string, unknown>): void {
+    const [first, second] = [`${kind}-a`, `${kind}-b`];
+    const expectNoRepeats = async (): Promise<void> => expect(await jobs.listRepeated(kind)).toEqual([]);
+
+    test(`${kind} workers fill the site, and run jobs as their user`, async () => {
+        site.edit({ ...changes, "workloads.productions": { [first]: production(first) } });
+        await site.up();
+        for (const { host, uid } of await jobs.waitForOpen(kind, FULL))
+            expect(await on(host, `id -un ${uid}`)).toBe("task-workqueue\n");
+    });
+
+    test(`a second production gets half of the ${kind} workers, and no job is repeated`, async () => {
+        const held = await jobs.listOpen(kind);
+        site.edit({ [`workloads.productions.${second}`]: production(second) });
+        await site.up();
+        await waitForNotices(FULL / 2);
+        await pause(HOLD_MS);
+        expect(await jobs.listOpen(kind)).toEqual(held);
+        await jobs.finish(kind, held);
+        await jobs.waitForOpen(second, FULL / 2);
+        await jobs.waitForOpen(first, FULL / 2);
+        await expectNoRepeats();
+    });
+
+    test(`a drain lets ${kind} workers finish their jobs`, async () => {
+        expect(await drain(kind)).toEqual([]);
+        await expectNoRepeats();
+    });
+
+    test(`after lifeSec, ${kind} workers finish their jobs and leave`, async () => {
+        site.edit({ [`${QUEUE}.lifeSec`]: LIFE_SEC });
+        const before = (await listWorkers("TASK_RUNNING")).map(({ id }) => id);
+        await site.up();
+        const held = (await jobs.waitForOpen(kind, FULL)).filter(({ host }) => host === SECOND);
+        const mortal = (await listWorkers("TASK_RUNNING")).filter(({ id }) => !before.includes(id));
+        expect(mortal).toHaveLength(2);
+        await pause(LIFE_SEC * 1000 + HOLD_MS);
+        await jobs.finish(kind, held);
+        const haveLeft = async (): Promise<true | undefined> => {
+            const finished = await listWorkers("TASK_FINISHED");
+            return mortal.every(({ id }) => finished.some((task) => task.id === id)) || undefined;
+        };
+        await eventually("the workers have left", haveLeft);
+        await expectNoRepeats();
+        site.edit({ [`${QUEUE}.lifeSec`]: undefined });
+    });
+
+    test(`an app evicts one of the ${kind} workers, and only its job is repeated`, async () => {
+        const held = await jobs.waitForOpen(kind, FULL);
+        const constraints = [["hostname", "IS", addressOf(FIRST)]];
+        site.write(
+            "apps/large.json",
+            JSON.stringify({ id: "/large", cmd: "sleep 3600", cpus: 1, mem: 64, constraints }),
+        );
+        await site.up();
+        await jobs.finish(kind, held);
+        const repeated = await jobs.listRepeated(kind);
+        expect(held.filter(({ job }) => repeated.includes(job)).map(({ host }) => host)).toEqual([FIRST]);
+        expect(repeated).toHaveLength(1);
+        rmSync(join(site.folder, "apps/large.json"));
+    });
+}
+
+/** Only what the manual asks of an image. Its entry point and its signal would both break a worker that used them. */
+const BUILD_IMAGE = `set -e; cd /
+programs="/bin/sh /bin/dash /bin/grep /usr/bin/work_queue_worker $(dpkg -L coreutils | grep bin/)"
+libraries=$(ldd $programs 2>/dev/null | grep -o '/[^ :]*\\.so[^ :]*' | sort -u)
+tar -ch --hard-dereference $programs $libraries 2>/dev/null | docker import -c 'ENTRYPOINT ["false"]' -c 'STOPSIGNAL SIGWINCH' - ${IMAGE}`;
+
+function buildFrameworkOf(release: string): string {
+    const folder = makeFolder(release);
+    run(root, "sh", "-c", `git archive ${release} | tar -x -C "$0"`, folder);
+    symlinkSync(join(root, "node_modules"), join(folder, "node_modules"));
+    run(folder, process.execPath, "build.mjs");
+    return join(folder, "bin/programs/mesos-workqueue.js");
+}
+
+(canMakeHosts ? describe : describe.skip)("the site that init writes", () => {
+    beforeAll(async () => {
+        await site.create();
+        await jobs.reset();
+    });
+    beforeEach(() => tell(expect.getState().currentTestName ?? ""));
+    afterAll(() => site.remove());
+
+    test("is deployed with the lab's sources, and without Metronome", async () => {
+        const distribution = mesosDistribution();
+        site.uncomment("marathon", "apps", ...(hasDocker ? ["containerizers", "packages"] : []));
+        site.edit({
+            distribution,
+            marathon: { members: ["mesos1"], ...schedulerSource("marathon") },
+            "zookeeper.heapMiB": 128,
+            "pools.work.resources": { cpus: 2.5, memMiB: 4096, diskMiB: 20_480 },
+            "pools.work.systemdSupport": distribution.flavour === "clusterd" ? undefined : false,
+            [`pools.work.packages${hasDocker ? ".3" : ""}`]: hasDocker
+                ? "coop-computing-tools"
+                : ["coop-computing-tools"],
+            "frameworks.workqueue": { roles: ["relval", "montecarlo"] },
+            [QUEUE]: {
+                catalog: { hosts: ["mesos1"] },
+                members: ["mesos1"],
+                sizes: [{ name: "small", cores: 1, memMiB: 256, diskMiB: 1000 }],
+                roles: { montecarlo: "production-.*" },
+                filling: { roles: ["montecarlo"] },
+            },
+        });
+        await site.run("check");
+        await site.up();
+        expect(await site.run("status")).toMatch(/^healthy$/m);
+    });
+
+    describeSharing("plain", {});
+
+    test("a tag becomes a validated release, although the store is killed during its build", async () => {
+        const example = (path: string): string => readFileSync(join(root, "examples", path), "utf8");
+        const upstream = example("release/upstream.sh").replace(/^install -D .*reco"$/m, `${holdJob("build")}\n$&`);
+        site.write("upstream.sh", example("builds/upstream.sh") + upstream.replace(/^\[ -d .*push-tag v1$/m, ""));
+        site.edit({
+            "pools.work.setup": [{ name: "upstream", scriptFile: "upstream.sh" }],
+            "workloads.builds": {
+                store: { host: "worker1", dir: "/srv/builds", freeMiB: 100, memMiB: 256 },
+                mirror: { sources: { recipes: "file:///srv/upstream/recipes", reco: "file:///srv/upstream/reco" } },
+                builders: {
+                    lab: {
+                        pool: "work",
+                        architecture: "slc9_x86-64",
+                        sizes: { small: { cpus: 1, memMiB: 512, diskMiB: 1000 } },
+                    },
+                },
+                releases: {
+                    tagged: {
+                        builders: ["lab"],
+                        size: "small",
+                        recipes: { source: "recipes", ref: "main" },
+                        packages: ["reco"],
+                        follow: { source: "reco", tags: "v*" },
+                        waitFor: ["physics"],
+                    },
+                },
+                deliveries: { downloads: { host: "worker1", releases: ["tagged"], tarballs: true, freeMiB: 100 } },
+            },
+            "workloads.validations.physics": {
+                host: "worker1",
+                release: "tagged",
+                inputs: ["/etc/hostname"],
+                resources: { memMiB: 100, diskMiB: 100 },
+                stages: [
+                    {
+                        name: "count",
+                        kind: "each",
+                        command: `${holdJob("validation")}; reco {input} >{output}`,
+                        verdict: true,
+                    },
+                ],
+            },
+        });
+        await site.up();
+        await on(FIRST, "push-tag v1");
+        const build = await jobs.waitForOpen("build", 1);
+        await on(FIRST, "pkill -KILL -u mesos-store");
+        await pause(HOLD_MS);
+        await jobs.release(build);
+        const validation = await jobs.waitForOpen("validation", 1);
+        expect(await site.run("build", "tagged", "--list")).not.toContain("latest");
+        await jobs.release(validation);
+        await eventually(
+            "the release is the latest",
+            async () =>
+                /reco v1-1 +latest +physics: passed/.exec(await site.run("build", "tagged", "--list")) ?? undefined,
+            PATIENCE,
+        );
+        expect(await jobs.listStarts("build")).toMatchObject([{ hasEnded: true }]);
+        site.edit({ "workloads.builds": undefined, "workloads.validations": undefined });
+    });
+
+    test("the drain fails with the workers of version 1.3", async () => {
+        const program = "/usr/lib/mesos-workqueue/mesos-workqueue.js";
+        site.edit({ "workloads.productions": {} });
+        await site.up();
+        await on(SERVER, `cp ${program} /root/current.js`);
+        run(root, "scp", "-q", "-F", join(LAB, "ssh_config"), buildFrameworkOf("6d63fc8"), `${SERVER}:${program}`);
+        await on(SERVER, "systemctl restart mesos-workqueue");
+        try {
+            site.edit({ "workloads.productions": { old: production("old") } });
+            await site.up();
+            await jobs.waitForOpen("old", FULL);
+            expect(await drain("old")).toHaveLength(2);
+        } finally {
+            await on(SERVER, `cp /root/current.js ${program} && systemctl restart mesos-workqueue`);
+        }
+    });
+
+    testWithDocker("why shows the output of workers that cannot start", async () => {
+        await Promise.all(WORKERS.map((host) => on(host, BUILD_IMAGE)));
+        site.edit({
+            [`${QUEUE}.container`]: { image: IMAGE },
+            [`${QUEUE}.volumes`]: [{ host: RECORDS, readOnly: false }],
+            [`${QUEUE}.projectWorkers`]: [{ projects: ".*", worker: "no_such_worker" }],
+            "workloads.productions": { broken: production("broken") },
+        });
+        await site.up();
+        let text = "";
+        const isExplained = async (): Promise<true | undefined> => {
+            ({ text } = await site.start("why", "broken").ended);
+            return /failed in a row[^]*no_such_worker: not found/.test(text) || undefined;
+        };
+        await eventually("why names the missing program", isExplained, PATIENCE, () => text);
+        tell(text);
+        expect((await site.start("status").ended).text).toContain("failed in a row");
+    });
+
+    if (hasDocker) describeSharing("docker", { [`${QUEUE}.projectWorkers`]: undefined });
+
+    testWithDocker("Docker is a service of its pool", async () => {
+        await on(SECOND, "systemctl stop docker.socket docker");
+        const why = await site.start("why", "worker2").ended;
+        tell(why.text);
+        expect([why.code, why.text]).toEqual([1, expect.stringContaining("Docker")]);
+        await site.run("up", "--yes", "--skip-preview", "--refresh");
+        expect((await tryOn(SECOND, "docker info")).code).toBe(0);
+    });
+
+    testWithDocker("a browser opens Mesos' interface and a sandbox", async () => {
+        const browser = new Browser();
+        try {
+            const page = await browser.open(`http://${addressOf(SERVER)}:5050/`, {
+                width: 1400,
+                login: await site.readLogin(),
+            });
+            let text = "";
+            const shows = (pattern: RegExp): Promise<unknown> =>
+                eventually(
+                    `the page shows ${pattern}`,
+                    async () =>
+                        pattern.exec((text = await page.evaluate<string>("document.body.innerText"))) ?? undefined,
+                    {},
+                    () => `${text}\n${page.log.join("\n")}`,
+                );
+            await shows(/worker small for production-docker/);
+            expect(text).not.toContain("Failed to connect");
+            await page.evaluate('[...document.links].find((link) => link.innerText.trim() === "Sandbox").click()');
+            await shows(/stderr[^]*stdout/);
+        } finally {
+            await browser.close();
+        }
+    });
+});
