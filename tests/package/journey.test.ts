@@ -246,19 +246,19 @@ function buildFrameworkOf(release: string): string {
     });
 
     test("the drain fails with the workers of version 1.3", async () => {
-        const program = "/usr/lib/mesos-workqueue/mesos-workqueue.js";
-        site.edit({ "workloads.productions": {} });
-        await site.up();
-        await on(SERVER, `cp ${program} /root/current.js`);
+        const program = "/opt/released.js";
+        const dropIn = "/run/systemd/system/mesos-workqueue.service.d/released.conf";
+        const restart = "systemctl daemon-reload && systemctl restart mesos-workqueue";
         run(root, "scp", "-q", "-F", join(LAB, "ssh_config"), buildFrameworkOf("6d63fc8"), `${SERVER}:${program}`);
-        await on(SERVER, "systemctl restart mesos-workqueue");
+        const unit = `[Service]\nExecStart=\nExecStart=/usr/bin/node ${program} /etc/mesos-workqueue/config.json\n`;
+        await on(SERVER, `install -D -m 644 /dev/stdin ${dropIn} && ${restart}`, unit);
         try {
             site.edit({ "workloads.productions": { old: production("old") } });
             await site.up();
             await jobs.waitForOpen("old", FULL);
             expect(await drain("old")).toHaveLength(2);
         } finally {
-            await on(SERVER, `cp /root/current.js ${program} && systemctl restart mesos-workqueue`);
+            await on(SERVER, `rm ${dropIn} && ${restart}`);
         }
     });
 
