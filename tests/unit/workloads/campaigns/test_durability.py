@@ -1,0 +1,204 @@
+"""The order in which the manager writes to the disk: a power cut at any point must not record what it loses."""
+
+import json
+import os
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+from typing import Any
+from unittest import mock
+
+# No task is submitted here, so Work Queue's library need not be installed.
+sys.modules["ndcctools"] = mock.MagicMock()
+
+from campaign_manager import files, record  # noqa: E402
+from campaign_manager.attempt import Attempt  # noqa: E402
+from campaign_manager.engine import Outcome, Place  # noqa: E402
+from campaign_manager.flow import Flow  # noqa: E402
+from campaign_manager.plan import Plan  # noqa: E402
+
+STAGE = {
+    "name": "sim",
+    "kind": "job",
+    "fanIn": 1,
+    "command": "simulate",
+    "parts": ["simulate"],
+    "placeholders": [],
+    "scripts": {},
+    "resources": {},
+    "verdict": None,
+    "outputs": [{"file": "{output}", "suffix": ".root"}, {"file": "hist", "suffix": ".hist"}],
+}
+SETTINGS = {
+    "production": {"jobs": 1, "seed": 1, "eventsPerJob": 1, "maxFailedPercent": 0},
+    "stages": [STAGE],
+    "retries": 0,
+    "files": [],
+    "credentials": {},
+    "outOfMemoryMark": "out of memory",
+    "leavingNotice": "leaving",
+}
+JOB = 1
+MAIN, EXTRA = "sim-000001.root", "sim-000001.hist"
+RECORDED = ["sync _receipts.jsonl", "commit"]
+
+
+def stored_in(folder: str, suffix: str = "") -> list[str]:
+    paths = [f"{folder}/{name}{suffix}" for name in (MAIN, EXTRA)]
+    return [f"{verb} {path}" for path in paths for verb in ("move to", "sync")] + [f"sync {folder}"]
+
+
+class Durability(unittest.TestCase):
+    def setUp(self) -> None:
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.addCleanup(os.chdir, os.getcwd())
+        os.chdir(folder.name)
+        self.steps: list[str] = []
+        # What each file held when it was last synced.
+        self.synced: dict[str, bytes] = {}
+        self.flow = self.open_flow()
+        self.flow.record.set_fact("commandsForSh", [])
+        self.flow.record.commit()
+        self.watch(os, "fsync", self.note_sync)
+        self.watch(os, "rename", lambda _, target: self.steps.append(f"move to {target}"))
+        self.watch(os, "replace", lambda _, target: self.steps.append(f"move to {target}"))
+        self.watch(os, "unlink", self.note_removal)
+        self.watch(self.flow.record, "settle", lambda *_: self.steps.append("receipt"))
+        self.flow.record.database.set_trace_callback(self.note_statement)
+
+    def open_flow(self) -> Flow:
+        flow = Flow(record.Record(), Plan(SETTINGS))
+        self.addCleanup(flow.record.database.close)
+        flow.add_planned_tasks()
+        return flow
+
+    def watch(self, owner: object, name: str, note: Any) -> None:
+        original = getattr(owner, name)
+
+        def call(*arguments: Any, **options: Any) -> Any:
+            note(*arguments)
+            return original(*arguments, **options)
+
+        patch = mock.patch.object(owner, name, call)
+        patch.start()
+        self.addCleanup(patch.stop)
+
+    def note_sync(self, descriptor: int) -> None:
+        (path,) = [one for one in [Path(), *Path().rglob("*")] if os.path.samestat(one.stat(), os.fstat(descriptor))]
+        self.steps.append(f"sync {path}")
+        if path.is_file():
+            self.synced[str(path)] = path.read_bytes()
+
+    def note_removal(self, path: str) -> None:
+        if os.path.lexists(path):
+            self.steps.append(f"remove {path}")
+
+    def note_statement(self, statement: str) -> None:
+        if statement == "COMMIT":
+            self.steps.append("commit")
+
+    def deliver(self, contents: dict[str, str]) -> Attempt:
+        attempt = Attempt(self.flow, JOB)
+        os.makedirs(attempt.order.out_folder, exist_ok=True)
+        for name, text in contents.items():
+            Path(attempt.order.out_folder, name).write_text(text)
+        return attempt
+
+    def conclude(self, attempt: Attempt, status: int = 0) -> str:
+        self.steps.clear()
+        return attempt.conclude(Outcome(Place("w1", 1.0), 1.0, status))
+
+    def finish_job(self) -> None:
+        self.assertEqual(self.conclude(self.deliver({MAIN: "events", EXTRA: ""})), "done")
+
+    def test_results_reach_the_disk_before_their_receipt_and_that_before_the_database(self) -> None:
+        self.finish_job()
+        self.assertEqual(self.steps, [*stored_in("results"), "receipt", *RECORDED])
+        receipt = json.loads(self.synced[record.RECEIPTS].splitlines()[-1])
+        self.assertEqual([receipt["state"], *(result[0] for result in receipt["results"])], ["done", MAIN, EXTRA])
+
+    def test_unsent_results_are_removed_only_after_their_upload_is_recorded(self) -> None:
+        self.flow.plan = Plan({**SETTINGS, "upload": "https://store.invalid/run"})
+        self.conclude(self.deliver({MAIN: "events", EXTRA: "", "_unsent": ""}))
+        self.assertEqual(self.steps, [*stored_in("_unsent"), "receipt"])
+        os.unlink("_incoming/sim-000001/_unsent")
+        self.conclude(
+            self.deliver({f"{name}_uploaded": f"00 6 https://store.invalid/{name}" for name in (MAIN, EXTRA)})
+        )
+        removals = [f"remove _unsent/{name}" for name in (MAIN, EXTRA)]
+        self.assertEqual(self.steps, [*stored_in("results", "_uploaded"), "receipt", *RECORDED, *removals])
+
+    def assert_fails(self, attempt: Attempt, status: int = 0) -> None:
+        self.assertEqual(self.conclude(attempt, status), "failed")
+        self.assertEqual([*self.flow.record.results_of(JOB), *Path().glob("results/*")], [])
+
+    def test_a_missing_file_is_no_result(self) -> None:
+        self.assert_fails(self.deliver({MAIN: "events"}))
+
+    def test_an_empty_main_file_is_no_result(self) -> None:
+        self.assert_fails(self.deliver({MAIN: "", EXTRA: "bins"}))
+
+    def test_the_files_of_a_failed_command_are_no_result(self) -> None:
+        self.assert_fails(self.deliver({MAIN: "events", EXTRA: ""}), status=1)
+
+    def test_half_a_receipt_of_an_upload_is_no_result(self) -> None:
+        self.flow.plan = Plan({**SETTINGS, "upload": "https://store.invalid/run"})
+        self.assert_fails(self.deliver({f"{MAIN}_uploaded": "00 6 url", f"{EXTRA}_uploaded": "00 6"}))
+
+    def test_a_link_to_a_file_is_no_result(self) -> None:
+        attempt = self.deliver({EXTRA: ""})
+        Path("private").write_text("of this host")
+        Path(attempt.order.out_folder, MAIN).symlink_to(Path("private").resolve())
+        self.assert_fails(attempt)
+
+    def test_a_link_to_a_folder_is_no_result(self) -> None:
+        attempt = self.deliver({MAIN: "of this host", EXTRA: ""})
+        os.rename(attempt.order.out_folder, "private")
+        os.symlink(os.path.abspath("private"), attempt.order.out_folder)
+        self.assert_fails(attempt)
+        attempt.clean_up()
+        self.assertEqual(sorted(os.listdir("private")), [EXTRA, MAIN])
+
+    def test_results_are_set_aside_only_after_the_record_has_dropped_them(self) -> None:
+        self.finish_job()
+        self.steps.clear()
+        self.flow.reset(JOB)
+        self.assertEqual(self.steps, ["receipt", *RECORDED, f"move to _replaced/{MAIN}", f"move to _replaced/{EXTRA}"])
+
+    def test_a_summary_is_removed_only_after_the_record_has_dropped_it(self) -> None:
+        self.flow.record.set_fact("summary", {"passed": True})
+        Path("summary.json").write_text("{}")
+        self.flow.reopen()
+        self.assertEqual(self.steps, [*RECORDED, "remove summary.json"])
+
+    def test_a_file_is_whole_on_the_disk_before_it_gets_its_name(self) -> None:
+        with files.replacing("summary.json") as file:
+            file.write("whole")
+        self.assertEqual(self.steps, ["sync _summary.json.new", "move to summary.json", "sync ."])
+        self.assertEqual(self.synced["_summary.json.new"], b"whole")
+
+    def test_a_file_stays_if_its_successor_cannot_be_written(self) -> None:
+        Path("summary.json").write_text("old")
+        with self.assertRaises(OSError), files.replacing("summary.json"):
+            raise OSError("no room")
+        self.assertEqual(Path("summary.json").read_text(), "old")
+
+    def test_the_synced_receipts_rebuild_a_damaged_database_despite_half_a_line(self) -> None:
+        self.finish_job()
+        results = self.flow.record.results_of(JOB)
+        self.flow.record.database.close()
+        Path(record.RECEIPTS).write_bytes(self.synced[record.RECEIPTS] + b'{"key":1,"sta')
+        for value in ("first", "second"):
+            Path(record.DATABASE).write_text("damaged" * 100)
+            rebuilt = self.open_flow().record
+            self.assertEqual((rebuilt.task(JOB)["state"], rebuilt.results_of(JOB)), ("done", results))
+            rebuilt.set_fact(value, True)
+            rebuilt.commit()
+            rebuilt.database.close()
+        self.assertIn("first", rebuilt.facts)
+
+    def test_the_database_syncs_every_commit(self) -> None:
+        full = 2
+        self.assertEqual(self.flow.record.sql("PRAGMA synchronous").fetchone()[0], full)
