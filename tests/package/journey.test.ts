@@ -231,6 +231,8 @@ function buildFrameworkOf(release: string): string {
         const build = await jobs.waitForOpen("build", 1);
         await on(FIRST, "pkill -KILL -u mesos-store");
         await pause(HOLD_MS);
+        expect(await site.run("tasks", "builds.tagged.lab")).toContain("running");
+        expect(await site.run("logs", "builds.tagged.lab")).toContain("reco");
         await jobs.release(build);
         const validation = await jobs.waitForOpen("validation", 1);
         expect(await site.run("build", "tagged", "--list")).not.toContain("latest");

@@ -78,7 +78,7 @@ function listRivals({ site, items, jobs }: DeclaredWork): Rival[] {
             demand: kind === "app" ? demandOfApp(definition) : demandOfPod(definition),
             pools,
         })),
-        ...tasks.map(({ path, demand }) => ({ name: path, demand })),
+        ...tasks.map(({ path, demand, pools }) => ({ name: path, demand, pools })),
     ].filter(({ demand }) => demand.instances > 0 && !reserving.includes(demand.role));
 }
 

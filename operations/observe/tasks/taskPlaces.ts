@@ -82,8 +82,10 @@ export async function lacksLastRun(
     known: readonly { readonly id: string }[],
 ): Promise<boolean> {
     if (group.kind !== "job" || servers.failures.has("Metronome")) return false;
-    const places = await askScheduler(servers, group).catch(() => undefined);
-    return places?.some(({ taskId, isRequired }) => isRequired && !known.some(({ id }) => id === taskId)) ?? false;
+    const places = await askScheduler(servers, group).catch(() => []);
+    // Metronome does not have the builds that their store launches, so only the agents can tell.
+    if (places === undefined) return !servers.isLarge;
+    return places.some(({ taskId, isRequired }) => isRequired && !known.some(({ id }) => id === taskId));
 }
 
 /** `/tasks` also finds ended tasks, but does not say why they ended (`json` of TaskStatus in src/common/http.cpp of Mesos). */

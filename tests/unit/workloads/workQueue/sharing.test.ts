@@ -103,6 +103,14 @@ test.each<[string, Tree, boolean]>([
 });
 
 test.each([
+    ["build", true],
+    ["relval", false],
+])("check knows whether workers in the pool %s can starve a build that the store launches", (pool, starves) => {
+    const changes = { ...withoutFilling, [`${queue} pools`]: [pool], "workloads builds launcher": "store" };
+    expect(describeStarvation(changes).includes("workloads.builds")).toBe(starves);
+});
+
+test.each([
     { cpus: 8, cores: 8, starves: true },
     { cpus: 16, cores: 8, starves: false },
     { cpus: 16, cores: 1, starves: true },
