@@ -9,7 +9,7 @@ import type { Answer, Reason } from "./answer";
 const READ_LINES = 50;
 const SHOWN_LINES = 5;
 /** Executors and containerizers write into the same file, mostly in glog's format. */
-const MESOS_LINE = /^([IW]\d{4} \d\d:\d\d:\d\d\.\d+ |Marked '\/' as rslave|Overwriting environment variable )/;
+const MESOS_LINE = /^([IW]\d{4,8} \d\d:\d\d:\d\d\.\d+ |Marked '\/' as rslave|Overwriting environment variable )/;
 
 async function readLastLines(servers: SiteServers, { taskId, agentId }: FailingWorkers): Promise<string[]> {
     const { tasks } = await new TaskReader(servers).readTasksOfAgents([agentId]);

@@ -79,6 +79,7 @@ function describeSharing(kind: string, changes: Record<string, unknown>): void {
         await site.up();
         for (const { host, uid } of await jobs.waitForOpen(kind, FULL))
             expect(await on(host, `id -un ${uid}`)).toBe("task-workqueue\n");
+        if (kind === "docker") expect(await on(FIRST, "docker ps --format '{{.Image}}'")).toBe(`${IMAGE}\n${IMAGE}\n`);
     });
 
     test(`a second production gets half of the ${kind} workers, and no job is repeated`, async () => {
@@ -137,7 +138,8 @@ function describeSharing(kind: string, changes: Record<string, unknown>): void {
 const BUILD_IMAGE = `set -e; cd /
 programs="/bin/sh /bin/dash /bin/grep /usr/bin/work_queue_worker $(dpkg -L coreutils | grep bin/)"
 libraries=$(ldd $programs 2>/dev/null | grep -o '/[^ :]*\\.so[^ :]*' | sort -u)
-tar -ch --hard-dereference $programs $libraries 2>/dev/null | docker import -c 'ENTRYPOINT ["false"]' -c 'STOPSIGNAL SIGWINCH' - ${IMAGE}`;
+tar -ch --hard-dereference $programs $libraries 2>/dev/null | docker import - journey/files
+printf 'FROM journey/files\\nENTRYPOINT ["false"]\\nSTOPSIGNAL SIGWINCH\\n' | docker build -q -t ${IMAGE} -`;
 
 function buildFrameworkOf(release: string): string {
     const folder = makeFolder(release);

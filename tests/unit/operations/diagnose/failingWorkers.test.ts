@@ -32,7 +32,7 @@ test("the evidence is the worker's last five lines of errors, without Mesos' own
         "W0104 02:00:00.000001 12 logging.cpp:95] RAW: Received signal SIGTERM",
         "E0104 02:00:00.000002 12 fetcher.cpp:613] Failed to fetch",
         "sh: work_queue_worker: not found",
-        "I0104 02:00:01.123456 12 executor.cpp:1041] Command exited with status 127",
+        "I20270104 02:00:01.123456 12 executor.cpp:1041] Command exited with status 127",
     ];
     site.agent.files.set(`${OLD_WEB}/stderr`, `${lines.join("\n")}\n`);
     const { state, reasons } = await addFailingWorkers(servers, healthy, [failures]);
