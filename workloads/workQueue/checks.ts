@@ -4,11 +4,12 @@ import { checkEitherOr, reportUnknownName } from "../../site/checks/names";
 import { checkPrincipal } from "../../site/checks/principals";
 import type { CheckInput, Report } from "../../site/checks/report";
 import { formatPath } from "../../site/fieldPath";
+import { canSetDockerUser } from "../../site/plan/agentContainers";
 import { schedulerRole } from "../../site/plan/schedulers";
 import type { SiteConfig } from "../../site/schema";
 import { cctoolsPackage } from "./cctools";
 import { type WorkQueueConfig, workQueueSettings } from "./plan";
-import { configFaults, rolesOf, takesTurns } from "./program/settings";
+import { configFaults, rolesOf, takesTurns, usesDocker } from "./program/settings";
 
 function checkWorkQueueConfig(site: SiteConfig, config: WorkQueueConfig, report: Report): void {
     if (site.frameworks[config.principal] === undefined) return;
@@ -82,6 +83,16 @@ function checkWorkerProgram({ pools }: SiteConfig, config: WorkQueueConfig, repo
         );
 }
 
+function checkDockerUser(site: SiteConfig, config: WorkQueueConfig, report: Report): void {
+    if (!usesDocker(config) || canSetDockerUser(site)) return;
+    report.addWarning(
+        "DOCKER_USER",
+        config.container === undefined ? "workloads.workQueue.projectWorkers" : "workloads.workQueue.container",
+        "these workers run as their image's user, usually root, because this stack does not set up Docker for all of its agents",
+        { fix: "give the image a USER who can read `passwordFileOnAgents`, or set `containerizer: mesos`" },
+    );
+}
+
 /** Checks `workloads.workQueue`. */
 export function checkWorkQueue({ site }: CheckInput, report: Report): void {
     const { workQueue } = site.workloads;
@@ -93,4 +104,5 @@ export function checkWorkQueue({ site }: CheckInput, report: Report): void {
     checkSharing(site, workQueue, report);
     checkWeights(site, workQueue, report);
     checkWorkerProgram(site, workQueue, report);
+    checkDockerUser(site, workQueue, report);
 }
