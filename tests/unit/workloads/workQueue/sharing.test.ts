@@ -75,13 +75,13 @@ test.each([
     [{}, false],
     [{ docker_mesos_image: "mesos:1" }, true],
 ])("with the agents' flags %j, check warns that Docker workers run as root: %p", (flags, isWarned) => {
-    const { warnings, settings } = planModel({
+    const { plan, settings } = planModel({
         [`${queue} pools`]: ["relval"],
         [`${queue} container`]: { image: "sim:1" },
         "pools relval containerizers": ["docker", "mesos"],
         "pools relval flags": flags,
     });
-    expect([warnings.some(({ code }) => code === "DOCKER_USER"), settings.setsDockerUser]).toEqual([
+    expect([plan.warnings.some(({ code }) => code === "DOCKER_USER"), settings.setsDockerUser]).toEqual([
         isWarned,
         !isWarned,
     ]);
