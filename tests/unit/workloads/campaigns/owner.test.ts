@@ -103,8 +103,10 @@ campaignTest(
                             .catch(() => "")
                     ).includes(text),
                 );
+            // The answer to an expression is lost if the page changes first.
+            const leave = (action: string) => page.evaluate(`void setTimeout(() => ${action}, 100)`);
             const click = (text: string) =>
-                page.evaluate(
+                leave(
                     `[...document.querySelectorAll("a, button")].find((item) => item.innerText === "${text}").click()`,
                 );
             await shows(`exit status 9: ${output}`);
@@ -116,7 +118,7 @@ campaignTest(
             await click("job-000002");
             await shows('"status":9');
             expect(await page.evaluate("[document.contentType, document.images.length]")).toEqual(["text/plain", 0]);
-            await page.evaluate("history.back()");
+            await leave("history.back()");
             await shows("production test: failed");
             bed.write("repaired");
             await click("retry");
