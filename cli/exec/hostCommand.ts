@@ -3,7 +3,7 @@ import type { MesosTask } from "../../clients/mesos/tasks";
 import { pythonCommand } from "../../clients/ssh/python";
 import { quoteForShell } from "../../common/formats/shell";
 import program from "../../programs/exec/mesos_exec.py";
-import { dockerAccess } from "../../site/plan/agentContainers";
+import { dockerAccess } from "../../site/plan/dockerAccess";
 import type { PoolConfig } from "../../site/schema";
 
 /** Through Python, so that sudo needs to allow nothing else. */

@@ -1,7 +1,7 @@
 /** Docker's daemon on an agent's host. */
 import type { Ssh } from "../../clients/ssh/ssh";
 import { type Files, readFlags } from "../../site/change/plannedFlags";
-import { dockerAccess } from "../../site/plan/agentContainers";
+import { dockerAccess } from "../../site/plan/dockerAccess";
 import { agentPaths } from "../../site/plan/paths";
 import type { HostSpec } from "../../site/plan/types";
 import { runOnHost, toPython } from "./library";

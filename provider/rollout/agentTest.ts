@@ -12,7 +12,7 @@ import { quoteForShell } from "../../common/formats/shell";
 import { asObject, objectsIn } from "../../common/json";
 import { maskPasswords } from "../../common/masking";
 import { readFlags } from "../../site/change/plannedFlags";
-import { dockerAccess } from "../../site/plan/agentContainers";
+import { dockerAccess } from "../../site/plan/dockerAccess";
 import type { AgentService, TestTasks } from "../../site/plan/hostSpec";
 import { agentPaths } from "../../site/plan/paths";
 import { type HostConfigInputs, resolveMastersTls } from "../host/config";

@@ -3,6 +3,7 @@ import { TASK_USER_PARAMETER } from "../../clients/mesos/dockerUser";
 import { quoteForShell } from "../../common/formats/shell";
 import { renderTemplate } from "../render/templates";
 import type { Distribution, PoolConfig, SiteConfig } from "../schema";
+import { dockerAccess } from "./dockerAccess";
 import { managedFile } from "./files";
 import type { TestTasks } from "./hostSpec";
 import { agentPaths } from "./paths";
@@ -13,13 +14,6 @@ export const pullsImages = ({ containerizers, imageProviders }: PoolConfig): boo
     containerizers.includes("mesos") && imageProviders.includes("docker");
 
 export const usesDocker = ({ containerizers }: PoolConfig): boolean => containerizers.includes("docker");
-
-/** Docker's client and socket, from an agent's flags. */
-export function dockerAccess(flags: PoolConfig["flags"]): { readonly program: string; readonly socket: string } {
-    const { docker = "docker", docker_socket: socket = "/var/run/docker.sock" } = flags;
-    // Flags that were copied from a running agent name the wrapper, which must not call itself.
-    return { program: docker === agentPaths.dockerClient ? "docker" : String(docker), socket: String(socket) };
-}
 
 /** With `docker_mesos_image`, executors run in that image, which lacks the wrapper. */
 export const wrapsDocker = (pool: PoolConfig): boolean =>

@@ -6,7 +6,6 @@ import { isDnsName } from "./addresses";
 import { cleanerUnit, imageGcFlags } from "./agentCleaner";
 import {
     cniDirectories,
-    dockerAccess,
     dockerWrapper,
     listPackages,
     planTestTasks,
@@ -14,6 +13,7 @@ import {
     usesDocker,
     wrapsDocker,
 } from "./agentContainers";
+import { dockerAccess } from "./dockerAccess";
 import { reconnectDropIn, rootCgroupDropIn } from "./agentDropIns";
 import { formatResources } from "./agentResources";
 import type { PlanContext } from "./context";

@@ -5,7 +5,6 @@ import { selectFailedJobs, selectSkippedJobs } from "../../site/plan/jobAlerts";
 import type { WorkloadsPlan } from "../../site/plan/types";
 import type { SiteConfig } from "../../site/schema";
 import { buildJobId, buildName } from "./plan/definitions";
-import { isLaunchedByStore } from "./plan/launcher";
 import type { UnattendedBuild } from "./types";
 
 export function planUnattendedBuilds(site: SiteConfig): UnattendedBuild[] | undefined {
@@ -16,7 +15,7 @@ export function planUnattendedBuilds(site: SiteConfig): UnattendedBuild[] | unde
         .flatMap(([release, { builders, schedule }]) =>
             builders.map((builder) => ({
                 build: buildName(release, builder),
-                job: isLaunchedByStore(site) ? undefined : buildJobId(release, builder),
+                job: buildJobId(release, builder),
                 isScheduled: schedule !== undefined,
             })),
         );
@@ -25,21 +24,20 @@ export function planUnattendedBuilds(site: SiteConfig): UnattendedBuild[] | unde
 const WARNING = { severity: "warning", runbook: "work" } as const;
 
 /** Only the launcher knows of a run that found no builder in time, or never reached the store. */
-function selectSkipped({ build, job, isScheduled }: UnattendedBuild): string {
-    const unreported =
-        job === undefined
-            ? `builds_skipped{build="${build}"} == 1`
-            : `${selectFailedJobs(`id="${job}"`)} unless on () builds_failed_run{build="${build}"}`;
+function selectSkipped({ build, job, isScheduled }: UnattendedBuild, isByStore: boolean): string {
+    const unreported = isByStore
+        ? `builds_skipped{build="${build}"} == 1`
+        : `${selectFailedJobs(`id="${job}"`)} unless on () builds_failed_run{build="${build}"}`;
     if (!isScheduled) return `(${unreported}) and on () builds_tag_waiting{build="${build}"} == 1`;
-    return job === undefined ? unreported : `${selectSkippedJobs(`id="${job}"`)} or (${unreported})`;
+    return isByStore ? unreported : `${selectSkippedJobs(`id="${job}"`)} or (${unreported})`;
 }
 
-function createSkippedAlert(unattended: UnattendedBuild, page: string): Alert {
+function createSkippedAlert(unattended: UnattendedBuild, page: string, isByStore: boolean): Alert {
     const { build } = unattended;
     return {
         ...WARNING,
         alert: "BuildSkipped",
-        expr: selectSkipped(unattended),
+        expr: selectSkipped(unattended, isByStore),
         summary: `the build ${build} did not start when it was due, or ended without a result`,
         page,
         labels: { build },
@@ -53,6 +51,7 @@ export function listBuildAlerts({
     releaseChains = {},
 }: WorkloadsPlan): Alert[] {
     if (store === undefined) return [];
+    const isByStore = buildMetrics?.isLauncher === true;
     const runPage = `${store.url}results/{{ $labels.run }}/`;
     const failed: Alert = {
         ...WARNING,
@@ -77,9 +76,9 @@ export function listBuildAlerts({
         page: store.url,
     };
     return [
-        ...(buildMetrics?.isLauncher === true ? [stuck] : []),
+        ...(isByStore ? [stuck] : []),
         ...(unattendedBuilds.length === 0 ? [] : [failed]),
-        ...unattendedBuilds.map((build) => createSkippedAlert(build, store.url)),
+        ...unattendedBuilds.map((build) => createSkippedAlert(build, store.url, isByStore)),
         ...(Object.keys(releaseChains).length === 0 ? [] : [negative]),
     ];
 }

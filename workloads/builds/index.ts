@@ -130,7 +130,7 @@ function listParts(plan: WorkloadsPlan): Partial<Parts> {
             ...(buildMetrics?.hasChecks === true ? [{ group: "checks", alert: tokenAlert }] : []),
             ...listBuildAlerts(plan).map((alert) => ({ group: "builds", alert })),
         ],
-        watchedJobs: unattendedBuilds?.flatMap(({ job }) => job ?? []),
+        watchedJobs: buildMetrics?.isLauncher === true ? [] : unattendedBuilds?.map(({ job }) => job),
     };
 }
 

@@ -19,8 +19,8 @@ export interface BuildsPlan {
 /** A build that a schedule or a tag starts. */
 export interface UnattendedBuild {
     readonly build: string;
-    /** Its id in Metronome; undefined if the store launches it. */
-    readonly job: string | undefined;
+    /** Its id in the launcher. */
+    readonly job: string;
     readonly isScheduled: boolean;
 }
 
