@@ -33,13 +33,13 @@ const isCopy = (path: string): boolean =>
         path,
     );
 
-/** Campaigns get a token, Work Queue's library, and the settings for both. */
+/** Campaigns get a token, Work Queue's library, the hosts' names, and the settings for these. */
 const campaignUpdates = (host: string): string[] => [
     "create campaign-production-pilot-token",
     `update production-pilot-${host} (manager)`,
 ];
 const isCampaignFile = (path: string): boolean =>
-    /^files\["\/etc\/mesos-campaign\/[\w-]+\.(identity|json|token)"/.test(path);
+    /^files\["\/etc\/mesos-campaign\/[\w-]+\.(hosts|identity|json|token)"/.test(path);
 
 /** Agents get curl, and a setting for their next start. None restarts for that. */
 const RECONNECT = 'files["/etc/systemd/system/mesos-agent.service.d/reconnect.conf"]';
@@ -125,7 +125,7 @@ const releases = [
         project: "pulumi-mesos",
         zookeeperNodes: 46,
         backups: "lab-work/backups",
-        changes: [],
+        changes: ["update data-backup-bm4 (backup)", "update production-pilot-bm6 (manager)"],
     },
 ];
 

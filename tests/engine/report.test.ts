@@ -137,7 +137,7 @@ test("a change of everything: dangers first, diffs folded, order with the leader
         expect.arrayContaining(["quorum", "mixed", "agentId", "tasks", "capacity"]),
     );
     expect(page).toContain("pool/work on 22 hosts (w[01-22]): ");
-    expect(facts).toEqual(new Set(["unreadable", "pending", "turn", "workEffect"]));
+    expect(facts).toEqual(new Set(["issues", "unreadable", "pending", "turn", "workEffect"]));
     expect(page).toContain("bm1 → bm3 → bm2");
     expect(page).toContain("app /shop/web restarts 4 tasks and scales 4 → 22");
     expect(all.drift).toContainEqual({
