@@ -14,7 +14,10 @@ const root = join(__dirname, "..", "..");
 
 /** What `toolchain/pulumi.mjs` finds out at each start: where the engine is, and what its environment has more than this one. */
 const PREPARE = `
+import { ensureLanguages } from "./toolchain/languages.mjs";
 import { loadEngineRunner } from "./toolchain/pulumi.mjs";
+// First, because the suites' home links only to the plugins that exist when it is made.
+await ensureLanguages();
 const { preparePulumi, previewEnv } = await loadEngineRunner();
 const { pulumi, env } = await preparePulumi();
 const more = Object.entries(env).filter(([name, value]) => process.env[name] !== value);

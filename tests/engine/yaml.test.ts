@@ -1,5 +1,5 @@
 /** The example in YAML by Pulumi's own host, with the real plugin: an app, a job with its schedule, and a quota. */
-import { execFileSync, spawnSync } from "node:child_process";
+import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -37,7 +37,6 @@ const quotas = (configs: readonly object[]): object => ({ get_quota: { status: {
 const readQuotas = (): Promise<unknown> => request(`${services.master}/api/v1`, { type: "GET_QUOTA" });
 
 beforeAll(async () => {
-    execFileSync(process.execPath, [join(root, "toolchain", "languages.mjs")], { stdio: "inherit" });
     services = await startServices();
     mkdirSync(join(dir, "state"));
     declare(example);
