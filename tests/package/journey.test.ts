@@ -132,6 +132,15 @@ function describeSharing(kind: string, changes: Record<string, unknown>): void {
         expect(repeated).toHaveLength(1);
         rmSync(join(site.folder, "apps/large.json"));
     });
+
+    test(`at its deadline, a drain ends ${kind} workers, and says so`, async () => {
+        const countJobs = async () => (await tryOn(SECOND, "pgrep -cf '_shell[.]sh'")).stdout.trim();
+        await eventually("the agent runs jobs", async () => (await countJobs()) !== "0" || undefined, PATIENCE);
+        site.edit({ "pools.work.drainGraceSec": 15, "pools.work.overrides": { worker2: { state: "drained" } } });
+        expect(await site.up()).toMatch(/ends unfinished work: 2 tasks of workqueue[^]*drained/);
+        await eventually("its jobs are gone", async () => (await countJobs()) === "0" || undefined);
+        site.edit({ "pools.work.drainGraceSec": undefined, "pools.work.overrides": undefined });
+    });
 }
 
 /** Only what the manual asks of an image. Its entry point and its signal would both break a worker that used them. */
@@ -288,12 +297,12 @@ function buildFrameworkOf(release: string): string {
     if (hasDocker) describeSharing("docker", { [`${QUEUE}.projectWorkers`]: undefined });
 
     testWithDocker("Docker is a service of its pool", async () => {
-        await on(SECOND, "systemctl stop docker.socket docker");
-        const why = await site.start("why", "worker2").ended;
+        await on(FIRST, "systemctl stop docker.socket docker");
+        const why = await site.start("why", "worker1").ended;
         tell(why.text);
         expect([why.code, why.text]).toEqual([1, expect.stringContaining("Docker")]);
         await site.run("up", "--yes", "--skip-preview", "--refresh");
-        expect((await tryOn(SECOND, "docker info")).code).toBe(0);
+        expect((await tryOn(FIRST, "docker info")).code).toBe(0);
     });
 
     testWithDocker("a browser opens Mesos' interface and a sandbox", async () => {
