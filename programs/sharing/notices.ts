@@ -1,6 +1,6 @@
 /**
  * How a notice reaches a worker. Mesos' default command executor ignores messages, a second KILL, and the grace period that comes with a
- * KILL or a drain (src/executor/v0_v1executor.cpp). So a worker's task brings both of its grace periods along, and each notice is a call of
+ * KILL or a drain (src/executor/v0_v1executor.cpp). So both grace periods are set when the task starts, and each notice has a call of
  * its own: KILL asks it to finish, and SHUTDOWN of its executor evicts it. That works with the executors for HTTP and for Docker too.
  */
 import { killPolicy, type Scheduler } from "../../clients/scheduler";

@@ -11,7 +11,7 @@ script=$1
 shift
 if ! detach=$(command -v setsid) && [ $$ != 1 ]; then
     echo "setsid is missing, so this worker cannot finish its jobs when it is asked to leave" >&2
-    # The framework starts another one, of which it does not expect that.
+    # The framework then starts workers that it never asks to finish.
     [ -z "${NO_SETSID_STATUS:-}" ] || exit "$NO_SETSID_STATUS"
 fi
 (
