@@ -10,7 +10,7 @@ import { RECORD_VARIABLE } from "./limitedRunner.js";
 import { identifyCode, readPassed, recordOf, takeShare } from "./parts.mjs";
 import { countResults, countSuites, describeGaps, describeResults, describeTier, largerCommand } from "./report.mjs";
 import { joinOutcomes, outcome, withVariables } from "./suites.mjs";
-import { removeTestLab } from "./testLab.mjs";
+import { removeTestLabs } from "./testLab.mjs";
 import { tiers as allTiers } from "./tiers.mjs";
 
 /**
@@ -36,15 +36,17 @@ import { tiers as allTiers } from "./tiers.mjs";
  */
 const runWith =
     (log, record, isPatient = false) =>
-    (command, args, { isQuiet = false, env = process.env } = {}) =>
+    (command, args, { isQuiet = false, env = process.env, logFile } = {}) =>
         new Promise((resolve) => {
-            const out = isQuiet ? "ignore" : (log?.handle ?? "inherit");
+            const own = logFile === undefined ? undefined : openSync(logFile, "w");
+            const out = isQuiet ? "ignore" : (own ?? log?.handle ?? "inherit");
             const [program, ...all] = [...(isPatient ? ["nice", "-n", "19"] : []), command, ...args];
             const child = spawn(program, all, {
                 cwd: projectDir,
                 env: { ...env, [RECORD_VARIABLE]: record },
-                stdio: [log === undefined ? "inherit" : "ignore", out, out],
+                stdio: [out === "inherit" ? "inherit" : "ignore", out, out],
             });
+            if (own !== undefined) closeSync(own);
             child.on("error", ({ message }) => {
                 say(`${command} cannot be started: ${message}`);
                 resolve(false);
@@ -199,7 +201,7 @@ export async function runTests(args) {
         console.log(describeUsage(allTiers));
         return 0;
     }
-    if (wish.clean) return (await removeTestLab(runWith())) ? 0 : 1;
+    if (wish.clean) return (await removeTestLabs(runWith())) ? 0 : 1;
     const tiers = Object.fromEntries(chooseTiers(wish, allTiers).map((name) => [name, allTiers[name]]));
     const limit = wish.limit ?? minutesFor(process.env);
     setLimit(limit, performance.timeOrigin);

@@ -16,8 +16,8 @@ import { LEFT_OUT } from "./limitedRunner.js";
  */
 
 /**
- * Runs a program in the checkout, with the output of its tier.
- * @typedef {(command: string, args: string[], options?: {isQuiet?: boolean, env?: NodeJS.ProcessEnv}) => Promise<boolean>} Run
+ * Runs a program in the checkout, with the output of its tier unless it gets a log file of its own.
+ * @typedef {(command: string, args: string[], options?: {isQuiet?: boolean, env?: NodeJS.ProcessEnv, logFile?: string}) => Promise<boolean>} Run
  */
 
 /**

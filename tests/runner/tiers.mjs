@@ -19,12 +19,13 @@ import {
     preparePython36,
     systemPythons,
 } from "./conda.mjs";
+import { inLanes } from "./lanes.mjs";
 import { isUnderCi } from "./limit.js";
 import { prepareBackupVersions } from "./otherDebians.mjs";
 import { ensurePromtool } from "./promtool.mjs";
 import { ensurePytest, pytestSuites } from "./pytest.mjs";
 import { commandSuite, jestSuites, nodeSuites, outcome, withVariables } from "./suites.mjs";
-import { inTestLab, onFreshLab } from "./testLab.mjs";
+import { inTestLab, LANES, onFreshLab } from "./testLab.mjs";
 
 /**
  * @typedef {import("./suites.mjs").Outcome} Outcome
@@ -40,10 +41,10 @@ import { inTestLab, onFreshLab } from "./testLab.mjs";
  */
 
 /** The suites make the lab themselves, where they can. */
-async function withoutLab(run, work) {
+async function withoutLab(run, work, lane) {
     if (needsLab() !== undefined) return work();
     await ensureBrowser();
-    return inTestLab(run, ({ variables }) => work(variables));
+    return inTestLab(run, ({ variables }) => work(variables), lane);
 }
 
 /** An idle cloud takes half a processor and 5 GiB of memory, so it is stopped again unless it was running before. */
@@ -313,11 +314,18 @@ export const tiers = {
         what: "disasters, rare changes and frameworks of our own on real hosts",
         asked: true,
         skip: needsLimits,
-        parts: [folderSuites("long")],
+        parts: [
+            inLanes(folderSuites("long"), {
+                count: LANES,
+                around: onFreshLab,
+                large: ["modelLosses", "modelSite", "modelAccess"],
+                slow: [],
+            }),
+        ],
         around: async (run, work) => {
             await ensureBrowser();
             await ensurePackages([{ command: "tcpdump", package: "tcpdump" }]);
-            return withS3(run, () => onFreshLab(run, work));
+            return withS3(run, work);
         },
     },
     openstack: {
@@ -333,8 +341,7 @@ export const tiers = {
         what: "installed from a package and from Git: a laptop behind a bastion, and pipelines",
         asked: true,
         skip: needsLinux,
-        parts: [folderSuites("package")],
-        around: withoutLab,
+        parts: [inLanes(folderSuites("package"), { count: 1, around: withoutLab })],
     },
     "openstack-long": {
         what: "disasters and rare changes of virtual machines",

@@ -22,9 +22,8 @@ export default async function globalSetup(): Promise<void> {
         throw new Error(`the lab has no ${missing.join(", ")}: bring it up first (npm run lab -- --bare)`);
     }
     await ensureBundle();
-    const copy = mkdtempSync(join(tmpdir(), "pulumi-mesos-e2e-"));
+    const copy = (process.env[COPY_VARIABLE] ??= mkdtempSync(join(tmpdir(), "pulumi-mesos-e2e-")));
     copyCheckout(copy);
-    process.env[COPY_VARIABLE] = copy;
     tell(`works in ${copy}, on the lab's hosts`);
     declare();
     if (!IS_OWN_LAB) await makeBare();

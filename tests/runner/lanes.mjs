@@ -1,0 +1,74 @@
+// Runs the suites of a tier in several labs at once. A suite on hosts mostly waits, so one lab leaves the processors idle.
+import { mkdirSync } from "node:fs";
+import { basename, join } from "node:path";
+import { cacheDir } from "../../toolchain/places.mjs";
+import { say, tail } from "../../toolchain/steps.mjs";
+import { joinOutcomes, outcome, withVariables } from "./suites.mjs";
+
+/**
+ * @typedef {import("./suites.mjs").Outcome} Outcome
+ * @typedef {import("./suites.mjs").Part} Part
+ * @typedef {import("./suites.mjs").Run} Run
+ * @typedef {object} Lanes
+ * @property {number} count
+ * @property {(run: Run, work: (variables: NodeJS.ProcessEnv) => Promise<Outcome>, lane: number) => Promise<Outcome>} around sets up and
+ * removes the lab of a lane; they count from 0
+ * @property {string[]} [slow] names of the suites that go first, so that the lanes end at about the same time
+ * @property {string[]} [large] names of the suites of which this machine has room for only one at a time; they go before all others
+ */
+
+const nameOf = (suite) => basename(suite).replace(/\.test\.\w+$/, "");
+
+/** @param {Part} part @param {Run} run @param {string} suite */
+async function runLogged(part, run, suite) {
+    const logFile = join(cacheDir(), "logs", `${suite.replaceAll("/", "-")}.log`);
+    mkdirSync(join(cacheDir(), "logs"), { recursive: true });
+    const began = Date.now();
+    say(`${suite} … its log: ${logFile}`);
+    const ended = await part.start((command, args, options) => run(command, args, { ...options, logFile }), [suite]);
+    const seconds = Math.round((Date.now() - began) / 1000);
+    if (ended.failed.length > 0) say(`${suite}: FAILED in ${seconds} s. The end of its log:\n${tail(logFile, 60)}`);
+    else if (ended.leftOut.length === 0) say(`${suite}: passed in ${seconds} s`);
+    return ended;
+}
+
+/**
+ * Each lane takes the next suite as soon as it is free.
+ * @param {Part} part
+ * @param {Lanes} lanes
+ * @returns {Part}
+ */
+export function inLanes(part, { count, around, slow = [], large = [] }) {
+    const first = [...large, ...slow];
+    const rank = (suite) => (first.includes(nameOf(suite)) ? first.indexOf(nameOf(suite)) : first.length);
+    const start = async (run, suites) => {
+        const waiting = (suites ?? (await part.list())).toSorted((a, b) => rank(a) - rank(b));
+        const take = (lane) => {
+            const index = waiting.findIndex((suite) => lane === 0 || !large.includes(nameOf(suite)));
+            return index < 0 ? undefined : waiting.splice(index, 1)[0];
+        };
+        const work = async (lane, variables) => {
+            const outcomes = [];
+            for (let suite = take(lane); suite !== undefined; suite = take(lane))
+                outcomes.push(await runLogged(part, withVariables(run, variables), suite));
+            return joinOutcomes(outcomes);
+        };
+        const lanes = [];
+        // One set-up at a time: each needs every core, and the first one builds what the labs share.
+        for (let lane = 0; lane < count && waiting.length > 0; lane++) {
+            await new Promise((markSetUp) => {
+                const startWork = (variables) => {
+                    markSetUp();
+                    return work(lane, variables);
+                };
+                const ended = around(run, startWork, lane).catch((error) => {
+                    say(`lane ${lane + 1}: ${error.message}`);
+                    return outcome({ failed: [`the lab of lane ${lane + 1}`] });
+                });
+                lanes.push(ended.finally(markSetUp));
+            });
+        }
+        return joinOutcomes(await Promise.all(lanes));
+    };
+    return { list: part.list, start };
+}
